@@ -21,14 +21,17 @@ export class Ballot {
     return this.store.hardState.term;
   }
 
-  /** False before the cluster has formed, and after this node lost its disk, because it may have voted before that. */
+  /**
+   * Whether this node may vote. False before the cluster has formed. Also false after the node lost its disk,
+   * because its earlier votes are lost too.
+   */
   get mayVote(): boolean {
     return this.store.membership === 'voter';
   }
 
   /**
-   * The highest term that this node enters by one packet. A lie about the term takes it no further, and the packets of
-   * an honest member bring it on in steps.
+   * The highest term to which one packet can raise this node's term. This limits the harm of a forged term. A
+   * node that really is further behind catches up over several packets.
    */
   get reachableTerm(): number {
     return this.term + TERMS_AHEAD_MAX;
@@ -45,7 +48,10 @@ export class Ballot {
     return this.compareLog(candidate) >= 0;
   }
 
-  /** Gives a candidate the vote of a term, if it may have it. */
+  /**
+   * Votes for a candidate, and returns true. Returns false if the term is over, another node has the vote, or
+   * the candidate's log is behind.
+   */
   grant(candidate: string, term: number, log: LogEnd): boolean {
     const votedFor = term > this.term ? null : this.store.hardState.votedFor;
     const isFree = term >= this.term && (votedFor === null || votedFor === candidate);
@@ -54,24 +60,33 @@ export class Ballot {
     return true;
   }
 
-  /** Votes for itself, in a term of its own that begins with it: this one, or a later one where it was in this before. */
+  /**
+   * Saves a vote for this node in a new term, and returns that term. It is `term`, or the term after the
+   * saved one if that is higher.
+   */
   voteForSelf(term: number): number {
     const candidacy = Math.max(term, this.term + 1);
     this.store.saveHardState({ term: candidacy, votedFor: this.self });
     return candidacy;
   }
 
-  /** Whether this term is still that of its own candidacy. */
+  /** Whether this node is still in this term, and has voted for itself in it. */
   isOwnCandidacy(term: number): boolean {
     return this.term === term && this.store.hardState.votedFor === this.self;
   }
 
-  /** Enters a term, if it is a later one. The vote is its leader's, where that is known: a quorum has voted already. */
+  /**
+   * Saves a term, if it is later than this node's. If the term's leader is known, it is saved as the vote,
+   * because a quorum has elected it already.
+   */
   enter(term: number, leader: string | null): void {
     if (term > this.term) this.store.saveHardState({ term, votedFor: leader });
   }
 
-  /** Gives up the votes of all terms up to this one: an own vote that was lost with the disk stays the only one. */
+  /**
+   * Makes this node refuse its vote in all terms up to this one. Otherwise it could vote twice in a term, if
+   * its first vote was lost with its disk.
+   */
   abstainUpTo(term: number): void {
     if (term > 0) this.store.saveHardState({ term, votedFor: this.self });
   }

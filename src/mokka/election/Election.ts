@@ -13,7 +13,10 @@ import { Leadership } from './Leadership';
 import { MemberUpdates } from './MemberUpdates';
 import { PreVote } from './PreVote';
 
-/** A follower that asks its leader for a confirmation, and its {@link Election.votesInTerm} when it asked. */
+/**
+ * A follower that requests a confirmation from its leader, and its {@link Election.votesInTerm} when it sent
+ * the request.
+ */
 export interface Asker {
   readonly peer: string;
   readonly votesInTerm: number | undefined;
@@ -35,7 +38,7 @@ export class Election {
   private readonly joining: Joining;
   /** Brings the newest register of members to all. */
   readonly memberUpdates: MemberUpdates;
-  /** On a leader. */
+  /** The leader's heartbeats and contact with its followers; null while this node does not lead. */
   private leadership: Leadership | null = null;
 
   constructor(private readonly parts: ElectionParts) {
@@ -120,7 +123,7 @@ export class Election {
     this.answerHeartbeat(packet);
   }
 
-  /** The node has another role, term or leader. */
+  /** Call this when the node's role, term or leader has changed. */
   stateChanged(): void {
     this.end();
     if (this.node.role !== 'leader') {
@@ -138,7 +141,7 @@ export class Election {
     this.preVote.end();
   }
 
-  /** This node wrote to its disk for this time. */
+  /** Postpones the timeouts by the time for which a disk write has blocked this node. */
   wrote(ms: number): void {
     this.timer.wrote(ms);
     this.preVote.wrote(ms);
@@ -150,15 +153,18 @@ export class Election {
     this.leadership = null;
   }
 
-  // For the log.
+  // For the replicated log.
 
-  /** The leader of this term sent something: heartbeats may be stuck behind it. */
+  /**
+   * Resets the election timer after any message of this term's leader. Heartbeats may be queued behind other
+   * messages.
+   */
   heardLeader(): void {
     this.timer.heardLeader(this.now);
     this.preVote.end();
   }
 
-  /** A process of a follower answered something other than a heartbeat, of this leader's term. */
+  /** On a leader: notes that a follower has responded in this term to a message other than a heartbeat. */
   heardFollower(publicKey: string, answer: { readonly incarnation: string; readonly voter: boolean }): void {
     this.leadership?.contact.heardOtherwise(publicKey, answer, this.now);
   }
@@ -168,7 +174,7 @@ export class Election {
     return this.leadership?.contact.heardAt(publicKey) ?? -Infinity;
   }
 
-  /** The process of the leader is gone for sure: elect soon, without the rest of the timeout. */
+  /** Shortens the election timeout, because the leader's process is known to be gone. */
   leaderGone(): void {
     this.timer.leaderGone(this.now);
   }
@@ -182,17 +188,23 @@ export class Election {
     else this.leadership.confirm(done, asker?.votesInTerm === this.node.term ? asker.peer : null, this.now);
   }
 
-  /** See {@link LeaderContact.quorumHeardAt}; -Infinity while this node does not lead. */
+  /** When this leader last heard a quorum, monotonic ms; -Infinity while this node does not lead. */
   get quorumHeardAt(): number {
     return this.leadership?.contact.quorumHeardAt() ?? -Infinity;
   }
 
-  /** This node's term, if it has its disk. Then it has not helped to elect the leader of a later term. */
+  /**
+   * This node's term; undefined while it may not vote, as after a lost disk. A defined value proves that the
+   * node has not helped to elect the leader of a later term.
+   */
   get votesInTerm(): number | undefined {
     return this.ballot.mayVote ? this.ballot.term : undefined;
   }
 
-  /** A leader has begun a round for reads. One that was replaced learns that from the answers to its heartbeats. */
+  /**
+   * Responds to a leader that confirms its leadership for reads. A replaced leader gets no response. It
+   * learns the new term from the responses to its heartbeats.
+   */
   answerRound(from: string, { term, round }: AskTermMessage): void {
     if (from !== this.node.leader || term !== this.ballot.term) return;
     const { outbox, incarnation } = this.parts;
@@ -231,7 +243,10 @@ export class Election {
 
   // Following.
 
-  /** Whether a heartbeat may be of a leader of this term or a later one; else it is answered, and that is all. */
+  /**
+   * Whether this node may follow the sender of a heartbeat, once Mokka has checked its proof. A heartbeat of
+   * an earlier term only gets a response.
+   */
   private mayFollow(packet: PacketOf<typeof PacketType.HEARTBEAT>): boolean {
     // A node that has not joined learns of the leader's log from the answers to its hellos.
     if (!this.joining.hasJoined) return false;
@@ -243,7 +258,7 @@ export class Election {
       return false;
     }
     const { leader } = this.node;
-    // Mokka checks no proof that it knows already.
+    // Mokka skips the check of a proof that it knows already, so a replayed proof must be caught here.
     const isReplayed = proof === this.node.proof && (from !== leader || term !== this.node.term);
     const isSecondLeader = term === this.node.term && leader !== null && leader !== from;
     if (isReplayed || isSecondLeader)
@@ -276,7 +291,8 @@ export class Election {
       this.node.send(candidate, PacketType.VOTED, { nonce, signature: null });
       return;
     }
-    // A candidate with an older register may count a majority that is none any more. One with a newer register sends it first.
+    // A candidate with an older register may count a majority of outdated members. A candidate with a newer
+    // register must send it first.
     const isSameRegister = compareRegisters(versionOf(data), this.parts.members.version) === 0;
     const isGranted = isSameRegister && this.ballot.grant(candidate, term, data);
     if (term > this.node.term) this.node.becomeFollower(term);
@@ -285,12 +301,12 @@ export class Election {
     this.node.send(candidate, PacketType.VOTED, { nonce, signature });
   }
 
-  /** Whether this node has a vote: in the cluster, and by its disk. */
+  /** Whether this node may vote: the register lists it as a voter, and its store's membership is `voter`. */
   private get mayVote(): boolean {
     return counts(this.parts.members, this.node.publicKey, { voter: this.ballot.mayVote });
   }
 
-  /** Mokka throws on a vote of a member that has none. */
+  /** Whether a packet's sender is a voter. Mokka throws on the vote of any other member. */
   private isVoter({ publicKey, data }: ElectionPacket): boolean {
     return counts(this.parts.members, publicKey, { voter: data.votes });
   }
@@ -303,7 +319,8 @@ export class Election {
   // Becoming a candidate.
 
   private beginPreVote(): void {
-    // Its leader was not heard for an election timeout: pushes and reads must not wait for it, nor `info` name it.
+    // The leader was silent for an election timeout. Clear it, so that pushes and reads do not wait for it,
+    // and `info` does not name it.
     if (this.node.leader !== null) this.node.becomeFollower(this.node.term);
     this.resetElectionTimer();
     if (!this.mayVote) {
@@ -327,13 +344,14 @@ export class Election {
       logger.error({ event: 'last_term' }, 'no election: this is the last term that an entry can hold');
       return;
     }
-    // A voter may be in a write when it is asked, and writes its vote then.
+    // Allow for two writes: a voter may be writing when the request arrives, and must then write its vote.
     this.node.becomeCandidate(timing.electionTimeout + 2 * (writeTimes.slowest?.ms ?? 0));
   }
 
   /**
-   * The leader that this node follows, in the term that it follows it in, is about to stop: elect at once. There is no
-   * pre-vote, since the others still hear the leader. Not with a log that is behind: that could only end the term, not win.
+   * Begins an election at once, because this node's current leader hands over to it. There is no pre-vote,
+   * since the others still hear the leader. A node whose log is behind ignores the request: it would end the
+   * term, and not win the next.
    */
   private takeOver({ publicKey, term, data }: PacketOf<typeof PacketType.HANDOVER>): void {
     const { leader, role } = this.node;

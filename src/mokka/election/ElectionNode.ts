@@ -15,20 +15,20 @@ export interface ElectionNode {
   readonly peers: readonly string[];
   readonly role: Role;
   readonly term: number;
-  /** The leader that it follows, or itself when it leads; null: it knows of none. */
+  /** The public key of the node's leader, which is its own if it leads; null if it knows no leader. */
   readonly leader: string | null;
-  /** The proof that its leader was elected. */
+  /** Mokka's proof that the node's leader was elected. */
   readonly proof: string | null;
   /** On a candidate: names this candidacy, among several of one term. */
   readonly candidacyNonce: number;
 
-  /** Follows no leader yet, in this term or a later one. */
+  /** Makes the node a follower without a leader, in its present term or a later one. */
   becomeFollower(term: number): void;
 
-  /** Begins an election in the next term, and waits so long for votes. */
+  /** Begins an election in the next term, with a timeout for the votes. */
   becomeCandidate(votesWithinMs: number): void;
 
-  /** This node has another register of members. */
+  /** Called when this node has adopted a new register of members. */
   membersChanged(): void;
 
   signVote(candidate: string, term: number, nonce: number): string;
@@ -39,9 +39,12 @@ export interface ElectionNode {
 
 /** Settings that all nodes of a cluster share, ms. */
 export interface ElectionTiming {
-  /** Between a leader's heartbeats. */
+  /** The interval between a leader's heartbeats, ms. */
   readonly heartbeat: number;
-  /** A follower that hears no leader for one to two of these begins an election. */
+  /**
+   * The election timeout, ms. A follower that hears no leader for one to two times this long begins an
+   * election.
+   */
   readonly electionTimeout: number;
 }
 
@@ -57,7 +60,10 @@ export interface ElectionLogger {
 /** The parts that the rules of election work with. */
 export interface ElectionParts {
   readonly node: ElectionNode;
-  /** For the rounds of reads, which are messages of the log. */
+  /**
+   * Sends `askTerm` and `inTerm`, which confirm a leader for reads. They are log messages, and not election
+   * packets.
+   */
   readonly outbox: Outbox;
   readonly store: LogStore;
   readonly members: Members;
@@ -68,11 +74,14 @@ export interface ElectionParts {
   readonly clock: Clock;
   /** Ends the time without ticks that `Election.sleep` has allowed. */
   readonly wakeTicks: () => void;
-  /** From 0, below 1. */
+  /** Returns a random number from 0 to below 1, like Math.random. */
   readonly random: () => number;
-  /** A random name of this process of the node. */
+  /** A random id of this process of the node. It changes with each restart. */
   readonly incarnation: string;
-  /** Drawn at random: who agreed with an earlier process of this node has not agreed with this one. */
+  /**
+   * The number from which pre-vote rounds count. It is random, so that a response to an earlier process of
+   * this node matches no round.
+   */
   readonly firstPreVoteRound: number;
   readonly logger: ElectionLogger;
 }

@@ -5,20 +5,24 @@ import { WRITES_IN_A_ROW, type WriteTimes } from './WriteTimes';
 const SILENT_HEARTBEATS = 1.5;
 
 /**
- * A leader's pause delays the election by half its length on average. The random part of the timeout is shorter by this many pauses.
- * The earlier of two followers draws a third of that part, so the election comes as soon as without a pause.
+ * When a leader announces a pause in its heartbeats, the random part of the election timeout shrinks by this
+ * multiple of the pause.
+ *
+ * A pause delays an election by half its length on average. The earlier of two followers waits for a third of
+ * the random part on average. So with this factor the election comes as soon as without a pause.
  */
 const PAUSE_SPREAD_FACTOR = 1.5;
 
 /**
- * When a node that does not lead begins an election. It hears a leader, and resets the timer to one to two election
- * timeouts; when the timer expires, the leader is thought to be gone.
+ * Decides when a node that does not lead begins an election. Each message of the leader resets the timer to
+ * one to two election timeouts. When the timer expires, the leader is thought to be gone.
  *
- * Three kinds of time do not count as silence of the leader, and postpone the deadline. One is a write to disk, here or at the
- * leader: a node that waits for its disk neither receives nor sends. The others are time in which this node did not get to
- * run, and a pause that an idle leader has announced. Only the time of an election depends on this, never its result.
+ * Three kinds of time do not count as silence of the leader, and postpone the deadline. One is a write to
+ * disk, here or at the leader: a node that waits for its disk neither receives nor sends. The others are time
+ * in which this node did not get to run, and a pause that an idle leader has announced. Only the time of an
+ * election depends on this, never its result.
  *
- * Times are monotonic, in ms; `leader` is whom the node follows, null: nobody.
+ * Times are monotonic, in ms. A parameter `leader` is the member that the node follows, or null.
  */
 export class ElectionTimer {
   private leaderHeardAt = -Infinity;
@@ -36,7 +40,7 @@ export class ElectionTimer {
   constructor(
     private readonly timing: ElectionTiming,
     private readonly writeTimes: WriteTimes,
-    /** From 0, below 1. */
+    /** Returns a random number from 0 to below 1, like Math.random. */
     private readonly random: () => number,
   ) {}
 
@@ -71,7 +75,10 @@ export class ElectionTimer {
     this.waitHeartbeats(2, now + this.writeTimes.of(candidate));
   }
 
-  /** The leader's process is gone for sure. Waits only until the others think so too. */
+  /**
+   * Shortens the timeout, because the leader's process is known to be gone. This node waits only until the
+   * others consider the leader silent too.
+   */
   leaderGone(now: number): void {
     this.isLeaderGone = true;
     this.pauseMs = 0;
@@ -80,26 +87,33 @@ export class ElectionTimer {
     this.electionDeadline = Math.min(this.electionDeadline, deadline);
   }
 
-  /** Waits no longer. */
+  /** Moves the election deadline to now. */
   expire(now: number): void {
     this.electionDeadline = Math.min(this.electionDeadline, now);
   }
 
-  /** This node wrote to its disk for this time. Messages that arrived meanwhile wait in the kernel, and timers are late. */
+  /**
+   * Postpones the deadline by the time for which a disk write has blocked this node. Messages that arrived
+   * meanwhile wait in the kernel, and timers are late.
+   */
   wrote(ms: number): void {
     this.leaderHeardAt += ms;
     this.electionDeadline += ms;
     this.wroteMs += ms;
   }
 
-  /** A heartbeat before the earliest time at which the timer can expire. From then on the node must not sleep. */
+  /**
+   * The time from which the node must not sleep: one heartbeat before the timer can expire at the earliest.
+   */
   get watchFrom(): number {
     if (this.isLeaderGone) return -Infinity;
     const { electionTimeout, heartbeat } = this.timing;
     return Math.min(this.electionDeadline, this.leaderHeardAt + this.pauseMs + electionTimeout) - heartbeat;
   }
 
-  /** The next tick may come after this time. */
+  /**
+   * Notes how long the node will sleep, so that the next {@link tick} does not count that time as a stall.
+   */
   sleeps(ms: number): void {
     this.sleepMs = ms;
   }
@@ -116,7 +130,8 @@ export class ElectionTimer {
     this.tickedAt = now;
     this.wroteMs = 0;
     this.leaderHeardAt = Math.min(now, this.leaderHeardAt + stalledMs);
-    // At most as long as a leader that is heard now would have it wait: one may have been heard since.
+    // Postpone the deadline to at most two election timeouts from now. A message of the leader may have reset
+    // it since the stall.
     this.electionDeadline = Math.max(
       this.electionDeadline,
       Math.min(this.electionDeadline + stalledMs, now + 2 * this.timing.electionTimeout),
@@ -126,7 +141,8 @@ export class ElectionTimer {
 
   /** Whether it is time to begin an election. */
   hasExpired(leader: string | null, now: number): boolean {
-    // Without a leader any of the others may have won, or be a voter that a candidate waits for.
+    // Without a leader, allow for the slowest disk. Any other member may have won, or be a voter that a
+    // candidate waits for.
     const patience =
       leader === null ? WRITES_IN_A_ROW * (this.writeTimes.slowest?.ms ?? 0) : this.patienceWith(leader);
     return now >= this.electionDeadline + patience;

@@ -26,7 +26,10 @@ export class Joining {
   private saidHelloAt = 0;
   /** Whether the cluster has formed already, and this node is to rejoin it. */
   private isFormed: boolean;
-  /** Heartbeats for which it still listens. They are counted, because a node that does not get to run hears nobody. */
+  /**
+   * The number of heartbeats for which this node still listens for an existing cluster. It is a count and not
+   * a deadline, because a stalled process hears nobody.
+   */
   private listensFor: number;
 
   constructor(
@@ -71,22 +74,27 @@ export class Joining {
     this.isFormed = true;
   }
 
-  /** Asks who leads. A member that waits for readmission can do no more. No decision depends on the answers. */
+  /**
+   * Sends hellos to learn who leads. A member that waits for readmission does this instead of a pre-vote. No
+   * decision depends on the responses.
+   */
   findLeader(): void {
     this.sendHellos({ round: 0, termAtLeast: 0 });
   }
 
-  /** Another says hello. */
+  /** Responds to another member's hello, unless the response could let it form a cluster wrongly. */
   answer({ publicKey, data }: PacketOf<typeof PacketType.HELLO>): void {
     const { incarnation, round } = data;
-    // The members of today may hold the log, and the one that asks may not know them. So an empty log here proves nothing.
+    // The present members may hold the log, and the sender may not know them. So an empty log here proves
+    // nothing.
     if (round > 0 && this.parts.members.haveChanged && this.store.last === null) return;
-    // Without this answer the other founders cannot form a cluster either. Nobody may be calling them.
+    // Withhold the response, so that the other founders form no cluster either. An existing cluster may be
+    // calling only this node.
     if (round > 1 && this.holdsBack) return;
     this.node.send(publicKey, PacketType.HELLO_ANSWER, { incarnation, round, leader: this.node.leader });
   }
 
-  /** Another member has answered. Answers to an earlier process of this node do not count. */
+  /** Counts a member's response to a hello. Responses to an earlier process of this node are ignored. */
   count(packet: PacketOf<typeof PacketType.HELLO_ANSWER>): void {
     const { publicKey, term, data } = packet;
     if (this.hasJoined || data.incarnation !== this.parts.incarnation) return;
@@ -126,7 +134,8 @@ export class Joining {
     this.ballot.abstainUpTo(termFloor);
     this.parts.logger.info({ event: 'formed', termFloor }, 'all members have met: the cluster is formed');
     this.node.becomeFollower(this.ballot.term);
-    // The others form the cluster at the same time. A member that still asked would end a term that began meanwhile.
+    // Delay the first election, because the others are forming the cluster too. A late hello of theirs would
+    // end a term that began meanwhile.
     this.timer.waitHeartbeats(1, this.parts.clock.now());
   }
 }
@@ -137,39 +146,42 @@ export interface HelloAnswer {
   readonly lastPosition: number;
 }
 
-/** The next action of a member without a marker. */
+/** The next action of a member that has not joined its cluster. */
 export type Decision =
   | { readonly join: 'wait' }
-  /** All get one more hello, with another {@link Forming.hello}. */
+  /** Send all members a second hello, with the new {@link Forming.hello}. */
   | { readonly join: 'next round' }
   | { readonly join: 'rejoin' }
-  /** It must not vote in a term up to `termFloor`. */
+  /** Form the cluster. This node must not vote in a term up to `termFloor`. */
   | { readonly join: 'form'; readonly termFloor: number };
 
 /**
- * Decides how a member without a marker joins (docs/consensus.md, Forming). It may be new, or may have lost its disk, and
- * cannot know which. Only answers to its own hellos count, so all that it learns is younger than its loss.
+ * Decides how a member with an empty store joins (docs/consensus.md, Forming). It may be new, or may have
+ * lost its disk, and cannot know which. Only answers to its own hellos count, so all that it learns dates
+ * from after the loss.
  *
- * - One member holds entries: a cluster exists, so rejoin it.
- * - All have answered twice and none held an entry: no entry that this member held counts towards a commit, so form the
- *   cluster. It may have voted before, in a term up to the highest that it hears of: it must not vote in those again.
+ * - If any member holds entries, a cluster exists, so rejoin it.
+ * - If all have answered twice and none held an entry, form the cluster: no entry that this member held
+ *   counts towards a commit. It may have voted before, in a term up to the highest that it hears of. It must
+ *   not vote in those terms again.
  *
- * One round of answers is not enough, since they are of different moments. Example, of five members: A leads and sends
- * an entry. C has it, answers A, and loses its disk; C is this member now. B, D and E hold no entry and say so. Then D
- * gets the entry, and A commits it: it counts A, C and D. Then A loses its disk too, and says that it holds no entry. C
- * would form a cluster, and elect with B and E a leader without the committed entry.
+ * One round of answers is not enough, since they are given at different moments. Example, of five members: A
+ * leads and sends an entry. C has it, answers A, and loses its disk; C is this member now. B, D and E hold no
+ * entry and say so. Then D gets the entry, and A commits it: it counts A, C and D. Then A loses its disk too,
+ * and says that it holds no entry. C would form a cluster, and elect with B and E a leader without the
+ * committed entry.
  *
- * So a second round is asked when the first is complete, and its hellos name a term: who holds no entry leaves all earlier
- * terms before it answers. Two rounds are enough where fewer members than a majority lose their disks. Say this member,
- * before its loss, was counted for an entry of term t:
+ * So a second round follows when the first is complete, and its hellos name a term. A member without entries
+ * leaves all earlier terms before it answers. Two rounds are enough if fewer members than a majority lose
+ * their disks. Say this member, before its loss, was counted for an entry of term t:
  *
- * - The leader of t had the entry on disk, and its voters had all voted, before this process began. One of the voters
- *   kept its disk, so the first round names t or a later term.
- * - The leader lost its disk before it answered in the first round: else its answer had shown the entry. So all that it
- *   ever counted, it had counted before the second round began.
- * - One that it counted kept its disk, so its answer in the second round shows the entry. Or it was yet to be counted, by
- *   a message of the leader that came late: then it was a voter, and its answer in the second round took it out of term t
- *   before it had the entry.
+ * - The leader of t had the entry on disk, and its voters had all voted, before this process began. One of
+ *   the voters kept its disk, so the first round names t or a later term.
+ * - The leader lost its disk before it answered in the first round, or its answer would have shown the entry.
+ *   So it had counted all its replicas before the second round began.
+ * - One of the counted members kept its disk, so its answer in the second round shows the entry. Or that
+ *   member was yet to be counted, by a message of the leader that came late. Then it was a voter, and its
+ *   answer in the second round took it out of term t before it had the entry.
  */
 export class Forming {
   private first: ReadonlyMap<string, HelloAnswer> | null = null;
@@ -212,10 +224,11 @@ function highestTerm(members: ReadonlyMap<string, HelloAnswer>): number {
 }
 
 /**
- * Callers whose keys this node does not know, and that name its founders and an identity. They may be members that were added
- * since this node's cluster.json was written.
+ * Tracks connections from nodes with unknown keys, which name this node's founders and a cluster identity.
+ * They may be members that were added since this node's cluster.json was written.
  *
- * Anybody who reaches the port can make that claim. So it only keeps an empty node from forming a cluster, and `info` reports it.
+ * Anybody who reaches the port can make that claim. So it only keeps an empty node from forming a cluster,
+ * and `info` reports it.
  */
 export class Strangers {
   private calledAt = -Infinity;
@@ -229,12 +242,12 @@ export class Strangers {
     else this.calledAt = this.clock.now();
   }
 
-  /** Whether one has called lately that may be of this node's cluster. */
+  /** Whether an unknown node that may belong to this node's cluster has connected lately. */
   get areCalling(): boolean {
     return this.clock.now() - this.calledAt < STRANGER_CALL_MS;
   }
 
-  /** Whether one has called lately that is of another cluster with the same founders. */
+  /** Whether an unknown node of another cluster with the same founders has connected lately. */
   get areForeign(): boolean {
     return this.clock.now() - this.foreignAt < STRANGER_CALL_MS;
   }

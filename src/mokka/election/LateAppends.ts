@@ -7,9 +7,9 @@ import { Deque } from '../../collections/Deque';
  * So the clock of this class stops when the node's ticks do.
  */
 export class LateAppends {
-  /** When each waiting append began, by this clock. */
+  /** When each waiting append began, by {@link clock}. */
   private readonly beganAt = new Deque<number>();
-  /** Since when the first of them is the first, by this clock. */
+  /** When the oldest waiting append became the oldest, by {@link clock}. */
   private firstSince = 0;
   private tickedAt = 0;
   private clockAtTick = 0;
@@ -22,7 +22,7 @@ export class LateAppends {
     this.tickedAt = now;
   }
 
-  /** The call of an append has returned after this time. */
+  /** Begins to time an append whose call has returned after `callMs`, but which is not on disk yet. */
   returned(callMs: number, now: number): void {
     this.tick(now);
     if (this.beganAt.length === 0) this.firstSince = this.clockAtTick;

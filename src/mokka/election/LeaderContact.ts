@@ -4,27 +4,30 @@ import { counts, quorumValue, type Voters } from '../members/Members';
 interface Heard {
   readonly incarnation: string;
   heardAt: number;
-  /** The highest round that it answered. */
+  /** The highest round that the follower's process has answered. */
   readonly round: number;
-  /** Whether it was a voter then; no process ceases to be one. */
+  /** Whether the follower's process has answered as a voter. Once true, this stays true for that process. */
   voter: boolean;
 }
 
-/** Waits until a quorum has answered a round. */
+/** A request to confirm that this node still leads. It waits until a quorum has answered `round`. */
 interface Confirmation {
   readonly round: number;
-  /** A voter that counts without an answer. */
+  /**
+   * The follower that requested the confirmation, if its request counts as its answer: see
+   * {@link LeaderContact.confirm}.
+   */
   readonly asker: string | null;
   readonly done: (leads: boolean) => void;
 }
 
 /**
- * A leader's view of its followers: whether it still has a quorum (check-quorum, Raft dissertation, 6.2), and which rounds
- * a quorum has answered (ReadIndex, 6.4). Times are monotonic, in ms.
+ * A leader's view of its followers: whether it still has a quorum (check-quorum, Raft dissertation, 6.2), and
+ * which rounds a quorum has answered (ReadIndex, 6.4). Times are monotonic, in ms.
  *
- * An answer counts only for the process of the follower that sent it. Example: a process was a voter when it answered a round,
- * then its disk is lost; that says nothing about the next process. A late answer of the earlier one, after the next one's
- * first, is still true of the rounds that it names, so it does no harm.
+ * An answer counts only for the process of the follower that sent it. For example, a follower may answer as a
+ * voter, and then restart without its disk. An answer of the old process may arrive after the first answer of
+ * the new one. That does no harm, because it is still true of the rounds that it names.
  */
 export class LeaderContact {
   private readonly peers = new Map<string, Heard>();
@@ -38,7 +41,7 @@ export class LeaderContact {
     private since: number,
   ) {}
 
-  /** Number of the next round. */
+  /** Begins the next round, and returns its number. */
   beginRound(): number {
     return ++this.lastRound;
   }
@@ -66,8 +69,11 @@ export class LeaderContact {
   }
 
   /**
-   * The process of a follower that answered last answered something else of this leader's term. That may be its first answer as a
-   * voter. The leader may then promote it before the next heartbeat, and need it for a quorum.
+   * Notes a follower's response to an append of this term. It counts only if it comes from the process that
+   * last answered a round.
+   *
+   * It may be the follower's first response as a voter. The leader may then promote the follower before the
+   * next heartbeat, and need it for a quorum.
    */
   heardOtherwise(
     peer: string,
@@ -102,8 +108,8 @@ export class LeaderContact {
    * Calls `done(true)` once a quorum has answered a round that begins after this call, `done(false)` when the
    * leadership ends first. Returns whether a round must be begun for it.
    *
-   * @param asker a follower that had its disk and was in this term when it asked for this confirmation. Its reads began before
-   * that, so for them its request is as good as an answer. It proves nothing for any other read.
+   * @param asker a follower that was a voter in this term when it requested this confirmation. Its reads
+   * began before that, so for them its request is as good as an answer. It proves nothing for any other read.
    */
   confirm(done: (leads: boolean) => void, asker: string | null = null): boolean {
     const confirmation = { round: this.lastRound + 1, asker, done };

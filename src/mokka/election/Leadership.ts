@@ -9,25 +9,32 @@ import { WRITES_IN_A_ROW } from './WriteTimes';
 /** A leader steps down when it has not heard a quorum for this many election timeouts. */
 const QUORUM_TIMEOUTS = 2;
 
-/** With fewer heartbeats in an election timeout, a pause would leave too little of the timeout's random part. */
+/**
+ * An idle leader skips heartbeats only if the election timeout is at least this many heartbeats long.
+ * Otherwise a pause would leave too little of the timeout's random part.
+ */
 const PAUSE_TIMEOUT_HEARTBEATS_MIN = 4;
 
 /**
- * Keeps a leader in office: heartbeats in numbered rounds, and check-quorum (Raft dissertation, 6.2). Each term has a
- * Leadership of its own. Times are monotonic, in ms.
+ * Keeps a leader in office: heartbeats in numbered rounds, and check-quorum (Raft dissertation, 6.2). Each
+ * term has a Leadership of its own. Times are monotonic, in ms.
  *
- * Heartbeats are most of an idle cluster's CPU. So an idle leader leaves out every second one while all followers answer. It announces
- * each such pause, and followers do not count it as silence.
+ * Heartbeats are most of an idle cluster's CPU. So an idle leader leaves out every second one while all
+ * followers answer. It announces each such pause, and followers do not count it as silence.
  *
- * A read needs a round too, but no heartbeats. Its round is a small `askTerm` to the followers that made the last quorum. If the
- * read waits for a whole tick, all are asked. Those that answer first are then the last quorum, as after each round of heartbeats.
+ * A read needs a round too, but no heartbeats. Its round is a small `askTerm` to the followers that made the
+ * last quorum. If the read waits for a whole tick, `askTerm` is sent to all followers. Those that answer
+ * first are then the last quorum, as after each round of heartbeats.
  */
 export class Leadership {
   readonly contact: LeaderContact;
   private heartbeatDueAt = -Infinity;
   /** The end of the log, and when a round of heartbeats first found it there. */
   private logEnd = { index: -1, at: 0 };
-  /** The followers that have answered since the last round, and know pauses. */
+  /**
+   * The followers that have answered since the last round of heartbeats, and whose release supports announced
+   * pauses.
+   */
   private readonly mayWait = new Set<string>();
   private lastRoundToAll = 0;
   /** The round that the oldest confirmation waited for at the last tick; null: none waited. */
@@ -85,7 +92,10 @@ export class Leadership {
     if (this.contact.wantsRound) this.ask(this.contact.nextToAsk, now);
   }
 
-  /** See {@link LeaderContact.confirm}. */
+  /**
+   * Confirms that this node still leads, as {@link LeaderContact.confirm} describes, and begins a round if
+   * one is needed.
+   */
   confirm(done: (leads: boolean) => void, asker: string | null, now: number): void {
     if (!this.contact.confirm(done, asker)) return;
     this.ask(this.contact.nextToAsk, now);
@@ -119,8 +129,11 @@ export class Leadership {
   }
 
   /**
-   * A leader goes on while another thread waits for its disk, and its followers can commit without it. So it is in no hurry. But its
-   * next vote or trim would stop it, and each commit needs all followers of a quorum.
+   * Whether a sync has hung for so long that this leader should step down.
+   *
+   * The limit is generous, because the leader keeps running while another thread waits for the disk, and its
+   * followers can commit without it. But its next write of a vote or trim would block it, and each commit
+   * needs a quorum of followers alone.
    */
   private hasHangingDisk(now: number): boolean {
     const { lateAppends, writeTimes, timing, members } = this.parts;

@@ -3,12 +3,16 @@ import { MEMBER_REPORT_MS } from '../../limits/reads';
 import { PAIRS } from '../members/ClusterLevel';
 import type { SenderState } from '../messages/ElectionPacket';
 
-/** For earlier releases: those that do not report their version, by their version of the protocol. Each speaks another one. */
+/**
+ * For earlier releases: the releases that do not report their version, by the protocol version that
+ * identifies each.
+ */
 const SILENT_RELEASES: ReadonlyMap<number | null, string> = new Map([[7, '0.2.0']]);
 
 /**
- * The latest reports of the other members, about themselves and about a leader. `info` and `status` show them. No rule of
- * consensus depends on them. Times are monotonic, in ms. Of reports older than MEMBER_REPORT_MS only the programs still count.
+ * The latest reports of the other members, about themselves and about a leader. `info` and `status` show
+ * them. No rule of consensus depends on them. Times are monotonic, in ms. Reports of votes and leaders expire
+ * after MEMBER_REPORT_MS. Those of a member's release and store do not.
  */
 export class MemberReports {
   private readonly votes = new Map<string, { readonly at: number; readonly mayVote: boolean }>();
@@ -24,7 +28,10 @@ export class MemberReports {
     this.votes.set(member, { at: now, mayVote });
   }
 
-  /** A member described itself, on a link with this version of the protocol; null: the link is gone. */
+  /**
+   * Records a member's release, and the features that its store lacks. `protocolVersion` is that of its link,
+   * or null if the link is gone.
+   */
   program(
     member: string,
     { version, savesNoMembers, keepsNoPairs, keepsNoRuns }: SenderState,
@@ -64,12 +71,15 @@ export class MemberReports {
     );
   }
 
-  /** When a member's last packet came. Each one reports whether it may vote. */
+  /** When a member's last election packet came. Every such packet updates `votes`. */
   heardAt(member: string): number {
     return this.votes.get(member)?.at ?? -Infinity;
   }
 
-  /** A leader that another member hears, or is. */
+  /**
+   * The leader that another member has reported lately, which may be that member itself; null if there is
+   * none.
+   */
   leaderOfOthers(now: number): { readonly publicKey: string; readonly heardBy: string } | null {
     return this.leader !== null && isRecent(this.leader.at, now) ? this.leader : null;
   }

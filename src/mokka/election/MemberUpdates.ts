@@ -34,7 +34,7 @@ export class MemberUpdates {
     if (compareRegisters(versionOf(data), this.members.version) < 0) this.sendTo(publicKey);
   }
 
-  /** A member sent a packet. */
+  /** Compares the version of the register in a member's packet with this node's, and acts on a difference. */
   heard(packet: ElectionPacket): void {
     const { publicKey, term, data } = packet;
     this.sendIfOutdated(packet);
@@ -52,13 +52,14 @@ export class MemberUpdates {
   receive({ term, data: { register } }: PacketOf<typeof PacketType.MEMBERS>): void {
     if (register.term > term) throw new ProtocolError(`members of term ${register.term} in term ${term}`);
     if (!this.members.canChange) return;
-    // After a long way this node reaches the term in steps.
+    // A node that is many terms behind needs several packets to reach the register's term.
     if (register.term > this.node.term) return;
     if (this.parts.store.membership === 'none' || compareRegisters(register, this.members.version) <= 0)
       return;
     // A leader's register is that of its own term, which nobody else writes.
     if (this.node.role === 'leader') return;
-    // Another has won this term, or its voters do not vote for an older register.
+    // This candidacy cannot succeed: another node has won the term, or the voters refuse a candidate with an
+    // older register.
     if (this.node.role === 'candidate') this.node.becomeFollower(this.node.term);
     this.adopt(register);
   }
@@ -69,13 +70,13 @@ export class MemberUpdates {
     if (this.members.register !== null) this.rewriteInTerm();
   }
 
-  /** On a leader: saves other members, and sends them to all. */
+  /** On a leader: saves a register with these members, and sends it to all peers. */
   change({ members, nextNumber }: NextMembers): void {
     const { register } = this.members;
     if (register === null) return;
     const before = this.members.peers;
     this.adopt({ ...register, members: [...members], nextNumber, version: register.version + 1 });
-    // A removed member learns that it is none any more.
+    // Send it to the former peers too, so that a removed member learns of its removal.
     for (const peer of new Set([...before, ...this.members.peers])) this.sendTo(peer);
   }
 

@@ -28,7 +28,7 @@ export class PreVote {
     this.round = firstPreVoteRound;
   }
 
-  /** Asks all members. */
+  /** Begins a round: sends a pre-vote request to all peers. */
   begin(now: number): void {
     const { node } = this;
     this.current = { begunAt: now, agreed: new Set([node.publicKey]) };
@@ -41,12 +41,12 @@ export class PreVote {
     this.current = null;
   }
 
-  /** This node wrote to its disk for this time. */
+  /** Excludes the duration of a disk write from the age of the current round. */
   wrote(ms: number): void {
     if (this.current !== null) this.current.begunAt += ms;
   }
 
-  /** Another member asks. */
+  /** Responds to another member's pre-vote request. */
   answer(packet: PacketOf<typeof PacketType.PRE_VOTE>, now: number): void {
     const { publicKey: from, term, data } = packet;
     const { leader, role } = this.node;
@@ -62,13 +62,13 @@ export class PreVote {
       this.current = null;
       this.timer.deferTo(from, now);
     } else if (isOpen && !isUpToDate && this.current === null) {
-      // It cannot win against this node's log, but this node can.
+      // The sender's log is behind this node's, so this node should be the candidate.
       this.timer.expire(now);
     }
     this.node.send(from, PacketType.PRE_VOTED, { round: data.round, agrees, leader });
   }
 
-  /** Another member has answered. */
+  /** Counts a member's response to this node's pre-vote request. */
   count({ publicKey, data }: PacketOf<typeof PacketType.PRE_VOTED>): void {
     if (!counts(this.members, publicKey, { voter: data.votes })) return;
     if (data.agrees && data.round === this.round) this.current?.agreed.add(publicKey);
@@ -79,7 +79,10 @@ export class PreVote {
     return this.current !== null && this.current.agreed.size >= this.members.quorum;
   }
 
-  /** Of two that ask at the same time with equal logs, the one with the lower key goes first: else both split the votes. */
+  /**
+   * Whether this node wins the tie against a member whose pre-vote runs at the same time. With equal logs,
+   * the lower key goes first. Otherwise both would become candidates, and split the votes.
+   */
   private goesBefore(other: string, otherLog: LogEnd, now: number): boolean {
     if (this.current === null || now - this.current.begunAt > this.heartbeat) return false;
     return this.ballot.compareLog(otherLog) === 0 && this.node.publicKey < other;

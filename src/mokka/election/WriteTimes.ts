@@ -1,12 +1,16 @@
 import { SLOW_WRITE_MS_MAX, WRITE_TIME_REMEMBERED_MS, WRITE_TIMES_REMEMBERED } from '../../limits/disk';
 
 /**
- * A node may wait for its disk this often before its next packet leaves. Replacing the marker takes two syncs, and an append may
- * follow. Once the members have changed, every term begins so: on the leader, and then on its followers.
+ * The number of consecutive syncs that can delay a node's next packet. Replacing the store's marker file
+ * takes two syncs, and an append may follow. Once the members have changed, every term begins with those
+ * three: on the leader, and then on its followers.
  */
 export const WRITES_IN_A_ROW = 3;
 
-/** Shorter writes cannot delay a heartbeat past the election timeout, even in a row. */
+/**
+ * The duration below which a disk write is ignored, ms. Even WRITES_IN_A_ROW such writes cannot delay a
+ * heartbeat past the election timeout.
+ */
 export function quickWriteMs(timing: {
   readonly heartbeat: number;
   readonly electionTimeout: number;
