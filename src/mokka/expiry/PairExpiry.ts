@@ -9,13 +9,13 @@ import { isRenewable, type PairTtl } from '../pairs/PairIndex';
 import { QuorumTime } from './QuorumTime';
 import { Timers } from './Timers';
 
-/** The times by which pairs expire. */
+/** The clocks by which pairs expire. */
 export interface ExpiryClocks {
-  /** Monotonic. */
+  /** A monotonic clock. */
   readonly clock: Clock;
   /** On a leader: when a quorum was last heard, monotonic ms. */
   readonly quorumHeardAt: () => number;
-  /** See `ClockJumps.trustedTime`. */
+  /** The cluster's time, ms since 1970; null while it is not trusted: see `ClockJumps.trustedTime`. */
   readonly trustedTime: () => number | null;
 }
 
@@ -25,7 +25,10 @@ export interface PairExpiryParts extends ExpiryClocks {
   readonly wallClock: Clock;
   readonly committed: Pick<CommittedPairs, 'index'>;
   readonly pairs: Pick<LeaderPairs, 'isKnown' | 'logNumberOf'>;
-  /** Makes the leader's next entry, unless the disks have no room for it. Returns whether it did. */
+  /**
+   * Stages the delete of an expired pair as the leader's next entry, unless the disks have no room for it.
+   * Returns whether it did.
+   */
   readonly stageExpiry: (key: Buffer) => boolean;
 }
 
@@ -37,11 +40,14 @@ export class PairExpiry {
   private readonly renewable = new Timers();
   private readonly dated = new Timers();
   private readonly time: QuorumTime;
-  /** The quorum's time at the tick before the last. The renewals that came until then have been read since. */
+  /**
+   * The {@link QuorumTime} up to which renewable pairs may expire. It lags by one tick, so that all renewals
+   * that arrived until then have been read.
+   */
   private readUntil = 0;
-  /** The pairs of earlier terms get their timers from this key on; null: all have one. */
+  /** The key of the next pair of earlier terms that needs a timer; null once all have one. */
   private unstartedFrom: string | null = '';
-  /** How many expiries the last step has left unused. */
+  /** The budget of the rate limit: how many expiries may still be appended. */
   private allowance = 0;
   private steppedAt = -Infinity;
   /** Whether a due pair has been left for the next step. */
@@ -55,7 +61,7 @@ export class PairExpiry {
     return this.isBehind || this.isStarting || this.renewable.dueBy(this.time.confirmed) !== undefined;
   }
 
-  /** A put or delete of this key was indexed. */
+  /** Replaces or removes a key's timer, after a put or delete of that key was indexed. */
   changed(keyText: string): void {
     const { committed, pairs } = this.parts;
     if (!pairs.isKnown) return;
@@ -102,7 +108,11 @@ export class PairExpiry {
     return this.unstartedFrom !== null && this.parts.committed.index.ttls.size > 0;
   }
 
-  /** This leader may have dated a put by a clock that is minutes behind the cluster's. So both must have reached its end. */
+  /**
+   * The time by which pairs with a long TTL expire: the earlier of the cluster's time and this leader's
+   * clock. The leader may have dated a put by a clock that is minutes behind the cluster's. By the cluster's
+   * time alone, that pair would expire too soon.
+   */
   private get date(): number {
     const { trustedTime, wallClock } = this.parts;
     return Math.min(trustedTime() ?? -Infinity, wallClock.now());
@@ -131,7 +141,10 @@ export class PairExpiry {
     return 'renewed';
   }
 
-  /** In steps, so that a leader with a million such pairs goes on sending heartbeats. */
+  /**
+   * Starts the timers of some pairs of earlier terms. It works in steps, so that a leader with a million such
+   * pairs goes on sending heartbeats.
+   */
   private startEarlierPairs(): void {
     const { committed, limits } = this.parts;
     if (this.unstartedFrom === null) return;

@@ -1,8 +1,8 @@
 import type { Clock } from '../context';
 
 /**
- * The time in which a leader ran and had a quorum, ms. Only in that time can a holder renew its pair. It is never faster than the
- * monotonic clock.
+ * A clock that runs only while a leader runs and has a quorum, ms. Only in that time can a client renew its
+ * pair. It is never faster than the monotonic clock.
  */
 export class QuorumTime {
   /** The time at the last {@link advance} that found a new answer of a quorum. Only this class sets it. */
@@ -10,7 +10,7 @@ export class QuorumTime {
   private confirmedAt = -Infinity;
   private heardAt = -Infinity;
 
-  /** @param gapMsMax see QUORUM_GAP_MS_MAX */
+  /** @param gapMsMax the most time that counts between two responses of a quorum: see QUORUM_GAP_MS_MAX */
   constructor(
     private readonly clock: Clock,
     private readonly gapMsMax: number,
