@@ -5,7 +5,7 @@ import type { LocalLog } from './LocalLog';
 /** The state that conditions are checked against. */
 export interface CheckedState {
   readonly lastLogNumber: number;
-  /** The log number of its floor. */
+  /** The log number of the floor. */
   readonly floor: number;
   /** The log number of a key's pair; 0 if there is none. */
   pairOf(key: Buffer): number;
@@ -13,16 +13,19 @@ export interface CheckedState {
   unsearchedLogOf(key: Buffer): number;
 }
 
-/** A condition that does not hold, and the number that shows it. */
+/**
+ * A condition that does not hold. `lastLogNumber` is the log number that contradicts it: that of the pair, a
+ * later log, the floor or the last log.
+ */
 export interface UnmetAt extends Unmet {
   readonly lastLogNumber: number;
 }
 
 /** The search for a log of a key after a condition's number. */
 interface KeySearch {
-  /** The key has no such log before this index. */
+  /** The index at which the search continues. No earlier entry matches. */
   from: number;
-  /** The number of such a log; 0 while none is found. */
+  /** The number of a log of the key after the condition's number; 0 while none is found. */
   found: number;
 }
 
@@ -42,7 +45,10 @@ export class ConditionSearch {
         this.searches.set(condition, { from: log.indexOfCommitted(condition.logNumber + 1), found: 0 });
   }
 
-  /** Searches on, up to a written index. Returns whether the search has reached it. No entry up to there may be replaced later. */
+  /**
+   * Continues the search up to `to`, an index in the store. Returns whether the search has reached it. No
+   * entry up to there may be replaced later.
+   */
   step(to: number): boolean {
     const { log } = this;
     let left = KEY_STEPS_A_TURN;
@@ -53,7 +59,8 @@ export class ConditionSearch {
         if (typeof next !== 'number' && next.index <= to && next.logNumber > logNumber)
           search.found = next.logNumber;
         search.from = Math.min(typeof next === 'number' ? next : next.index + 1, to + 1);
-        // The step that reaches the end is free. Otherwise many conditions could never be up to date at once.
+        // A step that reaches `to` does not count towards the limit. Otherwise many conditions could never be
+        // up to date at once.
         if (search.from <= to && --left === 0) return false;
       }
     return true;

@@ -59,9 +59,9 @@ export type ReadableLog = Readonly<
  * `writtenIndex` is the index of the store's last entry, and `savedIndex` may be lower.
  */
 export class LocalLog {
-  /** Index up to which entries are known to be committed. Only this class sets it, and the next field. */
+  /** Index up to which entries are known to be committed. Only this class sets it. */
   commitIndex: number;
-  /** The number of the last committed log. */
+  /** The number of the last committed log. Only this class sets it. */
   committedLogNumber: number;
   /** Index up to which the store has reported entries to be on disk. Only this class sets it. */
   savedIndex: number;
@@ -76,7 +76,10 @@ export class LocalLog {
   private stagedBytes = 0;
   private readonly uncommitted = new UncommittedBytes();
   private readonly trims = new PendingTrims();
-  /** Counts replacements. A save callback from before a replacement must not mark the new entries as saved. */
+  /**
+   * Counts how often a leader's entries have replaced entries of this log. A save callback from before a
+   * replacement must not mark the new entries as saved.
+   */
   private replacements = 0;
   /** The number of appends that the store has not reported yet. */
   private unreported = 0;
@@ -268,7 +271,10 @@ export class LocalLog {
     return entries;
   }
 
-  /** Returns an index from the floor on, or the end of the run that it is inside. */
+  /**
+   * If an index is inside a run, returns the run's last index; otherwise the index itself. It must not be
+   * below the floor.
+   */
   runEndAt(index: number): number {
     const next = this.level < TRANSACTIONS.level || index >= this.lastIndex ? null : this.entryAt(index + 1);
     return next !== null && continuesRun(next) ? runEnd(next) : index;
@@ -314,7 +320,10 @@ export class LocalLog {
     return entry;
   }
 
-  /** See {@link WatchedKeys.watch}. */
+  /**
+   * Returns whether the last log of a push's key is known, and begins a search if not: see
+   * {@link WatchedKeys.watch}.
+   */
   watchKey(payload: Buffer, isNext: boolean): boolean {
     return this.watchedKeys.watch(payload, this.staged, isNext);
   }
@@ -454,7 +463,7 @@ export class LocalLog {
   trim(searchedTo: number): void {
     const floor = this.trims.committedTo(Math.min(searchedTo, this.commitIndex));
     if (floor === null) return;
-    // The preparation takes several steps. The next tick continues it.
+    // Preparing the receipts takes several steps. The next tick continues it.
     if (floor.index > this.floor.index && this.store.receipts?.prepare(floor) === false) return;
     this.learnIdentity();
     this.trims.done(floor);
@@ -462,13 +471,15 @@ export class LocalLog {
     if (this.store.commitIndex < floor.index) this.store.append([], this.commitIndex);
     this.store.trimTo(floor);
     this.recent.trimTo(floor.index);
-    // Without receipts, the pushes of trimmed entries are forgotten. The pushes of the other entries are read back in
-    // steps.
+    // Without receipts, the pushes of trimmed entries can no longer be recognised. The pushes of the other
+    // entries are read back in steps.
     if (this.store.receipts === undefined)
       this.pushes.restart(this.lastIndex + 1, firstRemembered(this.store));
   }
 
-  /** Raises commitIndex, inside a run to its end. Returns whether it rose. */
+  /**
+   * Raises commitIndex to an index, or to the end of the run that the index is in. Returns whether it rose.
+   */
   commitTo(index: number): boolean {
     if (index <= this.commitIndex) return false;
     const entry = this.entryAt(index);
@@ -529,7 +540,7 @@ export class LocalLog {
 
   /** Remembers a leader's entries, and returns them as they are kept in memory. */
   private keep(entries: readonly Entry[]): readonly Entry[] {
-    // They may come before the heartbeat that has the level.
+    // Entries of a new feature may arrive before the heartbeat that reports its level.
     if (this.level < TRANSACTIONS.level && entries.some(isRunOrTtl))
       saveLevel(this.store, TRANSACTIONS.level);
     if (this.level < PAIRS.level && entries.some(isPairEntry)) saveLevel(this.store, PAIRS.level);

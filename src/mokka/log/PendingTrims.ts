@@ -15,16 +15,16 @@ interface PointedLog {
 
 /** The trims in a log that are not carried out yet. A trim is carried out after it is committed (see LocalLog.trim). */
 export class PendingTrims {
-  /** A trim that is read back twice is here twice, which does no harm. */
+  /** The pending trims. A trim that is read back twice is here twice, which does no harm. */
   private list: PendingTrim[] = [];
 
-  /** The highest index that one of them trims; 0 if there are none. */
+  /** The highest index that a pending trim removes; 0 if none is pending. */
   get highest(): number {
     // Not `Math.max(...list)`: a leader may have sent more trims than a call can have arguments.
     return this.list.reduce((highest, { floor }) => Math.max(highest, floor.index), 0);
   }
 
-  /** The number of the highest log that one of them trims; 0 if there are none. */
+  /** The highest log number that a pending trim removes; 0 if none is pending. */
   get highestLogNumber(): number {
     return this.list.reduce((highest, { floor }) => Math.max(highest, floor.logNumber), 0);
   }
@@ -73,7 +73,8 @@ export class PendingTrims {
   /**
    * Returns the cluster's identity from a trim up to an index; null if there is none.
    *
-   * @param ending of the identity. Trims of other clusters, from before a restore, have another one.
+   * @param ending a suffix that the identity must have. It excludes the trims of other clusters, from before
+   * a restore.
    */
   identityTo(index: number, ending = ''): string | null {
     const isOfCluster = (trim: PendingTrim): boolean => trim.index <= index && trim.identity.endsWith(ending);

@@ -47,8 +47,8 @@ export class RecentEntries implements EntryMemory {
   }
 
   /**
-   * Adds received entries after the last one, and returns them as they are kept. A caller that continues with these keeps
-   * no much larger buffer in memory.
+   * Adds received entries after the last one, and returns them, or their copies. The caller should continue
+   * with the result, so that it does not keep a much larger buffer in memory.
    */
   addReceived(entries: readonly Entry[]): readonly Entry[] {
     const kept = fillTheirMemory(entries) ? entries : entries.map((entry) => this.copyOf(entry));
@@ -84,19 +84,19 @@ export class RecentEntries implements EntryMemory {
     return found;
   }
 
-  /** Forgets the entries from an index on. */
+  /** Removes the entries from an index on. */
   truncateFrom(from: number): void {
     while (this.entries.length > 0 && this.first + this.entries.length > from)
       this.bytes -= this.entries.pop()?.bytes.length ?? 0;
   }
 
-  /** Forgets the entries up to an index. */
+  /** Removes the entries up to an index. */
   trimTo(index: number): void {
     for (; this.entries.length > 0 && this.first <= index; this.first++)
       this.bytes -= this.entries.shift()?.bytes.length ?? 0;
   }
 
-  /** Forgets the oldest entries until the rest is within the limits, but no entry after `through`. */
+  /** Evicts the oldest entries until the rest is within the limits, but no entry after `through`. */
   shrink(through: number): void {
     while (this.bytes > RECENT_BYTES_MAX || this.entries.length > this.limits.RECENT_ENTRIES_MAX) {
       if (this.first > through) break;

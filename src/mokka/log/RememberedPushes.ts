@@ -4,15 +4,15 @@ import type { PushId } from '../../entry/payload';
 /** A session that has pushes in the window. */
 interface Session {
   readonly name: string;
-  /** Makes its nonces differ from those of other sessions in the hash table. */
+  /** Mixed into the hash of each nonce, so that equal nonces of different sessions do not collide. */
   readonly salt: number;
-  /** The number of its pushes in the window. */
+  /** The number of the session's pushes in the window. */
   count: number;
-  /** None of its pushes is below this index. */
+  /** A lower bound of the indexes of the session's pushes. */
   notBelow: number;
   /**
-   * None of its pushes has a nonce above `highest` or below `lowest`. So most unknown pushes are recognised without a
-   * search.
+   * No push of the session has a nonce above `highest` or below `lowest`. So most unknown pushes are
+   * recognised without a search.
    */
   highest: number;
   lowest: number;
@@ -31,14 +31,20 @@ interface Generation {
   next: number;
 }
 
-/** The fractional part of the golden ratio, of 2^32: multiples of it lie far apart. */
+/**
+ * The multiplier for hashing: 2^32 times the fractional part of the golden ratio. Its multiples lie far
+ * apart.
+ */
 const SPREAD = 0x9e3779b1;
 const TWO_TO_32 = 2 ** 32;
 
 const FREE = 0;
 const NONE = -1;
 
-/** Generations in a window. One more is needed, since a window may begin and end within a generation. */
+/**
+ * The number of generations in a window. There is one more table than this, since a window may begin and end
+ * within a generation.
+ */
 const GENERATIONS = 8;
 
 /**
@@ -90,8 +96,9 @@ export class RememberedPushes {
   }
 
   /**
-   * Forgets all pushes, and continues with the entry at an index. `oldest`: the lowest index that {@link addOlder} may
-   * ever reach.
+   * Removes all pushes, and continues with the entry at an index.
+   *
+   * @param oldest the lowest index that {@link addOlder} may ever reach
    */
   restart(index: number, oldest: number): void {
     while (this.first < this.next) this.forget(this.first++);
@@ -100,8 +107,8 @@ export class RememberedPushes {
   }
 
   /**
-   * Adds the push that made the entry after the last one, or null if no push made it. If the window is full, its oldest
-   * push is forgotten.
+   * Adds the push that made the entry after the last one, or null if no push made it. If the window is full,
+   * its oldest push is evicted.
    */
   add(index: number, id: PushId | null): void {
     if (this.next - this.first === this.window) this.forget(this.first++);
@@ -129,7 +136,7 @@ export class RememberedPushes {
     this.generationOf(this.numberAt(index)).number = NONE;
   }
 
-  /** Forgets the pushes from an index on. */
+  /** Removes the pushes from an index on. */
   truncateFrom(from: number): void {
     while (this.next > from && this.next > this.first) this.forget(--this.next);
     if (this.next > from) this.moveTo(from);
@@ -154,8 +161,9 @@ export class RememberedPushes {
   /**
    * Whether a push that {@link find} does not find is certainly not in the log.
    *
-   * @param since an index that was in the log before the push was first made. If it is null, only the order of nonces
-   * can show this: a nonce below all remembered ones of its session may belong to a forgotten entry.
+   * @param since an index that was in the log before the push was first made. If it is null, only the order
+   * of nonces can show this: a nonce below all remembered ones of its session may belong to an entry before
+   * the window.
    */
   wouldKnow(id: PushId, since: number | null): boolean {
     if (this.first === 1) return true;

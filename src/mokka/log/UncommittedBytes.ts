@@ -2,9 +2,9 @@ import { Deque } from '../../collections/Deque';
 
 /** Counts the bytes of the entries that a leader has made and that are not committed yet. */
 export class UncommittedBytes {
-  /** The size of each such entry, in order. */
+  /** The size of each uncommitted entry, in order. */
   private readonly sizes = new Deque<number>();
-  /** The index of the first such entry. */
+  /** The index of the first uncommitted entry. */
   private first = 1;
   private sum = 0;
 

@@ -118,7 +118,8 @@ export class WatchedKeys {
 
   private evict(isNext: boolean): boolean {
     if (this.watched.size < WATCHED_KEYS_MAX) return true;
-    // A watch is dropped too if no push has asked for it between two of these loops, because its push may have ended.
+    // A watch is dropped too if no push has used it between two of these loops, because its push may have
+    // ended.
     for (const watch of this.watched.values())
       if (watch.isEvictable) this.watched.delete(watch.keyText);
       else watch.isEvictable = true;
