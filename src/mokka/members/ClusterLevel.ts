@@ -11,7 +11,9 @@ export interface Feature {
   readonly name: string;
   /** The cluster's level that the first use of the feature needs: 1, 2, 3, … */
   readonly level: number;
-  /** The protocol version that a node must support for it. No earlier release supports that version. */
+  /**
+   * The protocol version that a node must support for the feature. No earlier release supports that version.
+   */
   readonly protocolVersion: number;
 }
 
@@ -24,7 +26,7 @@ export const CHANGING_MEMBERS: Feature = {
 
 /** A feature with entries of a new kind, which a program's own store may be unable to keep. */
 export interface StoredFeature extends Feature {
-  /** The first release that has it. */
+  /** The first release that has the feature. */
   readonly release: string;
   readonly storeAdvice: string;
 }
@@ -38,7 +40,7 @@ export const PAIRS: StoredFeature = {
   storeAdvice: 'a program’s own LogStore needs pairs, level and setLevel (docs/library.md)',
 };
 
-/** Runs of entries. Their level includes that of pairs. */
+/** Transactions, which are stored as runs of entries. Their level includes that of pairs. */
 export const TRANSACTIONS: StoredFeature = {
   name: 'transactions',
   level: TRANSACTIONS_LEVEL,
@@ -186,7 +188,10 @@ export class ClusterLevel {
     for (const { done } of failed) done({ reason: 'no leader' });
   }
 
-  /** Other members have another quorum. If the leader is left alone, no packet will come to complete it. */
+  /**
+   * Checks the waiting uses against the quorum of the new members. If the leader is the only member left, no
+   * packet would come to trigger that check.
+   */
   membersChanged(): void {
     this.follow();
     this.settle();
@@ -210,7 +215,7 @@ export class ClusterLevel {
     this.parts.onRaised();
   }
 
-  /** Ends the uses whose level a quorum has. */
+  /** Completes the calls of {@link use} whose level a quorum has saved. */
   private settle(): void {
     if (this.uses.length === 0) return;
     const ready = this.uses.filter(({ level }) => this.hasQuorum(level));

@@ -13,7 +13,10 @@ export interface FeatureLevelsParts {
   readonly protocolVersionOf: (peer: string) => number | null;
 }
 
-/** Decides whether the cluster can take the first push that uses a feature. The node of that push asks, and so does the leader. */
+/**
+ * Decides whether the cluster can take the first push that uses a feature. Both the node that received the
+ * push and the leader check this.
+ */
 export class FeatureLevels {
   constructor(private readonly parts: FeatureLevelsParts) {}
 

@@ -20,7 +20,9 @@ export interface MembersParts {
   readonly self: string;
   /** The peers that have joined, by public key. */
   readonly nodes: ReadonlyMap<string, unknown>;
-  /** See ReplicatedMokkaSettings. */
+  /**
+   * Set if this node's cluster.json was written after a change of members: see `changed` in ElectionSettings.
+   */
   readonly changed: ChangedCluster | null;
   /** The members of a cluster whose members have never changed. */
   readonly founders: () => Pick<MemberRegister, 'members' | 'nextNumber'>;
@@ -39,7 +41,7 @@ export class Members implements Voters {
     this.read();
   }
 
-  /** null: the members have never changed, as far as this node knows. */
+  /** The register that this node has saved; null if the members have never changed, as far as it knows. */
   get register(): MemberRegister | null {
     return this.known;
   }
@@ -112,7 +114,7 @@ export class Members implements Voters {
   /** Saves a newer register, and counts by it from then on. */
   adopt(register: MemberRegister): void {
     const { store } = this.parts;
-    // After a restart this node would count earlier members.
+    // Without a saved register, this node would count the earlier members again after a restart.
     invariant(this.canChange, () => `${store.place} cannot save a register`);
     store.setMemberRegister?.(register);
     this.read();
@@ -168,7 +170,10 @@ export interface Voters {
 
 /** A report of one process of a member. */
 export interface Report {
-  /** Whether its disk has all that the member ever acknowledged. False from the loss of a disk until the readmission. */
+  /**
+   * Whether the member's disk has all that the member ever acknowledged. False from the loss of a disk until
+   * the readmission.
+   */
   readonly voter: boolean;
 }
 
@@ -178,8 +183,9 @@ export function quorumOf(size: number): number {
 }
 
 /**
- * Whether a member's report counts: the member must be a voter by the register, and by its own disk. A member that lost its disk
- * has forgotten its term. So it follows a leader that it has helped to replace.
+ * Whether a member's report counts towards a quorum: the member must be a voter by the register, and by its
+ * own disk. A member that lost its disk has lost its term too. So it may follow a leader that it has helped
+ * to replace.
  */
 export function counts(voters: Voters, member: string, { voter }: Report): boolean {
   return voter && voters.isVoter(member);
@@ -238,7 +244,7 @@ export class SavedRegisters {
     this.reports.set(member, report);
   }
 
-  /** Reports of earlier terms do not count. */
+  /** Drops all reports at the start of a term, because those of earlier terms do not count. */
   clear(): void {
     this.reports.clear();
   }
