@@ -156,7 +156,7 @@ export type PacketOf<Type extends ElectionPacket['type']> = Extract<ElectionPack
 
 /** The part of every packet that describes its sender. */
 export type SenderState = z.infer<z.ZodObject<typeof senderState>>;
-/** The other data of a type of packet. */
+/** The data of a type of packet, without the {@link SenderState}. */
 export type PacketData<Type extends ElectionPacket['type']> = Omit<PacketOf<Type>['data'], keyof SenderState>;
 
 /** Which register of members the sender of a packet has. */

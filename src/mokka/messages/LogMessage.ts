@@ -18,7 +18,7 @@ export type ReplicationMessage = LeaderMessage | AppendedMessage | AskReceiptsMe
 /** Messages of replication that a leader sends. */
 export type LeaderMessage = AppendMessage | ReadmitMessage | CommitMessage | ReceiptsMessage | NeededMessage;
 
-/** Other requests between a follower and its leader, and the answers. */
+/** Requests and responses between a follower and its leader, apart from replication and pushes. */
 type RequestMessage =
   | ConfirmMessage
   | ConfirmedMessage
@@ -75,7 +75,10 @@ export interface AppendedMessage {
   readonly voter: boolean;
   /** Which entries the follower's disk has room for. */
   readonly room: Room;
-  /** Left out while the disk has ample space and some room. Since protocol 11. */
+  /**
+   * The space on the follower's disk. Left out while the disk has ample space and some room. Since protocol
+   * 11.
+   */
   readonly space?: Space;
 }
 
@@ -107,11 +110,11 @@ export interface AskReceiptsMessage {
   readonly from: number;
 }
 
-/** The answer: as many receipts as fit into a message. Since protocol 8. */
+/** The response to `askReceipts`: as many receipts as fit into a message. Since protocol 8. */
 export interface ReceiptsMessage {
   readonly type: 'receipts';
   readonly term: number;
-  /** null: the leader has no receipts from that index on. */
+  /** The requested receipts; null if the leader has none from the requested index on. */
   readonly receipts: Receipts | null;
 }
 
@@ -125,7 +128,9 @@ export interface NeededMessage {
   readonly index: number;
 }
 
-/** Readers follow the log of this follower, so it wants entries and commitIndex at once. Since protocol 9. */
+/**
+ * A follower reports that it has live readers, so it wants entries and commitIndex at once. Since protocol 9.
+ */
 export interface ReadersMessage {
   readonly type: 'readers';
   readonly term: number;
@@ -134,7 +139,7 @@ export interface ReadersMessage {
 /** All readers of this follower have a key or a prefix. It wants matching entries at once. Since protocol 11. */
 export interface FiltersMessage {
   readonly type: 'filters';
-  /** One for each key or prefix, as `requests/filterHashes` makes them. */
+  /** One hash for each key or prefix, as `requests/filterHashes` encodes them. */
   readonly hashes: Buffer;
 }
 
@@ -146,7 +151,9 @@ export interface ForwardMessage {
   readonly pushes: readonly ForwardedPush[];
 }
 
-/** The same for consecutive pushes of one PushSequence. Since protocol 9. */
+/**
+ * Consecutive pushes of one PushSequence, forwarded to the leader, which keeps their order. Since protocol 9.
+ */
 export interface ForwardInOrderMessage {
   readonly type: 'forwardInOrder';
   /** The position of the first push. */
@@ -188,16 +195,19 @@ export interface ConfirmedMessage {
 export interface AskTermMessage {
   readonly type: 'askTerm';
   readonly term: number;
-  /** These rounds and those of heartbeats are numbered together. */
+  /** The number of the round. Rounds of `askTerm` and of heartbeats share one counter. */
   readonly round: number;
 }
 
-/** The follower is still in that term. One that is not sends no answer. */
+/**
+ * The response to `askTerm`: the follower is still in the leader's term. A follower in another term sends no
+ * response.
+ */
 export interface InTermMessage extends Omit<AskTermMessage, 'type'> {
   readonly type: 'inTerm';
-  /** The name of the follower's process. */
+  /** The random id of the follower's process. */
   readonly incarnation: string;
-  /** False from the loss of its disk until its readmission. */
+  /** Whether the follower may vote. False from the loss of its disk until its readmission. */
   readonly voter: boolean;
 }
 
@@ -205,7 +215,10 @@ export interface InTermMessage extends Omit<AskTermMessage, 'type'> {
 export interface RenewMessage {
   readonly type: 'renew';
   readonly id: number;
-  /** As in {@link ConfirmMessage}. */
+  /**
+   * The follower's term, unless it has lost its disk. With it, the request counts towards the quorum that
+   * confirms the leader.
+   */
   readonly votesInTerm: number | undefined;
   readonly pairs: readonly RenewedPair[];
 }
@@ -219,7 +232,10 @@ export interface RenewedPair {
 export interface RenewedMessage {
   readonly type: 'renewed';
   readonly id: number;
-  /** One for each pair, which a quorum has confirmed. null: the node does not lead, or does not know the pairs yet. */
+  /**
+   * One result for each pair, sent after a quorum has confirmed the leader. null if the node does not lead,
+   * or does not know the pairs yet.
+   */
   readonly results: RenewalResult[] | null;
 }
 
@@ -245,13 +261,16 @@ export interface TrimMessage {
   readonly logNumber: number;
 }
 
-/** The leader has no such log. */
+/** The response to `trim` if the leader has no log with that number. */
 export interface TrimRefusedMessage {
   readonly type: 'trimRefused';
   readonly logNumber: number;
 }
 
-/** The copies of pairs that a trim needs do not fit, so the leader has cancelled its rest. Since protocol 11. */
+/**
+ * The copies of pairs that a trim needs do not fit on the disks, so the leader has cancelled the rest of the
+ * trim. Since protocol 11.
+ */
 export interface TrimFailedMessage {
   readonly type: 'trimFailed';
   readonly logNumber: number;
@@ -265,7 +284,7 @@ export interface TrimFailedMessage {
 export interface ChangeMembersMessage {
   readonly type: 'changeMembers';
   readonly id: number;
-  /** null: the answer only has the version of the leader's register. */
+  /** The requested change; null to request only the version of the leader's register. */
   readonly change: MemberChange | null;
 }
 
@@ -275,7 +294,7 @@ export interface ChangeRefusal {
   readonly message: string;
 }
 
-/** The leader's answer: a majority has saved the change, or it is refused. Since protocol 8. */
+/** The response to `changeMembers`: a majority has saved the change, or it is refused. Since protocol 8. */
 export interface MembersChangedMessage {
   readonly type: 'membersChanged';
   readonly id: number;
@@ -287,8 +306,8 @@ export interface MembersChangedMessage {
 /** A try of a push, or the answer to that try. */
 export interface OfCall {
   /**
-   * Tells the call from all others at its node, also from those with the same id, and those of earlier processes. Since
-   * protocol 11.
+   * A number that distinguishes the call from all others at its node, including calls with the same push id
+   * and calls of earlier processes. Since protocol 11.
    */
   readonly serial?: number | undefined;
 }
@@ -304,15 +323,18 @@ export interface ForwardedPush extends OfCall {
   readonly ifLast: number | null;
   /** The encoded condition on the push's key or pair; null if there is none. See `pushCondition.ts`. */
   readonly ifKeyLast: number | null;
-  /** Of a transaction: that of its first log. */
+  /** The encoded push. For a transaction, the payload of its first log. */
   readonly payload: Buffer;
-  /** Since protocol 11. A transaction has no other conditions. */
+  /**
+   * For a transaction: its further logs and its conditions. `ifLast` and `ifKeyLast` are null then. Since
+   * protocol 11.
+   */
   readonly transaction?: PushedTransaction | undefined;
 }
 
 /** The parts of a transaction beside its first log. */
 export interface PushedTransaction {
-  /** The payloads of its other logs. */
+  /** The payloads of the transaction's logs after the first. */
   readonly later: readonly Buffer[];
   readonly conditions: readonly KeyCondition[];
 }
@@ -325,14 +347,15 @@ export interface KeyCondition {
 }
 
 /**
- * Why a condition does not hold:
+ * Why a condition of a transaction does not hold:
  * - `changed`: the key has another pair, or a later log.
- * - `trimmed`: the floor has passed its number.
- * - `unreached`: the log has not reached its number. Only this reason can end.
+ * - `trimmed`: the floor has passed the condition's log number.
+ * - `unreached`: the log has not reached the condition's log number. Only in this case may the condition hold
+ *   later.
  */
 export const UNMET_REASONS = ['changed', 'trimmed', 'unreached'] as const;
 
-/** The condition that a transaction fails by. */
+/** The failed condition of a transaction: its position among the conditions, and why it failed. */
 export interface Unmet {
   readonly position: number;
   readonly reason: (typeof UNMET_REASONS)[number];
@@ -342,7 +365,7 @@ export interface Unmet {
 export interface PushOrder {
   /** The id of the sequence. */
   readonly sequence: number;
-  /** 0, 1, 2, … */
+  /** The push's position in the sequence, from 0. */
   readonly position: number;
   /** How many pushes of the sequence, from the first one on, its node knows to be committed. */
   readonly committed: number;
@@ -363,7 +386,7 @@ export type Refusal =
 /** The push is committed as this entry. */
 export interface CommittedAnswer extends PushId, OfCall {
   readonly committed: CommittedPush;
-  /** Only for a transaction: the index of that first entry. The pusher derives the other entries from it. */
+  /** Only for a transaction: the index of its first entry. The pusher derives the other entries from it. */
   readonly runIndex?: number | undefined;
 }
 

@@ -4,7 +4,7 @@ import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { ProtocolError, toError } from '../../errors';
 import type { LogMessage } from './LogMessage';
 
-/** See `isWholeNumber` in LogMessage.ts. */
+/** The schema of a safe integer from 0. That is enough for numbers that the receiver only compares. */
 export const number = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 
 /**
@@ -19,14 +19,14 @@ export const bytesOf = (length: number): z.ZodType<Buffer> =>
   z.custom<Buffer>((value) => Buffer.isBuffer(value) && value.length === length);
 
 /**
- * The name of one process of a node, 16 hex digits. It separates the messages of this process from those of earlier
- * ones.
+ * The random id of one process of a node, 16 hex digits. It separates the messages of this process from those
+ * of earlier ones.
  */
 export const incarnation = z.string().regex(/^[0-9a-f]{16}$/);
 
 /** Encodes and decodes one message. On the wire it is a msgpack array that starts with the message's tag. */
 export interface MessageCodec<Message extends LogMessage> {
-  /** No two messages of a protocol version have the same. */
+  /** The number that identifies the type of message on the wire. It is unique within a protocol version. */
   readonly tag: number;
   readonly toWire: (message: Message) => readonly unknown[];
   /**
@@ -49,7 +49,10 @@ interface Definition<Message extends LogMessage, Wire extends readonly [number, 
   readonly tag: Wire[0];
   readonly schema: z.ZodType<Wire>;
   readonly toWire: (message: Message) => Wire;
-  /** May throw an error that says what is wrong. */
+  /**
+   * Makes the message of an array that has passed the schema. It may throw an error that says what else is
+   * wrong.
+   */
   readonly fromWire: (wire: Wire) => NoInfer<Message>;
 }
 

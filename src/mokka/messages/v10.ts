@@ -7,7 +7,7 @@ import { VERSION_9 } from './v9';
 
 const earlier = VERSION_9.answers;
 
-/** As in version 7, with one more list: for each refusal, whether it is `atPairLimit`. */
+/** The `answers` message of version 7, with one more list: for each refusal, whether it is `atPairLimit`. */
 const answers: MessageCodec<AnswersMessage> = {
   tag: earlier.tag,
   toWire: (message) => [

@@ -33,7 +33,9 @@ import { VERSION_10 } from './v10';
 import { renew, renewed } from './v11Renewals';
 import { withAnsweredTransactions, withPushedTransactions } from './v11Transactions';
 
-/** In the answer to a push that came over a link of an earlier version. No call has this serial. */
+/**
+ * The serial in the answer to a push that came over a link of an earlier version. No call has this serial.
+ */
 const NO_SERIAL = 0;
 
 function serialsOf(items: readonly OfCall[]): number[] {
@@ -72,7 +74,7 @@ const answers = withAnsweredTransactions(
 
 const spaceSchema = z.tuple([number, number, z.boolean()]);
 
-/** As in version 7. With a `space`, there is one more list: its three fields. */
+/** The `appended` message of version 7. If it has a `space`, one more list holds the three fields of that. */
 const appended: MessageCodec<AppendedMessage> = {
   tag: VERSION_10.appended.tag,
   toWire: (message) => {
@@ -109,7 +111,7 @@ const trimFailed = messageCodec({
 
 const CONFIRM = VERSION_10.confirm.tag;
 
-/** As in version 7, with the follower's term or null. */
+/** The `confirm` message of version 7, with one more field: the follower's term or null. */
 const confirm = messageCodec({
   tag: CONFIRM,
   schema: z.tuple([z.literal(CONFIRM), number, entryNumber.nullable()]),

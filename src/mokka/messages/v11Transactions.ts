@@ -17,13 +17,16 @@ import {
 
 /** Encodes the fields that only some items of a message have. */
 interface RowCodec<Item> {
-  /** null: the item is of no transaction. */
+  /** Encodes an item's transaction fields; null if the item is not a transaction. */
   toRow(item: Item): unknown[] | null;
-  /** null: the row is malformed. */
+  /** Decodes a row to the fields that are added to its item; null if the row is malformed. */
   fromRow(row: unknown[], item: Item): Partial<Item> | null;
 }
 
-/** Each row begins with the position of its item. A message without transactions has no such list. */
+/**
+ * Extends a codec by a list with one row for each transaction. Each row begins with the position of its item.
+ * A message without transactions has no such list.
+ */
 function withRows<
   Message extends ForwardMessage | ForwardInOrderMessage | AnswersMessage,
   Item extends object,
@@ -66,7 +69,10 @@ function isRows(value: unknown): value is unknown[][] {
 
 const CONDITION_FIELDS = 3;
 
-/** The number of later payloads, these payloads, and the three fields of each condition. */
+/**
+ * The row of a forwarded transaction: the number of later payloads, these payloads, and the three fields of
+ * each condition.
+ */
 const pushRows: RowCodec<ForwardedPush> = {
   toRow: ({ transaction }) => {
     if (transaction === undefined) return null;
@@ -95,7 +101,10 @@ function isKey(value: unknown): value is Buffer {
 const committedRow = z.tuple([entryNumber.min(1)]);
 const refusedRow = z.tuple([entryNumber, z.enum(UNMET_REASONS)]);
 
-/** The `runIndex` of a committed transaction, or the two fields of `unmet`. */
+/**
+ * The row of the answer to a transaction: its `runIndex` if it is committed, or else the two fields of
+ * `unmet`.
+ */
 const answerRows: RowCodec<PushAnswer> = {
   toRow: (answer) => {
     if ('committed' in answer) return answer.runIndex === undefined ? null : [answer.runIndex];

@@ -49,7 +49,7 @@ const needed = messageCodec({
 
 const LAGS = 10;
 
-/** As in version 7, but also for members that do not vote yet. */
+/** The `lags` message of version 7, with a longer list that includes learners. */
 const lags = messageCodec({
   tag: LAGS,
   schema: z.tuple([z.literal(LAGS), number, z.array(entryNumber).max(MEMBERS_LISTED_MAX)]),
@@ -59,7 +59,10 @@ const lags = messageCodec({
 
 const CHANGE_MEMBERS = 16;
 
-/** Number and address (UTF-8); null where a change has none. Both are null in a request that changes nothing. */
+/**
+ * An encoded change of members: a member's number and an address (UTF-8), each null if the change has none.
+ * Both are null in a request that changes nothing.
+ */
 type ChangeWire = readonly [number | null, Buffer | null];
 
 const changeMembers = messageCodec({
@@ -89,7 +92,7 @@ function changeFromWire([node, text]: ChangeWire): MemberChange | null {
 
 const MEMBERS_CHANGED = 17;
 
-/** Code, and message in UTF-8. */
+/** An encoded refusal of a change: its code, and its message in UTF-8. */
 type RefusalWire = [ChangeRefusal['code'], Buffer];
 const refusalWire: z.ZodType<RefusalWire> = z.tuple([z.enum(['CHANGE_REFUSED', 'NOT_FOUND']), bytes]);
 
