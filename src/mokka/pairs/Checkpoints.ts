@@ -13,15 +13,20 @@ export interface Loading {
 }
 
 /**
- * Saves the index of pairs now and then, so that a start need not read the whole log. A checkpoint is only a cache. So if that of a
- * program's own store throws, the node goes on without it.
+ * Saves the index of pairs now and then, so that a start need not read the whole log. A checkpoint is only a
+ * cache. So if a program's own store throws while it reads or writes one, the node goes on without it.
  */
 export class Checkpoints {
-  /** Bytes of the entries that were indexed since the last checkpoint. The first one is due at once. */
+  /**
+   * Bytes of the entries that were indexed since the last checkpoint. It begins at Infinity, so that the
+   * first checkpoint is due at once.
+   */
   private indexedBytes = Infinity;
   /** The index of the saved checkpoint; Infinity if there is none. */
   private savedIndex = Infinity;
-  /** A checkpoint waits until the store has saved that its entry is committed. */
+  /**
+   * A checkpoint that is not written yet. It waits until the store's commitIndex has reached its last entry.
+   */
   private waiting: {
     readonly index: number;
     readonly bytes: number;

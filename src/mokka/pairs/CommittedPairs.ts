@@ -93,7 +93,10 @@ export class CommittedPairs {
     this.checkpoints.tick(this.index, this.indexedTo);
   }
 
-  /** Room for the copies of the first file is enough: its trim frees the room for those of the next one. */
+  /**
+   * Makes the store reserve disk space for copying the pairs of the first file. That is enough, because the
+   * trim of that file frees the space for the next file's copies.
+   */
   private keepRoom(): void {
     this.store.pairs?.keepRoom?.(this.index.heldInFirstFile);
   }

@@ -4,7 +4,10 @@ import type { FeatureLevels } from '../members/FeatureLevels';
 import type { CommittedPairs } from './CommittedPairs';
 import type { LeaderPairs } from './LeaderPairs';
 
-/** On a leader, for one term: which features its pushes may use. Each needs the pairs, and its level on the disks of a quorum. */
+/**
+ * On a leader, for one term: which features its pushes may use. A feature may be used once the leader has
+ * indexed the pairs, and a quorum has saved the feature's level.
+ */
 export class LeaderLevel {
   /** The highest level that a quorum is known to have saved. */
   private saved = 0;

@@ -17,7 +17,7 @@ export class LeaderPairs {
   private lastOlder = 0;
   private size: { count: number; bytes: number } | null = null;
 
-  /** @param firstIndex that of the leader's first entry */
+  /** @param firstIndex the index of the leader's first entry in its term */
   constructor(
     private readonly committed: CommittedPairs,
     private readonly firstIndex: number,

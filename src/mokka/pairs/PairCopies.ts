@@ -22,20 +22,24 @@ export interface PairCopiesParts {
   readonly store: Pick<LogStore, 'trimmable'>;
   readonly committed: CommittedPairs;
   readonly pairs: LeaderPairs;
-  /** See `QuorumRoom.least`. */
+  /**
+   * The highest value, computed from a disk's space, that all disks of some quorum reach: see
+   * `QuorumRoom.least`.
+   */
   readonly leastSpace: (valueOf: (space: Space) => number) => number;
-  /** Makes the leader's next entry, and returns its index. */
+  /** Stages a copy of these pairs as the leader's next entry, and returns its index. */
   readonly stageCopy: (pairs: readonly StoredPair[]) => number;
-  /** See {@link LocalLog.stageTrim}. */
+  /** Stages a trim as the leader's next entry, if {@link LocalLog.stageTrim} allows one. */
   readonly stageTrim: (floorIndex: number) => void;
 }
 
 /**
- * On a leader, for one term: trims a log that has pairs. It copies the pairs of one file to the log's end, trims that file, and goes
- * on with the next. So a trim needs free space for one file at most.
+ * On a leader, for one term: trims a log that has pairs. It copies the pairs of one file to the log's end,
+ * trims that file, and goes on with the next. So a trim needs free space for one file at most.
  *
- * It begins no copies that the disks of a quorum cannot finish. They would free nothing, and an entry that no quorum can store holds
- * up all later ones. If the space does not come, the rest of the trim is cancelled.
+ * It begins no copies that the disks of a quorum cannot finish. They would free nothing, and an entry that no
+ * quorum can store holds up all later ones. If space is still short after COPY_SPACE_WAIT_MS, the rest of the
+ * trim is cancelled.
  */
 export class PairCopies {
   private wantedFloor = 0;
@@ -53,14 +57,14 @@ export class PairCopies {
 
   constructor(private readonly parts: PairCopiesParts) {}
 
-  /** Whether a trim is under way. */
+  /** Whether a trim is in progress. */
   get isTrimming(): boolean {
     return this.wantedFloor > this.parts.log.floor.index;
   }
 
   /** The log is to be trimmed up to a committed index. */
   trimTo(floorIndex: number): void {
-    // Earlier logs show that users are active, but do not set the pace.
+    // Logs from before the trim show that users are active, but must not set the rate of copying.
     if (!this.isTrimming) this.pushedBytes = Math.sign(this.pushedBytes);
     this.wantedFloor = Math.max(this.wantedFloor, floorIndex);
   }
@@ -95,7 +99,8 @@ export class PairCopies {
     this.shortSince = null;
     if (firstEntryIndex > this.nextFloor) stageTrim(this.nextFloor);
     else if (this.missingBytes(this.wantedFloor, 'now') === 0) this.copyIfDue(now);
-    // The files of a follower may end elsewhere than this node's, so this may free one.
+    // The copies do not fit, so trim up to the first pair. A follower's files may end elsewhere than this
+    // node's, so that may free one.
     else if (firstEntryIndex - 1 > log.floor.index) stageTrim(firstEntryIndex - 1);
     else if (this.missingBytes(this.wantedFloor, 'later') === 0) return;
     else if (now - shortSince < COPY_SPACE_WAIT_MS) this.shortSince = shortSince;
@@ -106,8 +111,10 @@ export class PairCopies {
   }
 
   /**
-   * The bytes of copies that a quorum has no space for, until the first file of each is free or the floor is reached. For `later`, a
-   * disk that is still freeing trimmed files misses none.
+   * How many bytes the disks of a quorum lack for the next copies; 0 if these fit. Each disk needs space to
+   * copy the pairs of its first file, or those up to `floorIndex` if they take less.
+   *
+   * @param when with `later`, a disk that is still freeing trimmed files counts as having enough space
    */
   private missingBytes(floorIndex: number, when: 'now' | 'later'): number {
     const { committed, leastSpace } = this.parts;
@@ -118,11 +125,14 @@ export class PairCopies {
       leastSpace(({ freeBytes, keptBytes, isFreeing }) =>
         isFreeing && when === 'later' ? Infinity : freeBytes - Math.max(first, Math.min(keptBytes, wanted)),
       );
-    // The sum walks over all entries, so it is left out while whole files fit.
+    // `heldBytes` walks over all entries, so skip it while the copies of whole files fit.
     return leftBy(Infinity) >= 0 ? 0 : Math.max(0, -leftBy(index.heldBytes(0, floorIndex)));
   }
 
-  /** Files without pairs go first, because that frees space for the copies. */
+  /**
+   * Chooses the floor of the next trim. Files without pairs are trimmed first, because that frees space for
+   * the copies.
+   */
   private floorFor(firstEntryIndex: number): number {
     const { log, store } = this.parts;
     if (firstEntryIndex > this.wantedFloor) return this.wantedFloor;

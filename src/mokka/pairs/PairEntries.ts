@@ -1,6 +1,6 @@
 import { invariant } from '../../errors';
 
-/** The rows of an empty table. */
+/** The capacity of an empty table, in rows. */
 const ROWS_MIN = 16;
 
 /**
@@ -12,7 +12,7 @@ export class PairEntries {
   count = 0;
   private indexes = new Float64Array(ROWS_MIN);
   private bytes = new Int32Array(ROWS_MIN);
-  /** The rows in use. The first one has bytes. */
+  /** The rows from `start` to before `end` are in use. The row at `start` has more than 0 bytes. */
   private start = 0;
   private end = 0;
 
@@ -29,7 +29,7 @@ export class PairEntries {
     }
   }
 
-  /** 0 for an entry that has no present pair. */
+  /** The bytes that present pairs take in the entry at an index; 0 if it has none. */
   get(index: number): number {
     const row = this.rowOf(index);
     return row < this.end && this.indexes[row] === index ? (this.bytes[row] ?? 0) : 0;

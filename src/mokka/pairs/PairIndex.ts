@@ -5,17 +5,17 @@ import { ENTRY_BYTES_MIN } from '../../entry/Entry';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import { PairEntries } from './PairEntries';
 
-/** Where a pair is in the log. Its value stays there. */
+/** Where a pair is in the log. The value is read from there, and is not kept in memory. */
 export interface PairLocation {
-  /** The index of its last put or copy. */
+  /** The index of the entry with the pair's last put or copy. */
   readonly entryIndex: number;
-  /** The number of its put, which users call the pair's index. */
+  /** The log number of the pair's put, which users call the pair's index. */
   readonly logNumber: number;
-  /** The bytes of its key and value. */
+  /** The bytes of the pair's key and value. */
   readonly bytes: number;
 }
 
-/** The put of a pair that expires. */
+/** The TTL of a pair, with the log number and timestamp of its put. */
 export interface PairTtl {
   readonly logNumber: number;
   readonly createdAt: number;
@@ -37,7 +37,7 @@ export interface PairSnapshot {
   readonly ttls: Pick<ReadonlyMap<string, PairTtl>, 'get'>;
 }
 
-/** The numbers of a location. */
+/** The array elements that one {@link PairLocation} takes. */
 const SLOT_LENGTH = 3;
 
 /**
@@ -52,9 +52,9 @@ export class PairIndex {
   keyBytes = 0;
   /** {@link heldBytes} of the entries up to the end of the log's first file. */
   heldInFirstFile = 0;
-  /** See {@link setFirstFileEnd}. */
+  /** The last index of the log's first file; Infinity while that file grows. */
   firstFileEnd = Infinity;
-  /** Whether it has ever had a pair that expires by the date. */
+  /** Whether this index has ever had a pair whose TTL is not renewable, and so expires by the wall clock. */
   usesDates = false;
 
   private locations = new Float64Array(SLOT_LENGTH);
@@ -69,7 +69,7 @@ export class PairIndex {
     return this.slots.size;
   }
 
-  /** Infinity if there are no pairs. */
+  /** The index of the oldest entry that holds a present pair; Infinity if there are no pairs. */
   get firstEntryIndex(): number {
     return this.entries.first;
   }
@@ -84,7 +84,7 @@ export class PairIndex {
     return located(this.sortedSlots.entries(keyText), this.locations);
   }
 
-  /** It stays as it is, whatever changes later. */
+  /** Returns a copy of the index's content, which later changes do not affect. */
   snapshot(): PairSnapshot {
     return {
       entries: this.entries.clone(),
@@ -105,7 +105,7 @@ export class PairIndex {
     this.heldInFirstFile = this.heldBytes(0, index);
   }
 
-  /** A pair has a new entry. No other pair has a later one. */
+  /** Records a put or a copy of a pair. Calls must come in the order of the log. */
   set(keyText: string, location: PairLocation, ttl: PairTtl | null = null): void {
     const slot = this.slots.get(keyText);
     if (slot !== undefined) this.release(keyText, slot);

@@ -1,5 +1,5 @@
 /**
- * The bytes of a checkpoint. Each number has 6.
+ * The layout of a checkpoint. Each number takes 6 bytes.
  *
  * | part | fields |
  * | --- | --- |

@@ -5,7 +5,7 @@ import { diskBytesFor } from '../../storage/room/StoreRoom';
 export interface Shortage {
   /** The bytes of copies that do not fit. */
   readonly missingBytes: number;
-  /** See `CommittedPairs.firstKey`. */
+  /** The key of the pair that a trim copies first; null if there is none. */
   readonly firstKey: string | null;
 }
 
