@@ -18,30 +18,35 @@ type Stored = LogEntry | LogEntry[];
 
 /** One call of `push` or `transact`. */
 interface Call {
-  /** Tries it once more. */
+  /** Sends a new try of the call. */
   readonly send: (api: Api) => Promise<Stored>;
   /** Gives the caller the result of the last try. */
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
-  /** Those of a push. A transaction has neither. */
+  /** The key of a push. For a transaction it is null, and `options` is empty. */
   readonly key: string | null;
   readonly options: PushOptions;
-  /** That of its try in the present sequence; null while there is none. */
+  /** The result of the call's try in the present sequence; null while there is none. */
   result: Stored | Error | null;
 }
 
 /**
- * Pushes in order that go on after a conflict: a condition that a committed log has passed. No try of such a push is ever stored,
- * at any node. So it cannot be stored after later pushes. Any other failure ends them.
+ * Ordered pushes that continue after a conflict. A conflict is a condition that failed because a later log is
+ * committed. No try of such a push is ever stored, at any node, so it cannot be stored after later pushes.
+ * Any other failure fails all later pushes too.
  *
- * A conflict ends a PushSequence as each failure does. The later pushes then begin a new one, so a leader needs no rule for this.
+ * A conflict ends a PushSequence as each failure does. The later pushes then begin a new one, so a leader
+ * needs no rule for this.
  */
 export class ContinuingSequence implements Api {
   private sequence: Api;
   /** The calls without an answer. The first `tried` of them are in the sequence. */
   private calls = new Deque<Call>();
   private tried = 0;
-  /** Small after a conflict, because the next one makes all tries after it useless. It grows with each stored push. */
+  /**
+   * The most calls that may be in flight. It is small after a conflict, because another conflict would waste
+   * all later tries. It grows with each stored push.
+   */
   private triedMax = Infinity;
   private hasFailed = false;
 
@@ -86,7 +91,10 @@ export class ContinuingSequence implements Api {
     }
   }
 
-  /** Results count in the order of the calls. So all pushes before a conflict are stored when the next sequence begins. */
+  /**
+   * Settles the leading calls that have a result, in the order of the calls. So all pushes before a conflict
+   * are stored when the next sequence begins.
+   */
   private answerFirst(): void {
     for (let call = this.calls.at(0); call?.result != null && this.tried > 0; call = this.calls.at(0)) {
       const { result } = call;
@@ -108,7 +116,8 @@ export class ContinuingSequence implements Api {
     this.sequence = this.api.sequence();
     this.tried = this.triedMax = 0;
     const answered = new Set<Call>();
-    // These cannot be appended any more, so they need no order. The leader must still say whether an earlier try is stored.
+    // Calls that conflict with the same log cannot be appended any more, so they need no order. They are
+    // still sent, because an earlier try may be stored.
     const passed = this.calls.list().filter((call) => this.isPassedToo(call, refused));
     await Promise.all(passed.map((call) => this.tryAlone(call, answered)));
     if (answered.size > 0) this.calls = new Deque(this.calls.list().filter((call) => !answered.has(call)));
@@ -116,14 +125,20 @@ export class ContinuingSequence implements Api {
     this.tryMore();
   }
 
-  /** Whether the log that has passed the condition of `refused` has passed that of a later call. */
+  /**
+   * Whether the log that made the condition of `refused` fail also conflicts with the condition of a later
+   * call.
+   */
   private isPassedToo({ key, options }: Call, refused: Call): boolean {
     if (refused.key === null) return false;
     const isSameKey = key === refused.key && refused.options.ifKeyLast !== undefined;
     return isConflict(refused.result, options.ifLast ?? (isSameKey ? options.ifKeyLast : undefined));
   }
 
-  /** After a failure that is no conflict, the call keeps its turn in the sequence. */
+  /**
+   * Tries a call outside the sequence, and settles it on a success or a conflict. After any other failure,
+   * the call keeps its turn in the sequence.
+   */
   private async tryAlone(call: Call, answered: Set<Call>): Promise<void> {
     const result = await resultOf(this.api, call);
     if (result instanceof Error && !this.goesOnAfter(result, call)) return;
@@ -131,7 +146,9 @@ export class ContinuingSequence implements Api {
     answer(call, result);
   }
 
-  /** The calls in the sequence get their errors from it. */
+  /**
+   * Rejects the calls that were not sent yet. Those that were sent get their errors from the PushSequence.
+   */
   private fail(): void {
     if (this.hasFailed) return;
     this.hasFailed = true;

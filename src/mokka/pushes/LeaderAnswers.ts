@@ -32,7 +32,7 @@ type Pusher = string | null;
  * the last entry at the time of the check (see FailedCondition).
  */
 interface Uncommitted {
-  /** The index of that entry. */
+  /** The index of the entry that must be committed before the answer is sent. */
   readonly index: number;
   readonly pusher: Pusher;
   readonly call: PushId & OfCall;
@@ -44,7 +44,7 @@ interface Uncommitted {
 /** The answer to a push whose condition failed. */
 interface FinalRefusal {
   readonly answer: RefusedAnswer;
-  /** See FailedCondition. */
+  /** Whether a quorum must first confirm that this node still leads: see FailedCondition. */
   readonly needsQuorum: boolean;
 }
 
@@ -56,7 +56,7 @@ interface FinalRefusal {
  * - The entry is committed before it was sent to the follower. The follower lags, and would find the entry late.
  */
 export class LeaderAnswers {
-  /** In the order of their indexes. */
+  /** The pushes whose answers wait for a commit, in the order of their indexes. */
   private readonly uncommitted = new Deque<Uncommitted>();
   private readonly answers = new Map<Pusher, PushAnswer[]>();
 

@@ -133,7 +133,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       reject: (push, error) => this.reject(push, error),
       search: (push) => this.beginSearch(push),
     });
-    // Serials and the ids of sequences begin at random, as the session does. So no other process has the same.
+    // Serials and the ids of sequences begin at a random number, taken from the session. So they differ from
+    // those of other processes.
     this.lastSerial = this.lastSequence = Number.parseInt(session.slice(-12), 16);
     this.searchedTo = parts.log.localLog.commitIndex;
   }
@@ -147,7 +148,10 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return this.call(null, () => this.newPushes.ofTransaction(transaction, options), allLogs);
   }
 
-  /** @internal See {@link OrderedPushes.sequence}. */
+  /**
+   * @internal Returns an API whose pushes are stored in the order of their calls: see
+   * {@link OrderedPushes.sequence}.
+   */
   sequence(skipsConflicts = false): PushApi & TransactionApi {
     if (skipsConflicts) return new ContinuingSequence(this);
     const { newPushes } = this;
@@ -206,7 +210,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   /**
    * On the leader: the next push for its log, which counts as sent now. See {@link PushSource}.
    *
-   * For earlier releases, `isReady` may be left out.
+   * For earlier releases, `isReady` may be left out: their public signature has only `now`.
    */
   nextProposal(
     now: number,
@@ -244,8 +248,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     // log was far behind and now begins at a leader's floor.
     this.searchedTo =
       this.pending.count === 0 ? commitIndex : Math.max(this.searchedTo, log.localLog.floor.index);
-    // A leader's newly committed entries are in memory. Once it has led for a while, there are never more of them than
-    // this.
+    // A leader takes larger steps, because its newly committed entries are in memory. Once it has led for a
+    // while, there are never more of them than UNCOMMITTED_ENTRIES_MAX.
     const stepMax = log.leads ? this.limits.UNCOMMITTED_ENTRIES_MAX : this.limits.ANSWER_STEP_ENTRIES;
     const to = Math.min(commitIndex, this.searchedTo + stepMax);
     const now = clock.now();
@@ -275,7 +279,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.deadlines.poll(now, this.wasAnswered);
     this.wasAnswered = false;
     const allEnded = this.endDue(now);
-    // All of them in one step. Otherwise later pushes could be sent before some of these.
+    // Queue all overdue pushes in one step. Otherwise later pushes could be sent before some of these.
     for (const push of this.unsent.inFlight) if (this.isOverdue(push, now)) this.unsent.sendAgain(push);
     if (allEnded) this.checkAt = now + PUSH_CHECK_MS;
   }
@@ -362,9 +366,11 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * Answers come in about the order in which the pushes were sent. So a push counts as lost when a later one was
-   * answered, or when no push was answered for PUSH_RETRY_MS. While the leader still works on earlier pushes, sending
-   * this one again would only add to its work.
+   * Whether a push in flight counts as lost. It must have waited for PUSH_RETRY_MS. In addition, a later push
+   * must have been answered, or none at all for that long.
+   *
+   * Answers come in about the order in which the pushes were sent. While the leader still works on earlier
+   * pushes, sending this one again would only add to its work.
    */
   private isOverdue({ sentAt }: PendingPush, now: number): boolean {
     const { PUSH_RETRY_MS } = this.limits;
@@ -460,7 +466,11 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     else this.reject(push, refusalError('NONCE_REUSED'));
   }
 
-  /** @param entry that of the push's first log */
+  /**
+   * Resolves all calls of a committed push.
+   *
+   * @param entry the entry of the push's first log
+   */
   private answer(push: PendingPush, entry: PushedEntry, now: number): void {
     if (push.inFlight) this.lastAnsweredSentAt = Math.max(this.lastAnsweredSentAt, push.sentAt);
     this.wasAnswered = true;
@@ -495,7 +505,11 @@ function allLogs(resolve: (logs: LogEntry[]) => void): PushAnswers['resolve'] {
   return resolve;
 }
 
-/** A call joins a push with another condition. It shares a success. But a failure of that condition says nothing about its own. */
+/**
+ * Wraps the callbacks of a call that repeats a waiting push with a different condition. The call shares the
+ * push's success. If the push's condition fails, the call gets BUSY, because its own condition was not
+ * checked.
+ */
 function ofOtherCondition(answer: PushAnswers): PushAnswers {
   const reject = (error: Error): void =>
     answer.reject(

@@ -20,15 +20,15 @@ export interface Gate {
 export interface NewPushesParts {
   readonly log: { readonly localLog: Pick<ReadableLog, 'identity'> };
   readonly gate: Gate;
-  /** For the nonces of pushes whose caller gave none. */
+  /** The clock from which a nonce is taken if the caller gave none. */
   readonly wallClock: Clock;
 }
 
-/** Checks the arguments of calls, and names their pushes. */
+/** Checks the arguments of calls, and assigns the ids of their pushes. */
 export class NewPushes {
   private lastNonce = 0;
 
-  /** @param session the node's own */
+  /** @param session the node's own session, for pushes whose caller gave none */
   constructor(
     private readonly session: string,
     private readonly parts: NewPushesParts,
@@ -48,7 +48,12 @@ export class NewPushes {
     return { id, key, value, kv, ttlMs, bytes, named, since, isForeign, condition, deadline };
   }
 
-  /** Its key is that of its first log, by which a late retry is searched. @throws RequestError */
+  /**
+   * Checks and encodes a transaction. The result's `key` is that of the first log, by which a late retry is
+   * searched for.
+   *
+   * @throws RequestError
+   */
   ofTransaction(given: Transaction, options: TransactionOptions): PushContent {
     const { nonce, deadline = null } = options;
     checkPush('', { value: '', nonce }, options);
@@ -75,8 +80,8 @@ export class NewPushes {
   }
 
   /**
-   * The caller's session is used only together with the caller's nonce. Nodes choose nonces independently. So in a session that is
-   * used on several nodes, two pushes could get the same id.
+   * Chooses the id of a push. The caller's session is used only if the caller also gave a nonce. Nodes choose
+   * nonces independently, so otherwise two pushes of one session could get the same id on different nodes.
    */
   private idOf(session: string | undefined, nonce: number | undefined): PushId {
     return nonce === undefined

@@ -13,21 +13,24 @@ import type { PendingPush } from './PendingPushes';
 import { PushIndex } from './PushIndex';
 import { PushSearches, type SearchResults, type Wanted } from './PushSearches';
 
-/** A push that waits for the index. */
+/** A push that waits to be looked up in the {@link PushIndex}. */
 interface Lookup {
   readonly push: PendingPush;
-  /** The commitIndex when its search began. */
+  /** The commitIndex when the search for the push began. */
   readonly until: number;
-  /** Its search by key. It has none if the index is nearly complete. */
+  /** The search for the same push by its key; null if the PushIndex is nearly complete. */
   readonly wanted: Wanted | null;
 }
 
-/** The pushes with one `since` that wait for the index. */
+/** The pushes with one `since` that wait to be looked up in the {@link PushIndex}. */
 interface Load {
   readonly lookups: Deque<Lookup>;
   /** Whether enough pushes had this `since` to be worth an index. */
   isShared: boolean;
-  /** The index is built up to here for pushes that ended without a result, because their repeats will need it. */
+  /**
+   * The entry up to which the PushIndex is still built after pushes have ended without a result. Their
+   * retries will need it.
+   */
   buildTo: number;
 }
 
@@ -41,7 +44,7 @@ interface Load {
 export class OldPushes {
   private readonly byKey: PushSearches;
   private readonly index: PushIndex;
-  /** By `since`, in the order of their turns. */
+  /** The waiting pushes by their `since`, in the order in which {@link step} serves them. */
   private readonly loads = new Map<number, Load>();
   /** How many pushes with each `since` were searched for. */
   private readonly counts = new Map<number, number>();
@@ -108,7 +111,10 @@ export class OldPushes {
     return (this.counts.get(since) ?? 0) > Math.ceil(INDEX_AFTER_SHARE * this.window);
   }
 
-  /** Returns false if the index lacks entries, and has no memory for them. */
+  /**
+   * Extends the PushIndex by one step, if a load needs more entries. Returns false if it does, and the index
+   * is at its memory limit.
+   */
   private build(since: number, load: Load): boolean {
     const isBuilt = this.index.reach(since) >= Math.max(load.buildTo, load.lookups.at(0)?.until ?? 0);
     const grows = !isBuilt && this.index.extend(since, Math.min(INDEX_TURN_ENTRIES, this.window));

@@ -47,8 +47,8 @@ export class OutgoingPushes {
    */
   sent(push: PendingPush, now: number, commitIndex: number): void {
     if (!push.named) push.since ??= commitIndex;
-    // A leader appends a push at most REMEMBERED_PUSHES_MAX + 1 entries after its `since`. If all of those are committed
-    // already, this try never is.
+    // A leader appends a push at most REMEMBERED_PUSHES_MAX + 1 entries after its `since`. If all of those
+    // are committed already, this try can never be stored.
     if (push.since === null || commitIndex <= push.since + this.limits.REMEMBERED_PUSHES_MAX)
       push.sentInTime();
     this.unsent.delete(push);
@@ -61,13 +61,13 @@ export class OutgoingPushes {
     this.release(push.sequence?.beside(push.position, 1), 'sequence');
   }
 
-  /** A push is not sent until it is released. A try that is in flight counts as lost. */
+  /** Holds a push back until {@link release}. A try that is in flight counts as lost. */
   hold(push: PendingPush, reason: 'sequence' | 'search'): void {
     this.end(push);
     push.heldFor = reason;
   }
 
-  /** If a push is held back for this reason, it waits to be sent again. */
+  /** Queues a push for sending again, if it is held back for this reason. */
   release(push: PendingPush | undefined, reason: 'sequence' | 'search'): void {
     if (push?.heldFor !== reason) return;
     push.heldFor = null;

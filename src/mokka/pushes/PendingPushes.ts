@@ -28,18 +28,18 @@ export interface PushContent {
   readonly value: string;
   readonly kv: PairWrite | null;
   readonly ttlMs: number | null;
-  /** Set for a transaction. It has no value, `kv` or conditions beside this. */
+  /** The logs and conditions, if the push is a transaction. `value`, `kv` and `condition` are unused then. */
   readonly transaction?: OwnTransaction | undefined;
-  /** See `pushBytes`. */
+  /** The size of the push, for the limits of waiting pushes and of messages: see `pushBytes`. */
   readonly bytes: number;
   /** Whether the caller gave both session and nonce. Then the push may be a retry of an earlier call. */
   readonly named: boolean;
-  /** The index in the `since` of a named push. */
+  /** The index in the caller's `since`; null if there is none, or the push is not `named`. */
   readonly since: number | null;
   /** Whether the caller's `since` is of another cluster. Then the push is searched for, and never sent. */
   readonly isForeign: boolean;
   readonly condition: PushCondition | null;
-  /** See PushOptions, ms; null if the caller gave none. */
+  /** How long the caller waits for the result, ms; null if it gave no deadline. See PushOptions. */
   readonly deadline: number | null;
 }
 
@@ -60,15 +60,24 @@ export class PendingPush implements Proposal {
   readonly isForeign: boolean;
   readonly condition: PushCondition | null;
   readonly deadline: number | null;
-  /** When its deadline is checked, monotonic ms. It must not change while the push is in a list. */
+  /**
+   * When the push's deadline is checked, monotonic ms. It must not change while the push is in a sorted list
+   * of PushDeadlines.
+   */
   dueAt: number;
-  /** See ForwardedPush. If the push is not `named`, this is null until the first try. */
+  /**
+   * A commitIndex from before the push's first try, so that no entry up to it has the push. If the push is
+   * not `named`, this is null until the first try.
+   */
   since: number | null;
   readonly answers: PushAnswers[];
-  /** Those of its first call. */
+  /** The sequence of the push's first call, if any. `position` is that call's position in it. */
   readonly sequence: PushSequence<PendingPush> | null;
   readonly position: number;
-  /** Its position among the pushes of its sequence that are sent, which is the one that a leader gets. null until it is sent. */
+  /**
+   * The position that the leader gets for this push. It counts only those pushes of the sequence that were
+   * sent. null until this one is sent.
+   */
   rank: number | null = null;
   /** How often the push was sent without a definite answer. */
   attempts = 0;
@@ -76,9 +85,12 @@ export class PendingPush implements Proposal {
   sentAt = 0;
   /** Whether an answer to the last try may still come. */
   inFlight = false;
-  /** Why it is not sent now: an earlier push of its sequence must go first, or the log is searched for it. */
+  /**
+   * Why the push is held back: an earlier push of its sequence must go first, or the log is searched for it.
+   * null if it is not held back.
+   */
   heldFor: 'sequence' | 'search' | null = null;
-  /** Whether its callers have their answer. */
+  /** Whether the push's callers have their result or error. */
   ended = false;
   isCommitted = false;
   private encoded: Buffer | null;
@@ -86,9 +98,12 @@ export class PendingPush implements Proposal {
 
   constructor(
     content: PushContent,
-    /** See OfCall. It rises by one with each push of this process, and pushes are sent in this order. */
+    /**
+     * The number that an answer must repeat (see OfCall). It rises by one with each push of this process, and
+     * pushes are sent in this order.
+     */
     readonly serial: number,
-    /** Monotonic ms. */
+    /** When the push was made, monotonic ms. */
     readonly acceptedAt: number,
     answer: PushAnswers,
   ) {
@@ -115,7 +130,7 @@ export class PendingPush implements Proposal {
     return featureFor(this.transaction !== undefined, this.kv, this.ttlMs);
   }
 
-  /** Whether a call with the same id would store the same. */
+  /** Whether another call with the same id would store the same logs as this push. */
   hasLogsOf({ key, value, kv, ttlMs, transaction }: PushContent): boolean {
     const own = this.transaction;
     if (!isDeepStrictEqual([own?.payload, own?.later], [transaction?.payload, transaction?.later]))
@@ -128,7 +143,7 @@ export class PendingPush implements Proposal {
     return isDeepStrictEqual(this.condition, condition);
   }
 
-  /** Its position in its sequence; null if it has none. */
+  /** The push's position in its sequence, as the leader gets it; null if it belongs to no sequence. */
   get order(): PushOrder | null {
     return this.sequence?.orderOf(this) ?? null;
   }
@@ -148,7 +163,10 @@ export class PendingPush implements Proposal {
     return this.wasSentInTime || (this.sequence?.lastSentInTime ?? -1) > this.position;
   }
 
-  /** Encoded when the push is first sent, since a program may push thousands in one step. */
+  /**
+   * The encoded push. Encoding waits until the push is first sent, since a program may push thousands in one
+   * step.
+   */
   get payload(): Buffer {
     return (this.encoded ??= encodePayload(
       this.id,
@@ -170,7 +188,7 @@ export class PendingPushes {
   private readonly sessions: Map<string, SortedList<PendingPush>>;
   /** The number of pushes in all sessions. */
   count = 0;
-  /** The features that they use, each with the number of its pushes. */
+  /** The features that pending pushes use, each with the number of its pushes. */
   readonly features = new Map<StoredFeature, number>();
 
   constructor(private readonly ownSession: string) {

@@ -3,7 +3,8 @@ import { PUSH_DEADLINE_MS } from '../../limits/pushes';
 import type { PendingPush } from './PendingPushes';
 
 /**
- * The time between two checks counts as this at most, ms. While a program blocks the event loop, no push can proceed.
+ * The most time between two polls that counts as time without progress, ms. While a program blocks the event
+ * loop, no push can proceed.
  */
 const POLL_MS_MAX = PUSH_DEADLINE_MS / 2;
 

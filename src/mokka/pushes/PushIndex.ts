@@ -17,14 +17,15 @@ interface Part {
   wasUsed: boolean;
 }
 
-/** The share of a table's buckets that may be taken. A miss then looks at about eight. */
+/** The highest load factor of a hash table. A miss then probes about eight buckets. */
 const FILL_MAX = 0.75;
 
 /**
- * Leads from the id of a push to its committed entry, for the parts of the log that searches need. It is built from the node's
- * own log, and is only in memory. Committed entries never change, so it holds under every leader.
+ * Maps the id of a push to its committed entry, for the parts of the log that searches need. It is built from
+ * the node's own log, and is only in memory. Committed entries never change, so it holds under every leader.
  *
- * It keeps a few bits of each id, so an entry that it names is read and compared. It never misses an entry that it covers.
+ * It keeps only a few bits of each id's hash, so each candidate entry is read and compared. It never misses
+ * an entry that it covers.
  */
 export class PushIndex {
   /** The work of all calls of {@link find}, in steps of a search by key. Only this class sets it. */
@@ -33,7 +34,7 @@ export class PushIndex {
   private readonly parts = new Map<number, Part>();
   private readonly mask: number;
 
-  /** @param seed random, so that callers cannot choose ids for one bucket */
+  /** @param seed a random seed for the hash, so that callers cannot choose ids that collide */
   constructor(
     private readonly log: Pick<ReadableLog, 'commitIndex' | 'floor' | 'entryAt'>,
     private readonly partEntries: number,

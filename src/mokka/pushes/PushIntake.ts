@@ -14,7 +14,7 @@ import { pushBytes } from './transactions';
 
 /** A push that waits for the leader's log. */
 interface WaitingPush extends Proposal, OfCall {
-  /** null: it belongs to no sequence. */
+  /** The push's position in its sequence; null if it belongs to no sequence. */
   readonly order: PushOrder | null;
 }
 
@@ -96,7 +96,10 @@ export class PushIntake {
     this.positions.clear();
   }
 
-  /** The log prepares nothing for a push that will be dropped. For a first put, that would raise the cluster's level. */
+  /**
+   * Whether a push can leave its queue now. A push that will be dropped is ready without `canPropose`, which
+   * would raise the cluster's level for a first put.
+   */
   private readonly isReady = (push: WaitingPush): boolean =>
     this.isDropped(push) || this.log.canPropose(push);
 
@@ -147,15 +150,17 @@ class ForwardedQueue implements PushSource {
 }
 
 /**
- * On a leader, for one term: how many pushes of each PushSequence are in its log. A leader's log only grows in its term. So
- * a push whose predecessors are counted here is appended after them. Any other push is dropped, and its node sends it again.
+ * On a leader, for one term: how many pushes of each PushSequence are in its log. A leader's log only grows
+ * in its term. So a push whose predecessors are counted here is appended after them. Any other push is
+ * dropped, and its node sends it again.
  *
- * A sequence that was not used for long is forgotten. It goes on when its node knows the earlier pushes to be committed.
+ * The count of a sequence that was not used for long is evicted. That sequence goes on when its node knows
+ * the earlier pushes to be committed.
  */
 export class SequencePositions {
   private readonly counts = new RecentMap<number, number>(SEQUENCES_MAX);
 
-  /** Whether all earlier pushes of its sequence are in the log. */
+  /** Whether all earlier pushes of a push's sequence are in the log. */
   allows({ sequence, position, committed }: PushOrder): boolean {
     return position <= committed || position <= this.countOf(sequence);
   }

@@ -16,16 +16,16 @@ export interface SearchResults {
 export interface Wanted {
   readonly push: PendingPush;
   readonly after: number;
-  /** Whether it has its result, or is dropped. */
+  /** Whether the search for the push has its result, or was dropped. */
   isDone: boolean;
-  /** null while it waits for its turn. */
+  /** The running search that covers the push; null while the push waits for its turn. */
   search: KeySearch | null;
 }
 
 /** One search through the logs of a key, range by range. The store searches each range backwards. */
 interface KeySearch {
   readonly key: Buffer;
-  /** By the texts of their ids. */
+  /** The pushes that are searched for, by the texts of their ids. */
   readonly wanted: Map<string, Wanted>;
   /** The present range has the entries after `from`, up to `to`. Those from `below` on are searched. */
   from: number;
@@ -70,7 +70,10 @@ export class PushSearches {
     return this.running.length + this.waiting.size > 0;
   }
 
-  /** Begins to search for a push among the entries after `since`. It is in none up to `knownTo`. */
+  /**
+   * Begins to search for a push among the entries after `since`. Entries up to `knownTo` are known not to
+   * have it, and are skipped.
+   */
   add(push: PendingPush, since: number, knownTo = since): Wanted {
     const earlier = this.unfinished.size === 0 ? undefined : this.unfinished.get(idTextOf(push.id));
     const after = earlier?.key === push.key && earlier.since === since ? earlier.searchedTo : since;
@@ -122,7 +125,7 @@ export class PushSearches {
     }
   }
 
-  /** Returns the number of steps that it counts as. */
+  /** Advances a search by one read, and returns its cost in steps. A large entry counts as several. */
   private stepOf(search: KeySearch): number {
     if (search.below <= Math.max(search.from, this.log.floor.index) + 1) {
       this.endRange(search);

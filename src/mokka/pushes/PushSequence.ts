@@ -12,21 +12,22 @@ interface SequencedPush {
 }
 
 /**
- * Pushes of one caller that are stored in their order. A push is appended only if all earlier ones are in the log before
- * it. So the first failure ends the sequence.
+ * Pushes of one caller that are stored in their order. A push is appended only if all earlier ones are in the
+ * log before it. So the first failure ends the sequence.
  *
- * The leader keeps this rule for pushes that are in flight together: see SequencePositions. This class says which pushes
- * may be sent to it.
+ * The leader keeps this rule for pushes that are in flight together: see SequencePositions. This class says
+ * which pushes may be sent to it.
  *
- * A repeat of a push that still waits on this node joins that push, which belongs to another sequence, or to none. The
- * leader cannot know its position in this one. So the pushes after it wait until it is committed.
+ * A repeat of a push that still waits on this node joins that push, which belongs to another sequence, or to
+ * none. The leader cannot know its position in this one. So the pushes after it wait until it is committed.
  *
- * A push that is found in the log before it is sent is left out for the leader. So new pushes between found ones travel together.
+ * A push that is found in the log before it is sent does not count in the positions that the leader gets. So
+ * new pushes between found ones can be sent together.
  */
 export class PushSequence<Push extends SequencedPush> {
-  /** The number of pushes from the first one on that are committed. Only this class sets it, and the next field. */
+  /** The number of pushes from the first one on that are committed. Only this class sets it. */
   committed = 0;
-  /** Whether a push has failed. No later one is accepted then. */
+  /** Whether a push has failed. No later one is accepted then. Only this class sets it. */
   hasFailed = false;
   /** The highest position of a push that was {@link PendingPush.sentInTime}; -1 if there is none. */
   lastSentInTime = -1;
@@ -53,7 +54,10 @@ export class PushSequence<Push extends SequencedPush> {
     return push?.sequence === this && push.position === position && !push.ended ? push : undefined;
   }
 
-  /** As {@link at}, for the nearest push before or after a position that is not left out. */
+  /**
+   * The nearest push before or after a position, if it belongs to this sequence and waits. Pushes that were
+   * found in the log without being sent are skipped.
+   */
   beside(position: number, direction: 1 | -1): Push | undefined {
     for (let at = position + direction; at >= this.committed; at += direction) {
       const push = this.pushes.at(at - this.committed);
@@ -86,7 +90,8 @@ export class PushSequence<Push extends SequencedPush> {
   /**
    * Whether the push at a position may be sent now.
    *
-   * @param leaderKeepsOrder for earlier releases: a leader of 0.3.0 or before does not, and gets one push at a time
+   * @param leaderKeepsOrder for earlier releases: false for a leader of 0.3.0 or before, which gets one push
+   * at a time
    */
   maySend(position: number, leaderKeepsOrder: boolean): boolean {
     return position === this.committed || (leaderKeepsOrder && this.beside(position, -1)?.inFlight === true);

@@ -6,7 +6,7 @@ import type { OutgoingPushes } from './OutgoingPushes';
 import type { PendingPush, PendingPushes, UnansweredPushes } from './PendingPushes';
 import { conditionError, forgottenPush, refusalError, storeFull } from './pushErrors';
 
-/** The ways on for a push that has got an answer. */
+/** The actions that a leader's answer can cause for a push. */
 interface PushOutcomes {
   answer(push: PendingPush, entry: PushedEntry, now: number): void;
   reject(push: PendingPush, error: RequestError): void;
@@ -66,9 +66,10 @@ export class ReceivedAnswers {
     if (push.heldFor === 'search') return;
     const isFirstTry = push.attempts === 1 && !this.hasOtherTry(push);
     if (isFirstTry) push.attempts = 0;
-    // A push with its caller's name may be the retry of one that was made on another node. Any other first try is not among
-    // the leader's committed entries, so `since` may rise to the leader's commitIndex. It must not rise higher: entries
-    // above that may still be replaced, and another leader may append the push in their place.
+    // A push whose caller gave its id may be the retry of one that was made on another node. Any other first
+    // try is not among the leader's committed entries, so `since` may rise to the leader's commitIndex. It
+    // must not rise higher: entries above that may still be replaced, and another leader may append the push
+    // at their indexes.
     const isNew = isFirstTry && !push.named;
     const knownTo = isNew ? leaderCommitIndex : this.log.commitIndex;
     if (knownTo <= since) return; // Sent again when overdue, after more commits.
@@ -96,8 +97,9 @@ export class ReceivedAnswers {
   }
 
   /**
-   * For earlier releases: the answer of a leader before protocol 11 has no serial. Its success or NONCE_REUSED counts if this node's
-   * log agrees, or if no earlier call can have had the id. Otherwise the push waits until that log has the entry.
+   * For earlier releases: whether an answer without a serial, from a leader before protocol 11, is for this
+   * push. A success or NONCE_REUSED counts if this node's log agrees, or if no earlier call can have had the
+   * id. Otherwise the push waits until that log has the entry.
    */
   private fits(answer: PushAnswer, push: PendingPush): boolean {
     const isStored = 'committed' in answer;

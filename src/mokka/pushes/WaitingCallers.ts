@@ -10,7 +10,7 @@ interface Refusal {
 
 /** Counts the calls that wait for the answer to a push, and limits their memory. Several may wait for the same push. */
 export class WaitingCallers {
-  /** Only this class sets it. */
+  /** The number of waiting calls. Only this class sets it. */
   count = 0;
   /** Estimated memory of the calls and their pushes. */
   private bytes = 0;

@@ -77,8 +77,8 @@ export function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 /**
- * The message contains the wrong value only if it is a number. Otherwise it names the type, since the value may be
- * large or confidential.
+ * Makes a BAD_ARGUMENT error. Its message contains the wrong value only if that is a number. Otherwise it
+ * names the type, since the value may be large or confidential.
  */
 export function badArgument(rule: string, given: unknown): RequestError {
   const type = given === null ? 'null' : typeof given === 'object' ? 'an object' : typeof given;
@@ -100,7 +100,7 @@ export function formatSince({ identity, index }: Since): string {
   return `${identity}-${index}`;
 }
 
-/** The pushes of a batch have the same `since`. */
+/** Caches the last result of {@link parseSince}, because the pushes of a batch have the same `since`. */
 let last: { readonly text: string; readonly since: Since } | null = null;
 
 /** @throws RequestError BAD_ARGUMENT */

@@ -5,8 +5,9 @@ import { invariant } from '../../errors';
 import type { PendingPush } from './PendingPushes';
 
 /**
- * The committed logs of a push, from its first entry. The other entries of a transaction differ from that one only by their positions
- * and payloads. So they are derived, and may be trimmed or still on their way.
+ * The committed logs of a push, from its first entry. The other entries of a transaction differ from the
+ * first only by their positions and payloads. So they are computed, which works even if this node has trimmed
+ * them or not received them yet.
  */
 export function logsOf(push: PendingPush, first: PushedEntry): [LogEntry, ...LogEntry[]] {
   const { transaction, id } = push;

@@ -171,8 +171,9 @@ function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): Reques
 }
 
 /**
- * The pair's index is not the one in `ifIndex`. Only a later put shows that no try is ever stored, and only if a pair is required:
- * after a delete, 0 holds again.
+ * The error for a put or delete whose `ifIndex` or `ifPresent` failed. If another try may be in flight, the
+ * refusal is final only when `ifIndex` is above 0, and the pair's index is higher. Other conditions may hold
+ * later, as 0 does after a delete.
  */
 function pairDiffers(condition: PairCondition, present: number, hasOtherTry: boolean): RequestError {
   const found = present === 0 ? 'there is no such pair' : `the pair has the index ${present}`;

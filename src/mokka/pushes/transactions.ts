@@ -19,7 +19,7 @@ import { badArgument, checkPush } from './checkPush';
 /** A transaction at the node of its caller. */
 export interface OwnTransaction extends PushedTransaction {
   readonly logs: readonly TransactionLog[];
-  /** The payload of its first log. */
+  /** The payload of the transaction's first log. */
   readonly payload: Buffer;
 }
 
@@ -78,7 +78,12 @@ function checkSize(size: number, max: number, unit: string): void {
     );
 }
 
-/** @param hasOtherTry whether another try may be in flight. It can be stored only if the refusal is not final */
+/**
+ * The error for a transaction whose condition failed.
+ *
+ * @param hasOtherTry whether another try may be in flight. That try can be stored only if the refusal is not
+ * final.
+ */
 export function conditionUnmet(
   { key: bytes, ofPair, logNumber }: KeyCondition,
   { position, reason, lastLogNumber }: UnmetAt,
@@ -94,7 +99,8 @@ export function conditionUnmet(
     trimmed: `the log was trimmed up to ${lastLogNumber}, past ${logNumber}`,
     unreached: `it names the log ${logNumber}, but the last one is ${lastLogNumber}`,
   }[reason];
-  // This error names no key, since it also reaches a call of the same name, whose token may have other prefixes.
+  // This error names no key, since it also reaches a call with the same push id, whose token may have other
+  // prefixes.
   if (!final && hasOtherTry)
     return new RequestError(
       'UNKNOWN_OUTCOME',
