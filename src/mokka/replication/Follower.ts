@@ -13,7 +13,7 @@ import type { LocalLog } from '../log/LocalLog';
 
 export interface FollowerOptions {
   readonly store: LogStore;
-  /** The name of this process of the node. */
+  /** The random id of this process of the node. */
   readonly incarnation: string;
   readonly outbox: Outbox;
   /** Called when commitIndex has risen. */
@@ -43,7 +43,9 @@ export class Follower {
   /** The room on this node's disk that was last reported to the leader. */
   private reportedRoom: Room | null = null;
   private reportedSpace: Space | null = null;
-  /** The first tick after that report, monotonic ms; null: there was none yet. */
+  /**
+   * The time of the first tick after the last report of room and space, monotonic ms; null until that tick.
+   */
   private reportedAt: number | null = null;
   /** When this node last reported its readers to the present leader, monotonic ms. */
   private reportedReadersAt = -Infinity;
@@ -68,7 +70,7 @@ export class Follower {
     return this.verifiedIndex >= this.log.commitIndex ? this.leader : null;
   }
 
-  /** See {@link Divergence}; null while none is known. */
+  /** Where this node's committed entries differ from its leader's log; null while no difference is known. */
   get divergedFrom(): Divergence | null {
     return this.divergence;
   }
@@ -169,7 +171,7 @@ export class Follower {
       return;
     }
     if (floor !== null && this.lacksReceipts(from, floor)) return;
-    // If there is no room for the entries, it acknowledges only those before them.
+    // If the disk has no room for the entries, acknowledge only those before them.
     const acceptedTo = floor === null && !this.mayStore(message.entries) ? message.previousIndex : matchIndex;
     if (floor !== null) this.beginAt(floor, message.entries);
     else if (acceptedTo === matchIndex) this.replaceEnd(message);
@@ -177,7 +179,7 @@ export class Follower {
     if (this.agreedLeader !== null) this.divergence = null;
     this.learnCommitIndex(message.commitIndex);
     if (floor === null) this.trimAsLeader(message);
-    // A fast disk has them now. After a later sync, `saved` answers.
+    // A fast disk has synced the entries by now. Otherwise `saved` answers after the sync.
     if (acceptedTo <= this.log.savedIndex) this.answer(from, true, acceptedTo);
     else this.owesAnswer = true;
   }
@@ -207,10 +209,7 @@ export class Follower {
     return Math.min(this.verifiedIndex, this.log.savedIndex);
   }
 
-  /**
-   * There is another leader or another term. The last leader's indexes, and the answer that it waits for, no longer
-   * count.
-   */
+  /** Drops the pending answer and the last `needed` index, because the leader or the term has changed. */
   private owesNothing(): void {
     this.owesAnswer = false;
     this.neededIndex = 0;
@@ -433,7 +432,7 @@ export class Divergence {
  * would not recognise the retry of a push whose entry is trimmed. Once it leads, it would store that push twice.
  */
 class FetchedReceipts {
-  /** Runs of receipts, without a gap between them. */
+  /** Ranges of receipts, without a gap between them. */
   private runs: Receipts[] = [];
   private hasEnded = false;
 

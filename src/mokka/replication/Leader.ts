@@ -63,8 +63,8 @@ export class Leader {
   private readonly savedRegisters: LeaderOptions['savedRegisters'];
   private readonly progress = new Map<string, Progress>();
   /**
-   * Only entries from this index on are committed by counting copies, since they are from this leader's term (Raft,
-   * 5.4.2).
+   * The index of this leader's first entry. Only entries from there on are committed by counting replicas,
+   * since they are from this leader's term (Raft, 5.4.2).
    */
   private readonly firstIndex: number;
   /** The date of the logs that are proposed for the next flush. The clocks are read once for all of them. */
@@ -107,7 +107,9 @@ export class Leader {
     });
   }
 
-  /** The cluster has other members. From now on commits are counted by them. */
+  /**
+   * Adds and removes followers after a change of members. From now on the new members count towards commits.
+   */
   membersChanged(): void {
     const { members, log, progress } = this;
     const { peers } = members;
@@ -342,7 +344,10 @@ export class Leader {
     if (reached >= this.firstIndex && this.log.commitTo(reached)) this.onCommit();
   }
 
-  /** See Readmission above. A learner takes this way too, before `changeRules` can promote it. */
+  /**
+   * Makes a follower that lost its disk a voter again, once it has the committed fence: see Readmission in
+   * {@link Leader}. A learner is admitted in the same way, before `changeRules` can promote it.
+   */
   private readmit(peer: string, progress: Progress): void {
     const { incarnation, matchIndex } = progress;
     const index = progress.fenceAt(() => this.stageEmpty());

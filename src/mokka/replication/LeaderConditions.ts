@@ -20,14 +20,17 @@ export class LeaderConditions {
     private readonly pairs: Pick<LeaderPairs, 'logNumberOf'>,
   ) {}
 
-  /** Searches on for later logs and for trims. Returns whether {@link failedBy} may be called in this step. */
+  /**
+   * Continues the searches for later logs of the conditions' keys, and for trims. Returns whether
+   * {@link failedBy} may be called in this step.
+   */
   search(transaction: PushedTransaction): boolean {
     const { log } = this;
     const needsLogs = transaction.conditions.some(({ ofPair }) => !ofPair);
     return !needsLogs || (log.readBack.findOlderTrims() && this.searchOf(transaction).step(log.writtenIndex));
   }
 
-  /** Returns null if all conditions hold. */
+  /** The failed condition of a transaction; null if all its conditions hold. */
   failedBy(transaction: PushedTransaction): FailedCondition | null {
     const { log } = this;
     invariant(this.search(transaction), () => 'a transaction is checked before its search has ended');

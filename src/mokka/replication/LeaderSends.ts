@@ -180,7 +180,10 @@ export class LeaderSends {
     return this.log.areRecent(nextIndex, this.sendableTo, this.log.limits.LATE_BYTES_MAX);
   }
 
-  /** Whether a tick has served this follower a moment ago, and it lacks only a few logs of users, which nobody waits for there. */
+  /**
+   * Whether this tick may send a follower nothing. That holds if a tick has served it within LATE_SEND_MS,
+   * and it lacks only a few logs of users, which nobody waits for there.
+   */
   private canSkipTick(progress: Progress, now: number): boolean {
     const { lateSentAt, room, readersAt, sentCommitIndex, waitedForIndex, nextIndex } = progress;
     if (now - lateSentAt >= this.log.limits.LATE_SEND_MS || room !== 'some' || readersAt !== null)
@@ -190,7 +193,10 @@ export class LeaderSends {
     return nextIndex > this.sendableTo || (this.log.isRecent(nextIndex) && this.canWait(progress));
   }
 
-  /** This runs after each step, so it counts the voters that go before this one, and sorts no list. */
+  /**
+   * Whether a follower is among those that get entries at once, to make the next quorum. This runs after each
+   * step, so it counts the voters that go before this one, and sorts no list.
+   */
   private isInNextQuorum(progress: Progress): boolean {
     const isVoter = this.isActiveVoter(progress);
     let before = 0;
@@ -248,7 +254,11 @@ export class LeaderSends {
   }
 }
 
-/** Followers whose users wait come first, because they find the entries in their own logs. Those with readers get them anyway. */
+/**
+ * Orders followers for the next quorum. Those whose users wait come first, because they find the entries in
+ * their own logs. Then the highest matchIndex decides. A tie goes to a follower with live readers, which gets
+ * the entries at once anyway.
+ */
 function byNextQuorum(a: Progress, b: Progress): number {
   return (
     Number(b.isWaitedFor) - Number(a.isWaitedFor) ||

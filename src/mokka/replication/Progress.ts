@@ -31,7 +31,10 @@ export class Progress {
   voter = false;
   /** Counts how often the leader started over with this follower. Answers to earlier epochs are void. */
   epoch = 1;
-  /** The process that made these claims; null: none has answered since the link was lost. */
+  /**
+   * The id of the follower's process that this state describes; null if none has answered since the link was
+   * lost.
+   */
   incarnation: string | null = null;
   /**
    * In the state `waiting`, no probe is sent before this time, monotonic ms: see PROCESS_MET_MS_MIN and
@@ -55,7 +58,10 @@ export class Progress {
   answeredAt = 0;
   /** Which entries the follower's disk has room for, as it last reported. */
   room: Room = 'some';
-  /** See `Disk.space`. */
+  /**
+   * The space on the follower's disk, as it last reported. null if the space is ample, or the follower's
+   * release reports none.
+   */
   space: Space | null = null;
   /**
    * Set for a while after the follower has reported that it has no room, or has refused entries: see NO_ROOM_PAUSE_MS.
@@ -105,7 +111,7 @@ export class Progress {
     return this.waitedForIndex > this.matchIndex;
   }
 
-  /** The leader's log begins after this index. It cannot send trimmed entries. */
+  /** Moves nextIndex past the leader's floor, because trimmed entries cannot be sent. */
   sendAbove(floorIndex: number): void {
     this.nextIndex = Math.max(this.nextIndex, floorIndex + 1);
   }

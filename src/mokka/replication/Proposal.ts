@@ -8,11 +8,14 @@ import type { PushCondition } from '../messages/pushCondition';
 /** A push that is to become an entry. */
 export interface Proposal {
   readonly id: PushId;
-  /** See ForwardedPush. */
+  /**
+   * A commitIndex from before the push was first made. null if the caller gave the push's id, and no such
+   * index.
+   */
   readonly since: number | null;
   readonly condition: PushCondition | null;
   readonly payload: Buffer;
-  /** See ForwardedPush. */
+  /** For a transaction: its logs after the first, and its conditions. */
   readonly transaction?: PushedTransaction | undefined;
 }
 
@@ -37,8 +40,8 @@ export interface FailedCondition {
    */
   readonly checkedAtIndex: number;
   /**
-   * A leader that was replaced without knowing it lacks the entries that the next one committed. The required log may
-   * be among them.
+   * Set if a quorum must confirm the leader before the refusal is sent. A leader that was replaced without
+   * knowing it lacks the entries that the next one committed. The required log may be among them.
    */
   readonly needsQuorum?: true;
 }
@@ -55,7 +58,10 @@ export function featureOf({ payload, transaction }: Proposal): StoredFeature | n
   return featureFor(transaction !== undefined, payloadPairWrite(payload), payloadTtlMs(payload));
 }
 
-/** As {@link featureOf}, for a push that is not encoded yet. */
+/**
+ * The feature that a push with these fields uses; null for a plain append. Unlike {@link featureOf}, it needs
+ * no encoded payload.
+ */
 export function featureFor(
   isTransaction: boolean,
   kv: PairWrite | null,

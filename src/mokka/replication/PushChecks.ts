@@ -26,8 +26,9 @@ export class PushChecks {
   }
 
   /**
-   * Whether all is known that the checks of a push need. If not, the leader prepares for it. A condition on a key needs the key's
-   * last log, which `WatchedKeys` searches. It also needs all trims, and each call searches further for them.
+   * Whether the leader has all that it needs to check a push. If not, this call starts or continues the
+   * preparation. A condition on a key needs the key's last log, which `WatchedKeys` searches for. It also
+   * needs all trims in the log, and each call searches further for them.
    */
   isReadyFor(push: Proposal): boolean {
     const { log, level } = this;
@@ -62,7 +63,11 @@ export class PushChecks {
     return this.refusalByRoom(write === 'delete' ? payload : null);
   }
 
-  /** @param loneDelete the payload of the next entry, if that is a delete without further logs */
+  /**
+   * The refusal of the next entry because disks are full; null if it may be stored.
+   *
+   * @param loneDelete the payload of that entry, if it is a delete without further logs
+   */
   refusalByRoom(loneDelete: Buffer | null): 'NO_LEADER' | 'STORE_FULL' | null {
     const { fullness } = this.room;
     if (fullness === null) return null;
@@ -85,9 +90,12 @@ export class PushChecks {
   }
 
   /**
-   * Whether a full cluster takes a delete. No trim frees the space of a present pair, so deletes may use the reserve. When that is
-   * gone, a delete must leave the space for the next trim. It is taken if it spares that trim as many bytes as it needs itself. It
-   * is also taken while the log is almost empty, because a trim would not help then.
+   * Whether a full cluster takes a delete. No trim frees the space of a present pair, so deletes may use the
+   * disks' reserve.
+   *
+   * Once the reserve is gone, a delete must leave enough space for the next trim. So it is taken if it saves
+   * that trim at least as many bytes of copies as its own entry needs. It is also taken while the log is
+   * almost empty, because a trim would not help then.
    */
   private takesDelete(payload: Buffer): boolean {
     const { log, room } = this;
@@ -138,9 +146,10 @@ export class PushChecks {
   }
 
   /**
-   * If the last log is later than the required one, that stays true. If it is earlier, the next leader may have
-   * appended the required log, so a quorum must confirm that this node still leads. No entry is appended to find out,
-   * because refusals would then fill the disks.
+   * The failure of a condition that requires the log number `wanted`. If the last log is later than that, the
+   * failure is final. If it is earlier, the next leader may have appended the required log, so a quorum must
+   * confirm that this node still leads. No entry is appended to find out, because refusals would then fill
+   * the disks.
    */
   private failedCondition(wanted: number, lastLogNumber: number): FailedCondition {
     if (lastLogNumber < wanted) return this.failedForNow(lastLogNumber);

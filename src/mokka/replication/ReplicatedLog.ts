@@ -89,7 +89,10 @@ export class ReplicatedLog {
     return this.leading?.knowsCommitted === true ? this.localLog.commitIndex : null;
   }
 
-  /** On a leader: see {@link QuorumRoom.fullness}. */
+  /**
+   * Whether full disks keep this leader from taking logs: see {@link QuorumRoom.fullness}. null on a node
+   * that does not lead.
+   */
   get fullness(): QuorumRoom['fullness'] {
     return this.leading?.room.fullness ?? null;
   }
@@ -103,7 +106,10 @@ export class ReplicatedLog {
     return held <= 0 ? [] : this.localLog.read(from, maxBytes, Math.min(maxCount, held));
   }
 
-  /** See {@link Follower.agreedLeader}. */
+  /**
+   * The leader that this node follows, once its log is known to have all of this node's committed entries;
+   * else null.
+   */
   get agreedLeader(): string | null {
     return this.following.agreedLeader;
   }
@@ -128,7 +134,9 @@ export class ReplicatedLog {
     return Math.min(...this.leading.diverged.map(({ index }) => index)) - 1;
   }
 
-  /** See {@link Divergence}; null when none is known. */
+  /**
+   * Where this follower's committed entries differ from its leader's log; null while no difference is known.
+   */
   get divergedFrom(): Divergence | null {
     return this.following.divergedFrom;
   }
@@ -146,7 +154,10 @@ export class ReplicatedLog {
     this.leading = new Leader(term, members, this.localLog, this.pairs, this.options);
   }
 
-  /** On a leader: see {@link Leader.membersChanged}. A smaller quorum may have more entries already. */
+  /**
+   * On a leader: applies a change of members, and checks for a commit. A smaller quorum may have more entries
+   * already.
+   */
   membersChanged(): void {
     this.leading?.membersChanged();
     this.leading?.saved();
@@ -176,14 +187,17 @@ export class ReplicatedLog {
     this.handsOver = true;
   }
 
-  /** No other member has taken over. */
+  /** Undoes {@link stopTakingPushes}, after an attempt to hand over has ended. */
   takePushesAgain(): void {
     this.handsOver = false;
   }
 
   /**
-   * Whether this node leads, and the limits of {@link LocalLog.hasCapacity} allow another push. Pushes also wait while the
-   * leader prepares for the first use of a feature, while short disks have enough in flight, and while the disks sync the last flush.
+   * Whether this node leads, and may propose another push now. Pushes wait while:
+   * - a limit of {@link LocalLog.hasCapacity} is reached;
+   * - the leader hands over, or prepares for the first use of a feature;
+   * - nearly full disks allow no more entries in flight;
+   * - the disks sync the last flush.
    */
   get hasCapacity(): boolean {
     const { leading, localLog } = this;
@@ -224,7 +238,10 @@ export class ReplicatedLog {
     this.localLog.watchedKeys.search(steps);
   }
 
-  /** See {@link Leader.propose}. A node that does not lead returns NO_LEADER. */
+  /**
+   * Stages a push, finds its existing entry, or refuses it: see {@link Leader.propose}. A node that does not
+   * lead returns NO_LEADER.
+   */
   propose(push: Proposal, pusher: string | null): ProposalResult {
     return this.leading?.propose(push, pusher) ?? 'NO_LEADER';
   }
@@ -239,14 +256,20 @@ export class ReplicatedLog {
     this.leading?.flush(now);
   }
 
-  /** Call this before the proposals of a flush. Expiries then share their sync, and are not crowded out by them. */
+  /**
+   * On a leader: stages the expiries that are due. Call this before the proposals of a flush, so that
+   * expiries share their sync, and are not crowded out by them.
+   */
   expirePairs(now: number): void {
     this.leading?.expiry.step(now, this.takesEntry);
   }
 
   private readonly takesEntry = (): boolean => this.hasCapacity;
 
-  /** A handover needs a follower that has the whole log, so copies pause. */
+  /**
+   * On a leader: continues the copies of a trim. They pause during a handover, which needs a follower that
+   * has the whole log.
+   */
   private copyPairs(now: number): void {
     if (!this.handsOver) this.leading?.copies.step(now);
   }
@@ -256,7 +279,10 @@ export class ReplicatedLog {
     return this.localLog.hasTrim(Math.min(searchedTo, this.pairs.indexedTo));
   }
 
-  /** See {@link LocalLog.trim}. A trim waits until the copies before it are indexed. */
+  /**
+   * Carries out the committed trims up to `searchedTo`: see {@link LocalLog.trim}. A trim waits until the
+   * copies before it are indexed.
+   */
   trim(searchedTo: number): void {
     this.localLog.trim(Math.min(searchedTo, this.pairs.indexedTo));
     this.pairs.step();
@@ -298,13 +324,13 @@ export class ReplicatedLog {
     return now - this.commitSavedAt >= COMMIT_INDEX_SAVE_MS;
   }
 
-  /** See {@link LocalLog.saveCommitIndex}. */
+  /** Saves commitIndex if the store has a lower one: see {@link LocalLog.saveCommitIndex}. */
   saveCommitIndex(now: number): void {
     this.commitSavedAt = now;
     this.localLog.saveCommitIndex();
   }
 
-  /** See {@link LocalLog.saveAll}. */
+  /** Writes the staged entries and commitIndex, and waits until they are on disk. */
   saveAll(): void {
     this.localLog.saveAll();
   }
