@@ -17,7 +17,10 @@ export class ConditionReads {
     private readonly slots: Pick<KeyReads, 'withinReadLimit'>,
   ) {}
 
-  /** See {@link NodeTransactions.check}. */
+  /**
+   * Resolves with the log number as of which all conditions hold, or rejects: see
+   * {@link NodeTransactions.check}.
+   */
   async check({ conditions: given, identity }: Conditions): Promise<{ index: number }> {
     const conditions = encodeConditions(given);
     const { logs, pairReads } = this;
@@ -38,7 +41,8 @@ export class ConditionReads {
       for (;;) {
         const result = await pairReads.whenComplete(decide);
         if (result !== null) return result;
-        // This node may lose pairs during a long search. So it is followed by another confirmation.
+        // During a long search, a new floor may leave this node's pairs incomplete. So the loop confirms the
+        // read again afterwards.
         do await logs.turn();
         while (!logs.readNow(step));
       }

@@ -21,18 +21,21 @@ interface WaitingRead {
  * has reached it: so no read is stale (Raft dissertation, 6.4). Misses that come together share one confirmation.
  */
 export class ConfirmedReads {
-  /** Misses that no confirmation covers yet. */
+  /** Reads that missed in this node's log, and for which no confirmation was requested yet. */
   private unsent: WaitingRead[] = [];
   /**
-   * Misses by the first request that was sent after they came. The answer to that request covers them however late it is, and so
-   * does the answer to any later one.
+   * Reads that wait for a confirmation, grouped by the first request that was sent after they began. The
+   * answer to that request covers them however late it is, and so does the answer to any later one.
    */
   private inFlight: { id: number; term: number; reads: WaitingRead[] }[] = [];
   private sentAt = -Infinity;
   private sentInTerm = 0;
-  /** Misses that a leader confirmed in a term, until this node's commitIndex reaches the confirmed one. */
+  /** Reads that a leader has confirmed. They wait until this node's commitIndex reaches the confirmed one. */
   private confirmed: { term: number; commitIndex: number; reads: WaitingRead[] }[] = [];
-  /** Begins at random, so that an answer to an earlier process of this node does not count. */
+  /**
+   * The id of the last request. Ids begin at a random number, so that a response to an earlier process of
+   * this node does not count.
+   */
   private lastId = randomBytes(6).readUIntBE(0, 6);
 
   constructor(
@@ -68,7 +71,7 @@ export class ConfirmedReads {
     });
   }
 
-  /** A follower asks this node for a confirmation. */
+  /** Handles a follower's request for a confirmed commitIndex. */
   asked(peer: string, { id, votesInTerm }: ConfirmMessage): void {
     const { outbox } = this.context;
     this.confirm((commitIndex) => outbox.send(peer, { type: 'confirmed', id, commitIndex }), {
@@ -118,7 +121,7 @@ export class ConfirmedReads {
     this.send();
   }
 
-  /** Whether none waits. */
+  /** Whether no read waits. */
   get idle(): boolean {
     return this.waiting === 0;
   }
@@ -169,8 +172,9 @@ export class ConfirmedReads {
   }
 
   /**
-   * For earlier releases: entries up to a commitIndex that a leader of 0.2.0 confirmed may still be lost. That leader counts on a
-   * follower's copy that may be lost. So the leader of the next term is asked.
+   * For earlier releases: requests a new confirmation for the waiting reads that were confirmed in an earlier
+   * term. Entries up to a commitIndex that a leader of 0.2.0 confirmed may still be lost, because that leader
+   * counts on a follower's copy that may be lost.
    */
   private retryEarlierTerms(): void {
     const { term } = this.replicatedLog;

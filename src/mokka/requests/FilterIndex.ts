@@ -8,7 +8,7 @@ import type { FollowedLogs } from './FollowedPages';
 import type { KeyFilter } from './keyFilter';
 import { WaitingReaders } from './WaitingReaders';
 
-/** Log numbers, with both ends. */
+/** A range of log numbers, with both ends included. */
 interface Range {
   first: number;
   last: number;
@@ -16,19 +16,22 @@ interface Range {
 
 /** The keys and prefixes that have readers. */
 export interface FollowedFilters {
-  /** Rises with each key or prefix that gets its first reader. */
+  /** A counter that rises whenever a key or prefix gets its first reader. */
   readonly additions: number;
   list(): KeyFilter[];
 }
 
-/** What the index knows of one key or prefix. All its readers share it. */
+/** The ranges of logs that may match one key or prefix. All live readers of that key or prefix share them. */
 export class Matches {
   readerCount = 0;
   readonly waiting = new WaitingReaders();
-  /** Each matching log that was looked up is in one of these. They are in order, and may have other logs too. */
+  /** Sorted ranges that contain every matching log that was looked up. They may contain other logs too. */
   private readonly ranges = new Deque<Range>();
 
-  /** @param unknownTo the logs up to this number may not be looked up for this filter */
+  /**
+   * @param unknownTo logs up to this number count as possible matches, because they may not have been looked
+   * up for this filter
+   */
   constructor(
     readonly filter: KeyFilter,
     unknownTo: number,
@@ -36,7 +39,10 @@ export class Matches {
     this.add(0, unknownTo);
   }
 
-  /** These logs match, or may match. They begin no earlier than any that were added. */
+  /**
+   * Adds a range of logs that may match, and wakes their readers. It must not begin before a range that was
+   * added earlier.
+   */
   add(first: number, last: number): void {
     const { ranges } = this;
     const newest = ranges.at(ranges.length - 1);
@@ -135,7 +141,7 @@ export class FilterIndex implements FollowedFilters {
     });
   }
 
-  /** Returns none if they cannot be read. */
+  /** Reads the logs of one step; an empty list if they cannot be read. */
   private read(from: number): Entry[] {
     try {
       return this.logs.readFrom(from, LOOKUP_STEP_BYTES_MAX, LOOKUP_STEP_ENTRIES_MAX);
@@ -145,7 +151,10 @@ export class FilterIndex implements FollowedFilters {
     }
   }
 
-  /** A match extends to the end of its transaction. So its readers learn at once that they have all their logs of it. */
+  /**
+   * Records a log for each key and prefix that it matches. A match extends to the end of the log's
+   * transaction. So readers learn at once that they have all matching logs of that transaction.
+   */
   private lookUp(entry: Entry): void {
     const { bytes, logNumber } = entry;
     const keyText = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
@@ -156,7 +165,10 @@ export class FilterIndex implements FollowedFilters {
     this.next = logNumber + 1;
   }
 
-  /** Logs that cannot be read may match any filter. So each reader tries them, and gets the reason. */
+  /**
+   * Marks all pending logs as possible matches of every filter, because they cannot be read. Each reader then
+   * tries to read them, and gets the error.
+   */
   private giveUp(): void {
     const last = this.logs.committedLogNumber;
     for (const matches of this.all) matches.add(this.next, last);

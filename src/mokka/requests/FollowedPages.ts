@@ -45,7 +45,10 @@ export class FollowedPages {
 
   constructor(private readonly logs: Pick<FollowedLogs, 'readFrom' | 'readOfKey'>) {}
 
-  /** Null if the caller may read now; else resolves when it may. Then it must call {@link select} or {@link pass}. */
+  /**
+   * Returns null if the caller may read now, or else a promise that resolves when it may. The caller must
+   * then call {@link select} or {@link pass}.
+   */
   turn(): Promise<void> | null {
     if (this.waiting.length === 0 && this.bytesLeft > 0) return null;
     return new Promise((resolve) => this.waiting.push(resolve));
@@ -70,7 +73,7 @@ export class FollowedPages {
 
   private read(from: number): readonly Entry[] {
     const known = this.shared.get(from);
-    // A known page is returned only if its logs may still be read.
+    // Read one entry even for a cached page, which checks that its logs may still be read.
     const read = this.logs.readFrom(from, FOLLOW_PAGE_BYTES_MAX, known ? 1 : FOLLOW_PAGE_ENTRIES_MAX);
     if (read.length === 0) return read;
     const cost = costOf(known ?? read);
@@ -98,7 +101,10 @@ export class FollowedPages {
   }
 }
 
-/** The bytes that a page counts as. To send even a short one takes time. */
+/**
+ * The cost of a page in a turn's budget, bytes. There is a minimum, because even a short page takes time to
+ * send.
+ */
 function costOf(page: readonly Entry[]): number {
   let bytes = 0;
   for (const entry of page) bytes += entry.bytes.length;

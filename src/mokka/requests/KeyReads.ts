@@ -26,7 +26,7 @@ export interface SearchedLogs extends FollowedLogs {
    * @throws RequestError NO_LEADER, BUSY, NODE_UNREACHABLE, HISTORIES_DIFFER
    */
   confirmed(): Promise<void>;
-  /** Resolves in a turn of the event loop in which nobody else reads as much. */
+  /** Resolves in a later turn of the event loop, in which no other request reads a page. */
   turn(): Promise<void>;
   /** The last trimmed entry. */
   readonly floor: LogPoint;
@@ -48,13 +48,14 @@ interface PageBounds {
   /** The number of the last log that was committed before the request. */
   readonly end: number;
   readonly limit: number;
-  /** Monotonic ms. */
+  /** The time at which the search for the page stops, monotonic ms. */
   readonly endsAt: number;
 }
 
 /**
- * Reads by key, as fresh as a read by number: the leader confirms with a quorum what is committed, then the own log up to
- * there is searched. In steps, so that heartbeats have their turn however long the log is.
+ * Reads by key, as fresh as a read by number. The leader confirms with a quorum what is committed, and then
+ * this node's log is searched up to there. The search runs in steps, so that heartbeats are sent in time
+ * however long the log is.
  */
 export class KeyReads {
   private inFlight = 0;
@@ -69,7 +70,9 @@ export class KeyReads {
     return entries[0] ?? null;
   }
 
-  /** See {@link NodeTransactions.latest}. */
+  /**
+   * The last log of a key, with the log number as of which it was read: see {@link NodeTransactions.latest}.
+   */
   async latestAsOf(key: string): Promise<LatestLog> {
     const bytes = keyBytes(key);
     return this.withinReadLimit(async () => {
@@ -80,10 +83,10 @@ export class KeyReads {
   }
 
   /**
-   * The last logs of a key, the latest first: those that are not trimmed.
+   * The last logs of a key that are not trimmed, the latest first.
    *
-   * @throws TrimmedError where there is none, though there may have been; and where all before `before` is trimmed, as
-   * when a trim comes between two pages.
+   * @throws TrimmedError when no log is found, but one may have been trimmed. With `before`, it is thrown
+   * only if all earlier logs are trimmed, as when a trim comes between two pages.
    */
   async history(key: string, options: HistoryOptions = {}): Promise<StoredHistory> {
     const bytes = keyBytes(key);
@@ -179,8 +182,9 @@ export class KeyReads {
   }
 
   /**
-   * Searches again when a trim removed the result of a search while it ran, because the key may have a newer log. The second
-   * search covers only entries that came meanwhile.
+   * Finds the last logs of a key before a log number. If it finds none, and a trim came during the search, it
+   * searches again, because the key may have a newer log. The second search covers only entries that came
+   * meanwhile.
    */
   private async lastLogs(key: Buffer, before: number, limit: number): Promise<Searched> {
     for (let from = 0; ;) {
@@ -192,7 +196,7 @@ export class KeyReads {
     }
   }
 
-  /** Searches the entries from an index on, below another. */
+  /** Searches backwards for logs of a key, among the entries from the index `from` to before `below`. */
   private async search(key: Buffer, from: number, below: number, limit: number): Promise<StoredHistory> {
     const entries: Entry[] = [];
     let bytes = 0;

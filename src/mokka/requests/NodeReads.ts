@@ -45,7 +45,7 @@ export interface NodeReadsParts {
   readonly onDamage: (error: Error) => void;
 }
 
-/** The last state of a node that has stopped. */
+/** The `problem` that `info` reports once the node has stopped. */
 const STOPPED =
   'This node has stopped, and this is its last known state: use another node, or restart this one.';
 
@@ -58,7 +58,10 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
   private lastWasLong = false;
   /** The node's state when it stopped. */
   private lastStatus: NodeStatus | null = null;
-  /** For HTTP and the commands. Once the node has stopped, it rejects, so that their users learn that. */
+  /**
+   * The `getDb()` for HTTP and the commands. Its calls reject once the node has stopped, so that users do not
+   * get an old state.
+   */
   readonly servedDb: Db = {
     getEntry: () => ({
       get: async (index) => {
@@ -89,7 +92,10 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
       return entry === null ? null : toLogEntry(entry);
     },
   };
-  /** For the node's own program, which may ask before `connect`, and after the node has stopped. */
+  /**
+   * The `getDb()` for the node's own program, which may call it before `connect`, and after the node has
+   * stopped.
+   */
   readonly db: Db = {
     getEntry: () => this.programsEntries,
     getState: () => {
@@ -101,7 +107,10 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     },
   };
 
-  /** Reads one long log in a turn of the event loop, as pages are read, so that heartbeats leave in time. */
+  /**
+   * Reads that return entries without decoding them. After a long log, the next `get` waits for its own turn
+   * of the event loop, as pages do, so that heartbeats leave in time.
+   */
   readonly storedLogs: StoredLogs = {
     get: async (index) => {
       if (this.lastWasLong) await this.subscriptions.turn();
@@ -189,7 +198,7 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
   }
 
   async confirmed(): Promise<void> {
-    // The leader confirms each miss: no log has this number.
+    // Read a number that no log has, because every miss waits for the leader's confirmation.
     await this.storedLog(Number.MAX_SAFE_INTEGER);
   }
 
@@ -205,7 +214,10 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     return this.parts.log.localLog.committedLogNumber;
   }
 
-  /** Raft's index up to which a trim can overtake no waiting reader. */
+  /**
+   * Raft's index up to which logs were matched against the filters of live readers. A trim up to there
+   * overtakes no waiting reader.
+   */
   get lookedUpTo(): number {
     const { pendingFrom } = this.subscriptions;
     return pendingFrom === null ? Infinity : this.parts.log.localLog.indexOfCommitted(pendingFrom) - 1;
@@ -225,7 +237,7 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     });
   }
 
-  /** See {@link LogReader.entries}. */
+  /** Reads one page of committed logs: see {@link LogReader.entries}. */
   async page(options: PageOptions = {}): Promise<LogPage> {
     const { entries, next, upToDate } = await this.storedPage(options);
     return { logs: entries.map(toLogEntry), next, upToDate };
@@ -267,11 +279,14 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
       const { info, members } = this.readStatus();
       this.lastStatus = { info: { ...info, problem: STOPPED }, members };
     } catch {
-      // It stops because its store cannot be read: then nothing is known of it.
+      // The node stops because its store cannot be read, so there is no state to keep.
     }
   }
 
-  /** The answer; for a node that has stopped, its last state. */
+  /**
+   * Returns `result`. If that rejects because the node has stopped, returns a part of the node's last state
+   * instead.
+   */
   private async orLast<T>(result: Promise<T>, last: (status: NodeStatus) => T): Promise<T> {
     try {
       return await result;
@@ -291,7 +306,7 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
   private async earlyLog(logNumber: number): Promise<Entry | null> {
     const { gate, reads, flushes } = this.parts;
     if (typeof logNumber !== 'number') throw noNumber(logNumber);
-    // So that the read ends in time.
+    // Before `connect`, a flush starts the ticks that enforce the read's deadline.
     flushes.schedule();
     try {
       return await this.guarded(() => reads.get(logNumber));
@@ -309,7 +324,10 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     });
   }
 
-  /** Answers before `connect` too. A connected node first waits for the logs that it has acknowledged. */
+  /**
+   * Runs a read once this node's log has the logs that it has acknowledged, or that wait has timed out.
+   * Before `connect`, runs it at once.
+   */
   private whenUpToDate<T>(read: () => T): Promise<T> {
     const { gate, answered } = this.parts;
     if (gate.isNotYetOpen) return Promise.resolve(read());

@@ -28,9 +28,9 @@ interface Selection {
   readonly index: number;
 }
 
-/** The first keys of a read of many, before their values are read. */
+/** The locations for the first keys of a `getMany`, before their values are read. */
 interface Located {
-  /** For each key where its pair is, null if it has none, or its refusal. */
+  /** For each key: the location of its pair, null if it has none, or the error if the key is invalid. */
   readonly found: (PairLocation | null | RequestError)[];
   readonly locations: readonly PairLocation[];
   readonly bytes: number;
@@ -43,7 +43,7 @@ export class PairReads implements NodePairs {
   private readBytes = 0;
   /** The pairs that were read last, by the numbers of their puts. A committed put never changes. */
   private readonly cached = new RecentMap<number, Pair>(CACHED_PAIR_BYTES_MAX);
-  /** Neighbours are often in the same copy. */
+  /** Caches the entry that was read last, because neighbouring pairs are often in the same copy. */
   private lastEntry: Entry | null = null;
 
   constructor(
@@ -99,8 +99,9 @@ export class PairReads implements NodePairs {
   }
 
   /**
-   * Runs a read when this node has all pairs, and all entries that were committed before the call. A confirmation from before a
-   * gap does not count, because it may be older than the copies.
+   * Runs a read when this node has all pairs, and all entries that were committed before the call. If the
+   * floor passes entries that the index needs meanwhile (`CommittedPairs.gaps`), the leader must confirm
+   * again. Its first confirmation may be older than the copies of the trimmed pairs.
    */
   async whenComplete<T>(read: () => T): Promise<T> {
     const { logs } = this;
@@ -154,7 +155,10 @@ export class PairReads implements NodePairs {
     return { locations, hasMore: false, index };
   }
 
-  /** Reads pairs in several turns. It ends before one whose entry was trimmed meanwhile. */
+  /**
+   * Reads pairs, in several turns of the event loop. The result ends before the first pair whose entry was
+   * trimmed meanwhile.
+   */
   private async pairsAt(locations: readonly PairLocation[]): Promise<Pair[]> {
     const pairs: Pair[] = [];
     for (const location of locations) {

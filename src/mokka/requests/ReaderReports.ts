@@ -10,16 +10,19 @@ import type { Subscriptions } from './Subscriptions';
 /** The last report of this node's filters. */
 interface SentReport {
   readonly term: number;
-  /** Monotonic ms. */
+  /** When the report was sent, monotonic ms. */
   readonly at: number;
-  /** See {@link FollowedFilters.additions}. */
+  /** The value of {@link FollowedFilters.additions} when the report was sent. */
   readonly additions: number;
 }
 
 /**
- * Tells the leader which logs the readers of a follower wait for. A follower with readers gets entries and commitIndex at once, which
- * costs each put a sync and messages. If all its readers have a key or a prefix, it reports these. Then it counts as a follower with
- * readers only from a matching log on, and for as long as a report is valid. A lost report delays a log, as for any other follower.
+ * Reports to the leader which logs the live readers at a follower wait for.
+ *
+ * A follower with readers gets entries and commitIndex at once, which costs each put a sync and messages. To
+ * avoid that, a follower whose readers all have a key or a prefix reports those filters. It then gets entries
+ * at once only for READERS_REPORT_VALID_MS after a matching log. If a report is lost, a log arrives as late
+ * as at a follower without readers.
  */
 export class ReaderReports {
   private sent: SentReport | null = null;

@@ -30,7 +30,7 @@ interface WaitingRenewal {
   readonly deadlineAt: number;
   readonly resolve: (results: RenewalResult[]) => void;
   readonly reject: (error: RequestError) => void;
-  /** The last try; null if it has failed. */
+  /** The time and term of the last try; null if none was sent, or it has failed. */
   sent: { readonly at: number; readonly term: number } | null;
 }
 
@@ -41,7 +41,10 @@ interface WaitingRenewal {
 export class RenewalRequests implements RenewalApi {
   private readonly waiting = new Map<number, WaitingRenewal>();
   private waitingPairs = 0;
-  /** Begins at random, so that an answer to an earlier process of this node does not count. */
+  /**
+   * The id of the last request. Ids begin at a random number, so that a response to an earlier process of
+   * this node matches no request.
+   */
   private lastId = randomBytes(6).readUIntBE(0, 6);
 
   constructor(private readonly parts: RenewalRequestsParts) {}
@@ -55,12 +58,15 @@ export class RenewalRequests implements RenewalApi {
       this.waiting.set(++this.lastId, waiting);
       this.waitingPairs += weightOf(pairs);
       this.send(this.lastId, waiting, clock.now());
-      // It ends the sleep of an idle node.
+      // The flush wakes the ticks of an idle node.
       flushes.schedule();
     });
   }
 
-  /** A follower asks this node, which leads perhaps; or a leader answers. */
+  /**
+   * Handles a renewal that a follower has forwarded to this node, or a leader's response to a renewal of this
+   * node.
+   */
   receive(from: string, message: RenewMessage | RenewedMessage): void {
     const { outbox } = this.parts;
     const { id } = message;
@@ -86,12 +92,12 @@ export class RenewalRequests implements RenewalApi {
     }
   }
 
-  /** Whether none waits. */
+  /** Whether no renewal waits. */
   get idle(): boolean {
     return this.waiting.size === 0;
   }
 
-  /** Ends all: the node stops. */
+  /** Rejects all waiting renewals, because the node stops. */
   close(): void {
     const stopped = new RequestError('NODE_UNREACHABLE', 'this node has stopped: renew at another node');
     for (const id of this.waiting.keys()) this.take(id)?.reject(stopped);
@@ -130,7 +136,10 @@ export class RenewalRequests implements RenewalApi {
     else outbox.send(agreedLeader, { type: 'renew', id, votesInTerm: election.votesInTerm, pairs });
   }
 
-  /** The leader's half. Calls `done(null)` if this node does not lead, or does not know the pairs yet. */
+  /**
+   * On the leader: restarts the pairs' timers, and calls `done` once a quorum has confirmed that it leads.
+   * Calls `done(null)` if this node does not lead, or does not know the pairs yet.
+   */
   private restartTimers(
     pairs: readonly RenewedPair[],
     done: (results: RenewalResult[] | null) => void,
@@ -157,7 +166,10 @@ export class RenewalRequests implements RenewalApi {
   }
 }
 
-/** A renewal without pairs takes memory too. */
+/**
+ * How much a renewal counts towards RENEWED_PAIRS_WAITING_MAX. It is at least 1, because a renewal without
+ * pairs takes memory too.
+ */
 function weightOf({ length }: readonly unknown[]): number {
   return Math.max(1, length);
 }

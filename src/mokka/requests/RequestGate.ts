@@ -4,8 +4,8 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { Gate } from '../pushes/NewPushes';
 
 /**
- * Whether this node takes requests: from `connect` on until it stops, and only as far as its log and those that it needs
- * for a quorum are one history.
+ * Decides whether this node takes requests. It does from `connect` until it stops. It refuses them if it was
+ * removed, or if its committed entries differ from those of the members that it needs for a quorum.
  */
 export class RequestGate implements Gate {
   private state: 'not yet open' | 'open' | 'closed' = 'not yet open';
@@ -33,13 +33,13 @@ export class RequestGate implements Gate {
     this.state = 'closed';
   }
 
-  /** Why no request is taken now; null where it is. */
+  /** The error with which this node refuses requests now; null if it takes them. */
   refusal(): RequestError | null {
     if (this.state !== 'open') return this.notRunning();
     return this.members.isRemoved ? removed() : this.historiesDiffer();
   }
 
-  /** Of a node that is not connected: it has stopped, or was not connected yet. */
+  /** The error for a request to a node that has stopped, or was not connected yet. */
   notRunning(): RequestError {
     return new RequestError(
       'NODE_UNREACHABLE',

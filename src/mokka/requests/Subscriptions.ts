@@ -12,13 +12,13 @@ import { FollowedPages, type FollowedLogs } from './FollowedPages';
 import { keyFilterOf } from './keyFilter';
 import { WaitingReaders, type WaitingReader } from './WaitingReaders';
 
-/** One reader that follows. */
+/** One live reader of the log. */
 class Subscriber implements WaitingReader {
   next = 1;
-  /** Null if it selects all logs. */
+  /** The logs that may match the reader's key or prefix; null if it reads all logs. */
   matches: Matches | null = null;
   private hasReturned = false;
-  /** Null while it is awake. */
+  /** Ends the reader's wait for a log; null while it does not wait. */
   private endWait: (() => void) | null = null;
 
   constructor(
@@ -30,7 +30,10 @@ class Subscriber implements WaitingReader {
     return this.hasReturned || this.options.signal?.aborted === true;
   }
 
-  /** The logs before this one are not selected. */
+  /**
+   * Moves the reader forward to this log number, past logs that its filter does not select, and calls
+   * `onSkip`.
+   */
   skipTo(next: number): void {
     if (next <= this.next) return;
     this.next = next;
@@ -42,7 +45,9 @@ class Subscriber implements WaitingReader {
     if (this.matches !== null) this.skipTo(this.index.skip(this.matches, this.next));
   }
 
-  /** A commit does not move the readers that it does not wake. This brings such a reader's position up to date. */
+  /**
+   * Brings a waiting reader's position up to date. A commit does not move the readers that it does not wake.
+   */
   reportSkipped(): void {
     if (this.endWait !== null) this.skipKnown();
   }
@@ -80,9 +85,9 @@ export class Subscriptions {
   private readonly waitingForAll = new WaitingReaders();
   private readonly index: FilterIndex;
   private readonly pages: FollowedPages;
-  /** The readers that have not got their position in this round. */
+  /** The readers whose positions {@link reportPositions} has yet to update in its present round. */
   private readonly round = new Set<Subscriber>();
-  /** Logs that were looked up, and have not yet earned a reader its position. */
+  /** Counts the logs that were looked up. Each LOOKUPS_A_POSITION of them update one reader's position. */
   private lookups = 0;
   private floor = 0;
   private subscribers = 0;
@@ -95,7 +100,7 @@ export class Subscriptions {
     this.index = new FilterIndex(logs, (count) => this.reportPositions(count));
   }
 
-  /** How many there are. */
+  /** The number of live readers, including reserved slots. */
   get count(): number {
     return this.subscribers;
   }
@@ -105,25 +110,34 @@ export class Subscriptions {
     return this.filtered > 0 && this.filtered === this.running.size ? this.index : null;
   }
 
-  /** See {@link FilterIndex.pendingFrom}. A trim of such logs would end readers that have missed nothing. */
+  /**
+   * The number of the first committed log that was not matched against the readers' filters yet; null if
+   * there is none. A trim of such logs would end readers that have missed nothing.
+   */
   get pendingFrom(): number | null {
     return this.index.pendingFrom;
   }
 
-  /** See {@link LogReader.follow}. */
+  /** Yields committed logs in order, and waits for new ones: see {@link LogReader.follow}. */
   follow(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
     const subscriber = new Subscriber(options, this.index);
     return interruptible(this.logsOf(subscriber), subscriber);
   }
 
-  /** See {@link StoredLogs.follow}. */
+  /**
+   * Yields pages of committed entries without decoding them, and waits for new ones: see
+   * {@link StoredLogs.follow}.
+   */
   followPages(options: PageFollowOptions = {}): StoredPages {
     const subscriber = new Subscriber(options, this.index);
     const pages = interruptible(this.pagesOf(subscriber), subscriber);
     return Object.assign(pages, { reportSkipped: () => subscriber.reportSkipped() });
   }
 
-  /** See {@link StoredLogs.takePlace}. */
+  /**
+   * Reserves a slot for a live reader, and returns a function that releases it: see
+   * {@link StoredLogs.takePlace}.
+   */
   reserve(): () => void {
     if (this.subscribers >= READERS_MAX)
       throw new RequestError(
@@ -150,12 +164,18 @@ export class Subscriptions {
     }
   }
 
-  /** No more logs come: the node has stopped, or histories differ. Each reader gets the reason when it reads. */
+  /**
+   * Wakes all readers, because the node has stopped or histories differ. Each reader gets the error from its
+   * next read.
+   */
   readAgain(): void {
     for (const subscriber of this.running) subscriber.wake();
   }
 
-  /** Gives the readers their positions in turn. So the cost of a log does not depend on their number. */
+  /**
+   * Updates the positions of waiting readers round-robin, one for each LOOKUPS_A_POSITION logs. So the cost
+   * of a log does not depend on the number of readers.
+   */
   private reportPositions(lookups: number): void {
     for (this.lookups += lookups; this.lookups >= LOOKUPS_A_POSITION; this.lookups -= LOOKUPS_A_POSITION) {
       if (this.round.size === 0) for (const subscriber of this.running) this.round.add(subscriber);
@@ -195,10 +215,12 @@ export class Subscriptions {
         }
         const hasScanned = next > subscriber.next;
         subscriber.skipTo(next);
-        // It waits only in the turn of a read. Otherwise it could miss `readAgain`.
+        // Wait only directly after a read, with no yield in between. Otherwise the reader could miss
+        // `readAgain`.
         if (last === undefined && (!hasScanned || matches?.firstFrom(next) === null))
           await subscriber.waitAmong(matches?.waiting ?? this.waitingForAll);
-        // No slow reader limits a scan, so it takes one step in a turn.
+        // Skipping logs has no back pressure from the reader, so take only one step in each turn of the event
+        // loop.
         else if (hasScanned) await nextTurn();
       }
     } finally {
@@ -241,7 +263,10 @@ export class Subscriptions {
   }
 }
 
-/** A generator by itself would end only when it no longer waits. */
+/**
+ * Makes the generator's `return` wake its reader. Otherwise `return` would not take effect until the next log
+ * came.
+ */
 function interruptible<T>(
   generator: AsyncGenerator<T, void, undefined>,
   subscriber: Subscriber,

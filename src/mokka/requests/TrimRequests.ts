@@ -14,11 +14,11 @@ type TrimRefusal = TrimRefusedMessage | TrimFailedMessage;
 
 interface WaitingTrim {
   readonly logNumber: number;
-  /** It moves on while the leader copies pairs. */
+  /** When the request times out, monotonic ms. Each new copy of pairs postpones this. */
   deadlineAt: number;
   readonly resolve: (trimmed: Trimmed) => void;
   readonly reject: (error: RequestError) => void;
-  /** When it was last sent to the leader; -Infinity: never. */
+  /** When the request was last sent to the leader; -Infinity if it never was. */
   sentAt: number;
 }
 
@@ -56,7 +56,10 @@ export class TrimRequests implements TrimApi {
     });
   }
 
-  /** A follower's user asks this node, which leads perhaps; or its leader refuses. */
+  /**
+   * Handles a trim that a follower has forwarded to this node, or the leader's refusal of a trim of this
+   * node.
+   */
   receive(from: string, message: TrimMessage | TrimRefusal): void {
     const { outbox } = this.context;
     if (message.type === 'trim') {
@@ -65,7 +68,10 @@ export class TrimRequests implements TrimApi {
     } else if (from === this.log.agreedLeader) this.refused(message);
   }
 
-  /** Called every few ms: answers trims that are done, ends overdue ones, and asks the leader again. */
+  /**
+   * Called every few ms: answers trims that are done, ends overdue ones, and sends the others to the leader
+   * again.
+   */
   tick(now: number): void {
     if (this.waiting.length === 0) return;
     const { lastCopy } = this.log.pairs;
@@ -79,12 +85,12 @@ export class TrimRequests implements TrimApi {
     for (const trim of this.waiting) if (now - trim.sentAt >= READ_CONFIRM_RETRY_MS) this.send(trim, now);
   }
 
-  /** Whether none waits. */
+  /** Whether no trim waits. */
   get idle(): boolean {
     return this.waiting.length === 0;
   }
 
-  /** Ends all: the node stops. */
+  /** Rejects all waiting trims, because the node stops. */
   close(): void {
     for (const { sentAt, reject } of this.waiting.takeAll())
       reject(sentAt === -Infinity ? stopped() : notSeen());
@@ -113,7 +119,8 @@ export class TrimRequests implements TrimApi {
       for (const { reject } of this.waiting.take((trim) => trims.includes(trim))) reject(error);
     };
     if (refusal.type === 'trimFailed') end(noSpace(refusal, this.log.pairs.firstKey));
-    // A leader that was replaced lacks the later logs. So a read must confirm the miss. Otherwise the trims are sent again.
+    // A leader that was replaced lacks the later logs. So a read must confirm that the log is missing. If it
+    // does not, the trims are sent again.
     else if (trims.length > 0)
       this.reads.get(refusal.logNumber).then(
         (entry) => entry ?? end(noSuchLog(refusal.logNumber)),

@@ -1,6 +1,6 @@
 /** A reader that waits for a log. */
 export interface WaitingReader {
-  /** The number of the next log that it reads. */
+  /** The number of the next log that the reader reads. */
   readonly next: number;
   /** Ends the wait, and removes the reader from its {@link WaitingReaders}. */
   wake(): void;
@@ -9,7 +9,10 @@ export interface WaitingReader {
 /** Readers that wait for the same logs, each from its own position on. */
 export class WaitingReaders {
   private readonly readers = new Set<WaitingReader>();
-  /** No reader waits for a lower number. So readers that are ahead of the log cost nothing until it reaches one. */
+  /**
+   * A lower bound of the readers' `next`. With it, readers that are ahead of the log cost nothing until the
+   * log reaches one of them.
+   */
   private lowest = Infinity;
 
   add(reader: WaitingReader): void {

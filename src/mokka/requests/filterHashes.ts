@@ -12,7 +12,10 @@ const FNV_PRIME = 0x01000193;
 /** Only this many bytes of a key count, so that long keys cost the leader no more. */
 const HASHED_BYTES_MAX = 128;
 
-/** Hashed after a whole key, so that it differs from the same prefix. It is no byte. */
+/**
+ * A marker that is hashed after a whole key, so that a key and an equal prefix have different hashes. No byte
+ * has this value.
+ */
 const END_OF_KEY = 256;
 
 export function encodeFilters(filters: readonly KeyFilter[]): Buffer {

@@ -31,10 +31,10 @@ export function keyFilterOf({ key, keyPrefix }: KeyOptions): KeyFilter | null {
 }
 
 /**
- * Searches the index for logs of a key, for one turn of the event loop.
+ * Searches the store's index for logs of a key, for one turn of the event loop.
  *
  * @param from Raft's index of the first entry to search
- * @param to that of the last one
+ * @param to Raft's index of the last entry to search
  */
 export function searchForwards(
   log: Pick<LocalLog, 'firstOfKey' | 'logNumberAt'>,
