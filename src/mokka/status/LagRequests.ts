@@ -6,7 +6,10 @@ import type { NodeContext } from '../context';
 /** How many entries of the leader's log each member does not hold, by the order of the members' public keys. */
 export type Lags = readonly number[];
 
-/** The same, with null for a member of whose log the leader knows nothing. */
+/**
+ * How many entries each member lacks, in the order of {@link Lags}; null for a member of whose log the leader
+ * knows nothing.
+ */
 export type KnownLags = readonly (number | null)[];
 
 interface PendingRequest {
@@ -20,15 +23,19 @@ interface PendingRequest {
 /** A follower's requests for `status`. Only the leader knows how many entries each member lacks. */
 export class LagRequests {
   private readonly waiting = new WaitList<PendingRequest>();
-  /** Begins at random, so that an answer to an earlier process of this node does not count. */
+  /**
+   * The id of the last request. Ids begin at a random number, so that a response to an earlier process of
+   * this node matches no request.
+   */
   private lastId = randomBytes(6).readUIntBE(0, 6);
 
   constructor(private readonly context: NodeContext) {}
 
   /**
-   * The leader's answer; null when it does not answer within LAGS_DEADLINE_MS, or too many requests wait. Never rejects.
+   * Requests the members' lags from the leader. Resolves with null when it does not answer within
+   * LAGS_DEADLINE_MS, or too many requests wait. Never rejects.
    *
-   * @param commitIndex the cluster's, as far as this node knows
+   * @param commitIndex the cluster's commitIndex, as far as this node knows
    */
   send(leader: string, commitIndex: number): Promise<KnownLags | null> {
     if (this.waiting.length >= LAGS_WAITING_MAX) return Promise.resolve(null);
@@ -40,7 +47,10 @@ export class LagRequests {
     });
   }
 
-  /** A leader of any release reports its whole log for a member that has not answered it. That log has all committed entries. */
+  /**
+   * Handles the leader's response. For a member that has not answered it, a leader of any release reports the
+   * length of its whole log. That is at least commitIndex, so such a lag counts as unknown.
+   */
   answered(from: string, id: number, lags: Lags): void {
     for (const { commitIndex, resolve } of this.waiting.take(
       (each) => each.id === id && each.leader === from,
@@ -48,7 +58,7 @@ export class LagRequests {
       resolve(lags.map((lag) => (lag > 0 && lag >= commitIndex ? null : lag)));
   }
 
-  /** Ends all: the node stops. */
+  /** Resolves all waiting requests with null, because the node stops. */
   close(): void {
     this.tick(Infinity);
   }

@@ -9,9 +9,15 @@ interface SeenClock {
   readonly at: number;
 }
 
-/** Clocks that are far from the others. `ms`: by how much, ahead of them where that is more than 0. */
+/**
+ * Members whose clocks are far from the others. `ms` is the difference, which is positive for a clock that is
+ * ahead.
+ */
 export interface ClocksApart {
-  /** Public keys. With two clocks it is not known which one is wrong, and both are here. */
+  /**
+   * The public key of the member with the wrong clock. With only two clocks it is not known which one is
+   * wrong, and both members are listed.
+   */
   readonly members: readonly string[];
   readonly ms: number;
 }
@@ -24,7 +30,7 @@ export interface ClocksApart {
  */
 export class MemberClocks implements Clock {
   private readonly peers = new Map<string, SeenClock>();
-  /** Of all peers, ascending. */
+  /** The `ahead` of each peer's clock, in ascending order. */
   private aheads: number[] = [];
 
   constructor(
@@ -40,19 +46,22 @@ export class MemberClocks implements Clock {
     this.sort();
   }
 
-  /** The clocks of other nodes no longer count: they are no members any more. */
+  /** Keeps the clocks of these peers, and drops those of former members. */
   keep(peers: readonly string[]): void {
     for (const peer of [...this.peers.keys()]) if (!peers.includes(peer)) this.peers.delete(peer);
     this.sort();
   }
 
-  /** A peer's clock less this node's, ms, to within a packet's way; null while nothing was heard of it. */
+  /**
+   * How far a peer's clock is ahead of this node's, ms, to within a packet's latency; null until a packet of
+   * the peer has come.
+   */
   offsetOf(peer: string): number | null {
     const seen = this.peers.get(peer);
     return seen === undefined ? null : Math.round(seen.ahead - this.ownAhead);
   }
 
-  /** How many clocks are known, with the own one. */
+  /** How many clocks are known, including this node's. */
   get known(): number {
     return this.peers.size + 1;
   }
@@ -67,7 +76,7 @@ export class MemberClocks implements Clock {
     now: () => {
       const [own, now] = [this.wallClock.now(), this.clock.now()];
       const time = this.medianAt((this.aheads.length + 1) >> 1, now, own - now);
-      // A peer may send any time, and an entry cannot hold all of them.
+      // A peer may send any time, even one that is too large for an entry.
       return Math.abs(own - time) > CLOCK_APART_MS ? Math.min(time, ENTRY_NUMBER_MAX) : own;
     },
   };
@@ -92,7 +101,8 @@ export class MemberClocks implements Clock {
   /** Sorts all known clocks, with the own one, and returns the time of the one at this position, from 0. */
   private medianAt(earlier: number, now = this.clock.now(), ownAhead = this.ownAhead): number {
     const { aheads } = this;
-    // It is the own one, if that is between its two neighbours, or else the neighbour that is nearer to it.
+    // `aheads` lacks this node's clock. Clamping that clock between two neighbours in the list gives the same
+    // result as sorting it in.
     const ahead = Math.max(aheads[earlier - 1] ?? -Infinity, Math.min(ownAhead, aheads[earlier] ?? Infinity));
     return Math.round(now + ahead);
   }
@@ -109,12 +119,13 @@ export class MemberClocks implements Clock {
 type PauseReport = Pick<SenderState, 'clockPauseMs' | 'clockPauseId'>;
 
 /**
- * Detects jumps of the cluster's time. The median ignores one wrong clock, but a bad time server sets most clocks at once. So after
- * a jump the time is not trusted for a while, and a person can correct it.
+ * Detects jumps of the cluster's time. The median ignores one wrong clock, but a bad time server sets most
+ * clocks at once. So a jump begins a pause in which the time is not trusted, and a person can correct it.
  *
- * A node that restarts forgets the jump. So each node reports the rest of its pause to the others, also of a pause that it has only
- * heard of. A report is a little too long when it arrives, so echoes would prolong the pause. Therefore a pause has an id, and only
- * the first report of each id counts.
+ * A node that restarts loses its pause. So each node reports the rest of its pause to the others, also of a
+ * pause that it has only heard of. A report is a little too long when it arrives, so nodes that repeat each
+ * other's reports would prolong the pause. Therefore a pause has an id, and only the first report of each id
+ * counts.
  */
 export class ClockJumps {
   /** The cluster's time less the monotonic one, and the number of known clocks, when they were last read. */
@@ -125,9 +136,9 @@ export class ClockJumps {
   private readonly knownIds: number[] = [];
 
   /**
-   * @param restMs see CLOCK_JUMP_REST_MS
-   * @param readClocks requests a packet from each member. A follower hears only its leader. Without this it would see the same jump
-   * at the next election, and begin the pause again.
+   * @param restMs the length of the pause after a jump: see CLOCK_JUMP_REST_MS
+   * @param readClocks requests a packet from each member. A follower hears only its leader. Without this it
+   * would see the same jump at the next election, and begin the pause again.
    */
   constructor(
     private readonly clocks: Pick<MemberClocks, 'now' | 'known'>,
@@ -151,7 +162,7 @@ export class ClockJumps {
     return this.pauseMs > 0 ? null : time;
   }
 
-  /** A packet of a member came. */
+  /** Adopts the pause that a member's packet reports, unless it is known already. */
   reported({ clockPauseMs, clockPauseId }: PauseReport): void {
     if (clockPauseMs === undefined) return;
     const ms = Math.min(clockPauseMs, this.restMs);
@@ -175,7 +186,12 @@ export class ClockJumps {
     return `The cluster’s time has jumped. No pair of more than 5 minutes expires, and settings.retain.days removes no log for ${Math.ceil(pauseMs / 60_000)} min, until ${until} by this node’s clock. Check the clocks of all members before then.`;
   }
 
-  /** @param id of a new pause: its end by this node's wall clock. It is never read as a time, so that clock may be wrong. */
+  /**
+   * Distrusts the cluster's time for at least `ms` from now.
+   *
+   * @param id identifies the pause. A new pause uses its end by this node's wall clock. The id is never read
+   * as a time, so that clock may be wrong.
+   */
   private pauseFor(ms: number, id = this.wallClock.now() + ms): void {
     if (this.knownIds.push(id) > CLOCK_PAUSES_KNOWN_MAX) this.knownIds.shift();
     const addedMs = ms - this.pauseMs;

@@ -32,18 +32,18 @@ export interface NodeStatus {
   readonly members: readonly MemberStatus[];
 }
 
-/** Values for monitoring. They are there at once, whatever the other members do. */
+/** A node's values for monitoring. They need no request to another member, so they are available at once. */
 export interface NodeVitals extends NodeStatus {
   /** The part of its allowed disk space that the store uses, 0 to 1. */
   readonly storeFill: number;
   /** How often the node had a new leader. The same leader in another term counts again. */
   readonly leaderChanges: number;
   readonly adds: AddCounts;
-  /** Appends to the store, each until it was on disk. */
+  /** A histogram of how long appends to the store took to reach the disk. */
   readonly writes: DurationCounts;
   /** Callers of push that wait for their answers. */
   readonly pendingAdds: number;
-  /** Readers that follow the log. */
+  /** The number of live readers at this node. These are not Raft's followers. */
   readonly followers: number;
 }
 
@@ -65,10 +65,10 @@ export interface ElectionView {
   /** The leader's public key. */
   readonly leader: string | null;
   readonly state: NodeInfo['state'];
-  /** See Joining. */
+  /** Whether this node is empty, and listens for an existing cluster before it forms one. */
   readonly isListening: boolean;
   readonly strangers: Pick<Strangers, 'areCalling' | 'areForeign'>;
-  /** See MemberUpdates. */
+  /** Whether the members have changed, and this node's store cannot save their register. */
   readonly lacksRegister: boolean;
   /** Members that a forming cluster waits for. */
   readonly missing: readonly string[];
@@ -92,13 +92,13 @@ const UNKNOWN_PROGRAM: Required<MemberProgram> = { version: null };
 export interface MemberNumbers {
   /** Public keys of all members, in the order of their numbers. */
   readonly keys: readonly string[];
-  /** The number of the member with this public key; -1 for who is no member. */
+  /** The number of the member with this public key; -1 if there is no such member. */
   numberOf(publicKey: string): number;
 }
 
 /** The present members. */
 export interface PresentMembers extends MemberNumbers {
-  /** Whether the settings of this node list others. */
+  /** Whether this node's settings list other members or addresses than the cluster has. */
   readonly isFileOlder: boolean;
 }
 
@@ -109,7 +109,7 @@ export interface NodeViewOptions {
   /** The members that vote. */
   readonly electorate: Pick<Members, 'voters' | 'quorum' | 'isVoter' | 'isRemoved'>;
   readonly address: string;
-  /** Where the node listens, if not at that address. */
+  /** Where the node listens, if not at `address`; else null. */
   readonly listensElsewhere: () => string | null;
   /** The peers that have joined. */
   readonly nodes: ReadonlyMap<string, { readonly address: string }>;
@@ -122,7 +122,7 @@ export interface NodeViewOptions {
   readonly clocks: Pick<MemberClocks, 'offsetOf' | 'apart'>;
   /** Warnings of other parts around the node. Each returns null while there is nothing to warn of. */
   readonly warnings: readonly (() => string | null)[];
-  /** Settings, ms. */
+  /** The configured interval of heartbeats, ms. `electionTimeout` is in ms too. */
   readonly heartbeat: number;
   readonly electionTimeout: number;
 }
@@ -130,7 +130,10 @@ export interface NodeViewOptions {
 /** After its start a node waits this long, ms, before it reports that peers have not connected to it. */
 const GREETED_WITHIN_MS = 2000;
 
-/** A node without a leader asks the others at least twice in this many election timeouts. */
+/**
+ * The election timeouts after which a voter that sends nothing counts as silent. A node without a leader
+ * sends the others at least two requests in that time.
+ */
 const SILENT_TIMEOUTS = 4;
 
 /** `info` and `status`: a node's report about itself and its peers. It changes nothing. */
@@ -232,7 +235,7 @@ export class NodeView {
     const { replicatedLog, nodes, links } = this.options;
     const { connected, reason } = links.linkState(publicKey);
     const held = replicatedLog.leading?.matchIndexOf(publicKey) ?? null;
-    // People count logs alone.
+    // Users see log numbers, and not Raft's indexes.
     const matchIndex = held === null ? undefined : replicatedLog.localLog.logNumberAt(held);
     return {
       node: this.memberIndex(publicKey),
@@ -260,7 +263,7 @@ export class NodeView {
     };
   }
 
-  /** These fields are in `info` and `status`, for each member. */
+  /** The release that a member runs, as `info` and `status` show it. */
   private programOf(publicKey: string): MemberProgram {
     return this.options.election().programOf(publicKey) ?? UNKNOWN_PROGRAM;
   }
@@ -278,7 +281,7 @@ export class NodeView {
     const { leader, state } = election();
     if (publicKey === leader) return 0;
     if (state === 'leader') {
-      // It is 0 until the member has answered this leader, whatever its log holds.
+      // matchIndex is 0 until the member has answered this leader, whatever its log holds.
       const matchIndex = replicatedLog.leading?.matchIndexOf(publicKey) ?? 0;
       return matchIndex === 0 ? null : localLog.lastIndex - matchIndex;
     }
@@ -358,14 +361,20 @@ export class NodeView {
     };
   }
 
-  /** See {@link Facts.unreachedAt}. */
+  /**
+   * Where this node listens, if that is not the address that members dial, and no peer has connected to it;
+   * else null.
+   */
   private get unreachedAt(): string | null {
     const { peers, options } = this;
     const isReached = peers.some((peer) => options.links.linkState(peer).reachesThis === true);
     return isReached || peers.length === 0 ? null : options.listensElsewhere();
   }
 
-  /** See {@link Facts.silent}. Followers send each other nothing, so only the time without a leader counts. */
+  /**
+   * The linked voters that have sent nothing for several elections. Followers send each other nothing, so
+   * only the time without a leader counts.
+   */
   private get silentVoters(): string[] {
     const { electorate, election, links, clock, electionTimeout } = this.options;
     const { leader, heardAt, slowestWrites } = election();
@@ -377,7 +386,7 @@ export class NodeView {
     );
   }
 
-  /** The cluster works, and each of these may end that. */
+  /** The warnings about problems that may stop a working cluster, as one text; null if there are none. */
   private warnings(name: (publicKey: string) => string): string | null {
     const { store, election, replicatedLog } = this.options;
     const second = election().strangers.areForeign ? SECOND_CLUSTER : null;

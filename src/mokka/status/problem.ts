@@ -25,19 +25,19 @@ export interface Facts {
   readonly missing: readonly string[];
   /** Peers whose data are of another cluster that had the same keys. */
   readonly foreign: readonly string[];
-  /** Where this node and its leader, or this leader and its followers, hold different logs for committed. */
+  /** Set if this node and its leader, or this leader and its followers, have committed different logs. */
   readonly diverged: DivergedHistory | null;
   /** Peers without a link, each with the reason and since when (ms ago) where known. */
   readonly unreachable: readonly { name: string; reason: string | undefined; forMs: number }[];
-  /** This node's own. */
+  /** The address at which the other members dial this node. */
   readonly address: string;
-  /** Where this node listens, if that is another address, and no peer is connected to it. */
+  /** Where this node listens, if that is not `address`, and no peer is connected to it. */
   readonly unreachedAt: string | null;
   /** The leader that another member hears, or says that it is. */
   readonly leaderOfOthers: { readonly name: string; readonly heardBy: string } | null;
-  /** Members that lost their data, this node among them where it did: they cannot vote. */
+  /** Members that lost their data, and so cannot vote. This node may be among them. */
   readonly lost: readonly string[];
-  /** Peers with a link from this node that have none to it. */
+  /** Peers that this node has connected to, but that have not connected to this node. */
   readonly notReaching: readonly string[];
   /** Voters with a link that have sent nothing for several elections, while this node had no leader. */
   readonly silent: readonly string[];
@@ -50,7 +50,7 @@ export interface Facts {
   } | null;
 }
 
-/** Names of members, and from which log on their committed logs are others. */
+/** The members whose committed entries differ from this node's, and the first difference. */
 export interface DivergedHistory {
   readonly names: readonly string[];
   /** Number of the first log that differs. */
@@ -60,7 +60,7 @@ export interface DivergedHistory {
 /** A member that cannot be reached for less than this, ms, may be starting: nobody needs to do anything yet. */
 const MAY_START_MS = 10_000;
 
-/** One cause: its sentence, or null where it is not the case. */
+/** Checks for one cause of a problem. Returns its description, or null if it does not apply. */
 type Cause = (facts: Facts) => string | null;
 
 /** Causes that a person must decide about, whether a leader is known or not. */
@@ -82,11 +82,14 @@ const WITHOUT_LEADER: readonly Cause[] = [
   slowDisk,
 ];
 
-/** A warning while the cluster works. */
+/** The warning for a node whose cluster.json lists other members or addresses than the cluster has. */
 export const FILE_OLDER =
   'This node started with an older cluster.json (if you have edited its addresses, see docs/members.md#move-the-whole-cluster): write a current one with npx mokka-cluster members --write FILE, then restart this node.';
 
-/** A warning while the cluster works. Only a stranger says so. */
+/**
+ * The warning that a second cluster with the same founders may exist. It rests only on the claim of an
+ * unknown node.
+ */
 export const SECOND_CLUSTER =
   'A node that is not a member has connected, and claims to belong to another cluster with the same founders. If this node lost its data and started with an old cluster.json, it has begun a second cluster: send it no more logs, and see docs/recovery.md#a-second-cluster. Otherwise stop that node.';
 
@@ -111,7 +114,10 @@ export function describeProblem(facts: Facts): string | null {
   return `${cause} This node listens on ${unreachedAt}, as ${LISTEN_VARIABLES} says (listenAddress in a program), and no member is connected there. Forward ${address} to it, or set MOKKA_LISTEN_ADDRESS=${address.replace('tcp://', '')}, which takes precedence.`;
 }
 
-/** It goes before all other causes, since it may be theirs. */
+/**
+ * The problem of a node whose sync hangs. It is reported instead of any other problem, since it may be their
+ * cause.
+ */
 export function hangingDisk(place: string): string {
   return `A write to ${place} does not end, so this node stores nothing. Check its disk.`;
 }
@@ -236,7 +242,10 @@ function formedBefore({ membership, isCalledByStranger }: Facts): string | null 
   return `This node has no data, and will not form a new cluster: a node that is not in its cluster.json reports that the cluster already exists. ${COPY_CURRENT_FILE} To begin a new cluster instead, stop the nodes of the old one.`;
 }
 
-/** Either side may have missed a change of members. Nothing in a refusal shows which. */
+/**
+ * Peers refuse this node as unknown. Either side may have missed a change of members, and nothing in a
+ * refusal shows which.
+ */
 function unknownToPeers({ refusing }: Facts): string | null {
   if (refusing.length === 0) return null;
   return `This node is not known as a member by ${list(refusing)}. It may have been removed: if npx mokka-cluster members there shows a leader and not this node, stop this node. Otherwise one side missed a change of members: run npx mokka-cluster members --write FILE on both. If the version is higher here, copy FILE over the cluster.json of ${list(refusing)}, and restart ${refusing.length === 1 ? 'that node' : 'those nodes'}. If it is higher there, stop this node. ${KEEP_DATA} If too many of them lost their data, this node’s backup may be needed: see ${UNHEARD_REMOVAL}.`;
@@ -278,20 +287,28 @@ function majorityLost({ size, quorum, lost }: Facts): string | null {
   return `${lost.length} of ${size} members lost their data (${list(lost)}), so no leader can be elected, and logs that only they held are gone. Bring the data directory of one of them back, or save what is left with ${RESTORE} (docs/backup.md).`;
 }
 
-/** With those that lost their data, and cannot vote before a leader has brought them up to date, too few are left. */
+/**
+ * Too few reachable members can vote. Members that lost their data cannot vote until a leader has brought
+ * them up to date.
+ */
 function tooFewVoters({ size, quorum, lost, unreachable }: Facts): string | null {
   const voters = size - new Set([...lost, ...unreachable.map(({ name }) => name)]).size;
   if (voters >= quorum || lost.length === 0) return null;
   return `${voters} of ${size} members can vote and ${quorum} are needed: ${list(lost)} lost the data and cannot vote until a leader has sent the log again; not reachable: ${list(unreachable.map(describePeer))}. Start them, or fix the connection.`;
 }
 
-/** Links go two ways: a node that nobody can connect to hears no answer to what others begin. */
+/**
+ * Too few peers can connect to this node, although it can connect to them. Each direction has its own link.
+ */
 function unreached({ size, quorum, unreachable, notReaching, address }: Facts): string | null {
   if (size - unreachable.length - notReaching.length >= quorum) return null;
   return `${capital(list(notReaching))} can be reached from here, but cannot reach this node at ${address}: check that every member's cluster.json has this address, and that no firewall blocks it.`;
 }
 
-/** A node does not answer a member that its register has removed, even if that member has a later register. */
+/**
+ * Too many linked voters are silent. One cause: a node does not answer a member that its register has
+ * removed, even if that member has a later register.
+ */
 function ignored({ size, quorum, silent, lost, unreachable }: Facts): string | null {
   const away = unreachable.map(({ name }) => name);
   if (silent.length === 0 || size - new Set([...silent, ...lost, ...away]).size >= quorum) return null;
