@@ -37,7 +37,7 @@ export class EarlyTicks {
     private readonly clock: Clock,
   ) {}
 
-  /** A request waits. */
+  /** Starts the ticks, unless they run already. They stop when no request waits. */
   schedule(): void {
     this.timer ??= setInterval(() => {
       const now = this.clock.now();

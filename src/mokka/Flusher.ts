@@ -21,15 +21,16 @@ export interface FlusherParts {
   readonly groupCommit: GroupCommit;
   readonly earlyTicks: EarlyTicks;
   readonly clock: Clock;
-  /** Does work as a step of the node. */
+  /** Runs work as a step of the node: an exception stops the node, and {@link Flusher.afterStep} follows. */
   readonly step: (work: () => void) => void;
   readonly isStopped: () => boolean;
   readonly wakeTicks: () => void;
 }
 
 /**
- * A step of a node may leave work that is done faster for many pushes at once: to forward them, to propose them, to send
- * and write their entries. One flush does the work of all steps since the last one.
+ * Batches the work that is faster for many pushes at once: forwarding them, proposing them, and sending and
+ * writing their entries. A step of a node, such as the handling of a packet or a tick, leaves that work
+ * undone. One flush does it for all steps since the last flush.
  */
 export class Flusher {
   private readonly keySearches = new FlushTurn(() => this.parts.step(this.searchKeys));
@@ -40,15 +41,19 @@ export class Flusher {
   /** Finds the work that a step has left, and requests a turn of the event loop for it. */
   afterStep(): void {
     const { gate, flushes, logApi, log } = this.parts;
-    // Before `connect`, EarlyTicks end the requests of the node's program.
+    // Before `connect`, EarlyTicks check the deadlines of waiting requests.
     if (!gate.isOpen) return;
-    // These two must be exact: a flush that does nothing and leaves one true would be followed by the next one for ever.
+    // Both conditions must be exact. If one stayed true after a flush that did nothing, the node would flush
+    // for ever.
     if (this.hasUrgentWork || this.hasOwnProposals) flushes.schedule();
     if (logApi.isSearching) this.keySearches.schedule();
     if (log.pairs.isBehind) this.pairSteps.schedule();
   }
 
-  /** Flushes, unless a group commit waits for more pushes. A wait is no step, so it requests no next flush. */
+  /**
+   * Flushes, unless a group commit waits for more pushes. A wait does not run {@link afterStep}, so it
+   * schedules no further flush.
+   */
   flushOrWait(): void {
     const { isStopped, groupCommit, logApi } = this.parts;
     if (!isStopped() && this.hasOwnProposals && !this.hasUrgentWork) {
@@ -61,7 +66,10 @@ export class Flusher {
 
   readonly flushNow = (): void => this.parts.step(this.flush);
 
-  /** All work of a flush but the proposals of this leader's own users. */
+  /**
+   * Whether a flush has other work than the pushes of this leader's own users. Such work does not wait for a
+   * group commit.
+   */
   private get hasUrgentWork(): boolean {
     const { log, leaderAnswers, logApi, intake } = this.parts;
     if (log.needsFlush || leaderAnswers.hasAnswers || logApi.hasWork) return true;
@@ -96,7 +104,10 @@ export class Flusher {
     this.parts.wakeTicks();
   };
 
-  /** Searches in turns of their own. Pushes that need no search continue meanwhile. */
+  /**
+   * Continues the searches of the log for keys and old pushes, in a separate turn of the event loop. Pushes
+   * that need no search continue meanwhile.
+   */
   private readonly searchKeys = (): void => {
     this.parts.log.searchKeys(KEY_STEPS_A_TURN);
     this.parts.logApi.search(KEY_STEPS_A_TURN);

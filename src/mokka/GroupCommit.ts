@@ -8,37 +8,46 @@ import {
 import type { Clock, FlushRequests } from './context';
 
 /**
- * Lets a leader's flush wait for the users that it has just answered. Users with one push at a time would otherwise split into
- * groups, and each would wait for the syncs of the others too.
+ * Lets a leader's flush wait for the next pushes of the users that it has just answered. Users with one push
+ * at a time would otherwise split into groups, and each group would wait for the syncs of the others too.
  *
- * A flush waits until as many pushes are new as were pending at the last commit. So a lone user never waits. Users who push at
- * random times do not come back. After each wait in vain, more flushes go without one.
+ * A flush waits until there are as many new pushes as were pending at the last commit. So a lone user never
+ * waits. If users push at random times, the wait times out. It then backs off: after each timeout, more
+ * flushes skip the wait.
  */
 export class GroupCommit {
   private expected = 0;
-  /** When the users of the last commit should be back, monotonic ms. */
+  /** The time by which the users of the last commit are expected to push again, monotonic ms. */
   private dueAt = -Infinity;
   private flushMs = 0;
-  /** null: no flush waits. */
+  /** The timeout of the flush that waits; null if none waits. */
   private timer: NodeJS.Timeout | null = null;
-  /** The flushes that go without a wait after one in vain, and how many of them are left. */
+  /** The backoff: how many flushes skip the wait after a wait has timed out. `restLeft` counts them down. */
   private rest = 0;
   private restLeft = 0;
 
   constructor(
     private readonly clock: Clock,
     private readonly flushes: FlushRequests,
-    /** Whether the disk still syncs a flush that has returned. */
+    /** Whether another thread is still syncing the entries of a flush. */
     private readonly isSyncing: () => boolean,
   ) {}
 
-  /** @param pending the pushes of this node without an answer, with those of this commit */
+  /**
+   * Notes a commit, after which the next flush may wait.
+   *
+   * @param pending the number of this node's unanswered pushes, including those of this commit
+   */
   committed(pending: number): void {
     this.expected = pending <= GROUP_PUSHES_MAX ? pending : 0;
     this.dueAt = this.clock.now() + Math.min(GROUP_WAIT_FLUSHES * this.flushMs, GROUP_WAIT_MS_MAX);
   }
 
-  /** Calls `flush` for this many new pushes, or requests another flush for later. */
+  /**
+   * Calls `flush` now, or waits for more pushes and schedules a flush at the timeout.
+   *
+   * @param pushes the number of new pushes so far
+   */
   flushOrWait(pushes: number, flush: () => void): void {
     const now = this.clock.now();
     const isInTime = now < this.dueAt;
@@ -51,11 +60,11 @@ export class GroupCommit {
     else this.restLeft = this.rest = Math.min(2 * this.rest + 1, GROUP_REST_FLUSHES_MAX);
     this.endWait();
     flush();
-    // Only a slow disk syncs that late.
+    // Only a slow disk is still syncing after the flush has returned, so the longest wait applies.
     this.flushMs = this.isSyncing() ? GROUP_WAIT_MS_MAX : this.clock.now() - now;
   }
 
-  /** The node flushes for another reason, or stops. */
+  /** Cancels the timeout of a wait. Call it when the node flushes for another reason, or stops. */
   endWait(): void {
     if (this.timer !== null) clearTimeout(this.timer);
     this.timer = null;

@@ -99,7 +99,7 @@ export class MessageReceiver {
   private replicate(from: string, message: ReplicationMessage): void {
     const { log, election, clock } = this.parts;
     log.receive(from, message, clock.now());
-    // Appends and their answers show as well as heartbeats that a leader and its followers are there.
+    // Like heartbeats, appends and their responses prove that the sender is alive.
     if (message.term !== log.term) return;
     if (message.type === 'appended') election.heardFollower(from, message);
     else if (from === log.leader) election.heardLeader();

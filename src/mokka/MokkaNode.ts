@@ -14,11 +14,11 @@ import type { ElectionNode, Role } from './election/ElectionNode';
 import { type Members, quorumOf } from './members/Members';
 import { PacketType, type SenderState } from './messages/ElectionPacket';
 
-/** npm's Mokka as the rules of election see it. */
+/** Adapts npm's Mokka to the interface that the election's rules use. */
 export class MokkaNode implements ElectionNode {
   constructor(
     private readonly mokka: Mokka,
-    /** Begins work that can fail only later. */
+    /** Starts asynchronous work, and handles its rejection. */
     private readonly begin: (work: () => Promise<void>) => void,
     private readonly members: Members,
     private readonly onMembers: () => void,
@@ -80,12 +80,18 @@ export class MokkaNode implements ElectionNode {
     this.countByElectors();
   }
 
-  /** Mokka checks a leader's proof by the members that could elect it. After a join it would count all peers. */
+  /**
+   * Makes Mokka check a leader's proof against the members that could elect that leader. After a `join`,
+   * Mokka would count all peers.
+   */
   countByElectors(): void {
     if (this.members.register !== null) this.countBy(this.members.electors);
   }
 
-  /** Mokka reads the members that count from two public fields (docs/consensus.md, mokka 13). */
+  /**
+   * Sets the members whose votes count. Mokka reads them from two public fields (docs/consensus.md, mokka
+   * 13).
+   */
   private countBy(publicKeys: readonly string[]): void {
     if (this.members.register === null) return;
     const sorted = [...publicKeys].sort();
@@ -93,7 +99,10 @@ export class MokkaNode implements ElectionNode {
     this.mokka.publicKeysCombinationsInQuorum = getCombinations(sorted, quorumOf(sorted.length));
   }
 
-  /** The only voter leads at once. Mokka's quorum needs a peer's vote (docs/consensus.md, mokka 10). */
+  /**
+   * Makes the cluster's only voter the leader at once. Mokka cannot do that, because its quorum needs a
+   * peer's vote (docs/consensus.md, mokka 10).
+   */
   private electSelf(): void {
     const { mokka } = this;
     const { publicKey } = mokka;
@@ -109,7 +118,7 @@ export class MokkaNode implements ElectionNode {
   private sign(candidate: string, term: number, nonce: number): { root: string; signature: string } {
     const { publicKeysRoot, privateKey, nodes } = this.mokka;
     const { register, voters } = this.members;
-    // Mokka makes the root when a peer joins.
+    // Mokka computes `publicKeysRoot` only when a peer joins.
     const isMade = register === null && nodes.size > 0;
     const votersRoot = isMade ? publicKeysRoot : buildPublicKeysRoot([...voters].sort());
     const root = buildPublicKeysRootForTerm(votersRoot, term, nonce, candidate);
@@ -122,7 +131,7 @@ export class MokkaNode implements ElectionNode {
     const node = mokka.nodes.get(to);
     if (node === undefined) return;
     if (type === PacketType.HEARTBEAT || type === PacketType.HEARD) {
-      // Without the middleware's await, HEARD goes in the frame that answers its heartbeat.
+      // Skip the middleware's await, so that HEARD is sent in the frame that answers its heartbeat.
       const complete = mokka.messageApi.packet(type, Object.assign(this.senderState(), data));
       node.write(node.address, Buffer.from(JSON.stringify(complete)));
       return;
@@ -135,10 +144,16 @@ export class MokkaNode implements ElectionNode {
   }
 }
 
-/** Rounds after which the arithmetic is compiled: the first candidacy took 56 ms without them, 10 ms with them. */
+/**
+ * The warm-up rounds after which V8 has compiled the arithmetic of votes. The first candidacy took 56 ms
+ * without them, and 10 ms with them.
+ */
 const ROUNDS = 6;
 
-/** Between two rounds, ms: a round takes up to 80 ms at first, and heartbeats are due meanwhile. */
+/**
+ * The interval between warm-up rounds, ms. A round takes up to 80 ms at first, and heartbeats are due
+ * meanwhile.
+ */
 const ROUND_EVERY_MS = 250;
 
 /**

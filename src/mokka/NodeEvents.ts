@@ -2,25 +2,25 @@ import type { NodeModel } from 'mokka/dist/consensus/models/NodeModel';
 
 /** A node's events, each with the values that its listeners get. */
 export interface NodeEvents {
-  /** The node's state or term, or the leader that it knows, is another. */
+  /** The node's state or term, or the leader that it knows, has changed. */
   state: [];
   /** The index of the last log that this node knows to be committed; emitted at each rise, not for each log. */
   commit: [index: number];
-  /** Something failed that the node goes on without. */
+  /** Something failed, for instance a peer broke the protocol. The node keeps running. */
   error: [error: Error];
   /** The node has stopped for good; with no listener the process ends with the error. */
   fatal: [error: Error];
   /** This node listens for the other members. */
   listening: [];
-  /** A peer is linked, or no more. */
+  /** The link to a peer has connected or disconnected. */
   link: [publicKey: string, connected: boolean];
   /** A packet, and the member whose link it came on. */
   data: [packet: Buffer, publicKey: string];
-  /** This node has learned which cluster it is of. */
+  /** This node has learned its cluster's identity. */
   identity: [];
-  /** Mokka's: a peer was added to the members. */
+  /** A peer was added to the members. npm's Mokka emits this event. */
   join: [peer: NodeModel];
-  /** Mokka's: a peer was taken from the members. */
+  /** A peer was removed from the members. npm's Mokka emits this event. */
   leave: [peer: NodeModel];
 }
 

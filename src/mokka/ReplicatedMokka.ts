@@ -65,8 +65,11 @@ export interface ReplicatedMokkaSettings extends ElectionSettings {
 /** For earlier releases: the settings of 0.1.0. They list no members: every peer that joins is one. */
 export interface JoiningSettings extends Omit<ReplicatedMokkaSettings, 'members'> {
   /**
-   * This node's INDEX. Its peers get the other numbers in the order in which they join. So every node must join them in
-   * the same order. If there are `members`, their order counts. It is optional because the exported settings may leave out either.
+   * This node's INDEX. Its peers get the other numbers in the order in which they join. So every node must
+   * join them in the same order.
+   *
+   * Give either `index` or `members`. Both are optional because the exported settings may leave out either.
+   * If both are given, the order of `members` decides.
    */
   readonly index?: number;
   readonly members?: readonly string[];
@@ -85,7 +88,7 @@ export interface JoiningSettings extends Omit<ReplicatedMokkaSettings, 'members'
  */
 export abstract class ReplicatedMokka extends SafeElection implements ClusterNode, LogReader {
   readonly logApi: LogApi;
-  /** This node's INDEX: its number among the members. It is no index of the log. */
+  /** This node's INDEX: its number among the members. It is unrelated to the indexes of the log. */
   readonly index: number;
   private readonly joined: JoinedMembers;
   private readonly memberRequests: MemberRequests;
@@ -130,9 +133,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private knownIdentity: string | null;
 
   /**
-   * @param given the limits that a simulation makes small
-   * @throws StartError BAD_CONFIG when the members do not name this node, or one of them twice, or there are neither
-   * members nor an index.
+   * @param given overrides of the default limits. A simulation uses them to make the limits small.
+   * @throws StartError BAD_CONFIG when the members do not name this node, or one of them twice, or there are
+   * neither members nor an index.
    */
   constructor(settings: ReplicatedMokkaSettings | JoiningSettings, given: Partial<LogLimits> = {}) {
     const changed = settings.changed ?? changedOf(settings.store.clusterFile, settings.members);
@@ -213,17 +216,19 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.joined.keys;
   }
 
-  /** The name of the cluster: its founders, even if they are no members any more. */
+  /**
+   * The name of the cluster, which is derived from its founding members. It stays the same when they leave.
+   */
   get clusterName(): ClusterName {
     return this.joined.clusterName;
   }
 
-  /** `getDb()` of the tutorial. */
+  /** Returns the tutorial's interface for reading this node's logs and state. */
   getDb(): Db {
     return this.nodeReads.db;
   }
 
-  /** This node for HTTP and the commands: see {@link servedNode}. */
+  /** The interface through which HTTP routes and commands use this node: see {@link servedNode}. */
   get served(): ServedNode {
     const { logApi, nodeReads, trims, memberRequests, [RENEWAL_REQUESTS]: renewals, replicatedLog } = this;
     return servedNode(logApi, nodeReads, trims, memberRequests, renewals, replicatedLog);
@@ -251,7 +256,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.nodeReads.committedLog;
   }
 
-  /** For earlier releases: the settings list no members, so the cluster's name changes with each peer that joins. */
+  /**
+   * For earlier releases: whether the settings list no members. The cluster's name then changes with each
+   * peer that joins.
+   */
   protected get isNamedByPeers(): boolean {
     return this.joined.isNamedByPeers;
   }
@@ -261,7 +269,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.gate.refusal();
   }
 
-  /** Adds a warning for `info`, which shows it while the cluster works. null: there is nothing to warn of. */
+  /**
+   * Adds a source of warnings, which `info` shows while the cluster works. The callback returns null if there
+   * is nothing to warn of.
+   */
   addWarning(warning: () => string | null): void {
     this.warnings.push(warning);
   }
@@ -289,7 +300,11 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.step(() => this.replicatedLog.localLog.learnIdentity());
   }
 
-  /** False on a node that is connected: there `connect` does nothing. @throws RequestError NODE_UNREACHABLE when it has stopped */
+  /**
+   * Whether `connect` has work to do. False on a node that is connected already.
+   *
+   * @throws RequestError NODE_UNREACHABLE when the node has stopped
+   */
   protected get mayConnect(): boolean {
     if (this.isStopped) throw this.gate.notRunning();
     return !this.gate.isOpen;
@@ -299,9 +314,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   abstract linkState(publicKey: string): LinkState;
 
   /**
-   * Leaves the cluster. A leader first hands over to a follower that holds its whole log, so that no election timeout
-   * passes without a leader. That takes an election timeout at most, and HANDOVER_MS_MAX at most. Then the node saves its
-   * commitIndex, so that it knows it after its next start.
+   * Stops this node. A leader first hands over to a follower that holds its whole log, so that no election
+   * timeout passes without a leader. That takes at most an election timeout, and never more than
+   * HANDOVER_MS_MAX. Then the node saves its commitIndex for its next start.
    *
    * @throws StartError STORE_FAILED
    */
@@ -359,7 +374,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.nodeReads.subscriptions.trimmedTo(this.nodeReads.floor.logNumber);
     this[READER_REPORTS].tick(now);
     if (this.replicatedLog.sharedIndex !== null) this.nodeReads.subscriptions.readAgain();
-    // In a step of its own: a heartbeat of this one would leave only after the write.
+    // Write in a later step. Otherwise a heartbeat of this tick would be sent only after the write.
     if (this.replicatedLog.isCommitIndexDue(now))
       setImmediate(() => this.step(() => this.replicatedLog.saveCommitIndex(now)));
     const searchedTo = Math.min(this.logApi.searchedTo, this.nodeReads.lookedUpTo);
@@ -387,9 +402,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return null;
   }
 
-  /** This node has learned which cluster it is of. */
+  /** Called when this node has learned its cluster's identity. */
   protected identityLearned(): void {
-    // Only a subclass with links reports that to its peers.
+    // A subclass with links overrides this, to report the identity to its peers.
   }
 
   private readClocks(): void {
@@ -462,7 +477,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** The cluster's level has risen. */
   protected levelRaised(): void {
-    // Only links close those of nodes that cannot follow.
+    // A subclass with links overrides this, to disconnect peers whose release does not know the level.
   }
 
   private newHandover(): Handover {
@@ -522,7 +537,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.joined.founders;
   }
 
-  /** This node has another register of members. */
+  /** Called when this node has adopted a new register of members. */
   protected override membersChanged(): void {
     this.joined.follow();
     this.clocks.keep(this.electorate.peers);
@@ -564,7 +579,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.logApi.leaderChanged();
   }
 
-  /** The store reported an append after its call had returned. */
+  /** Called when an asynchronous append to the store has reached the disk, or has failed. */
   private saved(failure: StartError | null): void {
     if (failure !== null) throw failure;
     this.replicatedLog.saved();

@@ -19,21 +19,24 @@ import type { ReadableLog } from './log/LocalLog';
 const DAY_MS = 86_400_000;
 
 /**
- * Trims the log as `settings.retain` says. The leader polls its store now and then, after each of its trims, and with `bytes`
- * whenever a file is closed. It proposes a trim when one of the settings lets a whole file of its store go.
+ * Trims the log as `settings.retain` says. The leader polls its store now and then, after each of its trims,
+ * and with `bytes` whenever a file is closed. It proposes a trim when one of the settings allows a whole file
+ * of its store to be removed.
  *
- * `logs` and `days` keep the entries by which repeated pushes are recognised, so that no push becomes too old sooner than
- * without a trim. `bytes` does not keep them, and neither does a trim for full disks, because then the disk is short.
+ * `logs` and `days` keep the entries by which retries of pushes are recognised, so that no push becomes too
+ * old sooner than without a trim. `bytes` does not keep those entries, and neither does a trim for full
+ * disks, because disk space is short then.
  *
- * No trim frees the bytes of present pairs, so they do not count. Files that hold little else stay until a later file makes their
- * copies worthwhile, or the store is full.
+ * No trim frees the bytes of present pairs, so those bytes do not count. Files that hold little else stay
+ * until a later file makes copying their pairs worthwhile, or the store is full.
  *
- * A trim cannot be undone, and clocks are set wrong now and then. So the age is measured by the time of the cluster, which is
- * the median of its members' clocks. After a jump of that time no log is too old for a while.
+ * A trim cannot be undone, and clocks are set wrong now and then. So a log's age is measured by the time of
+ * the cluster, which is the median of its members' clocks. After a jump of that time, trimming by age pauses
+ * for a while.
  */
 export class Retention {
   private polledAt = -Infinity;
-  /** The log at the last poll. */
+  /** The commitIndex and the last index of the last closed file, at the last poll. */
   private polled = { commitIndex: 0, lastFileEnd: 0 };
   /** If the last poll proposed a trim: the next poll comes as soon as the floor has reached this index. */
   private nextPollFloor = Infinity;
@@ -67,7 +70,10 @@ export class Retention {
     this.nextPollFloor = localLog.floor.index + 1;
   }
 
-  /** Whether the pairs' bytes are not known yet, or some of them are in the store twice. */
+  /**
+   * Whether polls must wait: the pairs' bytes are not known yet, or a trim has made copies, so that some
+   * pairs are in the store twice.
+   */
   private get waitsForPairs(): boolean {
     const { leading, pairs } = this.log;
     return pairs.isUsed && leading !== null && (!leading.pairs.isKnown || leading.copies.isTrimming);
@@ -83,7 +89,9 @@ export class Retention {
     return grows && (this.store.trimmable().at(-1)?.last ?? 0) > this.polled.lastFileEnd;
   }
 
-  /** The index up to which nothing is retained, the last of a file; 0 where that is none. */
+  /**
+   * The index up to which the log should be trimmed, which is the last index of a file; 0 if no trim is due.
+   */
   private due(parts: readonly LogPart[], isFull: boolean, oldBefore: number | null): number {
     const { localLog, pairs } = this.log;
     let tooMany = this.excess;
@@ -107,8 +115,11 @@ export class Retention {
   }
 
   /**
-   * A store can be full while its closed files hold only pairs. The file with the other logs then never grows enough to be closed.
-   * The copies of the first file close it.
+   * The last index of the first file, if the open file has logs; else 0.
+   *
+   * A store can be full while its closed files hold only pairs. The open file with the other logs then never
+   * grows enough to be closed, and so could never be trimmed. A trim of the first file appends copies of its
+   * pairs, which close the open file.
    */
   private dueToCloseFile(parts: readonly LogPart[]): number {
     const { localLog } = this.log;
@@ -127,7 +138,10 @@ export class Retention {
     return logs !== undefined && localLog.committedLogNumber - localLog.logNumberAt(index) >= logs;
   }
 
-  /** The date before which logs are too old; null: none is. */
+  /**
+   * The time before which logs are too old, ms since 1970. null without `retain.days`, and while the
+   * cluster's time is not trusted.
+   */
   private oldBefore(): number | null {
     const { days } = this.retain;
     if (days === undefined) return null;
@@ -139,19 +153,27 @@ export class Retention {
 /** The bytes that a trim's own entry adds to the log. */
 export const TRIM_ENTRY_BYTES = LENGTH_BYTES + ENTRY_BYTES_MIN + TRIM_BYTES;
 
-/** The trim's entry counts against the freed bytes. Otherwise the entry of one trim could make the next one worthwhile. */
+/**
+ * Whether a trim frees enough bytes to justify copying its pairs. The trim's own entry is subtracted from the
+ * freed bytes. Otherwise the entry of one trim could make the next one worthwhile.
+ */
 function isWorthCopies(freedBytes: number, copiedBytes: number): boolean {
   return copiedBytes <= COPIED_PER_FREED_MAX * Math.max(0, freedBytes - TRIM_ENTRY_BYTES);
 }
 
-/** Two leaders date entries by their own clocks up to this far apart: each may be CLOCK_APART_MS from the median. */
+/**
+ * The most by which the clocks of two leaders differ when they date entries. Each may be CLOCK_APART_MS from
+ * the median.
+ */
 const LEADERS_APART_MS = 2 * CLOCK_APART_MS;
 
 /**
- * The age of the parts of a log. An entry has the date of its leader's clock, which may have been wrong. But entries are in
- * the order in which they were made. So a date counts only if it is not in the future, and at most LEADERS_APART_MS before
- * the latest date that counts. An earlier date then counts as that latest one. If the last entry of a part has no such date,
- * the part is as old as the next part that has one. Only the first and the last entry of each part are read.
+ * Estimates the age of the parts of a log. Only the first and the last entry of each part are read.
+ *
+ * An entry has the date of its leader's clock, which may have been wrong. But entries are in the order in
+ * which they were made. So a date is trusted only if it is not in the future, and at most LEADERS_APART_MS
+ * before the latest trusted date. A date within that margin is raised to the latest trusted date. If the last
+ * entry of a part has no trusted date, the part is as old as the next part that has one.
  */
 export class LogAge {
   /** Dates of the first and last entries of parts, by their indexes. */
@@ -163,7 +185,10 @@ export class LogAge {
     private readonly clock: Clock,
   ) {}
 
-  /** The index up to which parts, the oldest first, hold only entries from before a time. 0 if the first part does not. */
+  /**
+   * The last index of the leading parts whose entries were all made before `time`; 0 if there is no such
+   * part. `parts` has the oldest first.
+   */
   madeBefore(time: number, parts: readonly LogPart[]): number {
     const now = this.clock.now();
     const { index: floorIndex } = this.log.floor;
@@ -174,7 +199,7 @@ export class LogAge {
     let reads = 0;
     let first = floorIndex + 1;
     for (const { last } of parts) {
-      // The next poll begins there.
+      // Limit the reads of one poll. The dates are cached, so the next poll continues here.
       if (!this.dates.has(last) && ++reads > RETAIN_PARTS_A_POLL) break;
       const begun = this.dateOf(first);
       if (begun <= now) counting = Math.max(counting, begun);

@@ -52,36 +52,44 @@ export interface ElectionSettings extends ElectionTiming {
 /** The ticks within a heartbeat, while the node does not sleep. */
 const TICKS_PER_HEARTBEAT = 5;
 
-/** An expiry, ms, that a proof of Mokka's never reaches. Terms end by elections alone. */
+/**
+ * The lifetime of Mokka's proofs of leadership, ms: so long that none expires. Only an election ends a term.
+ */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 /**
- * npm's Mokka, its election repaired through its public methods (docs/consensus.md, Election, and mokka 1 to 11).
- * The rules are in {@link Election}. This class gives them packets and the time. Mokka still counts votes, makes the proof of
- * a quorum, and checks a leader's proof. Each state that Mokka wants to enter is checked against the ballot here.
+ * npm's Mokka, its election repaired through its public methods (docs/consensus.md, Election, and mokka 1 to
+ * 11). The rules are in {@link Election}. This class gives them packets and the time. Mokka still counts
+ * votes, makes the proof of a quorum, and checks a leader's proof. Each state that Mokka wants to enter is
+ * checked against the saved term and vote.
  *
- * Events: 'state' as Mokka's, but after the step that changed it; 'error' (Error) for what a peer did wrong;
- * 'fatal' (Error) when this node must not go on, after which it does nothing any more.
+ * Events:
+ * - 'state': as in Mokka, but emitted after the step that changed the state.
+ * - 'error' (Error): a peer broke the protocol.
+ * - 'fatal' (Error): this node must not go on, and has stopped.
  */
 export abstract class SafeElection extends Mokka {
   protected readonly store: LogStore;
   protected readonly log: ElectionLogger;
   protected readonly writeTimes: WriteTimes;
-  /** The times of appends to the store, until they are on disk. */
+  /** A histogram of how long appends to the store took to reach the disk. */
   protected readonly writes = new DurationCounts();
   protected readonly memberReports = new MemberReports();
   protected readonly election: Election;
-  /** The members that count. */
+  /** The cluster's members, and which of them vote. */
   protected readonly electorate: Members;
-  /** On a leader: which register of members is on which disk. */
+  /** On a leader: the version of the register of members that each follower has saved. */
   protected readonly savedRegisters: SavedRegisters;
   /** This node, as the election sees it. */
   protected readonly node: MokkaNode;
-  /** The settings. Mokka's own `electionTimeout` is only how long a candidate waits for votes. */
+  /**
+   * The configured heartbeat and election timeout. Mokka's own `electionTimeout` is only how long a candidate
+   * waits for votes.
+   */
   protected readonly timing: ElectionTiming;
-  /** A random name of this process of the node. */
+  /** A random id of this process of the node. It changes with each restart. */
   protected readonly incarnation = randomBytes(8).toString('hex');
-  /** The program of this node, for the other members and for people. */
+  /** The release that this node runs, as it is reported to other members and in `status`. */
   private readonly program: MemberProgram = { version: runningRelease() };
   private readonly [LATE_APPENDS]: LateAppends;
   private readonly slowDiskLog = new SlowDiskLog((fields, message) => this.log.warn(fields, message));
@@ -91,7 +99,7 @@ export abstract class SafeElection extends Mokka {
   protected readonly outbox: Outbox = {
     send: (peer, message) => {
       const [node, version] = [this.nodes.get(peer), this.versionOf(peer)];
-      // A peer that asked something may have gone back to an earlier release since then.
+      // Check responses too: the peer may have been downgraded since it sent its request.
       if (node !== undefined && knowsMessage(version, message.type))
         this.write(node.address, encodeLogMessage(message, version));
     },
@@ -99,7 +107,7 @@ export abstract class SafeElection extends Mokka {
   };
   private stopped = false;
   private isStateEventDue = false;
-  /** Whether work of a step is running: work within it is of the same step. */
+  /** Whether {@link step} is running. A nested call belongs to the outer step. */
   private inStep = false;
 
   constructor(settings: ElectionSettings) {
@@ -219,7 +227,7 @@ export abstract class SafeElection extends Mokka {
     this.stateChanged();
     if (this.isStateEventDue) return true;
     this.isStateEventDue = true;
-    // An error of a listener is uncaught there, and does not interrupt the node's work.
+    // In a microtask, a listener's error is an uncaught exception, and does not interrupt the node's work.
     queueMicrotask(() => {
       this.isStateEventDue = false;
       super.emit(event);
@@ -246,7 +254,7 @@ export abstract class SafeElection extends Mokka {
     return super.off(event, listener as (...values: unknown[]) => void);
   }
 
-  // For the classes above.
+  // For subclasses.
 
   protected get isLeader(): boolean {
     return this.node.role === 'leader';
@@ -305,22 +313,22 @@ export abstract class SafeElection extends Mokka {
   /** The members of a cluster whose members have never changed. */
   protected abstract founders(): Pick<MemberRegister, 'members' | 'nextNumber'>;
 
-  /** This node has another register of members. */
+  /** Called when this node has adopted a new register of members. */
   protected abstract membersChanged(): void;
 
   /** A follower answered a heartbeat of this leader. */
   protected abstract followerHeard(publicKey: string, incarnation: string): void;
 
-  /** A packet of a member's election arrived that it sent at `sentAt` of its wall clock, ms since 1970. */
+  /** Called for each election packet of a member. `sentAt` is the sender's wall clock, ms since 1970. */
   protected abstract packetFrom(publicKey: string, sentAt: number): void;
 
-  /** A packet of a member's election arrived. The election has not handled it yet. */
+  /** Called for each election packet of a member, before the election handles it. */
   protected abstract packetCame(packet: ElectionPacket): void;
 
   /** The protocol version that this node and a peer speak; null while they are not linked. */
   protected abstract protocolVersionOf(publicKey: string): number | null;
 
-  /** The node has another state, term or leader. */
+  /** Called when the node's state, term or leader has changed. */
   protected stateChanged(): void {
     this.nodeTicks.wake();
     this.election.stateChanged();
@@ -329,9 +337,9 @@ export abstract class SafeElection extends Mokka {
   /** @internal Whether anything but the election waits for the next ticks. */
   protected abstract get needsTicks(): boolean;
 
-  /** Every few ms, and after each sleep: see {@link Ticks}. The election's own work is done here. */
+  /** Runs the election's timers. Called every few ms, and after each sleep: see {@link Ticks}. */
   protected onTick(now: number): void {
-    // An idle node makes no call that would report it.
+    // An idle node makes no call to the store that would report a failed write.
     if (this.store.failedWrite) throw this.store.failedWrite;
     this[LATE_APPENDS].tick(now);
     this.slowDiskLog.waits(this.store.place, this[LATE_APPENDS].silentMs(now));
@@ -339,8 +347,9 @@ export abstract class SafeElection extends Mokka {
   }
 
   /**
-   * Runs a step of this node: every packet, tick, timer and callback comes in here. {@link afterStep} follows it. An error
-   * is the fault of the peer `from` if it can be. Any other error ends this node, because its own state is in doubt.
+   * Runs a step of this node: every packet, tick, timer and callback comes in here. {@link afterStep} follows
+   * it. An error is blamed on the peer `from`, if one is given, unless it is a StartError or an
+   * InvariantError. Any other error stops this node, because its own state is in doubt.
    */
   protected step(work: () => void, from?: string): void {
     if (this.stopped) return;
@@ -356,15 +365,21 @@ export abstract class SafeElection extends Mokka {
     }
   }
 
-  /** Does what follows from a step, whatever it was. */
+  /** Called after every step that did not throw, to start the work that the step has left. */
   protected abstract afterStep(): void;
 
-  /** A peer broke the protocol. The class that owns the links closes that peer's. */
+  /**
+   * Called when a peer broke the protocol. Emits 'error'. The subclass that owns the links also closes the
+   * link to that peer.
+   */
   protected peerAtFault(_publicKey: string, error: Error): void {
     if (this.listenerCount('error') > 0) this.emit('error', error);
   }
 
-  /** Emits 'fatal'. Where nobody listens the process ends with the error, as with Node's 'error': never in silence. */
+  /**
+   * Emits 'fatal'. Without a listener the error is thrown and ends the process, as with Node's 'error' event.
+   * So a node never stops silently.
+   */
   protected emitFatal(error: Error): void {
     if (this.listenerCount('fatal') > 0) this.emit('fatal', error);
     else
@@ -373,7 +388,10 @@ export abstract class SafeElection extends Mokka {
       });
   }
 
-  /** Runs a step of Mokka's, which waits for its cryptography: other steps run meanwhile. */
+  /**
+   * Runs asynchronous work of npm's Mokka, and handles its errors as {@link step} does. Other steps may run
+   * while Mokka awaits its cryptography.
+   */
   private async stepOfMokka(work: () => Promise<void>, from?: string): Promise<void> {
     if (this.stopped) return;
     try {
@@ -384,7 +402,10 @@ export abstract class SafeElection extends Mokka {
     this.step(() => undefined);
   }
 
-  /** Something of `from`'s, or else of this node's own, is wrong: see {@link step}. */
+  /**
+   * Handles an error: blames the peer `from`, or else stops this node and emits 'fatal'. {@link step} has the
+   * rule.
+   */
   protected failed(error: Error, from?: string): void {
     if (this.stopped) return;
     if (from !== undefined && !(error instanceof StartError || error instanceof InvariantError)) {
@@ -397,8 +418,8 @@ export abstract class SafeElection extends Mokka {
   }
 
   /**
-   * Followers send each other nothing between elections. This hello and its answer show both what the other runs, for
-   * instance after an upgrade, and its clock.
+   * Sends a hello to a peer. Followers send each other nothing else between elections. From the hello and its
+   * response, each node learns the other's clock and release, for instance after an upgrade.
    *
    * @internal
    */
@@ -407,7 +428,10 @@ export abstract class SafeElection extends Mokka {
     this.node.send(publicKey, PacketType.HELLO, { incarnation, round: 0, termAtLeast: 0 });
   }
 
-  /** The version for messages to a peer. Without a link none arrives, so any version is right. */
+  /**
+   * The protocol version in which messages to a peer are encoded. Without a link no message arrives, so any
+   * version will do.
+   */
   private versionOf(peer: string): number {
     return this.protocolVersionOf(peer) ?? PROTOCOL_VERSION;
   }
@@ -418,7 +442,8 @@ export abstract class SafeElection extends Mokka {
     this.nodeTicks.stop();
     this.election.end();
     if (this.state !== NodeStates.CANDIDATE) return;
-    // Mokka's timer for the votes ends with the next state. A timer that it has yet to set ends at once.
+    // A change of state cancels Mokka's timeout for votes. If Mokka has yet to set it, 0 makes it fire at
+    // once.
     this.electionTimeout = 0;
     super.setState(NodeStates.FOLLOWER, this.term, '');
   }
@@ -461,7 +486,7 @@ export abstract class SafeElection extends Mokka {
     else this[WROTE](kind, now - from);
   }
 
-  /** A write is on disk after this time. */
+  /** Records how long a write took to reach the disk. */
   private [WROTE](kind: WriteKind, writeMs: number): void {
     const now = performance.now();
     if (kind === 'append') this.writes.took(writeMs);
@@ -471,7 +496,8 @@ export abstract class SafeElection extends Mokka {
     this.slowDiskLog.wrote({ place: this.store.place, writeMs, ...this.timing }, now);
   }
 
-  // For earlier releases: their subclasses may call these. `guard` is of 0.2.0 and 0.1.0, the others of 0.1.0.
+  // For earlier releases: their subclasses may call these methods. `guard` existed in 0.2.0 and 0.1.0, the
+  // others in 0.1.0.
 
   protected guard(work: () => void, from?: string): void {
     this.step(work, from);

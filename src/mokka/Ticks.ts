@@ -20,7 +20,7 @@ export class Ticks {
     this.schedule(0);
   }
 
-  /** Something may wait now. Ends a sleep. */
+  /** Ends a sleep, so that the next tick comes within `tickMs`. Call it when new work may need ticks. */
   wake(): void {
     if (this.sleepEndsAt > 0 && this.sleepEndsAt > this.clock.now() + this.tickMs) this.schedule(0);
   }

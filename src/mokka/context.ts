@@ -35,7 +35,7 @@ import {
 import type { LogMessage } from './messages/LogMessage';
 /** The services that all parts of a node share. It holds no part of the node, so any part may depend on it. */
 export interface NodeContext {
-  /** Monotonic. */
+  /** A monotonic clock. */
   readonly clock: Clock;
   readonly outbox: Outbox;
   readonly limits: LogLimits;
@@ -99,7 +99,10 @@ export const LOG_LIMITS = {
 
 export type LogLimits = Readonly<typeof LOG_LIMITS>;
 
-/** The limits of a cluster with this heartbeat, ms. Members that are far apart have a long one, and wait longer for an answer. */
+/**
+ * The limits of a cluster with this heartbeat, ms. Members that are far apart have a long heartbeat, and so
+ * get longer timeouts.
+ */
 export function limitsFor(heartbeat: number, given: Partial<LogLimits>): LogLimits {
   const answerMs = Math.min(ANSWER_HEARTBEATS * heartbeat, ANSWER_MS_MAX);
   return {

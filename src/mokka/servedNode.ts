@@ -56,7 +56,8 @@ function transactWithDeadline(api: TransactionApi): TransactionApi['transact'] {
 }
 
 function withDeadline(api: PushApi): PushApi['push'] {
-  // One shape for all options. A spread made them slow to copy and to read: a tenth of a leader's work on a push.
+  // Copy each field, so that all options objects have one shape in V8. A spread made them slow to copy and to
+  // read: a tenth of a leader's work on a push.
   return (
     key,
     value,
