@@ -22,14 +22,18 @@ export type {
   Trimmed,
 } from './client/contract';
 
-/** One member of the cluster, as this node sees it. A follower asks its leader for what only the leader knows. */
+/**
+ * One member of the cluster, as this node sees it. A follower gets from its leader the fields that only the
+ * leader knows.
+ */
 export interface MemberStatus extends MemberProgram {
+  /** The member's number in the cluster: its setting INDEX. */
   readonly node: number;
   readonly address: string;
   readonly role: 'leader' | 'follower' | 'candidate' | 'unknown';
   /** Whether this node has a link to the member; true for the node itself. */
   readonly reachable: boolean;
-  /** Why it is not reachable, if known. */
+  /** Why the member is not reachable, if known. */
   readonly reason?: string;
   /** How many entries the member lacks of the leader's log; null while no leader answers. */
   readonly behind: number | null;
@@ -43,8 +47,9 @@ export interface MemberStatus extends MemberProgram {
 /** Options of a push. All may be omitted. */
 export interface PushOptions {
   /**
-   * 16 hex digits. With a session and a nonce of its own for each push, a caller can retry a push even after its own
-   * restart, and the log is stored once. Without a nonce the session is ignored: pushing again stores the log again.
+   * Identifies the push together with its nonce; 16 hex digits. With a session, and a different nonce for
+   * each push, a caller can retry a push even after its own restart, and the log is stored once. Without a
+   * nonce the session is ignored: pushing again stores the log again.
    */
   readonly session?: string;
   /**
@@ -74,24 +79,35 @@ export interface PushOptions {
    */
   readonly ifKeyLast?: number;
   /**
-   * @internal The log puts or deletes the pair of its key. The value of a delete must be empty. It fails with CHANGE_REFUSED while
-   * a member cannot keep pairs. A put fails with STORE_FULL at the limits of pairs.
+   * @internal Makes the log put or delete the pair of its key. The value of a delete must be empty. The push
+   * fails with CHANGE_REFUSED while a member does not support pairs. A put fails with STORE_FULL at the
+   * limits of pairs.
    */
   readonly kv?: PairWrite;
   /**
-   * @internal The only condition of a put or a delete: the pair has this index; 0: there is none. Otherwise the push fails with
-   * CONDITION_FAILED, and the pair's index or 0.
+   * @internal Puts or deletes only if the pair has this index; 0: only if there is no pair. Otherwise the
+   * push fails with CONDITION_FAILED, and the pair's index or 0. A put or delete takes neither `ifLast` nor
+   * `ifKeyLast`.
    */
   readonly ifIndex?: number;
-  /** @internal Only for a put or a delete: the cluster that `ifIndex` is of. Any other refuses the push with POSITION_FOREIGN. */
+  /**
+   * @internal Only for a put or a delete: the identity of the cluster that `ifIndex` was read from. Any other
+   * cluster refuses the push with POSITION_FOREIGN.
+   */
   readonly identity?: string;
-  /** @internal Only for a put: the pair expires after this time, ms. It fails with CHANGE_REFUSED while a member cannot keep that. */
+  /**
+   * @internal Only for a put: the pair's TTL, ms. The push fails with CHANGE_REFUSED while a member does not
+   * support TTLs.
+   */
   readonly ttlMs?: number;
-  /** @internal Instead of `ifIndex`: the pair exists, with any index. A leader of 0.5.0 always fails this condition. */
+  /**
+   * @internal Instead of `ifIndex`: writes only if the pair exists, with any index. A leader of 0.5.0 always
+   * fails this condition.
+   */
   readonly ifPresent?: true;
 }
 
-/** `logApi` of the tutorial. */
+/** Appends logs. This is the type of a node's `logApi`, as in mokka's tutorial. */
 export interface PushApi {
   /**
    * Appends a log, on any node, and resolves with the committed entry. Before `connect` it waits for `connect`.
@@ -110,11 +126,11 @@ export interface PushApi {
   push(key: string, value: { value: string; nonce?: number }, options?: PushOptions): Promise<LogEntry>;
 }
 
-/** More properties of a node's `logApi`. */
+/** The part of a node's `logApi` that makes late retries safe. */
 export interface PushMarks {
   /**
-   * Pass this as {@link PushOptions.since} to pushes that are first made from now on. null before the cluster has
-   * formed.
+   * A marker of the log's present position. Pass it as {@link PushOptions.since} to pushes that are first
+   * made from now on. null before the cluster has formed.
    */
   readonly since: string | null;
 }
@@ -129,7 +145,7 @@ export interface TransactionLog {
 }
 
 /**
- * A condition of a transaction. Once the log has reached its index, it stays false when it is false.
+ * A condition of a transaction. If it is false after the log has reached its index, it stays false for ever.
  * - `ifIndex`: the key's pair has this index, above 0.
  * - `ifNoLogAfter`: the key has no log after this index, and the log is not trimmed past it.
  */
@@ -140,17 +156,23 @@ export type Condition =
 /** Conditions that must all hold at one moment. */
 export interface Conditions {
   readonly conditions: readonly Condition[];
-  /** The cluster whose indexes they name. Any other refuses them with POSITION_FOREIGN. */
+  /**
+   * The identity of the cluster that the conditions' indexes were read from. Any other cluster refuses them
+   * with POSITION_FOREIGN.
+   */
   readonly identity?: string | undefined;
 }
 
 /** Logs that are stored with consecutive indexes if all conditions hold, and otherwise not at all. */
 export interface Transaction extends Conditions {
-  /** At least one. */
+  /** The writes, in order; at least one. */
   readonly logs: readonly TransactionLog[];
 }
 
-/** A transaction is named and retried as a push is. */
+/**
+ * Options of a transaction. Like a push, it is identified by session and nonce, and retried until its
+ * deadline.
+ */
 export interface TransactionOptions extends Pick<PushOptions, 'session' | 'since' | 'deadline'> {
   readonly nonce?: number | undefined;
 }
@@ -158,17 +180,17 @@ export interface TransactionOptions extends Pick<PushOptions, 'session' | 'since
 /** Stores transactions. */
 export interface TransactionApi {
   /**
-   * Resolves with the committed logs.
+   * Stores a transaction, and resolves with its committed logs.
    *
-   * @throws RequestError as {@link PushApi.push}. CONDITION_FAILED is a TransactionRefusedError. Also POSITION_FOREIGN, and
-   * CHANGE_REFUSED while a member cannot keep transactions.
+   * @throws RequestError as {@link PushApi.push}. CONDITION_FAILED is a TransactionRefusedError. Also
+   * POSITION_FOREIGN, and CHANGE_REFUSED while a member does not support transactions.
    */
   transact(transaction: Transaction, options?: TransactionOptions): Promise<LogEntry[]>;
 }
 
 /** The result of a search for the last log of a key. */
 export interface LatestLog {
-  /** null: the key has no log. An error: it has none after the floor. */
+  /** The key's last log. null: the key has no log. A TrimmedError: the key has no log after the floor. */
   readonly found: Entry | TrimmedError | null;
   /** The result is as of the log with this index. No log that was committed before the call is later. */
   readonly index: number;
@@ -177,28 +199,36 @@ export interface LatestLog {
 /** Transactions, and the reads that only they need. */
 export interface NodeTransactions extends TransactionApi {
   /**
-   * A linearizable read. Resolves with the index of a log after which all conditions held.
+   * Checks conditions by a linearizable read. Resolves with the index of a log after which all of them held.
    *
-   * @throws RequestError CONDITION_FAILED (a TransactionRefusedError), POSITION_FOREIGN, and those of {@link PairReader}
+   * @throws RequestError CONDITION_FAILED (a TransactionRefusedError), POSITION_FOREIGN, and those of
+   * {@link PairReader}
    */
   check(conditions: Conditions): Promise<{ readonly index: number }>;
-  /** As `latest` of {@link Db}, but TRIMMED is a result. */
+  /**
+   * Finds the last log of a key, like `latest` of {@link Db}. A TrimmedError is returned in the result, not
+   * thrown.
+   */
   latest(key: string): Promise<LatestLog>;
 }
 
-/** @internal Pushes in order. */
+/** @internal Stores pushes in the order of their calls. */
 export interface OrderedPushes {
   /**
-   * Begins a sequence of pushes. Each is stored only if all earlier ones are in the log before it. After a failure the later
-   * ones fail with BUSY, or with UNKNOWN_OUTCOME if that is the failure.
+   * Begins a sequence of pushes. Each is stored only if all earlier ones are in the log before it. After a
+   * failure the later ones fail with BUSY, or with UNKNOWN_OUTCOME if that is the failure.
    *
-   * @param skipsConflicts later pushes go on after one whose condition a committed log has passed
+   * @param skipsConflicts whether the sequence continues after a conflict: a push whose condition has failed
+   * for good, because a committed log is past the required index
    */
   sequence(skipsConflicts?: boolean): PushApi & TransactionApi;
 }
 
-/** `getDb()` of the tutorial. */
+/**
+ * Reads single logs and the node's state. This is the result of a node's `getDb()`, as in mokka's tutorial.
+ */
 export interface Db {
+  /** The methods that read committed logs. */
   getEntry(): {
     /**
      * The committed log with this index, or null when there is none. Never stale: the leader confirms a miss with a
@@ -220,10 +250,12 @@ export interface Db {
     /** The last committed logs of a key, the latest first; never stale. @throws RequestError as `latest` */
     history(key: string, options?: HistoryOptions): Promise<LogHistory>;
   };
+  /** The methods that report on this node and the other members. */
   getState(): {
     /**
-     * Waits briefly until this node holds every log that it has acknowledged, so that a caller sees its own pushes.
-     * On a stopped node it resolves with the last info, and `problem` says that the node has stopped.
+     * The state of this node. The call waits briefly until the node holds every log that it has acknowledged,
+     * so that a caller sees its own pushes. On a stopped node it resolves with the last info, and `problem`
+     * says that the node has stopped.
      */
     getInfo(): Promise<NodeInfo>;
     /** All members, in the order of their numbers. Waits as `getInfo` does. On a stopped node: the last status. */
@@ -243,7 +275,7 @@ export interface HistoryOptions {
 export interface FollowOptions extends KeyOptions {
   /** Index of the first log; 1 by default. That log need not exist yet. */
   readonly from?: number;
-  /** Ends the following. */
+  /** Aborting this signal ends the iteration. */
   readonly signal?: AbortSignal;
 }
 
@@ -293,15 +325,15 @@ export interface PageFollowOptions extends FollowOptions {
   /** The caller has already called {@link StoredLogs.takePlace}. Otherwise a slot is taken while the generator runs. */
   readonly hasPlace?: boolean;
   /**
-   * Called when logs of other keys were skipped: all selected logs before `next` have been yielded. While the reader waits, that
-   * happens only now and then, before `onTrim`, and when the wait ends.
+   * Called when logs of other keys were skipped: all selected logs before `next` have been yielded. While the
+   * reader waits for a log, it is called only now and then, before `onTrim`, and when the wait ends.
    */
   readonly onSkip?: (next: number) => void;
   /** Called when the log was trimmed up to this index, before the trim is answered. */
   readonly onTrim?: (floor: number) => void;
 }
 
-/** Followed pages of at least one log. */
+/** The pages that {@link StoredLogs.follow} yields. Each has at least one log. */
 export interface StoredPages extends AsyncGenerator<readonly Entry[], void, undefined> {
   /** Calls `onSkip` now, if logs were skipped while the reader waits. */
   reportSkipped?(): void;
@@ -330,30 +362,34 @@ export interface StoredLogs {
 export interface Pair {
   readonly key: string;
   readonly value: string;
-  /** The index of that put, which may be trimmed. */
+  /** The index of the pair's last put. That log may be trimmed. */
   readonly index: number;
-  /** When the leader made that put, ms since 1970. */
+  /** When the leader made the pair's last put, ms since 1970. */
   readonly createdAt: number;
-  /** Only in a pair that expires: the time that its put gave it, ms. */
+  /** The TTL that the put gave the pair, ms. Missing if the pair does not expire. */
   readonly ttlMs?: number;
 }
 
-/** Pairs whose times are to begin again. */
+/** A request to restart the TTLs of some pairs. */
 export interface Renewal {
-  /** At most 1000. */
+  /** The pairs to renew; at most 1000. */
   readonly pairs: readonly Pick<Pair, 'key' | 'index'>[];
-  /** The cluster whose indexes they name. Any other refuses them with POSITION_FOREIGN. */
+  /**
+   * The identity of the cluster that the pairs' indexes were read from. Any other cluster refuses the renewal
+   * with POSITION_FOREIGN.
+   */
   readonly identity?: string | undefined;
 }
 
 /**
+ * The result of a renewal for one pair.
  * - `renewed`: the pair does not expire within its `ttlMs` from the call.
  * - `changed`: the key has no pair, or one with another index.
- * - `unrenewable`: the pair has no time, or one of more than 5 minutes.
+ * - `unrenewable`: the pair has no TTL, or a TTL of more than 5 minutes.
  */
 export type RenewalResult = 'renewed' | 'changed' | 'unrenewable';
 
-/** Renews pairs. That makes no log, and may be repeated. */
+/** Restarts the TTLs of pairs. A renewal writes no log, and is safe to repeat. */
 export interface RenewalApi {
   /**
    * Resolves with a result for each pair, once a quorum has confirmed the leader.
@@ -385,9 +421,15 @@ export interface PairPage {
 
 /** The pairs of some keys. */
 export interface PairsOfKeys {
-  /** For each key its pair, null if it has none, or why the key is refused. After 1 MiB the list ends early, but it has the first key. */
+  /**
+   * For each key: its pair, null if it has none, or the error that refuses the key. The list ends early after
+   * 1 MiB, but always has the result of the first key.
+   */
   readonly results: readonly (Pair | null | RequestError)[];
-  /** As in {@link PairPage}. */
+  /**
+   * The results show the pairs as they were after the log with this index. No log that was committed before
+   * the call is later.
+   */
   readonly index: number;
 }
 
@@ -413,9 +455,9 @@ export interface CommittedRange {
   readonly last: Entry;
   /** Identifies the cluster, 32 hex digits; null: the node does not know it yet. */
   readonly identity: string | null;
-  /** Set once the cluster has the level of pairs. */
+  /** Set once the cluster's level includes pairs. */
   readonly hasPairs?: true;
-  /** Set once it has the level of transactions. */
+  /** Set once the cluster's level includes transactions. */
   readonly hasTransactions?: true;
 }
 
@@ -435,9 +477,15 @@ export interface CommittedLog {
    * @throws TrimmedError when the entries are trimmed.
    */
   read(from: number): Promise<Entry[]>;
-  /** Some receipts of trimmed entries, from an index on; null when none are kept there. */
+  /**
+   * Some receipts of trimmed entries, from an index on; null when none are kept there. A receipt lets a node
+   * recognise the retry of a trimmed push.
+   */
   receipts(from: number): Promise<Receipts | null>;
-  /** @internal The same with the entries that this node does not know to be committed. A leader may still replace those. */
+  /**
+   * @internal A view of this log that also has the entries which this node does not know to be committed. A
+   * leader may still replace those.
+   */
   readonly whole?: CommittedLog;
 }
 
@@ -478,8 +526,9 @@ export type MemberChange =
   | { readonly type: 'remove'; readonly node: number }
   | { readonly type: 'replace'; readonly node: number; readonly address: string };
 
-/** A member as the cluster counts it. */
+/** A member of the cluster, with its role in votes and commits. */
 export interface ClusterMember extends MemberProgram {
+  /** The member's number in the cluster: its setting INDEX. */
   readonly node: number;
   readonly address: string;
   /**
@@ -490,6 +539,7 @@ export interface ClusterMember extends MemberProgram {
   readonly role: 'voter' | 'learner' | 'leaving';
   /** The number of the member that this learner replaces; null: none, or it has left already. */
   readonly replaces: number | null;
+  /** Whether the member is the leader. */
   readonly leads: boolean;
   /** Whether the answering node has a link to the member; true for the node itself. */
   readonly reachable: boolean;
@@ -507,14 +557,15 @@ export interface ClusterMembers {
    * it says that the list may be old.
    */
   readonly waitsFor: string | null;
-  /** The founders name the cluster for ever. */
+  /** The cluster's first members. They identify it for ever, whichever members it has later. */
   readonly founders: ClusterName;
 }
 
-/** The name of a cluster: its founders. */
+/** Identifies a cluster by its founders: the members that it began with. */
 export interface ClusterName {
+  /** The number of founders. */
   readonly size: number;
-  /** The fingerprint of their public keys, 64 hex digits. */
+  /** The fingerprint of the founders' public keys, 64 hex digits. */
   readonly fingerprint: string;
 }
 
@@ -527,16 +578,16 @@ export interface ChangedCluster {
   readonly numbers: readonly number[];
 }
 
-/** Shows and changes the members of the cluster. Every node accepts this, and asks its leader. */
+/** Lists and changes the members of the cluster. Any node accepts these calls, and turns to its leader. */
 export interface MemberApi {
-  /** @throws RequestError NODE_UNREACHABLE */
+  /** Lists the members. @throws RequestError NODE_UNREACHABLE */
   getMembers(): Promise<ClusterMembers>;
   /**
-   * Resolves when a quorum has saved what is to change. The leader then does it step by step, and so does each later leader.
-   * A change that is done or running already does nothing again.
+   * Begins a change of members, and resolves when a quorum has saved the plan. The leader then carries it out
+   * step by step, and a later leader continues it. Repeating a change that is done or running has no effect.
    *
-   * @throws RequestError Nothing was changed: BAD_ARGUMENT, NOT_FOUND (there never was such a member), CHANGE_REFUSED (with
-   * the reason), NO_LEADER, BUSY, NODE_UNREACHABLE. It may be changed: UNKNOWN_OUTCOME.
+   * @throws RequestError Nothing was changed: BAD_ARGUMENT, NOT_FOUND (there never was such a member),
+   * CHANGE_REFUSED (with the reason), NO_LEADER, BUSY, NODE_UNREACHABLE. It may be changed: UNKNOWN_OUTCOME.
    */
   changeMembers(change: MemberChange): Promise<ClusterMembers>;
 }
@@ -545,14 +596,23 @@ export interface MemberApi {
 export interface ServedNode extends ClusterNode {
   readonly logApi: PushApi & PushMarks;
   readonly storedLogs: StoredLogs;
-  /** Missing in a program's own node: its members cannot be shown or changed over HTTP. */
+  /**
+   * Lists and changes members. If a program's own node object lacks it, members cannot be shown or changed
+   * over HTTP.
+   */
   readonly memberApi?: MemberApi;
-  /** @internal Missing in a program's own node: it has no pairs, and would store a put as a plain append. */
+  /**
+   * @internal Reads pairs. Missing in a program's own node object, which has no pairs and would store a put
+   * as a plain append.
+   */
   readonly pairs?: NodePairs;
-  /** @internal Missing in a program's own node. */
+  /** @internal Stores and checks transactions. Missing in a program's own node object. */
   readonly transactions?: NodeTransactions;
-  /** @internal Missing in a program's own node. */
+  /** @internal Restarts the TTLs of pairs. Missing in a program's own node object. */
   readonly renewals?: RenewalApi;
-  /** @internal Missing in a program's own node: it does not apply `Prefer: ordered`. */
+  /**
+   * @internal Stores pushes in order. Missing in a program's own node object, for which `Prefer: ordered` is
+   * not applied.
+   */
   readonly orderedApi?: OrderedPushes & { readonly leads: boolean };
 }

@@ -31,7 +31,10 @@ export class RequestError extends Error {
 
 /** CONDITION_FAILED: the last log, or the key's last log, is not the one that the push requires. Nothing was stored. */
 export class ConditionFailedError extends RequestError {
-  /** @param lastIndex index of that log when the condition was checked, 0 when there was none */
+  /**
+   * @param lastIndex index of the last log, of the key's last log, or of the pair, when the condition was
+   * checked; 0 when there was none
+   */
   constructor(
     readonly lastIndex: number,
     message: string,
@@ -40,9 +43,9 @@ export class ConditionFailedError extends RequestError {
   }
 }
 
-/** The condition that a transaction failed by. */
+/** The condition that made a transaction fail. */
 export interface UnmetCondition {
-  /** Its position among the transaction's conditions, from 0. */
+  /** The position of the failed condition among the transaction's conditions, from 0. */
   readonly condition: number;
   readonly key: string;
   /** Whether the log has reached the index of each condition. Then no try of the transaction is ever stored. */
@@ -50,8 +53,9 @@ export interface UnmetCondition {
 }
 
 /**
- * CONDITION_FAILED of a transaction. `lastIndex` is the pair's index or 0, a later log of the key, or a floor above the condition's
- * index. If the refusal is not final, it is the last log.
+ * CONDITION_FAILED of a transaction. In a final refusal, `lastIndex` is the pair's index or 0, the index of a
+ * later log of the key, or a floor above the condition's index. In any other, it is the index of the last
+ * log.
  */
 export class TransactionRefusedError extends ConditionFailedError implements UnmetCondition {
   readonly condition: number;
@@ -127,7 +131,10 @@ function inherits(value: unknown, type: ErrorClass): boolean {
   return Function.prototype[Symbol.hasInstance].call(type, value);
 }
 
-/** Whether the client made this error. `instanceof` does not show that. */
+/**
+ * Whether an error is of the client's classes. `instanceof` cannot show that, because it matches a node's
+ * errors too.
+ */
 export function isFromClient(thrown: unknown): boolean {
   return inherits(thrown, client.RequestError);
 }
@@ -138,9 +145,11 @@ export interface ErrorFields extends Partial<UnmetCondition> {
   readonly lastIndex?: number;
   /** With TRIMMED: index of the last trimmed log. The log begins after it. */
   readonly floor?: number;
-  /** With FORBIDDEN, as the next two: see ForbiddenKeyError. */
+  /** With FORBIDDEN: the token may use only the keys that begin with one of these prefixes. */
   readonly prefixes?: readonly string[];
+  /** With FORBIDDEN, for a log that was read by its index: that index. */
   readonly index?: number;
+  /** With FORBIDDEN, for a log that was read by its index: when the leader made it, ms since 1970. */
   readonly createdAt?: number;
 }
 
@@ -184,7 +193,7 @@ export class StartError extends Error {
   }
 }
 
-/** The codes of programs for problems with their files. */
+/** The error codes of command-line programs for problems with their files. */
 export type FileErrorCode =
   'TARGET_EXISTS' | 'BACKUP_DAMAGED' | 'BACKUP_FOREIGN' | 'SAME_CLUSTER' | 'FILE_FAILED';
 
@@ -198,7 +207,7 @@ const FILE_EXIT_STATUS = {
 
 /** A program could not read or write a file or stdout. Each code has its own exit status; 1 to 6 are those of other commands. */
 export class FileError extends Error {
-  // For earlier releases, which gave it this name.
+  // For earlier releases, in which this error had the name BackupError.
   override readonly name = 'BackupError';
   readonly exitStatus: number;
   constructor(

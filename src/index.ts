@@ -64,8 +64,9 @@ type ExactInfo = import('./api').NodeInfo;
 type ExactSettings = import('./TCPMokka').TCPMokkaSettings;
 
 /**
- * The same fields, which an object may leave out. Unlike with `Partial`, a read of one is not `undefined` to the compiler, so programs
- * that read them still compile. TypeScript infers such fields from a mapped type; there is no syntax for them.
+ * Makes all of `Fields` optional. Unlike with `Partial`, the type of a field does not include `undefined`, so
+ * programs that read it still compile. TypeScript infers such fields from a mapped type; there is no syntax
+ * for them.
  */
 type MayLeaveOut<Fields> = Partial<Boxed<Fields>> extends Boxed<infer Inferred> ? Inferred : never;
 type Boxed<Fields> = { [Name in keyof Fields]: [Fields[Name]] };
