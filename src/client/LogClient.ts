@@ -55,17 +55,18 @@ import { Transactions } from './transactions/Transactions';
 import { transportOf } from './transports/TransportChoice';
 
 /**
- * The keys of a client's private members. A subclass may have members of any name, so these have none. A field with `#`
- * would fail in a client that is wrapped in a Proxy.
+ * The key of a client's private ClientCalls. Private members have symbols as keys, so that they cannot
+ * collide with the members of a program's subclass. A field with `#` would fail in a client that is wrapped
+ * in a Proxy.
  *
  * @internal
  */
 export const CALLS = Symbol('calls');
-/** @internal */
+/** @internal The key of a client's private GetQueue. */
 export const GETS = Symbol('gets');
-/** @internal */
+/** @internal The key of a client's private Transactions. */
 export const TRANSACTIONS = Symbol('transactions');
-/** @internal */
+/** @internal The key of a client's private Locks. */
 export const LOCKS = Symbol('locks');
 
 const TRIM = {
@@ -76,7 +77,10 @@ const TRIM = {
   finalCode: 'STORE_FULL',
 } as const;
 
-/** All clients of a process share these. A new client has no answers of its own to judge by. */
+/**
+ * The nodes that have just responded late. All clients of a process share the list, because a new client has
+ * no responses of its own to judge by.
+ */
 const busyNodes = new BusyNodes();
 
 /**
@@ -94,9 +98,9 @@ export class LogClient {
   /** @internal */
   private readonly [LOCKS]: Locks;
 
-  /** @throws RequestError BAD_ARGUMENT */
+  /** Makes a client, as `connect` does. It sends nothing yet. @throws RequestError BAD_ARGUMENT */
   constructor(options: ConnectArguments);
-  /** @internal The shell and `startNode` bring their own requests. */
+  /** @internal For the shell and `startNode`, which send requests through a NodeRequests of their own. */
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- the build leaves this one out of the declarations
   constructor(options: ConnectArguments, requests: NodeRequests);
   constructor(options: ConnectArguments, requests?: NodeRequests) {
@@ -158,7 +162,8 @@ export class LogClient {
       const kv = pairWriteOf(log);
       checkOptions(kv === undefined ? 'a log of appendMany' : 'a put or delete of appendMany', log);
       const { key, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex, ttlMs } = log;
-      // For earlier releases: the type keeps its value, since programs read it. But a delete needs none.
+      // For earlier releases: `value` stays required in NewLog, since programs read it. But a delete may omit
+      // it.
       const value = kv === 'delete' ? ((log as Partial<NewLog>).value ?? '') : log.value;
       const identity = kv === undefined ? undefined : identityOfLog(log);
       const since = log.since ?? ((idempotencyKey ?? nonce) === undefined ? undefined : options.since);
@@ -224,11 +229,12 @@ export class LogClient {
   }
 
   /**
-   * Removes the logs up to and including this index, on every node and for ever. It needs a token with the scope
-   * admin. Resolves when the node that answers has done it. Repeating it does no harm.
+   * Removes the logs up to and including this index, on every node and for ever. It needs a token with the
+   * scope admin. Resolves when the node that answers has done it. Repeating it does no harm. Pairs stay,
+   * because they are copied first.
    *
-   * @throws RequestError NOT_FOUND when there is no such log yet; STORE_FULL when the copies of pairs do not fit; the signal's
-   * reason. After the last two, some logs may be trimmed.
+   * @throws RequestError NOT_FOUND when there is no such log yet; STORE_FULL when the copies of pairs do not
+   * fit; the signal's reason. After the last two, some logs may be trimmed.
    */
   async trim(index: number, options: RequestOptions = {}): Promise<Trimmed> {
     this[CALLS].check('trim', options);
@@ -245,8 +251,9 @@ export class LogClient {
   }
 
   /**
-   * The cluster's identity, which a restore changes. Unlike `info`, it waits for a node that knows it. Take it before you read a pair,
-   * and pass it to a put or delete with that pair's index.
+   * Returns the cluster's identity, which changes when the cluster is restored from a backup. Unlike `info`,
+   * this call waits for a node that knows the identity. Call it before you read a pair, and pass the result
+   * as `identity` to a put or delete with `ifIndex`.
    *
    * @throws RequestError; the signal's reason.
    */
@@ -256,8 +263,9 @@ export class LogClient {
   }
 
   /**
-   * Returns the `since` for an append with an `idempotencyKey`, or in a named session. Call it before the first try, keep the
-   * result with the data, and pass the same `since` with each try. Then no retry stores the data again, however late it comes.
+   * Returns a marker of the log's present position: the `since` for an append with an `idempotencyKey` or a
+   * `nonce`. Call it before the first try, keep the result with the data, and pass the same `since` with each
+   * try. Then no retry stores the data again, however late it comes.
    *
    * @throws RequestError; the signal's reason.
    */
@@ -280,22 +288,26 @@ export class LogClient {
   }
 
   /**
-   * The pairs whose keys begin with this prefix. Their values are texts, unless a codec such as `JSON` is given. It sends nothing.
+   * Gives access to the key-value pairs whose keys begin with this prefix. Their values are strings, unless a
+   * codec such as `JSON` is given. This call sends no request.
    *
    * @throws RequestError BAD_ARGUMENT
    */
   kv(prefix?: string): Pairs;
+  /** The key-value pairs under this prefix. The codec, such as `JSON`, converts their values. */
   kv<Value>(prefix: string, codec: Codec<Value>): Pairs<Value>;
   kv(prefix = '', codec?: Codec<unknown>): Pairs<unknown> {
     return new PairClient(this[CALLS], this[GETS], this[LOCKS], new PairCodec(prefix, codec));
   }
 
   /**
-   * Runs a function that reads and writes through `tx`. All its writes are stored, with consecutive indexes, or none is. If a key
-   * that it has read has changed by then, it runs again, until the deadline. So it must have no other effect.
+   * Runs a function that reads and writes through `tx`. All its writes are stored, with consecutive indexes,
+   * or none is. If a key that it has read changes before the commit, the function is called again, until the
+   * deadline. So it must have no side effects.
    *
-   * @throws the function's own error, and then nothing is stored; ConditionFailedError if keys kept changing until the deadline;
-   * RequestError, with LOCK_LOST if the lock in `holding` is gone; the signal's reason, after which the logs may have been stored.
+   * @throws the function's own error, and then nothing is stored; ConditionFailedError if keys kept changing
+   * until the deadline; RequestError, with LOCK_LOST if the lock in `holding` is gone; the signal's reason,
+   * after which the logs may have been stored.
    */
   transaction<Result>(
     work: (tx: Transaction) => Result | PromiseLike<Result>,
@@ -305,8 +317,11 @@ export class LogClient {
   }
 
   /**
-   * Refuses new calls with BAD_COMMAND, and ends each `follow` and `watch`. A `scan`, a `hold`, and `entries` with `wait`, fail with that code.
-   * It waits until each earlier `append`, `appendMany` and `transaction` has its result, and then releases all locks. It never rejects, and may be called again.
+   * Closes the client, and ends each `follow` and `watch`. New calls fail with BAD_COMMAND, and so does a
+   * running `scan`, `hold`, or `entries` with `wait`.
+   *
+   * `close` waits until each earlier `append`, `appendMany` and `transaction` has its result, and then
+   * releases all locks. It never rejects, and may be called again.
    */
   close(): Promise<void> {
     this[GETS].close();
@@ -319,7 +334,10 @@ export class LogClient {
   }
 }
 
-/** For earlier releases: a `kv` with any other value is the program's own field. */
+/**
+ * The `kv` of a log of `appendMany`, if it is `put` or `delete`. For earlier releases: a `kv` with any other
+ * value is the program's own field.
+ */
 function pairWriteOf(log: { readonly kv?: unknown } | null | undefined): LogEntry['kv'] {
   return log?.kv === 'put' || log?.kv === 'delete' ? log.kv : undefined;
 }

@@ -1,10 +1,11 @@
 import { CLIENT_GATHER_STEPS } from './clientLimits';
 import { NOTHING, onAbort, onTimeout, type Cancel } from './waits';
 
-/** When a call ends without an answer. */
+/** The deadline and the abort signal of a call. */
 export interface TimeLimit {
-  /** How long it is tried, and until when, ms. */
+  /** How long the call is retried in all, ms. */
   readonly deadline: number;
+  /** When the deadline passes, monotonic ms. */
   readonly endsAt: number;
   readonly signal: AbortSignal | undefined;
 }
@@ -14,20 +15,20 @@ export interface WaitingCall extends TimeLimit {
   hasEnded: boolean;
 }
 
-/** Ends calls without an answer of a node. */
+/** Callbacks that end a call when its deadline passes, or its signal is aborted. */
 export interface Interruptions<Call> {
   late(call: Call): void;
   aborted(call: Call): void;
 }
 
 /**
- * Calls that have no result yet, in their order. It watches their deadlines with one timer. One for every call would cost more
- * than to send it.
+ * The calls that have no result yet, in their order. One timer watches all their deadlines, because a timer
+ * for each call would cost more than sending the call.
  */
 export class WaitingCalls<Call extends WaitingCall> {
-  /** Only this class sets it. */
+  /** The number of waiting calls. Only this class sets it. */
   count = 0;
-  /** Some of these may have ended. */
+  /** The waiting calls, and ended ones that are not removed yet. */
   private calls: Call[] = [];
   private cancelTimer = NOTHING;
   private timerAt = Infinity;
@@ -44,13 +45,16 @@ export class WaitingCalls<Call extends WaitingCall> {
     this.listeners.set(call, onAbort(call.signal, abort));
   }
 
-  /** All that wait, in order. */
+  /** The waiting calls, in order. */
   list(): readonly Call[] {
     if (this.calls.length > this.count) this.calls = this.calls.filter(({ hasEnded }) => !hasEnded);
     return this.calls;
   }
 
-  /** Lets callers that have just got their results make their next calls. That takes steps of promises, and no timer. */
+  /**
+   * Waits a few microtasks, so that callers that have just got their results can add their next calls. It
+   * uses no timer.
+   */
   async gather(countMax: number): Promise<void> {
     for (let quiet = 0; quiet < CLIENT_GATHER_STEPS && this.count < countMax;) {
       const before = this.count;

@@ -54,7 +54,10 @@ export class RequestError extends Error {
  */
 export class ConditionFailedError extends RequestError {
   override readonly name = 'ConditionFailedError';
-  /** @param lastIndex index of that log when the condition was checked, 0 when there was none */
+  /**
+   * @param lastIndex index of the last log, of the key's last log, or of the pair, when the condition was
+   * checked; 0 when there was none
+   */
   constructor(
     readonly lastIndex: number,
     message: string,
@@ -68,7 +71,7 @@ export class TransactionRefusedError extends ConditionFailedError {
   /** The position of the failed condition, from 0. */
   readonly condition: number;
   readonly key: string;
-  /** Whether no try of the transaction is ever stored. */
+  /** true: no try of the transaction was stored, and none will be. */
   readonly final: boolean;
 
   constructor(
@@ -95,12 +98,15 @@ export class TrimmedError extends RequestError {
   }
 }
 
-/** FORBIDDEN: the call is beyond the prefixes of its token. Nothing was stored or read. */
+/**
+ * FORBIDDEN: the token is limited to some key prefixes, and the call reaches outside them. Nothing was stored
+ * or read.
+ */
 export class ForbiddenKeyError extends RequestError {
   override readonly name = 'ForbiddenKeyError';
-  /** Only for a log that was read by its index: that index. */
+  /** The index of the forbidden log. Only set if the log was read by its index. */
   declare readonly index?: number;
-  /** Only then: when the leader made that log, ms since 1970. */
+  /** When the leader made the forbidden log, ms since 1970. Only set if the log was read by its index. */
   declare readonly createdAt?: number;
 
   /** @param prefixes the token may use the keys that begin with one of these */
@@ -115,21 +121,30 @@ export class ForbiddenKeyError extends RequestError {
 }
 
 /**
- * `appendMany` has stopped. The first `stored` logs are stored, the next `uncertain` ones may be, and no later one is. `cause` is
- * the error of the failed log, the error of the source, or the signal's reason. The last two have the codes BAD_ARGUMENT and
- * UNKNOWN_OUTCOME.
+ * `appendMany` has stopped. The first `stored` logs are stored, the next `uncertain` ones may be, and no
+ * later one is.
+ *
+ * `cause` is one of these:
+ * - the error of the failed log;
+ * - the error that the iterable of logs threw, and then `code` is BAD_ARGUMENT;
+ * - the signal's reason, and then `code` is UNKNOWN_OUTCOME.
  */
 export class AppendManyError extends RequestError {
   override readonly name = 'AppendManyError';
+  /** How many logs are certainly stored, counted from the first. */
   readonly stored: number;
+  /** How many logs after the stored ones may be stored too. */
   readonly uncertain: number;
   /** The entry of the last stored log; null if there is none. */
   readonly last: LogEntry | null;
-  /** The logs that were taken from the source after the stored ones, in order. The first `uncertain` ones may be stored. */
+  /**
+   * The logs that were taken from the iterable after the stored ones, in order. The first `uncertain` ones
+   * may be stored.
+   */
   declare readonly unconfirmed: readonly NewLog[];
   /**
-   * The call may have failed while it waited for the source. Then this resolves with the log that the source still gives, which
-   * is not stored. It resolves with null if there is none.
+   * If `appendMany` failed while it waited for its iterable, this resolves with the log that the iterable
+   * yields afterwards. That log is not stored. Resolves with null if there is no such log.
    */
   declare readonly pending: Promise<NewLog | null>;
 
@@ -141,7 +156,8 @@ export class AppendManyError extends RequestError {
     taken?: Pick<AppendManyError, 'unconfirmed' | 'pending'>,
   ) {
     super(code, message, { cause });
-    // They are not enumerable, so that a program which logs the error does not print thousands of values.
+    // These two fields are not enumerable, so that a program which logs the error does not print thousands of
+    // values.
     Object.defineProperties(this, {
       unconfirmed: { value: taken?.unconfirmed ?? [], writable: true, configurable: true },
       pending: { value: taken?.pending ?? Promise.resolve(null), writable: true, configurable: true },

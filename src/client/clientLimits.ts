@@ -12,7 +12,10 @@ export const CLIENT_DEADLINE_MS = 60_000;
  */
 export const CLIENT_IDLE_MS = 20_000;
 
-/** A process that was stopped past a time limit gets as long again to read what has arrived, but at most this time, ms. */
+/**
+ * The longest extension of a timeout, ms. If the process was stopped past a timeout, the wait is extended by
+ * that delay, so that responses which arrived meanwhile can be read.
+ */
 export const CLIENT_WAKE_MS_MAX = 1_000;
 
 /** The pause before the next try is random. Its maximum starts with this time, ms, and doubles with each failure. */
@@ -24,10 +27,16 @@ export const CLIENT_PAUSE_MS_MAX = 500;
 /** The longest pause for a Retry-After, ms. Proxies count requests by the minute at most, and a wrong date must not stop a client. */
 export const CLIENT_RETRY_AFTER_MS_MAX = 60_000;
 
-/** An answer is late after this time, ms, and twice its usual time. Then nodes are probed. An election takes a little longer. */
+/**
+ * A response counts as late after this time, ms, plus twice the usual response time. Then nodes are probed.
+ * An election takes a little longer.
+ */
 export const CLIENT_LATE_MS = 150;
 
-/** After a late answer, a node counts as busy for this time, ms. While a thousand clients start, one turn of their process takes as long. */
+/**
+ * After a late response, a node counts as busy for this time, ms. While a thousand clients start in one
+ * process, a turn of its event loop takes as long.
+ */
 export const CLIENT_BUSY_MS = 500;
 
 /** A late request waits at most this long for a busy node, ms, because its connection may be lost. A thousand clients start in this time. */
@@ -48,7 +57,10 @@ export const CLIENT_PROBE_MS = 4_000;
 /** Characters that the slowest link carries in a ms: 128 kbit/s. A body gets that much time before it is sent again. */
 export const CLIENT_SLOWEST_LENGTH_PER_MS = 16;
 
-/** The longest silence of a healthy stream, ms. It counts for nodes before 0.5.0, which name no time. */
+/**
+ * The longest silence of a healthy stream, ms. It is assumed for nodes before 0.5.0, which do not announce
+ * their keep-alive interval.
+ */
 export const CLIENT_KEEP_ALIVE_MS_MAX = 15_000;
 
 /**
@@ -57,16 +69,21 @@ export const CLIENT_KEEP_ALIVE_MS_MAX = 15_000;
  */
 export const CLIENT_IN_FLIGHT_MAX = 64;
 
-/** Long polls that may begin within this time, ms. Thousands of new connections at once would delay a leader's heartbeats. */
+/**
+ * Long polls that may begin within CLIENT_POLL_START_MS. Thousands of new connections at once would delay a
+ * leader's heartbeats.
+ */
 export const CLIENT_POLL_STARTS_MAX = 64;
+
+/** How long a new long poll counts towards CLIENT_POLL_STARTS_MAX, ms. */
 export const CLIENT_POLL_START_MS = 100;
 
 /** Calls that may wait for their turn. Further calls fail with BUSY: the program does not await its calls. */
 export const CLIENT_WAITING_MAX = 16_384;
 
 /**
- * How long a since from a node may be used for pushes, ms. At full speed 131,072 logs take 1.5 s. After as many, the
- * node must search its log for each push.
+ * How long a `since` from a node may be used for pushes, ms. If it is more than 131,072 logs old, the node
+ * must search its log for each push. At full speed that many logs take 1.5 s.
  */
 export const CLIENT_SINCE_MS = 1_000;
 
@@ -75,11 +92,10 @@ export const CLIENT_SINCE_MS = 1_000;
  */
 export const CLIENT_ANSWER_LENGTH_MAX = 8 * 1024 * 1024;
 
-/**
- * Appends in one request, and characters of their lines; at least one append. That is enough for full speed. With
- * its escapes such a request mostly stays below the 1 MiB that proxies allow by default.
- */
+/** Appends in one request. That is enough for full speed. */
 export const CLIENT_BATCH_LOGS_MAX = 4096;
+
+/** Characters of the lines in one batch of appends; at least one append is sent. That is enough for full speed. With its escapes the request mostly stays below the 1 MiB that proxies allow by default. */
 export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
 
 /**
@@ -88,35 +104,48 @@ export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
  */
 export const CLIENT_GET_REQUESTS_MAX = 4;
 
-/** Characters of the keys in one such request; at least one key. Without control characters they stay below the 64 KiB that nodes allow a line. */
+/**
+ * Characters of the keys in one batch of gets; at least one key is sent. Without control characters they stay
+ * below the 64 KiB that nodes allow for a line.
+ */
 export const CLIENT_GET_KEYS_LENGTH_MAX = 16 * 1024;
 
 /**
- * After such a request has failed, this many gets are sent alone. The number doubles with each failure in a row. So a failover costs
- * few requests, and so does a proxy that never passes one.
+ * After a batch of gets has failed, this many gets are sent alone. The number doubles with each failure in a
+ * row. So a failover costs few extra requests, and so does a proxy that refuses every batch.
  */
 export const CLIENT_GETS_ALONE_MIN = 16;
+
+/** The most gets that are sent alone before a batch is tried again, however many batches have failed. */
 export const CLIENT_GETS_ALONE_MAX = 65_536;
 
-/** How long a source is read without a turn of the event loop, ms. A request takes several turns. */
+/**
+ * How long `appendMany` reads its iterable without yielding to the event loop, ms. A request needs several
+ * turns of the loop.
+ */
 export const CLIENT_READ_SOURCE_MS = 10;
 
-/** Characters of a line beside its key, value and name. */
+/** Characters of an append's NDJSON line, apart from its key, value and idempotency key. */
 export const CLIENT_LINE_LENGTH_OWN = 32;
 
-/** Characters of the first batch, which takes 4 s at 128 kbit/s, and of a batch on the slowest link. */
+/** Characters of the first batch of appends, at most. They take 4 s at 128 kbit/s. */
 export const CLIENT_BATCH_LENGTH_FIRST = 64 * 1024;
+
+/** Characters that a batch of appends may have even on the slowest link. */
 export const CLIENT_BATCH_LENGTH_MIN = 4 * 1024;
 
 /** Batches grow until one takes this part of `idle`, and shrink if one takes twice as long. */
 export const CLIENT_BATCH_SHARE_OF_IDLE = 0.25;
 
-/** After a refusal the next request has twice as many appends as were stored before it, but may have this many. */
+/**
+ * The lowest limit on the appends in the batch after a refusal. Above it, the limit is twice the number that
+ * the refused batch stored.
+ */
 export const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
 
 /**
- * A request leaves when no append has come for this many steps of promises. A result passes each async function of its caller
- * in one to three steps. All steps together take about a µs.
+ * A batch is sent when no call has joined it for this many microtasks. A result passes each async function of
+ * its caller in one to three microtasks. All of them together take about a µs.
  */
 export const CLIENT_GATHER_STEPS = 16;
 
@@ -133,48 +162,83 @@ export const CLIENT_STREAM_LOG_GROWTH_MAX = 65_536;
 export const CLIENT_READ_AHEAD_LENGTH = 64 * 1024;
 
 /**
- * The pause after a conflict is random. Its maximum is this many times the duration of the attempt, so it grows with the load. It does not
- * grow with each conflict: those who have lost often would then wait longest.
+ * The pause after a transaction's conflict is random. Its maximum is this many times the duration of the
+ * attempt, so it grows with the load. It does not grow with each conflict, or the transactions that have lost
+ * most often would wait longest.
  */
 export const CLIENT_CONFLICT_PAUSE_ATTEMPTS = 16;
 
-/** The longest such pause, ms. An attempt that has waited for an election must not pause many times as long. */
+/**
+ * The longest pause after a transaction's conflict, ms. An attempt that has waited for an election must not
+ * pause many times as long.
+ */
 export const CLIENT_CONFLICT_PAUSE_MS_MAX = 1_000;
 
-/** A repeated transaction holds up the others of its client and key for at most this time, ms. Its function may wait for anything. */
+/**
+ * How long a retried transaction may hold up others of its client that had a conflict on the same key, ms.
+ * Without a limit, a function that hangs would block them all.
+ */
 export const CLIENT_TURN_MS_MAX = 1_000;
 
-/** No transaction is repeated in this last part of its deadline, up to CLIENT_TURN_MS_MAX. The deadline would leave its outcome unknown. */
+/**
+ * A transaction begins no new attempt in this last fraction of its deadline, or in the last
+ * CLIENT_TURN_MS_MAX if that is shorter. A deadline that passed during the commit would leave the outcome
+ * unknown.
+ */
 export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;
 
 /** Characters of the keys in one renewal. With their escapes they stay below the 1 MiB that proxies allow by default. */
 export const CLIENT_RENEWAL_KEYS_LENGTH_MAX = 128 * 1024;
 
-/** A lock's signal aborts after this part of its time. The rest is for late timers, for clocks that differ, and for ending the work. */
+/**
+ * Without a renewal, a lock's signal aborts after this fraction of its TTL. The rest is for late timers, for
+ * clocks that differ, and for ending the work.
+ */
 export const CLIENT_LOCK_LIVE_SHARE = 0.9;
 
-/** A lock is renewed after this part of its time. So a lock of 1 s has 700 ms left for an election. */
+/** A lock is renewed after this fraction of its TTL. So a lock of 1 s has 700 ms left for an election. */
 export const CLIENT_LOCK_RENEW_SHARE = 0.2;
 
-/** A lock's requests are repeated after this part of its time at most. After an outage, several tries then fit into the pair's TTL. */
+/**
+ * A lock's requests are retried after this fraction of its TTL at most. After an outage, several tries then
+ * fit into the TTL.
+ */
 export const CLIENT_LOCK_RETRY_SHARE = 0.1;
 
-/** A lock looks at the clock at least this often, ms. Timers do not count the time in which a machine was suspended. */
+/**
+ * A lock checks the clock at least this often, ms. Timers do not count the time in which a machine was
+ * suspended.
+ */
 export const CLIENT_LOCK_CHECK_MS = 1_000;
 
-/** After this many refusals in a row, a `hold` that has seen no pair meanwhile takes plain logs of its key for the cause. */
+/**
+ * After this many refused puts in a row, with no pair seen meanwhile, a `hold` assumes that plain appends to
+ * its key cause the refusals.
+ */
 export const CLIENT_LOCK_REFUSALS_MAX = 3;
 
-/** Of this many holds that follow each other in one client, one reads the key before its put. That lets a waiter of another client in. */
+/**
+ * When one client takes a lock again and again, one in this many holds reads the key before its put. The
+ * delay gives waiters of other clients a chance.
+ */
 export const CLIENT_LOCK_TURNS_MAX = 4;
 
-/** A `hold` that has ended waits this long for its put in flight, ms, and then deletes the pair. Otherwise the pair must expire. */
+/**
+ * A cancelled `hold` waits this long for its put in flight, ms, so that it can delete the pair. If the put
+ * takes longer, the pair is left to expire.
+ */
 export const CLIENT_ABANDONED_PUT_MS = 1_000;
 
-/** Lost locks that a client can take over, the latest ones. A key of another one is free when its pair has expired. */
+/**
+ * How many of its latest lost locks a client remembers, so that it can take them again at once. For an older
+ * one it must wait until the pair has expired.
+ */
 export const CLIENT_LOST_LOCKS_MAX = 16_384;
 
-/** The wall clock may gain this much on the monotonic one, ms, before a suspension is suspected. It has whole ms. */
+/**
+ * The wall clock may gain this much on the monotonic one, ms, before a suspension is suspected. The wall
+ * clock counts only whole ms.
+ */
 export const CLIENT_CLOCK_NOISE_MS = 20;
 
 /** The longest time that a timer accepts, ms. Longer waits have no timer. */

@@ -1,6 +1,6 @@
 /**
  * The types of the client's arguments and results. They are those of the HTTP interface, which docs/http.md
- * describes. A node imports its results from here too.
+ * describes. A node imports the types of its results from here too.
  */
 
 /** Marks a log that puts or deletes the pair of its key. */
@@ -12,16 +12,23 @@ export interface TransactionRange {
   readonly last: number;
 }
 
-/** A committed log, in the tutorial's shape. It never changes. */
+/**
+ * One committed entry of the log, also called "a log". It never changes. Its shape is that of mokka's
+ * tutorial.
+ */
 export interface LogEntry {
+  /** The position in the log, from 1 and without gaps. */
   readonly index: number;
+  /** The Raft term of the leader that made the log. */
   readonly term: number;
-  /** Covers this log and all before it; 64 hex digits. */
+  /** A hash that covers this log and all before it; 64 hex digits. */
   readonly hash: string;
   /** When the leader made the log, by its clock, ms since 1970. */
   readonly createdAt: number;
+  /** The appended data: the key is `log.key`, and the value is `log.value.value`. */
   readonly log: {
     readonly key: string;
+    /** The value, and the nonce that identified the append within its session. */
     readonly value: { readonly value: string; readonly nonce: number };
   };
   /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
@@ -41,8 +48,8 @@ export interface LogHistory {
   /** Pass this as `before` to get the next logs; null: there are no more. */
   readonly next: number | null;
   /**
-   * Only if the log is trimmed: index of the last trimmed log. The key may have had logs up to there. Releases before 0.4.0
-   * do not report it.
+   * Index of the last trimmed log; missing if nothing is trimmed. The key may have had logs up to there.
+   * Releases before 0.4.0 do not report it.
    */
   readonly floor?: number;
 }
@@ -59,8 +66,9 @@ export interface LogPage {
   /** Whether the page reaches `to`, or the end of the log as a quorum confirmed. */
   readonly upToDate: boolean;
   /**
-   * Only if the call has the option `identity`, even as null or undefined: the cluster of these logs. Save it with `next`,
-   * and pass both to the next call. null: the node has not named it.
+   * The identity of the cluster that these logs come from; null if the node has not sent it. Save it with
+   * `next`, and pass both to the next call. It is only present if the call has the option `identity`, even as
+   * null or undefined.
    */
   readonly identity?: string | null;
 }
@@ -80,8 +88,8 @@ export interface Trimmed {
 export type Membership = 'none' | 'rejoining' | 'voter';
 
 /**
- * The program of a member, by its own last report, even if the member has been down since. The fields
- * are missing in answers of release 0.2.0.
+ * The software that a member runs, by its own last report, even if the member has been down since. The fields
+ * are missing in responses of release 0.2.0.
  */
 export interface MemberProgram {
   /** The release of mokka-cluster. null: not known, since this node has not heard the member since its start. */
@@ -89,8 +97,8 @@ export interface MemberProgram {
 }
 
 /**
- * The result of `info`: the tutorial's five fields, which describe the last log that this node holds, then fields of
- * the node itself.
+ * The result of `info`: the last log that a node holds, as in mokka's tutorial, and the state of the node
+ * itself.
  */
 export interface NodeInfo extends MemberProgram {
   /** Index of the last log; 0 when there is none. */
@@ -108,46 +116,55 @@ export interface NodeInfo extends MemberProgram {
   readonly committedIndex: number;
   /** Index of the last trimmed log: the log begins after it. 0 when nothing is trimmed. */
   readonly floor: number;
-  /** This node's INDEX. */
+  /** This node's number in the cluster: its setting INDEX. */
   readonly node: number;
+  /** This node's role in Raft. */
   readonly state: 'leader' | 'follower' | 'candidate';
-  /** The leader's INDEX, or null when none is known. */
+  /** The leader's number in the cluster, or null when no leader is known. */
   readonly leader: number | null;
   /** The term of the election, which may be higher than that of the last log. */
   readonly currentTerm: number;
   /** `voter`: a full member; `rejoining`: it lost its data and is catching up; `none`: it waits for its cluster. */
   readonly membership: Membership;
   /**
-   * Identifies the cluster, 32 hex digits. It is drawn again when a cluster forms without data, and after a restore,
-   * even with the same keys. null: the node does not know it yet.
+   * Identifies the cluster, 32 hex digits. A cluster gets a new identity when it forms without data, and
+   * after a restore, even with the same keys. null: the node does not know it yet.
    */
   readonly identity?: string | null;
   /**
-   * The cluster's level, as this node has saved it. 0 until the cluster first uses a feature that earlier releases do
-   * not know. It is missing in answers of release 0.2.0, whose level is 0.
+   * The cluster's feature level, as this node has saved it. 0 until the cluster first uses a feature that
+   * earlier releases do not know. It is missing in responses of release 0.2.0, whose level is 0.
    */
   readonly level?: number;
-  /** The number of pairs that this node knows. It is missing until the cluster's first put or delete, as the next field is. */
+  /** The number of key-value pairs that this node knows. Missing until the cluster's first put or delete. */
   readonly pairs?: number;
-  /** The bytes of their keys and values. */
+  /** The bytes of the keys and values of all pairs. Missing until the cluster's first put or delete. */
   readonly pairBytes?: number;
+  /** The other members, as this node sees them. */
   readonly peers: readonly PeerInfo[];
   /**
    * One short text: why nothing can be committed now, or what this node lacks, and what to do. null when all is well.
    */
   readonly problem: string | null;
-  /** True while a sync of this node has not ended for 2 s; else absent. The node then counts as neither live nor ready. */
+  /**
+   * True while a disk sync of this node has been running for 2 s or more; else absent. The node then counts
+   * as neither live nor ready.
+   */
   readonly diskHangs?: boolean;
-  /** Only over HTTP, for a token with prefixes: it may use the keys that begin with one of these. */
+  /**
+   * The key prefixes that the request's token is limited to. Only present over HTTP, and only for such a
+   * token.
+   */
   readonly prefixes?: readonly string[];
 }
 
 /** One of the other members, as this node sees it. */
 export interface PeerInfo extends MemberProgram {
+  /** The peer's number in the cluster: its setting INDEX. */
   readonly node: number;
   readonly address: string;
   readonly connected: boolean;
-  /** Why it is not connected, if known. */
+  /** Why the peer is not connected, if known. */
   readonly reason?: string;
   /** On the leader only: index of the last log that the peer is known to hold. */
   readonly matchIndex?: number;
@@ -160,17 +177,22 @@ export interface ConnectOptions {
    * that works.
    */
   readonly endpoints: readonly string[];
+  /** The bearer token for the nodes' HTTP interface: see docs/tokens.md. */
   readonly token?: string;
   /**
-   * Names the session of the appends, with any text. Programs with the same text share the session. Then each append
-   * needs its own `nonce` and `since`. An `idempotencyKey` is simpler.
+   * Any text that, together with a `nonce`, identifies an append for retries. Programs with the same text
+   * share the session. With a session, each append needs its own `nonce` and `since`. An `idempotencyKey` is
+   * simpler.
    */
   readonly session?: string;
   /** How long each request is retried, ms; 60,000 by default. Infinity: until its signal ends it. */
   readonly deadline?: number;
   /** A connection on which nothing comes for this time, ms, is closed; 20,000 by default. */
   readonly idle?: number;
-  /** Requests other than appends, streams and waits that are in flight at once; 64 by default. Further requests wait. */
+  /**
+   * The most requests in flight at once; 64 by default. Further requests wait. Appends, streams and long
+   * polls do not count.
+   */
   readonly underWay?: number;
   /** Sends all requests, for instance in a test, or to trust your own certificates. By default Node.js uses `node:http`. */
   readonly fetch?: typeof fetch;
@@ -181,17 +203,17 @@ export type ConnectArguments = Omit<ConnectOptions, 'endpoints'> & {
   readonly endpoints: readonly string[] | string;
 };
 
-/** When a request ends without an answer. */
+/** The deadline and the abort signal of a call. */
 export interface RequestOptions {
   /**
    * Ends the request: it rejects with the signal's reason. An append may still have been stored, or a log trimmed.
    */
   readonly signal?: AbortSignal;
-  /** Replaces the deadline of `connect`, ms. */
+  /** How long this call is retried, ms. By default, the `deadline` that `connect` was given. */
   readonly deadline?: number;
 }
 
-/** The condition of an append, and its identity for retries. */
+/** The conditions of an append, and the options that make it safe to repeat. */
 export interface AppendOptions extends RequestOptions {
   /**
    * Appends only if the last log has this index; 0: only if there is no log yet. Otherwise it fails with a
@@ -205,11 +227,14 @@ export interface AppendOptions extends RequestOptions {
    */
   readonly ifKeyLast?: number;
   /**
-   * Names the append, for instance by a UUID or the id of a row: up to 255 bytes. Another append with this name, by any program,
-   * returns the entry of the first.
+   * Identifies the append, for instance by a UUID or the id of a row: up to 255 bytes. Repeating the append
+   * with this idempotency key, from any program, returns the entry of the first.
    */
   readonly idempotencyKey?: string;
-  /** Only with a `session` of `connect`: a whole number, a different one for each append of the session. */
+  /**
+   * Identifies the append within the `session` of `connect`, which it needs: a whole number, a different one
+   * for each append.
+   */
   readonly nonce?: number;
   /**
    * With `idempotencyKey` or `nonce`: the result of `since()` from before the first try, the same for each try. Without it an
@@ -218,7 +243,10 @@ export interface AppendOptions extends RequestOptions {
   readonly since?: string;
 }
 
-/** For earlier releases: a program's object may have a field `identity` of its own, with another type. */
+/**
+ * `Fields`, with or without its `identity`. For earlier releases: a program's object may have a field
+ * `identity` of its own, with another type.
+ */
 export type OrOwnIdentity<Fields> = Fields | Omit<Fields, 'identity'>;
 
 /** One log of {@link LogClient.appendMany}. */
@@ -227,15 +255,24 @@ export interface NewLog extends Omit<AppendOptions, keyof RequestOptions> {
   readonly value: string;
   /** The log puts or deletes the pair of its key. The value of a delete must be empty. */
   readonly kv?: PairWrite | undefined;
-  /** The only condition of a log with `kv`: the pair has this index; 0: there is none. */
+  /**
+   * Puts or deletes only if the pair has this index; 0: only if there is no pair. A log with `kv` takes no
+   * other condition.
+   */
   readonly ifIndex?: number;
-  /** Only with `ifIndex`: the cluster that this index is of. In any other, the log fails with POSITION_FOREIGN. */
+  /**
+   * Only with `ifIndex`: the result of `log.clusterIdentity()` from before that index was read. In any other
+   * cluster, the log fails with POSITION_FOREIGN.
+   */
   readonly identity?: string | null | undefined;
   /** Only with `kv: 'put'`: the pair expires after this many ms. */
   readonly ttlMs?: number | undefined;
 }
 
-/** `deadline` counts for each log, from when it is taken from its source. */
+/**
+ * Options of {@link LogClient.appendMany}. `deadline` applies to each log, from when it is taken from the
+ * iterable.
+ */
 export interface AppendManyOptions extends RequestOptions {
   /** The `since` of the logs that have an `idempotencyKey` or a `nonce`, and no `since` of their own. */
   readonly since?: string;
@@ -245,11 +282,11 @@ export interface AppendManyOptions extends RequestOptions {
 export interface Appended {
   /** How many logs are stored. */
   readonly count: number;
-  /** The entry of the last one; null if there was none. */
+  /** The entry of the last stored log; null if there was none. */
   readonly last: LogEntry | null;
 }
 
-/** Selects logs by their keys. At most one of the two may be given. */
+/** Selects logs by their keys. Give `key` or `keyPrefix`, not both. */
 export interface KeyOptions {
   /** Only the logs of this key. Nodes find them by an index. */
   readonly key?: string | undefined;
@@ -281,7 +318,10 @@ export interface HistoryOptions extends RequestOptions {
 export interface EntriesOptions extends RequestOptions, KeyOptions {
   /** Index of the first log; 1 by default. */
   readonly from?: number;
-  /** As in {@link FollowOptions}: if the identity has changed, the request fails with POSITION_FOREIGN. */
+  /**
+   * The cluster's identity when the logs before `from` were read. If it has changed, as after a restore, the
+   * request fails with POSITION_FOREIGN.
+   */
   readonly identity?: string | null | undefined;
   /** The most logs to return, up to 1000; 100 by default. */
   readonly limit?: number;
@@ -303,7 +343,7 @@ export type LogStart = number | 'end' | Date;
 
 /** All options of {@link LogClient.follow}. */
 export interface StreamOptions extends Omit<FollowOptions, 'from'> {
-  /** 1 by default. */
+  /** Where reading begins: at an index, at `'end'` for new logs only, or at a Date. 1 by default. */
   readonly from?: LogStart;
 }
 

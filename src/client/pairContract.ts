@@ -2,7 +2,7 @@
 import type { RequestError } from './clientErrors';
 import type { AppendOptions, LogEntry, OrOwnIdentity, RequestOptions } from './contract';
 
-/** Turns values into texts, and back. `JSON` is one. */
+/** Converts values to strings, and back. The global `JSON` is a codec. */
 export interface Codec<Value> {
   parse(text: string): Value;
   stringify(value: Value): string;
@@ -10,20 +10,28 @@ export interface Codec<Value> {
 
 /** A key with the value of its last put. */
 export interface Pair<Value = string> {
-  /** Without the prefix. */
+  /** The key, without the prefix that `kv` was given. */
   readonly key: string;
   readonly value: Value;
-  /** The index of that put, which may be trimmed. */
+  /**
+   * The index of the pair's last put. That log may be trimmed. Pass it as `ifIndex` to write only if the pair
+   * is unchanged.
+   */
   readonly index: number;
-  /** Only if the pair expires: its time, ms. */
+  /** The pair's TTL, ms. Missing if the pair does not expire. */
   readonly ttlMs?: number;
   /** Only if the pair expires: when it was put, by the leader's clock, ms since 1970. A renewal does not change it. */
   readonly createdAt?: number;
 }
 
 /**
- * One item of {@link Pairs.watch}. At `ready`, the items so far add up to the pairs as they were after the log with its index. A
- * delete whose log is trimmed has the index of the next `ready`, and no `expired`. A change with `more` belongs together with the next item.
+ * One item of {@link Pairs.watch}.
+ * - `put`: a pair that exists, or has just been put.
+ * - `delete`: a pair is gone. If the delete's log is trimmed, the item has the index of the next `ready`, and
+ *   no `expired`.
+ * - `ready`: the items so far add up to the pairs as they were after the log with this `index`.
+ *
+ * A change with `more` belongs together with the next item, as the changes of one transaction do.
  */
 export type PairChange<Value = string> =
   | ({ readonly type: 'put'; readonly more?: true } & Pair<Value>)
@@ -31,44 +39,53 @@ export type PairChange<Value = string> =
       readonly type: 'delete';
       readonly key: string;
       readonly index: number;
+      /** Set if the pair was deleted because its TTL was over. */
       readonly expired?: true;
       readonly more?: true;
     }
   | { readonly type: 'ready'; readonly index: number; readonly more?: never };
 
-/** The condition of a put or a delete, and its identity for retries. */
+/** The condition and TTL of a put or a delete, and the options that make it safe to repeat. */
 export interface PutOptions extends Omit<AppendOptions, 'ifLast' | 'ifKeyLast'> {
   /**
-   * Only if the pair has this index; 0: only if there is no pair. Otherwise the call fails with a ConditionFailedError, whose
-   * `lastIndex` is the pair's index, or 0.
+   * Writes only if the pair has this index; 0: only if there is no pair. Otherwise the call fails with a
+   * ConditionFailedError, whose `lastIndex` is the pair's index, or 0.
    */
   readonly ifIndex?: number;
   /**
-   * The cluster that `ifIndex` is of: the result of `log.clusterIdentity()` from before the pair was read. In any other cluster, as after a
-   * restore, the call fails with POSITION_FOREIGN. null means no such check.
+   * The cluster that `ifIndex` was read from: the result of `log.clusterIdentity()` from before that read. In
+   * any other cluster, as after a restore, the call fails with POSITION_FOREIGN. null means no such check.
    */
   readonly identity?: string | null | undefined;
-  /** Only for a put: the pair is deleted after this many ms, from 1,000 to ten years. A later put replaces the time, or removes it. */
+  /**
+   * Only for a put: the pair is deleted after this many ms, from 1,000 to ten years. A later put replaces the
+   * TTL, or removes it.
+   */
   readonly ttlMs?: number | undefined;
 }
 
-/** The time of a lock, and how long {@link Pairs.hold} waits for it. */
+/** The TTL of a lock, and how long {@link Pairs.hold} waits for the lock. */
 export interface HoldOptions {
-  /** The pair expires this many ms after its last renewal: 1,000 to 300,000. */
+  /** The lock expires this many ms after its last renewal: 1,000 to 300,000. */
   readonly ttlMs: number;
-  /** Ends the wait. It has no effect on a lock that was returned. */
+  /** Ends the wait for the lock. It has no effect once `hold` has returned the lock. */
   readonly signal?: AbortSignal | undefined;
   /** How long to wait, ms. By default there is no limit, whatever `connect` was given. 0 takes the lock only if it is free. */
   readonly deadline?: number | undefined;
 }
 
-/** A pair that the client renews: see docs/locks.md. */
+/** A lock from {@link Pairs.hold}: a pair with a TTL, which the client keeps renewing. See docs/locks.md. */
 export interface Lock {
-  /** Without the prefix. */
+  /** The lock's key, without the prefix that `kv` was given. */
   readonly key: string;
-  /** The index of its put. It rises from holder to holder, until the cluster is restored. */
+  /**
+   * The index of the put that took the lock. It rises from holder to holder, until the cluster is restored.
+   */
   readonly index: number;
-  /** Aborts before the pair can expire or is released, and when it is found changed. The reason has the code LOCK_LOST. */
+  /**
+   * Aborts when the lock ends: before its pair can expire, before it is released, or when the pair is found
+   * changed. The reason has the code LOCK_LOST.
+   */
   readonly signal: AbortSignal;
   /** Aborts the signal, and deletes the pair. It sends nothing for a lost lock. It never rejects: the pair expires in any case. */
   release(): Promise<void>;
@@ -87,7 +104,7 @@ interface ManyPairsOptions extends RequestOptions {
 
 /** Which pairs are listed. */
 export interface ListOptions extends ManyPairsOptions {
-  /** Only the pairs whose keys come after this one, which is without the prefix. It need not have a pair. */
+  /** Only the pairs whose keys come after this key. Give it without the prefix. The key need not exist. */
   readonly after?: string | null | undefined;
   /** The most pairs to yield in all, from 1 on. By default there is no limit. */
   readonly limit?: number | undefined;
@@ -104,14 +121,22 @@ export interface WatchOptions extends ManyPairsOptions {
  * or with their signal's reason. If the codec fails, the code is BAD_ARGUMENT.
  */
 export interface Pairs<Value = string> {
-  /** Sets the value of a key, and resolves with the log that did it. It is stored once, in order with the client's appends. */
+  /**
+   * Sets the value of a key, and resolves with the put's log. The put is stored once, in order with the
+   * client's appends.
+   */
   put(key: string, value: Value, options?: OrOwnIdentity<PutOptions>): Promise<LogEntry>;
-  /** The pair of a key; null if there is none. A quorum confirms both. */
+  /**
+   * The pair of a key; null if there is none. Either result is confirmed by a majority, so it is never stale.
+   */
   get(key: string, options?: RequestOptions): Promise<Pair<Value> | null>;
-  /** Removes the pair of a key, by a log as `put` does. A missing pair is no error. */
+  /**
+   * Removes the pair of a key, and resolves with the delete's log, as `put` does. A missing pair is no error.
+   */
   delete(key: string, options?: OrOwnIdentity<PutOptions>): Promise<LogEntry>;
   /**
-   * Waits until the key has no pair, and puts one. The client renews it until `release` or `close`.
+   * Takes a lock: waits until the key has no pair, and puts one. The client renews that pair until `release`
+   * or `close`.
    *
    * @throws ConditionFailedError if the key still has a pair at the deadline
    */
@@ -125,8 +150,9 @@ export interface Pairs<Value = string> {
    */
   list(options?: RequestOptions | ListOptions): AsyncGenerator<Pair<Value>, void, undefined>;
   /**
-   * Yields each present pair, then `ready`, then each change. If a trim overtakes it, it yields the differences, and `ready` again.
-   * It ends as `follow` does, and fails with POSITION_FOREIGN after a restore.
+   * Yields each present pair, then `ready`, then each change. If changes are trimmed before the watch has
+   * read them, it yields the differences to the present pairs, and `ready` again. It ends with its signal,
+   * with `return`, or with `close`. After a restore it fails with POSITION_FOREIGN.
    */
   watch(options?: RequestOptions | WatchOptions): AsyncGenerator<PairChange<Value>, void, undefined>;
 }

@@ -22,15 +22,18 @@ export const TRANSACTION_LOGS_MAX = 256;
 export const TRANSACTION_CONDITIONS_MAX = 256;
 
 /**
- * All keys and values of one transaction, also the keys of its conditions, in bytes of UTF-8. It is sent and written in one piece,
- * as the largest log is.
+ * All keys and values of one transaction, also the keys of its conditions, in bytes of UTF-8. A transaction
+ * is sent and written in one piece, as the largest log is.
  */
 export const TRANSACTION_BYTES_MAX = 1024 * 1024;
 
-/** The shortest TTL of a pair, ms. A holder must be able to renew it through an election. */
+/** The shortest TTL of a pair, ms. A lock's holder must be able to renew its pair despite an election. */
 export const TTL_MS_MIN = 1000;
 
-/** The longest TTL of a pair, ms: ten years. A date that is passed by mistake is higher. */
+/**
+ * The longest TTL of a pair, ms: ten years. A timestamp that is passed by mistake is higher, and so is
+ * refused.
+ */
 export const TTL_MS_MAX = 3653 * 86_400_000;
 
 /**

@@ -3,16 +3,22 @@ import type { LogEntry, RequestOptions } from './contract';
 import type { Codec, Lock, Pair, PutOptions } from './pairContract';
 
 /**
- * What the function of a transaction reads and writes through. Writes are collected until it ends, and later reads see them, with
- * the index 0. A key that is read again gives the same result. After the function has ended, each call fails with BAD_COMMAND.
+ * The `tx` through which a transaction's function reads and writes. Writes are buffered until the function
+ * ends. Its later reads see them, with the index 0. A key that is read again gives the same result. After the
+ * function has ended, each call fails with BAD_COMMAND.
  */
 export interface Transaction {
   /** Adds a log. @throws RequestError BAD_ARGUMENT; TOO_LARGE */
   append(key: string, value: string): void;
-  /** The last log of a key; null if there is none. @throws TrimmedError as `log.latest` does, which counts as a read */
+  /**
+   * The last log of a key; null if there is none.
+   *
+   * @throws TrimmedError as `log.latest` does. The key then still counts as read.
+   */
   latest(key: string): Promise<LogEntry | null>;
   /** The pairs whose keys begin with this prefix, as with `log.kv`. */
   kv(prefix?: string): TransactionPairs;
+  /** The pairs whose keys begin with this prefix. The codec, such as `JSON`, converts their values. */
   kv<Value>(prefix: string, codec: Codec<Value>): TransactionPairs<Value>;
 }
 
@@ -26,7 +32,7 @@ export interface TransactionPairs<Value = string> {
   delete(key: string): void;
 }
 
-/** `signal` and `deadline` cover all runs of the function. */
+/** Options of `log.transaction`. `signal` and `deadline` cover all attempts together. */
 export interface TransactionOptions extends RequestOptions {
   /** The transaction succeeds only while this lock is held. Otherwise it fails with LOCK_LOST, and is not run again. */
   readonly holding?: Lock | undefined;
@@ -34,8 +40,8 @@ export interface TransactionOptions extends RequestOptions {
 
 /** A transaction that is committed. */
 export interface TransactionResult<Result> {
-  /** What the last run of the function has returned. */
+  /** The value that the function returned in its last attempt. */
   readonly result: Result;
-  /** One entry for each of its writes, in their order. */
+  /** One entry for each write of the transaction, in their order. */
   readonly logs: readonly LogEntry[];
 }

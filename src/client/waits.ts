@@ -6,7 +6,10 @@ export type Cancel = () => void;
 
 export const NOTHING: Cancel = () => undefined;
 
-/** The reason for signals that no caller sees. Without one, each abort would make an error with a stack trace. */
+/**
+ * The abort reason for signals that no caller sees. Without a reason, each abort would make an error with a
+ * stack trace.
+ */
 export const ENDED = 'ended';
 
 const listeners = new WeakMap<AbortSignal, { readonly all: Set<() => void>; readonly callAll: () => void }>();
@@ -39,7 +42,8 @@ export function onTimeout(ms: number, giveUp: () => void): Cancel {
     if (more === 0) giveUp();
     else timer = setTimeout(giveUp, more);
   }, Math.ceil(ms));
-  // Node.js has a list for each duration. It would remove and rebuild that for each request, unless the timer is unreferenced.
+  // Node.js has a list of timers for each duration. It would remove and rebuild that list for each request,
+  // unless the timer is unreferenced.
   return () => clearTimeout(unreferenced(timer));
 }
 
@@ -49,13 +53,16 @@ export function inBackground(ms: number, work: () => void): Cancel {
   return () => clearTimeout(timer);
 }
 
-/** The timers of browsers are numbers. */
+/** Calls `unref` on a timer that has it. The timers of browsers are numbers. */
 function unreferenced<Timer extends { unref?(): unknown } | undefined>(timer: Timer): Timer {
   timer?.unref?.();
   return timer;
 }
 
-/** How long a wait goes on that should have ended at `dueAt`, ms. */
+/**
+ * How long to extend a timeout that was due at `dueAt`, ms. A process that was stopped can then read what has
+ * arrived meanwhile.
+ */
 export function timeToWake(dueAt: number): number {
   return Math.max(0, Math.min(CLIENT_WAKE_MS_MAX, Math.floor(performance.now() - dueAt)));
 }

@@ -18,7 +18,7 @@ import {
 /** The entry in the answer to an append. With `return=minimal` it has no log. */
 export type AppendResult = Omit<LogEntry, 'log'> & Partial<Pick<LogEntry, 'log'>>;
 
-/** A full page does not say whether there are more logs. */
+/** A page of logs as a node sends it. A full page may lack `upToDate`. */
 export type PageAnswer = Pick<LogPage, 'logs' | 'next'> & Partial<Pick<LogPage, 'upToDate'>>;
 
 /** A pair as a node sends it, with its whole key. */
@@ -33,7 +33,9 @@ export interface PairPageAnswer {
   readonly index: number;
 }
 
-/** For each of the first keys of a read: its pair, null, or its refusal. */
+/**
+ * The response to a batch of gets: a pair, null or an error for each key. It may cover only the first keys.
+ */
 interface PairResultsAnswer {
   readonly results: readonly (PairAnswer | null | { readonly error: object })[];
   readonly index: number;

@@ -13,9 +13,9 @@ import { whole, type Shape } from './shapes';
 
 /** Statuses after which a retry may succeed. */
 const TRIED_AGAIN = [503, 504];
-/** Their codes. A line of an answer has no status. */
+/** Error codes after which a retry may succeed. They are for NDJSON lines, which have no status. */
 const TRIED_AGAIN_CODES = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'HISTORIES_DIFFER', 'UNKNOWN_OUTCOME'];
-/** The one status of these after which the request may have been done. */
+/** The only retried status after which a node may have carried out the request. */
 const MAY_BE_DONE = 504;
 /** The request came too slowly, for instance because this program was blocked. */
 const TOO_SLOW = 408;
@@ -24,7 +24,7 @@ const TOO_MANY = 429;
 /** From this status on, the failure came after the server got the request. */
 const SERVER_FAULT = 500;
 
-/** The head of an answer. */
+/** The status and headers of a response. */
 export interface AnswerHead {
   readonly status: number;
   /** The port of the client's end of the connection, if the transport knows it. */
@@ -37,16 +37,22 @@ export interface AnswerHead {
 export interface NodeAnswer {
   readonly status: number;
   readonly text: string;
-  /** The since that the node sent. */
+  /** The header Mokka-Since; null if the response has none. */
   readonly since: string | null;
   readonly head?: AnswerHead;
   /** The node's address, for messages. */
   readonly url: string;
-  /** true: it is for the shell, which prints all fields. So none may be missing. */
+  /**
+   * Whether a response with missing fields is refused. The shell needs that, because it prints all fields.
+   */
   readonly isStrict?: boolean;
 }
 
-/** @throws Fault if a proxy has put the request off */
+/**
+ * Makes a NodeAnswer of a response's head and body.
+ *
+ * @throws Fault if a proxy's rate limit has refused the request
+ */
 export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswer {
   if (head.status === TOO_MANY) {
     const error = new RequestError(
@@ -67,15 +73,17 @@ export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswe
 }
 
 /**
- * For how long a node offers to keep a request open, ms; 0: not at all. Its offer is for the connection that it sees. If that comes
- * from another port, it is a proxy's. A proxy may have only a few connections to the node, and idle requests would block them.
+ * For how long a node offers to keep a request open, ms; 0: not at all.
+ *
+ * The offer names the client port that the node sees. If that is not our port, a proxy is in between, and the
+ * offer is ignored. A proxy may have only a few connections to the node, and idle requests would block them.
  */
 export function keepOpenMsOf(head: AnswerHead): number {
   const [, ms = 0, port] = /^(\d+); port=(\d+)/.exec(head.header('mokka-keep-open') ?? '') ?? [];
   return Number(port) === head.localPort ? Number(ms) : 0;
 }
 
-/** Retry-After has seconds, or a date by the server's clock. */
+/** The pause that Retry-After demands, ms. The header has seconds, or a date by the server's clock. */
 function retryAfterOf(head: AnswerHead): number {
   const text = head.header('retry-after')?.trim() ?? '';
   const now = Date.parse(head.header('date') ?? '') || Date.now();
@@ -123,7 +131,7 @@ export function reportedError(
   return code === 'FORBIDDEN' ? forbiddenOf(fields, message) : new RequestError(code, message);
 }
 
-/** Without prefixes, the token lacks a scope. */
+/** Makes the error for FORBIDDEN. A response without `prefixes` means that the token lacks a scope. */
 function forbiddenOf({ prefixes, index, createdAt }: Record<string, unknown>, message: string): RequestError {
   if (!isPrefixes(prefixes, true)) return new RequestError('FORBIDDEN', message);
   const log = whole(index) && whole(createdAt) ? { index, createdAt } : undefined;
@@ -160,7 +168,8 @@ export function parse(text: string): object | null {
 export function sinceIn(answer: NodeAnswer): string {
   if (answer.status !== 200) throw refusalOf(answer);
   if (answer.since !== null) return answer.since;
-  // A node answers no line with no text. Nothing was sent that another server could have stored.
+  // A node's response to an empty body is empty, so this is another server. It got nothing that it could have
+  // stored.
   if (answer.text.trim() !== '') throw new Fault(noAnswer(answer).error, false);
   const error = new RequestError(
     'NO_LEADER',
@@ -169,7 +178,7 @@ export function sinceIn(answer: NodeAnswer): string {
   throw new Fault(error, false);
 }
 
-/** The identity of the cluster, with which a since begins; null if there is none. */
+/** The cluster's identity at the start of a `since`; null if there is none. */
 export function identityIn(since: string | null): string | null {
   return /^[0-9a-f]{32}(?=-)/.exec(since ?? '')?.[0] ?? null;
 }

@@ -33,7 +33,10 @@ export function explainPairRefusal(cause: RequestError): RequestError {
   return cause;
 }
 
-/** The same for a transaction, and for the check of its reads. */
+/**
+ * For earlier releases: their nodes refuse a transaction, or the check of its reads, as malformed. This names
+ * the cause, and returns other errors as they are.
+ */
 export function explainTransactionRefusal(cause: RequestError): RequestError {
   const { code, message } = cause;
   const isUnknown =

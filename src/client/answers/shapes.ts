@@ -13,7 +13,7 @@ export const number = (value: unknown): value is number => typeof value === 'num
 export const whole = (value: unknown): value is number => Number.isSafeInteger(value);
 export const flag = (value: unknown): value is boolean => typeof value === 'boolean';
 
-/** One of some words. Any text passes, because later releases may add words. */
+/** The shape of a union of string literals. Any string passes, because later releases may add members. */
 export function word<T extends string>(): Shape<T> {
   return (value): value is T => text(value);
 }

@@ -6,19 +6,23 @@ import type { LogContent, NamedWrite, Stored } from './appendRequests';
 export type Append = NamedWrite & AppendState;
 
 export interface AppendState extends WaitingCall {
-  /** The number of its call in its client: 1, 2, 3, … */
+  /** The position of this write among its client's writes: 1, 2, 3, … */
   readonly sequence: number;
   since: string | undefined;
   /** Whether the caller gave `since`. Otherwise each try gets a fresh one, until a try may have stored the log. */
   readonly keepsSince: boolean;
-  /** Whether a try may have stored it, or may yet. */
+  /** Whether a try may have stored this write, or may yet. */
   isInDoubt: boolean;
   /** Gets the entry of an append, or the entries of a transaction. */
   resolve(stored: Stored): void;
   readonly reject: (reason: unknown) => void;
 }
 
-/** The commit of a transaction. Without an idempotency key, its sequence is its nonce. @param conditions the other fields of its JSON */
+/**
+ * Makes the queue item that commits a transaction. Without an idempotency key, its sequence is its nonce.
+ *
+ * @param conditions the fields of the request's JSON other than `logs`
+ */
 export function commitOf(
   logs: readonly LogContent[],
   conditions: object,

@@ -17,9 +17,9 @@ const DOUBT = 'an earlier try may have been stored, or may still be: look for it
 interface Batch {
   readonly node: string;
   readonly appends: readonly Append[];
-  /** How many of them have not ended. */
+  /** How many of the batch's appends have not ended. */
   waiting: number;
-  /** false: the request only fetches a `since`. */
+  /** Whether the request carries the appends. If not, it only fetches a `since` for them. */
   readonly sendsThem: boolean;
 }
 
@@ -43,8 +43,9 @@ export class AppendQueue {
   private current: Batch | null = null;
   /** Ends the request or pause that no append waits for any more. */
   private ending = new AbortController();
-  /** The tries that have failed in a row, and the error of the last. */
+  /** The number of tries that have failed in a row. */
   private faults = 0;
+  /** The error of the last try, if it is to be retried. */
   private lastError: RequestError | null = null;
   private batchLogs = CLIENT_BATCH_LOGS_MAX;
 
@@ -163,15 +164,15 @@ export class AppendQueue {
     if (sendsThem && mayHaveStoredMore)
       for (const append of appends.slice(firstInDoubt)) append.isInDoubt = true;
     if (failure instanceof Fault) return failure;
-    // This try stored nothing, and no earlier one did. So the next one may have a newer `since`. That may be of a restored
-    // cluster, but a transaction keeps the identity of its reads.
+    // This try stored nothing, and no earlier one did. So the next try may have a newer `since`. That is safe
+    // even if the cluster was restored meanwhile, because a transaction keeps the identity of its reads.
     const mayRenew = sendsThem && !failed.keepsSince && !failed.isInDoubt;
     if (failure.code === 'STALE_NONCE' && mayRenew) {
       const fault = new Fault(failure, false);
       this.endpoints.failed(node, fault);
       return fault;
     }
-    // Otherwise each of many refusals would cost a whole batch.
+    // Shrink the next batch. Otherwise each of many refusals would cause a full batch to be sent again.
     this.batchLogs = Math.max(CLIENT_BATCH_LOGS_AFTER_REFUSAL, 2 * results.length);
     this.refuse(failed, failure);
     return null;
@@ -205,7 +206,10 @@ export class AppendQueue {
     return append.isInDoubt || (this.current?.sendsThem === true && this.isCurrent(append));
   }
 
-  /** A batch has the first appends that waited. */
+  /**
+   * Whether a waiting append is in the batch in flight. A batch has the oldest appends, so comparing
+   * sequences is enough.
+   */
   private isCurrent({ sequence }: Append): boolean {
     return sequence <= (this.current?.appends.at(-1)?.sequence ?? 0);
   }

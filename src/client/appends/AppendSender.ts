@@ -31,7 +31,7 @@ export class AppendSender {
   private storedAt = -Infinity;
   private isPaused = false;
   private isClosed = false;
-  /** Whether it has not fetched a `since` yet. */
+  /** True until the first `since` is fetched. */
   private isNew = true;
   /** Ends the search for the leader; null: there was none since the last pause. */
   private searching: AbortController | null = null;
@@ -54,8 +54,11 @@ export class AppendSender {
   }
 
   /**
-   * A new client at a follower then waits a moment to find the leader. That saves a connection, which counts when many clients start
-   * together. Later the role may be out of date, and the search would wait for a frozen node.
+   * Fetches a fresh `since`, by a request without appends.
+   *
+   * A new client at a follower then waits a moment to find the leader. That saves a connection, which counts
+   * when many clients start together. Later calls do not wait: the known role may be out of date, and the
+   * search would wait for a frozen node.
    *
    * @throws RequestError or Fault
    */
@@ -78,9 +81,9 @@ export class AppendSender {
   }
 
   /**
-   * Sends logs to the current node, and to others if that is late. Call {@link since} before.
+   * Sends logs to the current node, and to other nodes if the response is late. Call {@link since} before.
    *
-   * @param onDoubt see {@link Work.onDoubt}
+   * @param onDoubt called if a try other than the one with the result may have stored logs, or may yet
    * @throws RequestError or Fault if none was stored
    */
   async send(logs: readonly NamedWrite[], signal: AbortSignal, onDoubt: () => void): Promise<Outcome> {
@@ -88,7 +91,7 @@ export class AppendSender {
     const first = this.firstRequest(logs, signal);
     if (requests.leaderSearch.isDue) void this.findLeader();
     const length = logs.reduce((sum, log) => sum + lengthOf(log), 0);
-    // A single log cannot be fitted to the link, so it gets more time.
+    // A single long log cannot be split to suit a slow link, so it gets a longer timeout.
     const ms = requests.idle + slowestMs(Math.max(0, length - this.batchLength.max));
     const attempt = (request: HttpRequest): Promise<[HttpRequest, Outcome]> =>
       this.outcomeOf(request, logs, ms).then((outcome) => [request, outcome]);
@@ -106,7 +109,10 @@ export class AppendSender {
     }
   }
 
-  /** No batch follows at once. A stream stays open for a moment. Nothing keeps the process alive. */
+  /**
+   * Call it when no batch follows at once. A stream stays open for a moment, but nothing keeps the process
+   * alive.
+   */
   pause(): void {
     this.isPaused = true;
     this.searching?.abort(ENDED);
@@ -115,15 +121,18 @@ export class AppendSender {
     this.stream?.pause();
   }
 
-  /** The client is closed. Its stream ends after the last batch. */
+  /** Call it when the client is closed. The stream then ends after the last batch. */
   close(): void {
     this.isClosed = true;
     if (this.isPaused) this.closeStream();
   }
 
   /**
-   * A stream begins at a node that offers one, when a batch follows a stored one closely. Conflicts are usual for transactions,
-   * so their stream skips them. A condition of `appendMany` needs one that does not.
+   * The request for a batch's first try: the open stream, or a new request. A stream begins at a node that
+   * offers one, when a batch follows a stored one closely.
+   *
+   * Conflicts are usual for transactions, so their stream continues after a conflict. A conditional log of
+   * `appendMany` needs a stream that stops there.
    */
   private firstRequest(logs: readonly NamedWrite[], signal: AbortSignal): HttpRequest {
     const skipsConflicts = logs.some((write) => write.logs !== undefined) && maySkipConflicts(logs);
@@ -131,7 +140,7 @@ export class AppendSender {
     if (this.stream !== null) return this.stream.request;
     const { requests } = this;
     const request = requests.newRequest(signal);
-    // Later appends take the stream's `since` for a fresh one, so it must not be a caller's.
+    // Later appends treat the stream's `since` as fresh, so it must not be one that a caller gave.
     const { recentSince } = requests.endpoints;
     if (
       this.offersStream(request.node) &&
@@ -148,7 +157,8 @@ export class AppendSender {
     const session = await this.session();
     if (stream?.request === request) return await stream.append(logs, session, ms);
     const [first] = logs;
-    // Only a second try brings a batch to a node that may keep no order.
+    // A node that may keep no order gets only the first log. A longer batch reaches such a node only by a
+    // failover.
     if (first !== undefined && (logs.length === 1 || !knowsPrefer)) {
       const content = await requestForOne(first, session, knowsPrefer);
       return outcomeOfOne(first, await requests.answerTo(request, content, () => ms));

@@ -6,18 +6,18 @@ import type { HttpRequest } from '../transports/HttpRequest';
 import { linesOf, outcomeOfMany, requestForLines, type NamedWrite, type Outcome } from './appendRequests';
 
 /**
- * An ordered request that stays open. All its logs share one `since`. That is fresh for as long as recent answers show that the log
- * has not grown much.
+ * A request for ordered appends that stays open. Its logs share one `since`, which counts as fresh while
+ * recent responses show that the log has not grown much.
  */
 export class AppendStream extends LineStream {
-  /** The first entry that it has stored. */
+  /** The last entry of the stream's first batch. The log's growth is measured from it. */
   private first: Pick<LogEntry, 'index' | 'term'> | null = null;
-  /** Whether its `since` or the role of its node may be out of date. */
+  /** Whether the stream's `since`, or the role of its node, may be out of date. */
   private isOutdated = false;
 
   /**
-   * @param since that of its logs that have no other
-   * @param skipsConflicts without it, its first conflict ends it
+   * @param since the `since` of the logs that have none of their own
+   * @param skipsConflicts whether the stream continues after a conflict
    */
   constructor(
     requests: NodeRequests,

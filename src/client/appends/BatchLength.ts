@@ -8,7 +8,7 @@ import {
 } from '../clientLimits';
 import type { NamedWrite } from './appendRequests';
 
-/** About the length of a log's line. */
+/** The approximate length of a write's NDJSON line, in characters. */
 export function lengthOf(write: NamedWrite): number {
   const length = write.logs === undefined ? write.key.length + write.value.length : write.fields.length;
   return CLIENT_LINE_LENGTH_OWN + length + (write.idempotencyKey?.length ?? 0);
@@ -16,7 +16,7 @@ export function lengthOf(write: NamedWrite): number {
 
 /** Fits the length of batches to the link. Behind some proxies a batch gets no answer before it has arrived, so it must arrive well within `idle`. */
 export class BatchLength {
-  /** For the next batch. Only this class sets it. */
+  /** The most characters in the next batch. Only this class sets it. */
   max = CLIENT_BATCH_LENGTH_FIRST;
   private readonly wantedMs: number;
 
@@ -24,7 +24,7 @@ export class BatchLength {
     this.wantedMs = CLIENT_BATCH_SHARE_OF_IDLE * Math.min(idle, CLIENT_IDLE_MS);
   }
 
-  /** A batch was stored, or has failed, after this time. */
+  /** Adjusts `max` after a batch of this length was stored, or has failed, in `ms`. */
   took(length: number, ms: number, isStored: boolean): void {
     const fitting = (length * this.wantedMs) / ms;
     if (ms > 2 * this.wantedMs) this.max = Math.max(CLIENT_BATCH_LENGTH_MIN, Math.min(this.max, fitting));

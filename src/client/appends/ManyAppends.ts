@@ -24,7 +24,7 @@ export class ManyAppends {
   private endSource: (late: NewLog | null) => void = () => undefined;
   /** The appends without a result, in order, each with the log that the source gave. */
   private readonly waiting = new Map<Append, NewLog>();
-  /** A log that is taken, and has no append because it is invalid. */
+  /** The log that was taken from the source but failed its checks, if there is one. */
   private readonly invalid: NewLog[] = [];
   /** Resolves when the source has given its last log: see {@link AppendManyError.pending}. */
   private readonly pending = new Promise<NewLog | null>((resolve) => (this.endSource = resolve));
@@ -41,9 +41,9 @@ export class ManyAppends {
   ) {}
 
   /**
-   * A failure rejects at once, even while the source waits for its next log.
+   * Appends all logs. A failure rejects at once, even while the source waits for its next log.
    *
-   * @param gone see {@link ClientCalls.gone}
+   * @param gone aborted when the client's only node has ended for good
    */
   async run(
     logs: Iterable<NewLog> | AsyncIterable<NewLog>,
@@ -147,8 +147,8 @@ export class ManyAppends {
 }
 
 /**
- * A source that never waits would keep requests and timers from running. The timer for the next turn is set ahead, so it is
- * over when it is awaited, and costs no time.
+ * Plans when to yield to the event loop. A source that never waits would keep requests and timers from
+ * running. The timer is set in advance, so it is already due when it is awaited, and adds no delay.
  */
 function nextTurn(): { readonly dueAt: number; readonly passed: Promise<void>; readonly cancel: () => void } {
   let timer: ReturnType<typeof setTimeout>;

@@ -16,18 +16,18 @@ import { isPassed, passableIndex } from './isPassed';
 
 /** The requests that append logs, and their answers. */
 
-/** What one log is to hold. */
+/** The content of one log that is to be written. */
 export interface LogContent {
   readonly key: string;
   readonly value: string;
   readonly kv?: LogEntry['kv'];
-  /** Only for a put. */
+  /** The pair's TTL, ms. Only for a put. */
   readonly ttlMs?: number | undefined;
 }
 
-/** By its name, a node knows a retry. */
+/** The id of a write, by which a node recognises a retry. */
 interface Name {
-  /** If there is one, it is the name, and the nonce is 0. */
+  /** If set, this key identifies the write, and the nonce is 0. */
   readonly idempotencyKey: string | undefined;
   readonly nonce: number;
   readonly since: string | undefined;
@@ -38,21 +38,21 @@ export interface NamedLog extends LogContent, Name {
   readonly ifLast: number | undefined;
   readonly ifKeyLast: number | undefined;
   readonly ifIndex?: number | undefined;
-  /** The cluster that `ifIndex` is of. */
+  /** The identity of the cluster that `ifIndex` was read from. */
   readonly identity?: string | undefined;
   /** Whether no later log of its request may be stored if its condition fails, as for `appendMany`. */
   readonly stopsRest?: boolean;
   readonly logs?: undefined;
 }
 
-/** The commit of a transaction. It goes the way of an append. */
+/** The commit of a transaction. It is queued and sent like an append. */
 export interface NamedTransaction extends Name {
   readonly logs: readonly LogContent[];
-  /** Its logs, conditions and identity, as JSON without the braces. */
+  /** The transaction's logs, conditions and identity, as JSON without the outer braces. */
   readonly fields: string;
 }
 
-/** A body, or one line. */
+/** An append or a transaction with its id. It is sent as a JSON body, or as one NDJSON line. */
 export type NamedWrite = NamedLog | NamedTransaction;
 
 /** The entry of an append, or the entries of a transaction. */
@@ -60,11 +60,14 @@ export type Stored = LogEntry | LogEntry[];
 
 /** The result of a request. */
 export interface Outcome {
-  /** The entries of its first logs, or their conflicts: see {@link maySkipConflicts}. */
+  /**
+   * The results of the request's first writes: their entries, or the errors of conflicts that the node
+   * skipped.
+   */
   readonly results: readonly (Stored | RequestError)[];
-  /** Why the next log has none; null if all have one. */
+  /** Why the first write without a result has failed; null if all have a result. */
   readonly failure: Fault | RequestError | null;
-  /** Whether the request may have stored logs after that one. */
+  /** Whether the request may have stored writes that have no result. */
   readonly mayHaveStoredMore: boolean;
 }
 
@@ -110,15 +113,16 @@ export async function requestForOne(
 }
 
 /**
- * Whether a request for these logs asks the node to go on after a conflict: a condition that a committed log has passed. No try
- * can store such a log, so the order holds even if the answer is lost.
+ * Whether the node should continue with these writes after a conflict. A conflict is a condition that has
+ * failed for good, because a committed log is past its index. No try can store such a write, so the order
+ * holds even if the response is lost.
  */
 export function maySkipConflicts(writes: readonly NamedWrite[]): boolean {
   const mayConflict = writes.some((write) => write.logs !== undefined || passableIndex(write) !== undefined);
   return mayConflict && !writes.some(stopsRest);
 }
 
-/** See {@link NamedLog.stopsRest}. */
+/** Whether a failed condition of this write must stop the later writes of its request. */
 export function stopsRest(write: NamedWrite): boolean {
   return write.logs === undefined && write.stopsRest === true;
 }
@@ -149,7 +153,11 @@ export function requestForLines(
   return { ...POST, headers, body, staysOpen };
 }
 
-/** @param shared the `since` of their request */
+/**
+ * Encodes writes as NDJSON.
+ *
+ * @param shared the `since` in the request's header, which a line need not repeat
+ */
 export function linesOf(writes: readonly NamedWrite[], shared: string): string {
   let body = '';
   for (const write of writes) {
@@ -165,7 +173,7 @@ export function linesOf(writes: readonly NamedWrite[], shared: string): string {
   return body;
 }
 
-/** The line of an append, up to its name. */
+/** The start of an append's NDJSON line: all fields but its id and `since`. */
 function beginningOf({ key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex, identity }: NamedLog): string {
   let line = `{"key":${JSON.stringify(key)},"value":${JSON.stringify(value)}`;
   if (ifLast !== undefined) line += `,"ifLast":${ifLast}`;
@@ -226,7 +234,7 @@ interface Line {
   readonly error?: { readonly code?: unknown };
 }
 
-/** null: this is not the result of that write. */
+/** The entries in a node's result for a write; null if the result does not fit that write. */
 function storedIn(result: unknown, write: NamedWrite, { isStrict = false }: NodeAnswer): Stored | null {
   const { logs, nonce } = write;
   if (logs === undefined) return isAppendResult(result, isStrict) ? entryOf(write, nonce, result) : null;

@@ -1,9 +1,10 @@
 import { ConditionFailedError, TrimmedError, type RequestError } from '../clientErrors';
 
 /**
- * Whether a refusal shows that the last log, the pair or the floor is past the index that the append requires. Then no earlier try was
- * stored: the retry would have been answered as done. And none will be, since none of them goes back under any leader. After any other
- * refusal, an earlier try that is still in flight may yet be stored.
+ * Whether a refusal shows that the last log, the pair or the floor is past the index that the append
+ * requires. Then no earlier try was stored, or the retry would have returned its entry. And no try will be
+ * stored, since these indexes never go back under any leader. After any other refusal, an earlier try that is
+ * still in flight may yet be stored.
  *
  * The simulator checks the nodes against this function.
  */
@@ -15,7 +16,10 @@ export function isPassed(refusal: RequestError, wanted: number | undefined): boo
 
 type Conditions = Readonly<Partial<Record<'ifLast' | 'ifKeyLast' | 'ifIndex', number | undefined>>>;
 
-/** The index in a condition, if the log can pass it for ever. `ifIndex: 0` holds again after a delete. */
+/**
+ * The index that a write's condition requires, if the condition stays false once the log is past it.
+ * Undefined for `ifIndex: 0`, which holds again after a delete.
+ */
 export function passableIndex({ ifLast, ifKeyLast, ifIndex }: Conditions): number | undefined {
   return ifLast ?? ifKeyLast ?? (ifIndex === 0 ? undefined : ifIndex);
 }

@@ -4,9 +4,13 @@ import { isAscii } from './sessions';
 
 /** Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result is refused. */
 
-/** Returns a deadline. One from an environment variable is a text. @throws RequestError BAD_ARGUMENT */
+/**
+ * Converts a deadline to a number of ms. It may be a string, as from an environment variable.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function msOf(deadline: unknown): number {
-  // `Number` of a variable that is not set has never ended a call.
+  // `Number` of an unset environment variable is NaN, which has always meant no deadline.
   if (Number.isNaN(deadline)) return Infinity;
   const ms = Number(deadline);
   if (Number.isNaN(ms)) throw wrongType('deadline must be a number of ms', deadline);
@@ -24,19 +28,22 @@ export function wholeNumber(name: string, given: unknown): number {
   throw wrongType(`${name} must be a whole number from 0 to 2^53 - 1`, given);
 }
 
-/** The same; null if it is no such number. */
+/**
+ * Converts a number, or a string, bigint or object with its digits, to a whole number from 0 on; null if it
+ * is none.
+ */
 export function wholeNumberIn(given: unknown): number | null {
   const text = typeof given === 'number' ? null : ownText(given);
   const number = text !== null && /^\d+$/.test(text.trim()) ? Number(text) : given;
   return typeof number === 'number' && Number.isSafeInteger(number) && number >= 0 ? number : null;
 }
 
-/** Returns the time of a put; undefined if it has none. @throws RequestError BAD_ARGUMENT */
+/** Returns the TTL of a put; undefined if it has none. @throws RequestError BAD_ARGUMENT */
 export function ttlMsOf(given: unknown): number | undefined {
   return given == null ? undefined : timeUpTo(TTL_MS_MAX, 'ttlMs', 'ten years', given);
 }
 
-/** Returns the time of a lock. @throws RequestError BAD_ARGUMENT */
+/** Returns the TTL of a lock. @throws RequestError BAD_ARGUMENT */
 export function lockMsOf(given: unknown): number {
   return timeUpTo(RENEWABLE_MS_MAX, 'ttlMs of hold', '5 minutes', given);
 }
@@ -54,7 +61,7 @@ export function askedIndexOf(given: unknown): number {
   return wholeNumber('index', given);
 }
 
-/** `instanceof` would miss a Date of another realm, as in a test runner. */
+/** Whether a value is a Date. `instanceof` would miss a Date of another realm, as in a test runner. */
 export function isDate(given: unknown): given is Date {
   return Object.prototype.toString.call(given) === '[object Date]';
 }
@@ -152,7 +159,10 @@ export function checkIdentity(identity: string | null): void {
     throw badArgument('identity must be a cluster’s identity, as info() returns it');
 }
 
-/** The message has a wrong value only if it is a number, since it may be confidential. */
+/**
+ * The error for an argument that breaks a rule. The message quotes only numbers, since other values may be
+ * confidential.
+ */
 export function wrongType(rule: string, given: unknown): RequestError {
   const isDigits = typeof given === 'string' && /^[-\d.]{1,20}$/.test(given);
   if (isDigits) return badArgument(`${rule}, not the string '${given}'`);

@@ -32,12 +32,12 @@ interface CallOptions {
   /** Options of other calls, which this one would ignore with a wrong result. */
   readonly foreign?: readonly string[];
   /**
-   * For earlier releases: right programs have fields with these names, or with nearly these names if they are `own`. So such a
-   * field only gets a warning.
+   * Names that get a warning instead of an error. If such a name is also in `own`, this applies to its
+   * misspellings. For earlier releases: correct programs have fields of their own with these names.
    */
   readonly doubtful?: readonly string[];
   readonly missing?: MissingFeatures;
-  /** What to do in place of a foreign option. */
+  /** Advice for the error message that refuses a `foreign` option. */
   readonly instead?: string;
 }
 
@@ -114,7 +114,10 @@ const OPTIONS = {
   since: { own: REQUEST },
 } satisfies Record<string, CallOptions>;
 
-/** A read may get a lock as its options, for the signal. These calls must not. */
+/**
+ * The calls that refuse a misplaced lock in their options. A read may get a lock as its options, for the
+ * signal.
+ */
 const WRITES: ReadonlySet<keyof typeof OPTIONS> = new Set([
   'append',
   'appendMany',
@@ -129,8 +132,8 @@ const WRITES: ReadonlySet<keyof typeof OPTIONS> = new Set([
 const isText = (value: unknown): boolean => typeof value === 'string';
 
 /**
- * The values of the options whose names are everyday words. A field with another value is the program's own, as in
- * `sessions: { ttl: 60 }` or `once: true`.
+ * Type checks for the options whose names are everyday words. A field with a value of another type is the
+ * program's own, as in `sessions: { ttl: 60 }` or `once: true`.
  */
 const TAKES: Readonly<Partial<Record<string, (value: unknown) => boolean>>> = {
   from: isNumber,
@@ -171,7 +174,9 @@ export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void
 }
 
 /**
- * A saved append may have the client's session among its fields. The nonce of another session would name another append here.
+ * Checks a `session` among an append's options. The client's own session is allowed, since a program may have
+ * saved it with the append. Another session with a nonce is refused: here that nonce would identify a
+ * different append.
  *
  * @throws RequestError BAD_ARGUMENT
  */
@@ -214,7 +219,10 @@ function isSignal(value: unknown): boolean {
   return typeof signal.addEventListener === 'function' && typeof signal.removeEventListener === 'function';
 }
 
-/** `cond && { … }` may be false, 0 or ''. `map` passes a number to a function like `get`, where it cannot have a meaning. */
+/**
+ * Whether a value that is not an object counts as "no options". `cond && { … }` may be false, 0 or ''. `map`
+ * passes a number to a function like `get`, where it cannot have a meaning.
+ */
 function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
   if (call === 'connect' || call === 'hold' || call === 'a log of appendMany' || options === null)
     return false;
@@ -229,7 +237,7 @@ function plainName(name: string): string {
 
 /** Whether two names differ only by case, by `_` and `-`, and by one letter that is wrong, missing, extra or swapped. */
 function isMisspelt(name: string, known: string): boolean {
-  // Too many words are that near to these, such as `ts` and `top`.
+  // Too many words differ from these two by one letter, such as `ts` and `top`.
   if (known === 'to' || known === 'kv') return false;
   const [one, other] = [plainName(name), known.toLowerCase()];
   let at = 0;

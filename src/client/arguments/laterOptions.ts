@@ -58,10 +58,10 @@ export function identityOf(
 }
 
 /**
- * The same for a put or a delete of `appendMany`.
+ * The cluster that a put or a delete of `appendMany` requires; undefined if it names none.
  *
- * For earlier releases: such a log may be a row with an `identity` of its own. So the field counts only beside `ifIndex`, and only
- * in the form of a cluster's.
+ * For earlier releases: such a log may be a row with an `identity` of its own. So the field counts only
+ * beside `ifIndex`, and only if it has the form of a cluster's identity.
  */
 export function identityOfLog({
   identity,

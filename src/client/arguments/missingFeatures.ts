@@ -1,4 +1,7 @@
-/** Options of other stores, for features that this one lacks or has under another name. Each gets a warning with our way. */
+/**
+ * Options of other stores, for features that this one lacks or has under another name. Each gets a warning
+ * that says what to use instead.
+ */
 
 /** Advice by an option's name, in lower case and without `_` and `-`. */
 export type MissingFeatures = ReadonlyMap<string, string>;

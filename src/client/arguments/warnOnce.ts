@@ -1,4 +1,7 @@
-/** Each call and option that this process has warned of. The client's own names limit their number. */
+/**
+ * The calls and options that this process has warned of. The set stays small, because it has only names from
+ * the client's own tables.
+ */
 const warned = new Set<string>();
 
 /** Warns of an option that is ignored. */

@@ -33,15 +33,15 @@ interface CallSettings {
   readonly deadline: number;
   readonly underWay: number;
   readonly session: string | undefined;
-  /** See {@link NodeAnswer.isStrict}. */
+  /** Whether a response with missing fields is refused. */
   readonly isStrict: boolean;
 }
 
-/** Why the node of a `node.log` closes that client. */
+/** Why an embedded node closes its client, `node.log`. */
 interface NodeEnd {
   /** The error of new calls and of cancelled reads. */
   readonly error: RequestError;
-  /** Whether `follow` throws it too. */
+  /** Whether a running `follow` throws `error` too, instead of just ending. */
   readonly failsFollow: boolean;
 }
 
@@ -50,13 +50,19 @@ export class ClientCalls {
   readonly appends: AppendQueue;
   readonly deadline: number;
   readonly isStrict: boolean;
-  /** One for each request in flight, but for appends, streams and long polls. */
+  /** A slot for each request in flight, except appends, streams and long polls. */
   readonly slots: RequestSlots;
-  /** The last step of `close`. It follows the last transaction, which may need a lock. It may be called again. */
+  /**
+   * Releases all locks, as the last step of `close`. It runs after the last transaction, which may need a
+   * lock. It may be called again.
+   */
   releaseLocks = (): Promise<void> | void => undefined;
   private readonly pollStarts = new RequestSlots(CLIENT_POLL_STARTS_MAX);
   private lastSequence = 0;
-  /** Calls of `append`, `transaction` and `appendMany` without a result. The last limits its own logs. */
+  /**
+   * The number of `append`, `transaction` and `appendMany` calls without a result. An `appendMany` counts
+   * once, and limits its own logs.
+   */
   private waitingAppends = 0;
   /** New appends wait here, in order, while a reader searches the end of the log. */
   private readonly gate = new RequestSlots(1);
@@ -104,7 +110,7 @@ export class ClientCalls {
     return this.givingUp.signal;
   }
 
-  /** @throws the error of a failed node, if that has aborted this signal of a `follow` */
+  /** @throws the error of a failed embedded node, if that failure has aborted this signal of a `follow` */
   throwIfFailed({ reason }: AbortSignal): void {
     if (this.nodeEnd?.failsFollow === true && reason === this.nodeEnd.error) throw this.nodeEnd.error;
   }
@@ -118,7 +124,7 @@ export class ClientCalls {
     return () => cancels.forEach((cancel) => cancel());
   }
 
-  /** Runs a read, with a {@link link} for its duration. */
+  /** Runs a read. Meanwhile `stop` is aborted if the caller's signal is, or if the client is closed. */
   async linked<T>(
     stop: AbortController,
     signal: AbortSignal | undefined,
@@ -128,7 +134,7 @@ export class ClientCalls {
     return read().finally(unlink);
   }
 
-  /** @throws what a {@link link} would abort with */
+  /** @throws the abort reason, if the caller's signal is aborted or the client is closed */
   throwIfEnded(signal: AbortSignal | undefined): void {
     signal?.throwIfAborted();
     this.closing.signal.throwIfAborted();
@@ -170,13 +176,18 @@ export class ClientCalls {
     });
   }
 
-  /** Stores the logs of one run of a transaction, under a new name. @param conditions the other fields of its JSON */
+  /**
+   * Stores the logs of one attempt of a transaction, under a new id.
+   *
+   * @param conditions the fields of the request's JSON other than `logs`
+   */
   commit(logs: readonly LogContent[], conditions: object, limit: TimeLimit): Promise<LogEntry[]> {
     return new Promise((resolve, reject) => {
       this.gone.throwIfAborted();
       limit.signal?.throwIfAborted();
       const sequence = ++this.lastSequence;
-      // The nonces of a named session are the program's.
+      // In a named session the program chooses the nonces, so the commit gets a random idempotency key
+      // instead.
       const idempotencyKey =
         this.settings.session === undefined ? undefined : randomSession() + randomSession();
       this.add(commitOf(logs, conditions, { sequence, idempotencyKey }, limit, resolve, reject));
@@ -256,14 +267,18 @@ export class ClientCalls {
     return this.request({ path }, options, (answer) => contentOf(answer, shape));
   }
 
-  /** A request of a call that has begun earlier. */
+  /** Sends a request within the remaining deadline of a call that has begun earlier. */
   requestWithin<T>(content: RequestContent, limit: TimeLimit, read: (answer: NodeAnswer) => T): Promise<T> {
     const { deadline, endsAt } = limit;
     const spentMs = endsAt === Infinity ? 0 : performance.now() - (endsAt - msOf(deadline));
     return this.request(content, limit, read, spentMs);
   }
 
-  /** @param spentMs the part of the deadline that has passed already */
+  /**
+   * Waits for a slot, and retries a request until `read` accepts a response.
+   *
+   * @param spentMs the part of the deadline that has passed already
+   */
   async request<T>(
     content: RequestContent,
     {
@@ -293,7 +308,11 @@ export class ClientCalls {
     }
   }
 
-  /** Checks the arguments of an append, and names it. @throws RequestError BAD_ARGUMENT */
+  /**
+   * Checks the arguments of an append, and makes its queue item with an id.
+   *
+   * @throws RequestError BAD_ARGUMENT
+   */
   appendOf(
     { key, value, kv }: LogContent,
     options: { readonly [Name in keyof WriteOptions]: WriteOptions[Name] | undefined },

@@ -7,7 +7,7 @@ import type { Lock } from '../pairContract';
 import { NOTHING } from '../waits';
 import type { Moment } from './Moment';
 
-/** The put of a lock. Its key is whole. */
+/** The put that takes a lock. Its key includes the prefix. */
 export interface LockPut {
   readonly key: string;
   readonly value: string;
@@ -31,14 +31,16 @@ export class HeldLock {
   readonly key: string;
   readonly ttlMs: number;
   readonly signal: AbortSignal;
-  /** null while it is renewed. Only this class sets it. */
+  /** Why the lock has ended; null while it is still renewed. Only this class sets it. */
   end: LockEnd | null = null;
   /** Why the last renewal has failed; null if it has not. */
   failure: RequestError | null = null;
   /** Called after each confirmed or refused renewal. */
   onRenewal: (refusal?: RequestError) => void = NOTHING;
   private readonly aborting = new AbortController();
-  /** Whether its time counts. Until a caller has it, a late renewal does no harm. */
+  /**
+   * Whether the lock ends when a renewal is late. Until a caller has the lock, a late renewal does no harm.
+   */
   private isLive = false;
   private timer: ReturnType<typeof setTimeout> | undefined;
   private afterEnd: Promise<void> | undefined;
@@ -57,7 +59,7 @@ export class HeldLock {
     this.signal = checkedOnUse(this.aborting.signal, () => this.check());
   }
 
-  /** It holds while the pair is this one. */
+  /** A transaction's condition that holds while the key still has this lock's pair. */
   get condition(): { readonly key: string; readonly ifIndex: number } {
     return { key: this.key, ifIndex: this.index };
   }
@@ -67,7 +69,7 @@ export class HeldLock {
     return CLIENT_LOCK_LIVE_SHARE * this.ttlMs - this.confirmed.ageMs;
   }
 
-  /** From now on, the lock ends when its time is over. The timer keeps the process alive. */
+  /** From now on, the lock ends unless it is renewed in time. The timer keeps the process alive. */
   begin(): void {
     this.isLive = true;
     this.check();
@@ -75,19 +77,19 @@ export class HeldLock {
       this.timer = setTimeout(() => this.begin(), Math.min(this.leftMs, CLIENT_LOCK_CHECK_MS));
   }
 
-  /** Ends the lock if its time is over. */
+  /** Ends the lock if it was not renewed in time. */
   check(): void {
     if (this.isLive && this.end === null && this.leftMs <= 0) this.finish('late');
   }
 
-  /** A renewal that was sent at this moment is confirmed. */
+  /** Records that a renewal is confirmed. @param sent when that renewal was sent */
   renewed(sent: Moment): void {
     this.confirmed = sent;
     this.failure = null;
     this.onRenewal();
   }
 
-  /** The key has another pair, or none. */
+  /** Ends the lock, because its key has another pair or none. */
   changed(): void {
     this.finish('changed');
   }
@@ -132,7 +134,10 @@ export function lockLost(key: string, what: string, cause: Error | null): Reques
   return new RequestError('LOCK_LOST', message, cause === null ? undefined : { cause });
 }
 
-/** Calls `check` before each look at the signal. No timer can abort it during synchronous work, or first after a stop of the process. */
+/**
+ * Makes a signal call `check` whenever its state is read. A timer alone would abort it too late: none fires
+ * during synchronous work, and other code may run first after the process was stopped.
+ */
 function checkedOnUse(signal: AbortSignal, check: () => void): AbortSignal {
   const inherited = Object.getPrototypeOf(signal) as object;
   const get = (name: string) => (): unknown => {

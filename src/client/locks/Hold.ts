@@ -35,15 +35,18 @@ const READ_AGAIN = ['TRIMMED', 'POSITION_FOREIGN', 'STALE_NONCE'];
 
 /** One call of `hold`, until it has a lock. It never judges a pair by its value: only the answer to its own put makes it the holder. */
 export class Hold {
-  /** The index of the pair that it waits for; 0: it knows of none. */
+  /** The index of the other holder's pair, whose end this call waits for; 0: none is known. */
   takenAt = 0;
   private step: 'waiting' | 'reading' | 'putting' = 'waiting';
   private isLate = false;
-  /** Its puts that were refused since it last saw a pair. */
+  /** The number of refused puts since this call last saw a pair. */
   private refusals = 0;
-  /** With the deadline 0 it waits for no holder. Its requests then have the client's deadline. */
+  /**
+   * Whether the deadline is 0, so that the call waits for no other holder. Its requests then have the
+   * client's deadline.
+   */
   private readonly triesOnce: boolean;
-  /** The error of its last try; null if a read has succeeded since. */
+  /** The error of the last try; null if a read has succeeded since. */
   private failure: RequestError | null = null;
   private readonly stop = new AbortController();
   /** Ends the call. Its reason is the call's error. */
@@ -68,17 +71,22 @@ export class Hold {
     this.cancels = [parts.calls.link(this.stop, signal), onTimeout(ms, late)];
   }
 
-  /** Removes its timer and its listener. */
+  /** Removes the deadline's timer and the abort listeners. */
   end(): void {
     for (const cancel of this.cancels) cancel();
   }
 
-  /** Call it before each wait for another holder. */
+  /** Fails the call if it may not wait. Call it before each wait for another holder. */
   mustWait(): void {
     if (this.triesOnce) this.stop.abort(this.notTaken(0));
   }
 
-  /** @param known is tried first, without a read @throws RequestError; the signal's reason. */
+  /**
+   * Takes the lock, and retries after temporary errors.
+   *
+   * @param known a claim that is tried first, without a read
+   * @throws RequestError; the signal's reason.
+   */
   async take(known: Claim | undefined): Promise<HeldLock> {
     for (let claim = known, faults = 0; ; claim = undefined)
       try {
@@ -96,7 +104,7 @@ export class Hold {
       }
   }
 
-  /** null: the key must be read again. */
+  /** Reads the key, waits until it has no pair, and puts one. Returns null if the key must be read again. */
   private async takeWhenFree(): Promise<HeldLock | null> {
     const { calls, gets } = this.parts;
     this.step = 'reading';
@@ -114,7 +122,8 @@ export class Hold {
     if (this.isLate) this.late();
     if (found !== null) return this.follow(index + 1, identity, freeAfter);
     if (this.refusals < CLIENT_LOCK_REFUSALS_MAX || since == null) return this.tryPut(freeAfter(index));
-    // Plain logs of the key would refuse each such claim. The refusal of this one is not final, but a late try only leaves a pair that expires.
+    // Plain appends to the key would keep failing `ifNoLogAfter`, so use `ifIndex: 0`. Its refusal is not
+    // final, but a try that is stored late only leaves a pair that expires.
     return this.tryPut({ condition: { key: this.put.key, ifIndex: 0 }, identity, since });
   }
 
@@ -134,7 +143,8 @@ export class Hold {
     this.mustWait();
     try {
       this.signal.throwIfAborted();
-      // A node may have no place for another stream. With a deadline, the key is then read once in a while.
+      // A node may have no slot for another stream. The deadline ensures that the key is then read once in a
+      // while.
       const options = { key, from, identity, deadline: ttlMs, signal: following.signal };
       for await (const logs of followTogether(this.parts.calls, options)) {
         cancelEnd();
@@ -154,7 +164,7 @@ export class Hold {
     }
   }
 
-  /** null: the claim does not hold, or the pair is gone already. */
+  /** Puts the lock's pair. Returns null if the claim's condition fails, or the pair is gone already. */
   private async tryPut(claim: Claim): Promise<HeldLock | null> {
     this.signal.throwIfAborted();
     const [givingUp, sent] = [new AbortController(), new Moment()];
@@ -178,8 +188,9 @@ export class Hold {
   }
 
   /**
-   * Waits for renewals if the put was confirmed late. Half of the signal's time must be left, or the caller would lose the lock at once.
-   * On a link that is always that slow, any rest does.
+   * Returns the lock once it has enough time left; null if it has ended before. If the put was confirmed
+   * late, this waits for renewals until half of the signal's time is left. Otherwise the caller would lose
+   * the lock at once. After two renewals any time left is enough, since the link may always be that slow.
    */
   private async whenFresh(lock: HeldLock): Promise<HeldLock | null> {
     let wake: HeldLock['onRenewal'] = NOTHING;

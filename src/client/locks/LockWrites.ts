@@ -14,7 +14,10 @@ import type { HeldLock, LockPut } from './HeldLock';
 
 const IF_ABSENT = { logs: undefined, ifLast: undefined, ifKeyLast: undefined, ifIndex: 0 };
 
-/** The condition on which a key may be written, and the cluster whose index it names. */
+/**
+ * The condition on which a lock's key may be written, and the cluster that the condition's index was read
+ * from.
+ */
 export interface Claim {
   readonly condition: Condition;
   readonly identity: string;
@@ -23,8 +26,9 @@ export interface Claim {
 }
 
 /**
- * Puts and deletes the pairs of a client's locks. A write is a transaction, so its refusal is final, and its retries have one name.
- * Writes have their own queue and session. Behind the client's appends, a takeover could come too late.
+ * Puts and deletes the pairs of a client's locks. A write is a transaction, so its refusal is final, and its
+ * retries share one id. The writes have their own queue and session. Queued behind the client's appends, a
+ * takeover could come too late.
  */
 export class LockWrites {
   private readonly sender: AppendSender;
@@ -40,7 +44,7 @@ export class LockWrites {
   }
 
   /**
-   * Resolves with the pair's index. It is tried until the signal is aborted.
+   * Puts a lock's pair, and resolves with its index. The put is retried until the signal is aborted.
    *
    * @throws ConditionFailedError if no try is stored; RequestError
    */
@@ -51,14 +55,19 @@ export class LockWrites {
     return this.write({ ...put, kv: 'put' }, claim, limit);
   }
 
-  /** Resolves with the index of the delete. It is not tried for longer than the pair takes to expire. @throws as {@link put} */
+  /**
+   * Deletes a lock's pair, and resolves with the index of the delete. Retries end after the TTL at the
+   * latest, when the pair expires anyway.
+   *
+   * @throws as {@link put}
+   */
   delete(lock: HeldLock): Promise<number> {
     const deadline = Math.min(lock.ttlMs, msOf(this.calls.deadline));
     const limit = { deadline, endsAt: performance.now() + deadline, signal: undefined };
     return this.write({ key: lock.key, value: '', kv: 'delete' }, lock, limit);
   }
 
-  /** No request stays open after the last write. */
+  /** Closes the open request, if there is one, after the last write. */
   close(): void {
     this.sender.close();
   }

@@ -12,21 +12,24 @@ import { LockWrites, type Claim } from './LockWrites';
 import type { Moment } from './Moment';
 import { Renewals } from './Renewals';
 
-/** The turns of the holds of one key. */
+/** The queue in which a client's `hold` calls for one key take turns. */
 class Turns extends RequestSlots {
-  /** How many have ended. */
+  /** How many turns have ended. */
   ended = 0;
 }
 
 /** The locks of one client. Its holds of one key take turns. A turn lasts from the first request to the end of the lock. */
 export class Locks {
-  /** Only keys whose turn is taken. */
+  /** The queue of each key that a `hold` is using. Idle queues are removed. */
   private readonly turns = new Map<string, Turns>();
   /** The locks that are renewed, or are being released. Each has a promise for its end. */
   private readonly locks = new Map<string, { readonly lock: HeldLock; readonly ended: Promise<void> }>();
-  /** How the next hold of a key can put without a read: by the index of a lost lock, or of a release. The oldest is first. */
+  /**
+   * For each key, the condition with which its next `hold` can put without a read. It has the index of a lost
+   * lock, or of a release. The oldest claim is first.
+   */
   private readonly claims = new Map<string, Claim>();
-  /** One for each hold, up to the end of its turn. */
+  /** A promise for each `hold`, which resolves at the end of its turn. */
   private readonly running = new Set<Promise<void>>();
   private readonly renewals: Renewals;
   private writes: LockWrites | null = null;
@@ -39,7 +42,10 @@ export class Locks {
     calls.releaseLocks = () => this.close();
   }
 
-  /** See {@link Pairs.hold}. It rejects at once when it is aborted. Its turn goes on until a put in flight is undone. */
+  /**
+   * Implements {@link Pairs.hold}. An aborted call rejects at once, but keeps its turn until a put in flight
+   * is undone.
+   */
   hold(put: LockPut, options: HoldOptions): Promise<HeldLock> {
     return new Promise((resolve, reject) => {
       const { calls, gets } = this;
@@ -83,7 +89,7 @@ export class Locks {
     } finally {
       turn.end();
       if (turn.isIdle) this.forget(key);
-      // A put without a read nearly always beats the waiters of other clients.
+      // Force a read now and then. A put without a read nearly always beats the waiters of other clients.
       else if (++turn.ended % CLIENT_LOCK_TURNS_MAX === 0) this.forgetRelease(key);
     }
   }

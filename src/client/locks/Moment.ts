@@ -2,11 +2,12 @@ import { CLIENT_CLOCK_NOISE_MS } from '../clientLimits';
 import { runtime } from '../transports/Transport';
 
 /**
- * A point in time, whose age includes a suspension of the machine. The monotonic clock stops during one. The wall clock goes on, but
- * may also be set. The machine's uptime tells the two apart. Where that is not available, a clock that is set forward counts too.
+ * A point in time, whose age includes any suspension of the machine. The monotonic clock stops during a
+ * suspension. The wall clock goes on, but may also be set. The machine's uptime distinguishes the two cases.
+ * Where uptime is not available, setting the clock forward adds to the age too.
  */
 export class Moment {
-  /** Monotonic ms. */
+  /** This moment by the monotonic clock, ms. */
   readonly at = performance.now();
   private readonly wallAt = Date.now();
   private readonly uptimeAt = uptimeMs();

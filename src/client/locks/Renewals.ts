@@ -18,9 +18,9 @@ const RENEW = { path: '/v1/renew', method: 'POST', headers: { 'content-type': 'a
 /** A lock, and its next renewal. */
 interface Plan {
   readonly lock: HeldLock;
-  /** Monotonic ms. */
+  /** When the next renewal is due, monotonic ms. */
   dueAt: number;
-  /** The node of its last renewal, while that has no answer. */
+  /** The node that got the lock's last renewal; null once a renewal is confirmed. */
   waitsFor: string | null;
 }
 
@@ -96,7 +96,7 @@ export class Renewals {
     const locks = batch.map(({ lock }) => lock);
     const pairs = locks.map(({ key, index }) => ({ key, index }));
     const body = JSON.stringify({ pairs, identity: locks[0]?.identity });
-    // A later answer is of no use. This also limits the open requests.
+    // A response that comes after the TTL is of no use. The timeout also limits the number of open requests.
     const ms = Math.min(requests.idle, Math.max(...locks.map(({ ttlMs }) => ttlMs)));
     const [request, sent] = [requests.newRequest(undefined, node), new Moment()];
     for (const plan of batch) plan.waitsFor = node;
@@ -125,7 +125,7 @@ export class Renewals {
     this.schedule(plan, nextRenewalOf(plan.lock));
   }
 
-  /** After a refusal the renewals go on too, since another node may accept them. */
+  /** Handles a failed renewal. Renewals continue even after a refusal, since another node may accept them. */
   private failed(plans: readonly Plan[], node: string, thrown: unknown): void {
     this.leave(node);
     const refusal = thrown instanceof RequestError ? thrown : undefined;
@@ -145,7 +145,7 @@ function nextRenewalOf({ confirmed, ttlMs }: HeldLock): number {
   return performance.now() - confirmed.ageMs + CLIENT_LOCK_RENEW_SHARE * ttlMs;
 }
 
-/** Each batch fits into one request, and is of one cluster. */
+/** Splits renewals into batches. Each fits into one request, and has the locks of one cluster. */
 function* batchesOf(plans: readonly Plan[]): Generator<Plan[]> {
   let batch: Plan[] = [];
   let length = 0;

@@ -11,12 +11,16 @@ export class AnswerTimes {
     return CLIENT_LATE_MS + 2 * Math.round(this.usualMs);
   }
 
-  /** How much longer a body may take, ms. */
+  /** The extra time that a request with a body of this length may take, ms. */
   extraMs(length: number): number {
     return slowestMs(Math.max(0, length - this.carried));
   }
 
-  /** @param msMax a longer time may be that of an outage, and counts as this one */
+  /**
+   * Records a response time.
+   *
+   * @param msMax caps the recorded time, because a longer one may come from an outage
+   */
   took(ms: number, msMax: number, length: number): void {
     this.usualMs = (this.usualMs + Math.min(ms, msMax)) / 2;
     // A link may carry a short burst faster than a long one, so it is trusted with at most twice as much.

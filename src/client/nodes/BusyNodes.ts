@@ -5,7 +5,7 @@ import { CLIENT_BUSY_MS } from '../clientLimits';
  * further tries would make that longer.
  */
 export class BusyNodes {
-  /** When each has last done so, monotonic ms. */
+  /** When each node last responded late, monotonic ms. */
   private readonly answeredAt = new Map<string, number>();
 
   answeredLate(node: string): void {

@@ -13,7 +13,7 @@ export class Deadline {
   constructor(
     private readonly ms: number,
     private readonly signal: AbortSignal | undefined,
-    /** See {@link ClientCalls.gone}. */
+    /** Aborted when the client's only node has ended for good. */
     private readonly gone?: AbortSignal,
   ) {
     this.endsAt = performance.now() + msOf(ms);
@@ -39,7 +39,11 @@ export class Deadline {
     this.faults = 0;
   }
 
-  /** A try may have succeeded, or may yet. @param text says so in the final error; undefined: the call changes nothing */
+  /**
+   * Records that a try may have taken effect, or may yet.
+   *
+   * @param text says so in the final error; undefined: the call changes nothing
+   */
   doubt(text: string | undefined): void {
     this.doubtText ??= text;
   }
@@ -71,7 +75,7 @@ export function pauseAfter(faults: number, msMax = CLIENT_PAUSE_MS_MAX): number 
 /**
  * The final error of a call: UNKNOWN_OUTCOME if an earlier try may have succeeded, else the last error.
  *
- * @param doubt says that one may have
+ * @param doubt the text which says that an earlier try may have succeeded; undefined if none can have
  * @param triedMs the deadline, if it has ended the call
  */
 export function finalError(error: RequestError, doubt: string | undefined, triedMs?: number): RequestError {

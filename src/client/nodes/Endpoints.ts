@@ -4,18 +4,25 @@ import { CLIENT_SINCE_MS } from '../clientLimits';
 
 /** The state of one address, as the client last saw it. */
 interface NodeState {
-  /** `leader` or `follower`; null: the node has not named it. Releases before 0.4.0 never do, and do not know Prefer. */
+  /**
+   * `leader` or `follower`; null: the node has not sent its role. Releases before 0.4.0 never do, and do not
+   * know Prefer.
+   */
   role: string | null;
-  /** That of its last answer to an append, and when it came, monotonic ms. */
+  /** The `since` in the node's last response to a POST. */
   since: string | null;
+  /** When `since` arrived, monotonic ms. */
   sinceAt: number;
-  /** Mokka-Keep-Open of its last answer to an append; 0: none for this client. Releases before 0.5.0 make no such offer. */
+  /**
+   * How long the node offers to keep a request for appends open (Mokka-Keep-Open), ms; 0: no offer for this
+   * client. Releases before 0.5.0 make none.
+   */
   keepOpenMs: number;
-  /** Whether its long polls have keep-alives that arrive in time; null: not known yet. */
+  /** Whether the node's long polls have keep-alives that arrive in time; null: not known yet. */
   keepsAlive: boolean | null;
-  /** See {@link OutgoingRequest.reconnects}. */
+  /** Whether the next request closes the idle connections to this address first. */
   reconnects: boolean;
-  /** The end of its Retry-After, monotonic ms. */
+  /** When the last Retry-After from this address ends, monotonic ms. */
   retryAt: number;
 }
 
@@ -68,7 +75,7 @@ export class Endpoints {
     return state;
   }
 
-  /** The address that is this many places after another. */
+  /** The address that comes this many positions after `url`. The list wraps around. */
   after(url: string, places = 1): string {
     return this.urls.at((this.urls.indexOf(url) + places) % this.urls.length) ?? url;
   }
@@ -76,7 +83,7 @@ export class Endpoints {
   /** A node has failed. The next node is used, unless another request has already moved on. */
   failed(url: string, { error, retryAfterMs }: Fault): void {
     const state = this.stateOf(url);
-    // It may come back with another release.
+    // The node may come back with another release.
     state.role = null;
     // New connections would only add to the load of a busy node.
     state.reconnects ||= error.code !== 'BUSY';

@@ -20,9 +20,15 @@ export interface Work<T> {
   readonly length: number;
   /** How long a healthy node may be silent on purpose, ms. */
   readonly waitMs?: number;
-  /** Makes one try. The request of the try that succeeds is not closed for it. @throws Fault if another try may succeed */
+  /**
+   * Makes one try. Failover leaves the request of the successful try open.
+   *
+   * @throws Fault if another try may succeed
+   */
   attempt(request: HttpRequest): Promise<T>;
-  /** Called before the result if another try than the last may have taken effect, or may yet. */
+  /**
+   * Called before the result if a try other than the one with the result may have taken effect, or may yet.
+   */
   onDoubt?(): void;
 }
 
@@ -49,7 +55,11 @@ export class Failover<T> {
     private readonly work: Work<T>,
   ) {}
 
-  /** @throws the first refusal, or the Fault of the last open try */
+  /**
+   * Does the work, beginning with this request.
+   *
+   * @throws the first refusal, or the Fault of the last open try
+   */
   run(first: HttpRequest): Promise<T> {
     return new Promise((resolve, reject) => {
       this.resolve = resolve;
@@ -58,12 +68,12 @@ export class Failover<T> {
     });
   }
 
-  /** @param extraMs how much longer than usual its first sign of life may take */
+  /** Begins a try. @param extraMs how much longer than usual its first sign of life may take */
   private begin(request: HttpRequest, extraMs = 0): void {
     const { work, open } = this;
     const [number, begunAt, { lateMs }] = [++this.count, performance.now(), work.times];
     open.push(request);
-    // The first try has come furthest.
+    // Drop the second try and keep the first, which has come furthest.
     if (open.length > CLIENT_OPEN_TRIES_MAX) this.giveUp(open.splice(1, 1));
     // V8 puts a function that is directly assigned to a property into the old generation. There it would keep the whole batch
     // alive until a full collection, which costs an append half as much CPU again.
@@ -89,7 +99,8 @@ export class Failover<T> {
   private failed(request: HttpRequest, thrown: unknown): void {
     request.close();
     const other = this.open.at(-1);
-    // A caller that gave up before any answer must not return to this node. One that ends a stream says nothing of it.
+    // If the caller aborted before any response, the node counts as failed, so that the next call avoids it.
+    // Aborting a running stream says nothing about the node.
     const isEndedByCaller = request.signal?.aborted === true && request.head !== null;
     if (thrown instanceof Fault && !isEndedByCaller) this.endpoints.failed(request.node, thrown);
     if (thrown instanceof Fault && other !== undefined) {
@@ -109,7 +120,11 @@ export class Failover<T> {
     );
   }
 
-  /** @param latestAt when the search begins in any case, monotonic ms */
+  /**
+   * Searches for another node, once the late one no longer counts as busy.
+   *
+   * @param latestAt when the search begins in any case, monotonic ms
+   */
   private searchUnlessBusy(late: HttpRequest, latestAt: number): void {
     const ms = Math.min(this.busy.leftMs(late.node), latestAt - performance.now());
     if (ms > 0) {
@@ -130,14 +145,17 @@ export class Failover<T> {
   }
 
   /**
-   * Another node is taken as soon as it passes a probe. While only the late one passes, the patience runs out first. It also does if two
-   * tries are open. The second node has just passed a probe, so the whole cluster is probably slow.
+   * Chooses the node for the next try. Another node is taken as soon as it passes a probe.
+   *
+   * In two cases the open tries first get more time. One is that only the late node passes. The other is that
+   * two tries are open: the second node has just passed a probe, so the whole cluster is probably slow.
    */
   private async nextNode(late: HttpRequest, signal: AbortSignal): Promise<string> {
     const { times, length, waitMs = 0 } = this.work;
     const { lateMs } = times;
     const patience = (CLIENT_LOST_MS + lateMs) * 2 ** Math.max(0, this.count - 2) + times.extraMs(length);
-    // A long poll without keep-alives is silent on purpose. A probe below may show that they are due.
+    // A long poll without keep-alives is silent on purpose. A probe below may show that this node should have
+    // sent some.
     const silentMs = (): number => (this.endpoints.stateOf(late.node).keepsAlive === true ? 0 : waitMs);
     for (let left = patience; left + silentMs() > 0 && !signal.aborted; left -= CLIENT_PAUSE_MS_MAX) {
       const node = await this.search.find(late.node, lateMs, signal);
@@ -149,7 +167,7 @@ export class Failover<T> {
     return (next === late.node ? this.search.unshared() : this.search).find(next, lateMs, signal);
   }
 
-  /** Returns false if the try was given up before. */
+  /** Removes a try from the open ones. Returns false if it was given up before. */
   private remove(request: HttpRequest): boolean {
     if (!this.open.includes(request)) return false;
     this.open = this.open.filter((other) => other !== request);

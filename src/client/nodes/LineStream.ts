@@ -20,9 +20,10 @@ export class LineStream {
   ) {}
 
   /**
-   * Whether it may take another batch. Between two batches, a node sends something only to end the stream.
+   * Whether the stream may take another batch. Between two batches, a node sends something only to end the
+   * stream.
    *
-   * @param keepOpenMs the node's latest offer
+   * @param keepOpenMs how long the node last offered to keep a request open
    */
   isFresh(keepOpenMs: number): boolean {
     const { request } = this;
@@ -34,7 +35,8 @@ export class LineStream {
   }
 
   /**
-   * Sends the lines in a request's body, and reads as many, or up to the end of the answer. Of later requests only the body is sent.
+   * Sends a batch of lines, and reads `count` lines of the response, or up to its end. The first call opens
+   * the request. Later calls use only the body of `content`.
    *
    * @throws Fault
    */
@@ -53,14 +55,17 @@ export class LineStream {
     return answerOf(request.node, head, text);
   }
 
-  /** No batch follows at once. The request stays open for a moment, but does not keep the process alive. */
+  /**
+   * Call it when no batch follows at once. The request stays open for a moment, but does not keep the process
+   * alive.
+   */
   pause(): void {
     this.request.unref();
     this.cancelClose();
     this.cancelClose = inBackground(CLIENT_SINCE_MS, () => this.close());
   }
 
-  /** A batch will follow. */
+  /** Cancels the closing that {@link pause} has scheduled, because a batch will follow. */
   resume(): void {
     this.cancelClose();
     this.cancelClose = NOTHING;

@@ -11,7 +11,10 @@ import { Failover, type Work } from './Failover';
 import { LeaderSearch } from './LeaderSearch';
 import { NodeSearch } from './NodeSearch';
 
-/** Asks a node for fast keep-alives, and to end the answer when it gets no new logs. Releases before 0.5.0 ignore it. */
+/**
+ * The header that makes a node send fast keep-alives, and end the response when the node cannot get new logs.
+ * Releases before 0.5.0 ignore it.
+ */
 export const KEEP_ALIVE = { accept: '*/*; keep-alive=fast, */*' };
 
 /** A request that any node can answer. */
@@ -20,9 +23,9 @@ export interface RequestContent {
   readonly method?: OutgoingRequest['method'];
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** See {@link OutgoingRequest.staysOpen}. */
+  /** Whether more of the body follows later. */
   readonly staysOpen?: boolean;
-  /** See {@link OutgoingRequest.isShared}. */
+  /** Whether other clients of this process may share the response. Only for requests that change nothing. */
   readonly isShared?: boolean;
   /** How long the node may wait on purpose before it answers, ms. */
   readonly waitMs?: number;
@@ -31,13 +34,16 @@ export interface RequestContent {
    * succeeded, or may yet.
    */
   readonly doubt?: string;
-  /** An error that says what all tries together have done, and so ends that doubt. */
+  /**
+   * The code of an error that reports the outcome of all tries together. That error is never turned into
+   * UNKNOWN_OUTCOME.
+   */
   readonly finalCode?: RequestErrorCode;
 }
 
 /** Sends requests to the given endpoints, and to no other address. */
 export class NodeRequests {
-  /** The times of all requests but appends, which wait for disks. */
+  /** The response times of all requests except appends, which wait for disks. */
   readonly times = new AnswerTimes();
   readonly leaderSearch: LeaderSearch;
   private readonly authorization: Readonly<Record<string, string>>;
@@ -46,7 +52,7 @@ export class NodeRequests {
   constructor(
     readonly endpoints: Endpoints,
     token: string | undefined,
-    /** See {@link ConnectOptions.idle}. */
+    /** A connection on which nothing comes for this time, ms, is closed. */
     readonly idle: number,
     protected readonly transport: Transport,
     private readonly busy = new BusyNodes(),
@@ -93,7 +99,9 @@ export class NodeRequests {
     return new Failover(this.endpoints, this.search, this.busy, work).run(first);
   }
 
-  /** See {@link LeaderSearch.run}. */
+  /**
+   * Sends `probe` to the other endpoints, and prefers the one that responds as the leader. It never rejects.
+   */
   findLeader(probe: RequestContent, signal: AbortSignal): Promise<void> {
     return this.leaderSearch.run((node) =>
       this.answerTo(this.newRequest(signal, node), probe, () => CLIENT_LOST_MS),
@@ -162,7 +170,10 @@ export class NodeRequests {
     return head;
   }
 
-  /** A proxy may refuse the path of the probe. Then only a try can show whether its node serves, so the probe passes. */
+  /**
+   * Probes whether a node can serve requests. If a proxy refuses the probe's path, the probe passes: only a
+   * real try can then find out.
+   */
   private async canServe(node: string, signal: AbortSignal): Promise<boolean> {
     if (this.endpoints.retryAfter(node) > 0) return false;
     const request = this.newRequest(signal, node);

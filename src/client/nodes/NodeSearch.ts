@@ -22,13 +22,13 @@ export class NodeSearch {
     private readonly probe: ProbeNode,
   ) {}
 
-  /** One whose probes no other request shares. */
+  /** A new NodeSearch, whose probes no other request shares. */
   unshared(): NodeSearch {
     return new NodeSearch(this.endpoints, this.probe);
   }
 
   /**
-   * Resolves with a node that has passed, or with `first` when the signal is aborted.
+   * Resolves with a node that has passed a probe, or with `first` when the signal is aborted.
    *
    * @param aloneMs how long only `first` is probed
    */

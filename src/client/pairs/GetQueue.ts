@@ -22,7 +22,7 @@ import { NO_RESULTS, pairIn, requestForKey, type AsOf, type KeyResults } from '.
 /** A call of `get`, until it has its result or a request of its own. */
 interface Get extends WaitingCall {
   readonly key: string;
-  /** null while it waits for one. */
+  /** The batch that carries this get; null while it waits for one. */
   batch: Batch | null;
   readonly resolve: (pair: PairAnswer | null, asOf: AsOf) => void;
   readonly reject: (reason: unknown) => void;
@@ -31,7 +31,7 @@ interface Get extends WaitingCall {
 /** One request for many keys, and the gets that wait for it. */
 interface Batch {
   readonly gets: Get[];
-  /** Each key is sent once. This has its position in the request. */
+  /** The position of each key in the request. A key is sent once, however many gets want it. */
   readonly positions: Map<string, number>;
   /** How many of the gets have not ended. Without any, the request is given up. */
   waiting: number;
@@ -51,12 +51,13 @@ export class GetQueue {
     late: (get) => this.fail(get, this.lateError(get)),
     aborted: (get) => this.fail(get, get.signal?.reason),
   });
-  /** Those without a batch, in order. */
+  /** The gets that are in no batch yet, in order. */
   private readonly unsent = new Set<Get>();
   private requestsInFlight = 0;
   private isGathering = false;
-  /** How many gets are still to be sent alone, and how many after the next failure of a batch. */
+  /** How many gets are still to be sent alone, because a batch has failed. */
   private aloneLeft = 0;
+  /** How many gets will be sent alone after the next failure of a batch. */
   private aloneNext = CLIENT_GETS_ALONE_MIN;
   private readonly sender: GetSender;
 
@@ -64,7 +65,11 @@ export class GetQueue {
     this.sender = new GetSender(calls.requests);
   }
 
-  /** The pair of a whole key; null if there is none. @throws RequestError; the signal's reason. */
+  /**
+   * The pair of a key that includes its prefix; null if there is none.
+   *
+   * @throws RequestError; the signal's reason.
+   */
   get(key: string, { deadline = this.calls.deadline, signal }: RequestOptions): Promise<PairAnswer | null> {
     return new Promise((resolve, reject) => {
       checkKey(key);
@@ -73,7 +78,11 @@ export class GetQueue {
     });
   }
 
-  /** Queues a get. Its result comes with the moment of the read. @throws RequestError BUSY; the signal's reason. */
+  /**
+   * Queues a get. `resolve` also gets the index and cluster at which the key was read.
+   *
+   * @throws RequestError BUSY; the signal's reason.
+   */
   add(key: string, limit: TimeLimit, resolve: Get['resolve'], reject: Get['reject']): void {
     const { deadline, endsAt, signal } = limit;
     signal?.throwIfAborted();
@@ -84,7 +93,7 @@ export class GetQueue {
     this.sendSoon();
   }
 
-  /** The client is closed. Gets go on, but no request stays open for later ones. */
+  /** Call it when the client is closed. Running gets go on, but no request stays open for later ones. */
   close(): void {
     this.sender.close();
   }
@@ -129,7 +138,7 @@ export class GetQueue {
     );
   }
 
-  /** The gets that have no result afterwards are sent again. */
+  /** Sends a batch, and settles its gets. Those without a result are sent again. */
   private async sendBatch(batch: Batch): Promise<void> {
     const read = await this.resultsOf(batch);
     const { results } = read;
@@ -148,7 +157,8 @@ export class GetQueue {
       else if (result instanceof RequestError) this.fail(get, result);
       else if (this.end(get)) get.resolve(result, read);
     }
-    // Long values have ended the answer early. In one batch after the other, each of their answers would take a round trip.
+    // Long values have ended the response early. Send the rest in parallel: one batch after the other would
+    // take a round trip each.
     while (results.length > 0 && rest.size > 0)
       void this.sendBatch(takeBatch(rest, results.length, ownLane())).then(this.sendSoon);
   }
@@ -171,7 +181,7 @@ export class GetQueue {
     if (this.end(get)) get.reject(reason);
   }
 
-  /** Returns false if it had ended before. */
+  /** Removes a get from the queue. Returns false if it had ended before. */
   private end(get: Get): boolean {
     if (!this.waiting.end(get)) return false;
     if (get.batch === null) this.unsent.delete(get);

@@ -6,22 +6,22 @@ import type { HttpRequest } from '../transports/HttpRequest';
 import { ENDED } from '../waits';
 import { NO_RESULTS, requestForKeys, resultsIn, type KeyResults } from './pairRequests';
 
-/** It needs no token, and its answer names the node's role. */
+/** The request that searches for the leader. It needs no token, and its response has the node's role. */
 const ROLE_PROBE = { path: '/readyz?quorum', isShared: true };
 
-/** What a node has offered in the head of its last answer to a get. */
+/** A node's latest offer for gets. */
 interface Offer {
   readonly head: AnswerHead;
-  /** The keys that one request may have; 0: the node does not know that request. */
+  /** The most keys in one request; 0: the node does not support batches of gets. */
   readonly keysMax: number;
   readonly keepOpenMs: number;
 }
 
-/** The way of one batch to a node. */
+/** How one batch travels to a node: in the open stream, or in a request of its own. */
 export interface Lane {
   /** Gives the batch up. */
   readonly ending: AbortController;
-  /** null: the batch gets a request of its own. */
+  /** The stream that carries the batch; null: the batch gets a request of its own. */
   readonly stream: LineStream | null;
 }
 
@@ -38,8 +38,9 @@ export class GetSender {
   private readonly offers = new Map<string, Offer>();
   /** When the last answer came, monotonic ms. */
   private answeredAt = -Infinity;
-  /** The lane with the stream, and whether a batch has it. */
+  /** The lane with the open stream; null: there is none. */
   private open: Lane | null = null;
+  /** Whether a batch is using the open stream. */
   private isOpenTaken = false;
   private isClosed = false;
   /** Ends the search for the leader; null: there was none since the last pause. */
@@ -72,8 +73,8 @@ export class GetSender {
   }
 
   /**
-   * Sends keys to the current node, and to others if that is late. Returns the results of the first keys. It has none if the failover
-   * has led to a node without an offer.
+   * Sends keys to the current node, and to other nodes if the response is late. Returns the results of the
+   * first keys. There are no results if the failover has led to a node that has not offered batches.
    *
    * @throws RequestError or Fault
    */
@@ -95,7 +96,7 @@ export class GetSender {
     return requests.failOver(first, { times: requests.times, length: body.length, attempt });
   }
 
-  /** No get is in flight, and none follows at once. Nothing keeps the process alive. */
+  /** Call it when no get is in flight, and none follows at once. Then nothing keeps the process alive. */
   pause(): void {
     this.searching?.abort(ENDED);
     this.searching = null;
@@ -103,20 +104,26 @@ export class GetSender {
     this.open?.stream?.pause();
   }
 
-  /** The client is closed. Its stream ends after the last batch. */
+  /** Call it when the client is closed. The stream then ends after the last batch. */
   close(): void {
     this.isClosed = true;
     if (!this.isOpenTaken) this.closeStaleStream();
   }
 
-  /** A follower must wait for the leader's confirmation, and then for the entries that it names. */
+  /**
+   * Begins a search for the leader, if one is due. Gets are slower at a follower, which must wait for the
+   * leader's confirmation and then for the confirmed entries.
+   */
   private searchLeader(): void {
     const { requests } = this;
     if (requests.leaderSearch.isDue)
       void requests.findLeader(ROLE_PROBE, (this.searching ??= new AbortController()).signal);
   }
 
-  /** null if a batch has the stream, or none is due. */
+  /**
+   * Reserves the stream, and opens one if gets follow each other closely. Returns null if another batch is
+   * using it, or there is none.
+   */
   private takeStream(): Lane | null {
     if (this.isOpenTaken) return null;
     const { requests } = this;
@@ -131,7 +138,7 @@ export class GetSender {
     return this.open;
   }
 
-  /** A failure of the node resets its role, and so ends its offer. */
+  /** A node's offer, if it is still valid. A failure of the node resets its role, and so ends its offer. */
   private offerAt(node: string): Offer | undefined {
     return this.requests.endpoints.stateOf(node).role === null ? undefined : this.offers.get(node);
   }

@@ -24,7 +24,7 @@ import { ValidPairs } from './ValidPairs';
 
 type Changes = AsyncGenerator<PairChange<unknown>, void, undefined>;
 
-/** `log.kv`. */
+/** The object that `log.kv` returns. */
 export class PairClient implements Pairs<unknown> {
   constructor(
     private readonly calls: ClientCalls,
@@ -66,7 +66,7 @@ export class PairClient implements Pairs<unknown> {
     let after = this.wholeAfter(options.after);
     let left = limitOf(options);
     do {
-      // A program may drop a list between two pairs. So it is linked only while it waits.
+      // A program may abandon a list between two pairs. So the list has abort listeners only while it waits.
       const { pairs, next } = await calls.linked(stop, signal, () =>
         pages.read(after, Math.min(left, PAGE_LOGS_MAX)),
       );
@@ -106,7 +106,7 @@ export class PairClient implements Pairs<unknown> {
     const { prefix } = this.codec;
     calls.check('watch', options);
     const { key, deadline = calls.deadline } = options;
-    // For earlier releases: null is no key either.
+    // For earlier releases: a key of null counts as missing.
     const keys = key == null ? { keyPrefix: prefix } : { key: this.codec.wholeKey(key) };
     const valid = new ValidPairs(this.codec, onInvalidOf('watch', options));
     const { signal } = stop;

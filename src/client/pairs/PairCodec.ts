@@ -3,7 +3,10 @@ import { badArgument, RequestError } from '../clientErrors';
 import type { Codec, Pair } from '../pairContract';
 import { describeCause } from '../transports/Transport';
 
-/** Applies the prefix and the codec of `kv`. All below it has whole keys, and texts as values. */
+/**
+ * Applies the prefix and the codec of `kv`. The layers below see whole keys, which include the prefix, and
+ * strings as values.
+ */
 export class PairCodec {
   /** @throws RequestError BAD_ARGUMENT */
   constructor(
@@ -40,7 +43,11 @@ export class PairCodec {
     );
   }
 
-  /** @param advice ends the message if the codec fails */
+  /**
+   * Removes the prefix from a pair's key, and parses its value.
+   *
+   * @param advice ends the error message if the codec fails
+   */
   decode(pair: Pair, advice = 'put another value, or delete the pair'): Pair<unknown> {
     const { key, value: text, index } = pair;
     const { codec } = this;

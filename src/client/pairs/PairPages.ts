@@ -10,7 +10,7 @@ import { PAGE_LOGS_MAX } from '../sharedLimits';
 
 /** The pages of pairs of one call. They all come from the same cluster. */
 export class PairPages {
-  /** The logs of the same keys and cluster. */
+  /** Reads the logs of the selected keys, from the same cluster as the pairs. */
   readonly logs: LogPages;
   private readonly filter: KeyFilter;
 
@@ -24,7 +24,12 @@ export class PairPages {
     this.logs = new LogPages(calls, keys, request, true);
   }
 
-  /** @param after the `next` of the last page; null for the first one @throws RequestError; the signal's reason. */
+  /**
+   * Reads one page.
+   *
+   * @param after the `next` of the last page; null for the first one
+   * @throws RequestError; the signal's reason.
+   */
   async read(after: string | null = null, limit = PAGE_LOGS_MAX): Promise<PairPageAnswer> {
     const { filter } = this;
     const path = `/v1/kv?limit=${limit}${filter.query}${after === null ? '' : `&after=${encodeURIComponent(after)}`}`;

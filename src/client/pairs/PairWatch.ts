@@ -29,7 +29,7 @@ export class PairWatch {
     this.pages = new PairPages(calls, keys, request);
   }
 
-  /** Ends without an error when the signal is aborted. */
+  /** Yields the items of the watch. Ends without an error when the signal is aborted. */
   async *changes(): AsyncGenerator<PairChange, void, undefined> {
     const { signal } = this.request;
     const hasEnded = (): boolean => signal.aborted;
@@ -56,7 +56,7 @@ export class PairWatch {
     return index;
   }
 
-  /** Yields what turns the caller's pairs into those of this index. */
+  /** Yields the changes that turn the caller's pairs into `pairs`, which are as of `index`. */
   private *differences(pairs: ReadonlyMap<string, Pair>, index: number): Generator<Change> {
     for (const key of this.missingIn(pairs)) {
       this.reported.delete(key);
@@ -106,7 +106,10 @@ export class PairWatch {
     return { type: 'put', key, value, index, ...ttlOf(pair) };
   }
 
-  /** Each page has its own index. The logs between two pages bring the earlier pairs up to the later index. */
+  /**
+   * Reads all pairs as of one index. Each page has its own index, so the logs between two pages are applied
+   * to the earlier pairs.
+   */
   private async readAll(): Promise<{ pairs: Map<string, Pair>; index: number }> {
     const pairs = new Map<string, Pair>();
     for (let page = await this.pages.read(); ;) {

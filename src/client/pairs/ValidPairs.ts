@@ -14,7 +14,11 @@ export class ValidPairs {
     private readonly onInvalid: ListOptions['onInvalid'],
   ) {}
 
-  /** Returns the error of the codec if it is for {@link report}. @throws that error without `onInvalid` */
+  /**
+   * Decodes a pair. With `onInvalid`, an error of the codec is returned, for {@link report}.
+   *
+   * @throws that error without `onInvalid`
+   */
   decode(pair: Pair): Pair<unknown> | RequestError {
     if (!this.skipsInvalid) return this.codec.decode(pair, SKIP_ADVICE);
     try {
@@ -74,7 +78,10 @@ export class ValidPairs {
     }
   }
 
-  /** null: the change is an invalid put, or the delete of a key that has only had such puts. */
+  /**
+   * Decodes a change. Returns null for an invalid put, and for the delete of a key that has only had invalid
+   * puts.
+   */
   private async validChange(
     change: Exclude<PairChange, { type: 'ready' }>,
     yielded: Set<string>,

@@ -8,7 +8,10 @@ import { PAGE_LOGS_MAX } from '../sharedLimits';
 /** The pair of a key, null if it has none, or why a node refuses the key. */
 export type KeyResult = PairAnswer | null | RequestError;
 
-/** The moment of a read: after the log with this index, in this cluster. null: the node has not named its cluster. */
+/**
+ * The moment of a read: after the log with this index, in this cluster. `identity` is null if the node has
+ * not sent it.
+ */
 export interface AsOf {
   readonly index: number;
   readonly identity: string | null;
@@ -43,7 +46,10 @@ export function pairIn(answer: NodeAnswer, key: string): [PairAnswer | null, AsO
   return [pairs[0] ?? null, { index, identity: identityIn(answer.since), since: answer.since }];
 }
 
-/** The request for many keys. Only a node that has offered it knows it. If it stays open, its body is the first of several lines. */
+/**
+ * The request for many keys. Send it only to a node that has offered it by Mokka-Read-Keys. If it stays open,
+ * `body` is the first of several lines.
+ */
 export function requestForKeys(body: string, staysOpen: boolean): RequestContent {
   return { path: '/v1/read', method: 'POST', headers: staysOpen ? NDJSON_BODY : JSON_BODY, body, staysOpen };
 }

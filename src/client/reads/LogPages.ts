@@ -9,8 +9,8 @@ import { PAGE_LOGS_MAX, PAGE_WAIT_S_MAX } from '../sharedLimits';
 import { KeyFilter } from './KeyFilter';
 
 /**
- * How often a page is requested whose `next` does not move. A node sends one if a log is committed just while it reads. The next
- * page then has that log.
+ * How often a page is requested while its `next` does not advance. A node sends such a page if a log is
+ * committed just while it reads. The next page then has that log.
  */
 const STALLED_PAGES_MAX = 3;
 

@@ -35,7 +35,7 @@ type StreamLine = Partial<LogEntry> & { readonly next?: number; readonly error?:
  */
 export class LogStream {
   private connection: HttpRequest | null = null;
-  /** The pieces that it has brought. */
+  /** How many chunks the present connection has delivered. */
   private pieces = 0;
   /** Whether no node has sent anything since the last fault. The deadline then runs. */
   private isFailing = false;
@@ -51,7 +51,10 @@ export class LogStream {
   private hasMoved = false;
   /** The log before `next`; null if it was not received. */
   private last: Pick<LogEntry, 'index' | 'hash'> | null = null;
-  /** A log whose arrival has ended the transaction before it. The caller has not got it yet. */
+  /**
+   * A log that was read ahead, and showed that the transaction before it is complete. The caller has not got
+   * it yet.
+   */
   private ahead: LogEntry | null = null;
 
   constructor(
@@ -120,7 +123,10 @@ export class LogStream {
     }
   }
 
-  /** Gives up the connection. The deadline runs from its silence on, without time in which this process was stopped. */
+  /**
+   * Gives up the connection. The deadline counts from when the connection fell silent, without any time in
+   * which this process was stopped.
+   */
   private lose(): void {
     if (this.connection !== null && !this.isFailing) this.deadline.restart(this.connection.timedOutMs);
     this.isFailing = true;
@@ -236,7 +242,9 @@ export class LogStream {
     }
   }
 
-  /** Moves on by a line. Returns its log; null if it only has a position. */
+  /**
+   * Parses a line, and advances the position. Returns the line's log; null if the line only has a position.
+   */
   private entryOf(line: string, node: string): LogEntry | null {
     const content = parse(line) as StreamLine | null;
     const reported = reportedError(content?.error ?? null, 'message');
@@ -255,7 +263,10 @@ export class LogStream {
     return entry;
   }
 
-  /** Without a filter there are no gaps. With one, the stream only moves forwards. */
+  /**
+   * Whether a line continues the stream. Without a filter there must be no gap. With a filter the position
+   * must only advance.
+   */
   private mayMoveTo(next: number | undefined, entry: LogEntry | null): next is number {
     if (this.filter.selectsAll) return entry?.index === this.next;
     return next !== undefined && Number.isSafeInteger(next) && next > this.next;

@@ -10,11 +10,11 @@ type LogTime = Pick<LogEntry, 'createdAt'>;
 export type GetLog = (index: number) => Promise<LogTime | null>;
 
 /**
- * The index of a committed log, or 0. No later log was committed before the call.
+ * Finds the end of the log: the index of a committed log, or 0. No later log was committed before the call.
  *
- * The `committedIndex` of a node may be stale, but a quorum confirms each missing log. So this searches on from a known log
- * until the next one is missing. That takes one step if the node is up to date and nobody adds. The steps double and then halve,
- * so that the search ends while logs are being added.
+ * The `committedIndex` of a node may be stale, but a quorum confirms each missing log. So this searches on
+ * from a known log until the next one is missing. That takes one step if the node is up to date and nobody
+ * adds. The steps double and then halve, so that the search ends while logs are being added.
  *
  * @param known the index of a committed log, or 0
  * @param max is the result if the log goes that far
@@ -30,12 +30,13 @@ export async function lastIndex(known: number, get: GetLog, max = Infinity): Pro
 }
 
 /**
- * The index of the first log that was made at this time or later; the index after the end if there is none. If a leader's clock
- * went back, the log may pass the time more than once. Then the result is any of these places.
+ * The index of the first log that was made at this time or later; the index after the end if there is none.
+ * If a leader's clock went back, the log may pass the time more than once. Then the result is any of these
+ * positions.
  *
  * @param time ms since 1970
- * @param known see {@link lastIndex}
- * @throws TrimmedError if the log before that index is trimmed. It may have been of this time too.
+ * @param known the index of a committed log, or 0
+ * @throws TrimmedError if the log before the result is trimmed, because that log may have matched too
  */
 export async function indexAt(time: number, known: number, get: GetLog): Promise<number> {
   let [earlier, later] = [0, (await lastIndex(known, get)) + 1];
@@ -52,8 +53,9 @@ export async function indexAt(time: number, known: number, get: GetLog): Promise
 }
 
 /**
- * For a log that cannot be read: its time if it is another token's, or the error if it is trimmed. Throws any other error. It goes
- * by the code, because the shell's errors are of another class.
+ * Handles the error for a log that cannot be read. Returns its `createdAt` if it is outside the token's
+ * prefixes, or the error if it is trimmed. Throws any other error. It checks the code, because the shell's
+ * errors are of another class.
  */
 function hiddenLog(thrown: unknown): LogTime | Error {
   if (!(thrown instanceof Error && 'code' in thrown)) throw thrown;

@@ -16,13 +16,14 @@ import { LogStream } from './LogStream';
 
 type Logs = AsyncGenerator<LogEntry, void, undefined>;
 
-/** See {@link LogClient.entries}. */
+/** Implements {@link LogClient.entries}: reads one page of logs. */
 export async function readPage(calls: ClientCalls, options: PageOptions): Promise<LogPage> {
   calls.check('entries', options);
   const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0, identity, deadline = calls.deadline } = options;
   if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait must be a number of ms', wait);
   const [count, to] = [wholeNumber('limit', limit), toOf('entries', options)];
-  // For earlier releases: a call without this field gets a page without it. The options may be `false`.
+  // For earlier releases: only a call with the option `identity` gets a page with that field. The options may
+  // be `false`.
   const hasIdentity = 'identity' in Object(options);
   const read = async (signal: AbortSignal | undefined): Promise<LogPage> => {
     const request = { deadline, ...(signal && { signal }) };
@@ -35,7 +36,10 @@ export async function readPage(calls: ClientCalls, options: PageOptions): Promis
   return calls.linked(stop, options.signal, () => read(stop.signal));
 }
 
-/** See {@link LogClient.scan}. Most scans of a key have one page, and need no request for the end. */
+/**
+ * Implements {@link LogClient.scan}. The end of the log is searched only after the first page, because most
+ * scans of a key have just one.
+ */
 export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs {
   calls.check('scan', options);
   const { from, signal, deadline = calls.deadline } = options;
@@ -44,7 +48,8 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
   const pages = new LogPages(calls, options, request, true);
   if (from === 'end') return;
   let to = toOf('scan', options);
-  // A program may drop a scan between two logs. So it is linked only while it waits for a node.
+  // A program may abandon a scan between two logs. So the scan has abort listeners only while it waits for a
+  // node.
   let page = await calls.linked(stop, signal, async () => {
     const first = await pages.read(await firstIndex(calls, from ?? 1, request), to, PAGE_LOGS_MAX);
     // For earlier releases: a program's mock may answer nothing but pages. Unlike a node, it names no cluster.
@@ -63,7 +68,10 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
   }
 }
 
-/** See {@link LogClient.follow}. The first index is searched at once, but errors wait for the first `next`. */
+/**
+ * Implements {@link LogClient.follow}. The first index is searched at once, but errors wait for the first
+ * `next`.
+ */
 export function followLogs(calls: ClientCalls, options: StreamOptions): Logs {
   return follow(calls, options, (stream) => stream.take());
 }
@@ -130,7 +138,10 @@ async function streamOf(
   }
 }
 
-/** A generator runs `return` and `throw` only after a `next` that waits. So they first end that wait. */
+/**
+ * Makes a generator's `return` and `throw` abort `stop` first. Otherwise they would queue behind a `next`
+ * that still waits.
+ */
 export function interruptible<Item>(
   logs: AsyncGenerator<Item, void, undefined>,
   stop: AbortController,
@@ -161,7 +172,11 @@ async function endOf(calls: ClientCalls, request: RequestOptions): Promise<numbe
   return lastIndex(...(await searchOf(calls, request)));
 }
 
-/** A committed index, and a way to read logs. @param pages were read before it, and must be of the same cluster */
+/**
+ * The arguments for a search in the log: a committed index, and a function that reads logs.
+ *
+ * @param pages the pages read so far, which must come from the same cluster
+ */
 async function searchOf(
   calls: ClientCalls,
   request: RequestOptions,

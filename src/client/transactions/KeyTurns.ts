@@ -3,14 +3,18 @@ import { CLIENT_TURN_MS_MAX } from '../clientLimits';
 import { NOTHING, onTimeout, type Cancel } from '../waits';
 
 /**
- * Lets the transactions of one client that have lost on the same key run again one after the other. If they ran together, all but
- * one would lose again, and n of them would take n² attempts.
+ * Lets the transactions of one client that had a conflict on the same key retry one after the other. If they
+ * retried together, all but one would fail again, and n of them would take n² attempts.
  */
 export class KeyTurns {
-  /** Only keys whose turn is taken. */
+  /** The queue of each key whose turn is taken. Idle queues are removed. */
   private readonly turns = new Map<string, RequestSlots>();
 
-  /** Resolves with the function that ends the turn. @throws RequestError BUSY if none came within `ms`; the signal's reason. */
+  /**
+   * Waits for the key's turn, and resolves with the function that ends it.
+   *
+   * @throws RequestError BUSY if no turn came within `ms`; the signal's reason.
+   */
   async take(key: string, ms: number, signal: AbortSignal | undefined): Promise<Cancel> {
     signal?.throwIfAborted();
     const slots = this.turns.get(key) ?? new RequestSlots(1);

@@ -12,7 +12,10 @@ import { TransactionSize } from './TransactionSize';
 /** How a function has ended. */
 export type Ending<Result> = { readonly result: Result } | { readonly thrown: unknown };
 
-/** One attempt of a transaction's function: what it has read, and what it wants to write. Keys are whole, and values are texts. */
+/**
+ * One attempt of a transaction's function, with its reads and buffered writes. Keys include their prefix, and
+ * values are strings.
+ */
 export class TransactionAttempt implements WaitingCall {
   readonly deadline: number;
   readonly endsAt: number;
@@ -22,8 +25,9 @@ export class TransactionAttempt implements WaitingCall {
   private readonly size = new TransactionSize();
   private readonly pairs = new Map<string, Promise<Pair | null>>();
   private readonly latestLogs = new Map<string, Promise<Latest>>();
-  /** The reads that have their result, and the number of the others. */
+  /** The reads that have their result. */
   private readonly reads: Read<unknown>[] = [];
+  /** The number of reads in flight. */
   private openReads = 0;
   /** The calls of `get` and `latest` that have not given their result, also those that need no request. */
   private openCalls = 0;
@@ -45,20 +49,26 @@ export class TransactionAttempt implements WaitingCall {
     this.signal = limit.signal;
   }
 
-  /** That of the lock is the first. A node reports the first one that fails. */
+  /**
+   * The conditions of the commit. The lock's condition comes first, because a node reports only the first one
+   * that fails.
+   */
   get conditions(): Conditions {
     const conditions = this.reads.map(({ condition }) => condition);
     if (this.lock !== null) conditions.unshift(this.lock.condition);
     return { conditions, identity: this.identity };
   }
 
-  /** Whether there is an index at which all reads had their results. They are then of a state that existed during the call. */
+  /**
+   * Whether there is one index at which the results of all reads were valid. They then show a state that
+   * existed during the call.
+   */
   get hasReadOneState(): boolean {
     const first = Math.min(...this.reads.map(({ asOf }) => asOf.index));
     return this.reads.every(({ from }) => from <= first);
   }
 
-  /** @throws RequestError BAD_COMMAND */
+  /** @throws RequestError BAD_COMMAND if the function has ended */
   checkOpen(): void {
     if (this.hasEnded)
       throw new RequestError(
@@ -67,7 +77,10 @@ export class TransactionAttempt implements WaitingCall {
       );
   }
 
-  /** Returns the promise of a call. It counts as open until the step in which its caller goes on. */
+  /**
+   * Counts a call of `get` or `latest` as open until its promise settles, just before its caller continues.
+   * Returns that promise.
+   */
   whileOpen<Found>(call: Promise<Found>): Promise<Found> {
     this.openCalls++;
     const end = (): number => this.openCalls--;
@@ -105,7 +118,10 @@ export class TransactionAttempt implements WaitingCall {
     return found;
   }
 
-  /** The deadline has passed. An open read fails by itself, and can say why. */
+  /**
+   * Fails the attempt at its deadline. If a read is in flight, it is left to fail by itself, because its
+   * error can say why.
+   */
   late(): void {
     this.isLate = true;
     if (this.openReads === 0) this.fail(this.lateError());
@@ -144,7 +160,10 @@ export class TransactionAttempt implements WaitingCall {
     return found;
   }
 
-  /** A read that fails has no condition. So it ends the transaction, even if the function catches its error. */
+  /**
+   * Awaits a read, and records its condition. A failed read has no condition, so it ends the transaction even
+   * if the function catches its error.
+   */
   private async read<Found>(sent: Promise<Read<Found>>): Promise<Found> {
     this.openReads++;
     try {

@@ -9,7 +9,7 @@ import type { GetQueue } from '../pairs/GetQueue';
 import type { AsOf } from '../pairs/pairRequests';
 import type { TimeLimit } from '../WaitingCalls';
 
-/** It holds while the result of a read is current. Once it is false, it stays false. */
+/** A condition that holds while the result of a read is current. Once it is false, it stays false. */
 export type Condition =
   | { readonly key: string; readonly ifIndex: number }
   | { readonly key: string; readonly ifNoLogAfter: number };
@@ -29,7 +29,7 @@ export interface Read<Found> {
   readonly from: number;
 }
 
-/** An error: the key has no log after the floor. */
+/** The last log of a key; null if it has none. A TrimmedError: the key has no log after the floor. */
 export type Latest = LogEntry | TrimmedError | null;
 
 const CHECK = { path: '/v1/read', method: 'POST', headers: { 'content-type': 'application/json' } } as const;

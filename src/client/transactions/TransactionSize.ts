@@ -54,7 +54,7 @@ function keyBytesOf(key: string): number {
   throw new RequestError('TOO_LARGE', `the key has ${bytes} bytes; at most ${KEY_BYTES_MAX} are allowed`);
 }
 
-/** In UTF-8. */
+/** The length of a text in bytes of UTF-8. */
 function bytesOf(text: string): number {
   return /[\u0080-\uffff]/.test(text) ? new TextEncoder().encode(text).length : text.length;
 }

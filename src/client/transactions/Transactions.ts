@@ -39,7 +39,7 @@ export class Transactions {
     private readonly gets: GetQueue,
   ) {}
 
-  /** See {@link LogClient.transaction}. */
+  /** Implements {@link LogClient.transaction}: makes attempts until one has no conflict. */
   async run<Result>(
     work: Work<Result>,
     limit: TimeLimit,
@@ -60,7 +60,10 @@ export class Transactions {
     }
   }
 
-  /** Its steps follow the function's end without a delay. So the commit has its place in the client's order at once. */
+  /**
+   * Calls the function once, and commits its writes. The commit is queued as soon as the function ends, so it
+   * comes before the client's later writes.
+   */
   private attemptOnce<Result>(
     work: Work<Result>,
     limit: TimeLimit,
@@ -116,7 +119,10 @@ export class Transactions {
     return { result: ending.result, logs: [] };
   }
 
-  /** Waits until a transaction that has lost on this key may run again. null: its deadline is too near, or its signal is aborted. */
+  /**
+   * Waits until a transaction with a conflict on this key may retry. Returns the function that ends its turn;
+   * null if its deadline is too near, or its signal is aborted.
+   */
   private async nextTurn(key: string, pauseMs: number, limit: TimeLimit): Promise<Cancel | null> {
     const { deadline, endsAt, signal } = limit;
     const lastAt = endsAt - Math.min(CLIENT_LAST_SHARE_OF_DEADLINE * msOf(deadline), CLIENT_TURN_MS_MAX);
@@ -127,7 +133,10 @@ export class Transactions {
   }
 }
 
-/** A lock of another cluster is not held in this one. It ends, as after any other LOCK_LOST. */
+/**
+ * Turns POSITION_FOREIGN into LOCK_LOST if the transaction has a lock, and ends that lock: a lock from
+ * another cluster is not held in this one. Returns other errors as they are.
+ */
 function withLock(cause: unknown, lock: HeldLock | null): unknown {
   const isForeign = lock !== null && cause instanceof RequestError && cause.code === 'POSITION_FOREIGN';
   if (!isForeign) return cause;

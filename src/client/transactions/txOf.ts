@@ -34,7 +34,7 @@ function pairsOf(attempt: TransactionAttempt, codec: PairCodec): TransactionPair
   return {
     get: (key: string, options?: unknown) => attempt.whileOpen(get(key, options)),
     put(key: string, value: unknown, options?: unknown) {
-      // `put(key, value, 5000)` is meant as a time.
+      // `put(key, value, 5000)` is meant as a TTL.
       if (options !== undefined && options !== false && typeof options !== 'object')
         throw wrongType('put takes an object with { ttlMs }', options);
       refuseOptions('put', options, 'ttlMs');
@@ -49,7 +49,10 @@ function pairsOf(attempt: TransactionAttempt, codec: PairCodec): TransactionPair
   };
 }
 
-/** A condition such as `ifIndex` would be ignored. `map` passes a number, which is no option. */
+/**
+ * Refuses all options but `own`, because a condition such as `ifIndex` would be ignored silently. A number is
+ * allowed, since `map` passes one.
+ */
 function refuseOptions(call: string, options: unknown, own?: string): void {
   if (typeof options === 'object' && options !== null && Object.keys(options).some((name) => name !== own))
     throw badArgument(

@@ -6,9 +6,9 @@ import { NotSent, reasonOf, type OutgoingRequest, type Transfer, type Transport 
 
 /** One request to one node. Each wait has a time limit, ends with the signal, and fails with a Fault. */
 export class HttpRequest {
-  /** null until it has come. Only this class sets it, and `timedOutMs`. */
+  /** The response's status and headers; null until they have come. Only this class sets it. */
   head: AnswerHead | null = null;
-  /** The time limit that a wait has reached; 0: none has. */
+  /** The timeout that has ended a wait, ms; 0: none has. Only this class sets it. */
   timedOutMs = 0;
   /** How long a healthy node may pause between two pieces of this answer, ms. */
   quietMs = 0;
@@ -51,18 +51,18 @@ export class HttpRequest {
     return this.head;
   }
 
-  /** See {@link Transfer.write}. */
+  /** Sends more of a body that stays open; null ends it. */
   write(text: string | null): void {
     if (text === null) this.isBodyOpen = false;
     if (!this.isClosed) this.transfer?.write?.(text);
   }
 
-  /** See {@link Transfer.unref}. */
+  /** Until the next write, the connection does not keep the process alive. */
   unref(): void {
     this.transfer?.unref?.();
   }
 
-  /** See {@link Transfer.isReadable}. */
+  /** Whether {@link read} would not have to wait. */
   get isReadable(): boolean {
     return this.isClosed || this.transfer?.isReadable?.() === true;
   }

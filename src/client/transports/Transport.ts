@@ -9,7 +9,10 @@ export interface OutgoingRequest {
   readonly staysOpen: boolean;
   /** Closes the idle connections to this address first: a balancer may lead a new one to another node. `fetch` cannot do this. */
   readonly reconnects?: boolean;
-  /** It changes nothing, and other clients of this process may use its answer: see SharedRequests. */
+  /**
+   * Whether other clients of this process may share the response, through SharedRequests. Only for requests
+   * that change nothing.
+   */
   readonly isShared?: boolean;
 }
 
@@ -89,7 +92,7 @@ export function fieldsOf(thrown: unknown): {
   return typeof thrown === 'object' && thrown !== null ? thrown : {};
 }
 
-/** A source, a codec or a signal may give any value as its reason. */
+/** The message of a thrown value. An iterable, a codec or a signal may give any value as its reason. */
 export function describeCause(cause: unknown): string {
   const text = fieldsOf(cause).message ?? cause;
   return typeof text === 'string' ? text : 'see the cause of this error';

@@ -23,11 +23,14 @@ export function transportOf(urls: readonly string[], own: typeof fetch | undefin
 }
 
 /**
- * For earlier releases: up to 0.3.0 the client sent all by `fetch`, where a program may have its proxy, its certificates or a mock.
- * Since 0.4.0 it connects directly, and a program's proxy may be meant for other hosts.
+ * Chooses between direct connections (`node:http`) and `fetch`.
  *
- * So requests go directly. They turn to `fetch` only if no endpoint has ever answered directly, and one answers a request without
- * the token through `fetch`.
+ * For earlier releases: up to 0.3.0 the client sent all by `fetch`, where a program may have its proxy, its
+ * certificates or a mock. Since 0.4.0 it connects directly, and a program's proxy may be meant for other
+ * hosts.
+ *
+ * So requests go directly. They turn to `fetch` only if no endpoint has ever answered directly, and one
+ * answers a request without the token through `fetch`.
  */
 class TransportChoice {
   private chosen: Transport | null = null;
@@ -93,17 +96,20 @@ class TransportChoice {
     const turns =
       (await this.noneAnswersDirectly()) &&
       (await this.oneAnswersByFetch(path, bare)) &&
-      // That node may have started just now.
+      // Check again: the node that answered through `fetch` may have started just now.
       (await this.noneAnswersDirectly());
     this.probing.abort();
     this.probing = null;
     if (!turns) return;
     this.chosen = this.byFetch;
-    // They fail, and are repeated.
+    // The waiting direct requests fail, and are retried through `fetch`.
     for (const transfer of this.waiting) transfer.abort();
   }
 
-  /** Requests that take longer go on until the probe ends, and their answers count too. */
+  /**
+   * Whether no endpoint answers directly within CLIENT_LOST_MS. Slower requests go on until the probe ends,
+   * and their answers count too.
+   */
   private async noneAnswersDirectly(): Promise<boolean> {
     const answered = (): void => void (this.chosen ??= this.direct);
     await Promise.race([
@@ -139,7 +145,10 @@ class TransportChoice {
   }
 }
 
-/** A proxy's own errors may look like those of a node. So only a node's headers count, or a result as a mock gives it. */
+/**
+ * Whether a response comes from a node. A proxy's own errors may look like a node's. So only a node's headers
+ * count, or a result as a mock gives it.
+ */
 async function isOfNode(head: AnswerHead, exchange: HttpRequest): Promise<boolean> {
   const challenge = head.header('www-authenticate') ?? '';
   if (challenge.includes('realm="mokka-cluster"') || head.header('mokka-since') !== null) return true;

@@ -16,7 +16,7 @@ import {
 /** `node:http` or `node:https`. */
 type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'request'>;
 
-/** Some gateways refuse a request without it. `fetch` sends its own. */
+/** Some gateways refuse a request without a User-Agent. `fetch` sends its own. */
 const USER_AGENT = { 'user-agent': 'mokka-cluster' };
 
 const REDIRECTS = [301, 302, 303, 307, 308];
@@ -95,7 +95,8 @@ export class NodeTransfer implements Transfer {
     const options = { protocol, hostname: host, port, path: pathname + search, method, headers: all, agent };
     const outgoing = username + password === '' ? http.request(options) : http.request(url, options);
     this.outgoing = outgoing;
-    // Only a socket that is seen connecting proves anything. Cloudflare's workerd has `node:http` without sockets.
+    // Only a socket that is seen connecting proves that nothing was sent. Cloudflare's workerd has
+    // `node:http` without sockets.
     let isConnecting = false;
     if (!outgoing.reusedSocket)
       outgoing.once('socket', (socket) => {
@@ -136,7 +137,8 @@ export class NodeTransfer implements Transfer {
     this.isUnreferenced = false;
     if (text === null) outgoing.end();
     else if (text === '' || socket?.writable !== true || outgoing.writableLength > 0) outgoing.write(text);
-    // Node.js would make four writes of a chunk, and send them only after all promises. A plain `Buffer` would make bundlers add one.
+    // Write the HTTP chunk directly. Node.js would make four writes of it, and send them only after all
+    // microtasks. `Buffer` without `globalThis` would make bundlers add a polyfill.
     else socket.write(`${globalThis.Buffer.byteLength(text).toString(16)}\r\n${text}\r\n`);
   }
 
