@@ -13,7 +13,7 @@ export interface TlsFiles {
   readonly key: string;
 }
 
-/** The contents of both files. */
+/** The contents of the certificate file and of the key file. */
 interface TlsPair {
   readonly cert: Buffer;
   readonly key: Buffer;
@@ -68,7 +68,7 @@ export class Certificate {
     return Date.parse(this.current.validTo);
   }
 
-  /** Says that the certificate has expired or soon will, and what to do; null: neither. */
+  /** A warning that the certificate has expired or soon will, with advice; otherwise null. */
   get problem(): string | null {
     const { expiresAt } = this;
     const leftMs = expiresAt - Date.now();
@@ -80,7 +80,7 @@ export class Certificate {
     return `The HTTPS certificate, ${escapeControls(this.files.cert)}, ${when}: renew it there, and the node serves the new one by itself.`;
   }
 
-  /** Says that the files have changed and cannot be used; null while they can. */
+  /** A warning that the certificate's files have changed and cannot be used; otherwise null. */
   get filesProblem(): string | null {
     const { failure } = this.watched;
     if (failure === null) return null;

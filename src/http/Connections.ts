@@ -98,8 +98,9 @@ export class Connections {
 }
 
 /**
- * A client that closes its half of the connection may still read, or may be gone. Only sending shows which. The system
- * of a client that is gone refuses the first bytes. That closes the connection, at the latest with the next bytes.
+ * Probes a client that has closed its half of the connection. It may still read, or may be gone, and only
+ * sending shows which. The system of a client that is gone refuses the first bytes. That closes the
+ * connection, at the latest with the next bytes.
  */
 function watchReader(socket: Socket, { unanswered }: Use): void {
   let pause = HTTP_HALF_CLOSED_PROBE_MS;

@@ -66,13 +66,13 @@ export class HttpServer {
     renewals: new ActiveRequests(HTTP_RENEWALS_MAX),
     reads: new ActiveRequests(HTTP_REQUESTS_MAX),
     openReads: new ActiveRequests(HTTP_OPEN_READS_MAX),
-    /** ReaderSlots limits these. */
+    /** Streams and long polls. ReaderSlots limits their number. */
     live: new ActiveRequests(Infinity),
     withoutToken: new ActiveRequests(HTTP_REQUESTS_MAX),
   };
   private readonly readers: ReaderSlots;
   private readonly authorizer: Authorizer;
-  /** The context of each token with prefixes, by its list of them. */
+  /** The route context of each token with prefixes. The key is the token's array of prefixes. */
   private readonly confined = new WeakMap<readonly string[], RouteContext>();
   private stopping = false;
 
@@ -98,7 +98,7 @@ export class HttpServer {
     if (options.tls !== null) this.handshakes.watch(this.server);
   }
 
-  /** The port that it listens on. */
+  /** The port that the server listens on. */
   get port(): number {
     return (this.server.address() as AddressInfo).port;
   }
@@ -177,7 +177,7 @@ export class HttpServer {
       // If a header such as Authorization comes twice, Node would otherwise keep only the first value. A proxy may have
       // checked the last one.
       joinDuplicateHeaders: true,
-      // Only TLS needs this. Without TLS, Node sets it itself.
+      // Only a TLS server needs `allowHalfOpen`. For a plain server, Node sets it itself.
       allowHalfOpen: true,
     };
     const { tls } = this.options;
@@ -308,8 +308,9 @@ class ActiveRequests {
 }
 
 /**
- * The slots of streams and long polls among the readers of a node. A client that has closed its half of the connection is
- * mostly gone, but it takes a second or more to find that out. So if all slots are taken, such a reader gives up its own.
+ * The reader slots that streams and long polls occupy. A client that has closed its half of the connection is
+ * usually gone, but it takes a second or more to find that out. So if all slots are taken, such a client
+ * loses its slot to a new reader.
  */
 export class ReaderSlots {
   /** The function that releases each slot. */
@@ -359,7 +360,7 @@ function createTlsServer(
 
 /** The connections in their TLS handshake, up to a maximum. One more closes the oldest. */
 export class TlsHandshakes {
-  /** The sockets by the ends of their connections. */
+  /** The sockets in their handshake, by the addresses of their connections' ends. */
   private readonly open = new Map<string, Socket>();
 
   constructor(private readonly max: number) {}

@@ -1,20 +1,24 @@
 import { Deque } from '../collections/Deque';
 import { HTTP_ACCEPT_MS_MAX, HTTP_ACCEPT_TURN_MS, HTTP_TURN_MS, HTTP_TURN_WAITING_MAX } from '../limits/http';
 
-/** A single connection is no burst, and its request must not wait. */
+/**
+ * How many turns in a row must accept a connection to count as a burst. A single connection is no burst, and
+ * its request must not wait.
+ */
 const BURST_TURNS_MIN = 2;
 
 /**
- * Spreads a burst of requests over turns of the event loop, in their order. Node.js reads all ready connections before it runs a
- * timer. So a leader would send no heartbeat while it begins hundreds of requests, and its followers would elect another.
+ * Spreads a burst of requests over turns of the event loop, in their order. Node.js reads all ready
+ * connections before it runs a timer. So a leader would send no heartbeat while it begins hundreds of
+ * requests, and its followers would elect another.
  *
- * A burst of connections goes before requests. Node.js may accept only one connection in a turn. So the first clients would make the
- * turns long, and the last would wait for seconds.
+ * During a burst of new connections, requests wait. Node.js may accept only one connection in a turn. So the
+ * requests of the first clients would make the turns long, and the last clients would wait for seconds.
  */
 export class RequestTurns {
-  /** HTTP_PIPELINED_MAX limits these for each connection. */
+  /** The requests that have not begun yet. HTTP_PIPELINED_MAX limits them for each connection. */
   private readonly waiting = new Deque<() => void>();
-  /** These begin before all of `waiting`. */
+  /** Urgent requests that have not begun yet. They begin before all of `waiting`. */
   private readonly urgent = new Deque<() => void>();
   /** When this turn began its first request, monotonic ms; null: it has begun none. */
   private firstAt: number | null = null;
@@ -33,7 +37,7 @@ export class RequestTurns {
     else (isUrgent ? this.urgent : this.waiting).push(begin);
   }
 
-  /** This turn has accepted a connection. */
+  /** Records that this turn of the event loop has accepted a connection. */
   accepted(): void {
     this.scheduleEnd();
     this.hasAccepted = true;
@@ -62,13 +66,17 @@ export class RequestTurns {
     this.planAccepts();
     this.firstAt = null;
     this.isEndScheduled = this.hasAccepted = false;
-    // Promises run between two immediates, so their time counts too. The spare ones are for requests that come meanwhile.
+    // Each request gets its own immediate. Promises run between two immediates, so their time counts too.
+    // Spare immediates are for requests that come meanwhile.
     if (waitingCount > 0 && !this.onlyAccepts)
       for (let at = 0; at < HTTP_TURN_WAITING_MAX; at++) setImmediate(this.beginNext);
     if (waitingCount > 0 || this.acceptingTurns > 0) this.scheduleEnd();
   };
 
-  /** After a limit has ended a burst, the count begins anew. */
+  /**
+   * Counts the turns of a burst of connections. If the burst lasts too long, or too many requests wait, the
+   * count restarts so that requests can begin.
+   */
   private planAccepts(): void {
     this.acceptingTurns = this.hasAccepted ? this.acceptingTurns + 1 : 0;
     if (!this.onlyAccepts) return;

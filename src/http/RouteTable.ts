@@ -6,7 +6,7 @@ import type { Allowed } from './access/Origins';
 /** The route of a request, with the values from its URL. */
 export interface RouteMatch {
   readonly route: Pick<Route, 'scope' | 'isLive' | 'isUrgent' | 'serve'>;
-  /** The value for the name in the route's path, such as `index`. */
+  /** The value of the route's path parameter, such as `index`. */
   readonly path: Readonly<Record<string, string>>;
   /** The parameters of the query. If a name comes twice, its first value counts. */
   readonly query: Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ export interface RouteMatch {
 class PathRoutes {
   private readonly byMethod = new Map<string, Route>();
 
-  /** `name`: the name in braces in the path; '' if there is none. */
+  /** @param name the path parameter, which is in braces in `path`; '' if there is none */
   constructor(
     private readonly path: string,
     readonly name: string,
@@ -56,17 +56,18 @@ const NO_SUCH_PATH = refusing(
 );
 
 /**
- * Finds the route of a request by its path. One part of the path may be a name: the last part, as in `/v1/log/{index}`,
- * or the one before it, as in `/v1/keys/{key}/log`. The path is split before the name is decoded, so a name may contain
- * an encoded slash. With `takesSlashes`, the name is the whole rest of the path.
+ * Finds the route of a request by its path. One segment of the path may be a parameter: the last, as in
+ * `/v1/log/{index}`, or the one before it, as in `/v1/keys/{key}/log`. The path is split before it is
+ * decoded, so a parameter may contain an encoded slash. With `takesSlashes`, the parameter is the whole rest
+ * of the path.
  *
- * This is no framework: the server would use nothing else of one, and finding a route took a framework as long as
- * reading a log.
+ * The server uses no framework. It would need only the routing, and a framework took as long to find a route
+ * as the node takes to read a log.
  */
 export class RouteTable {
   private readonly plain = new Map<string, PathRoutes>();
   private readonly named = new Map<string, PathRoutes>();
-  /** The paths of the routes with `takesSlashes`, up to the name. */
+  /** The paths of the routes with `takesSlashes`, up to their parameter. */
   private readonly starts: string[] = [];
 
   constructor(routes: readonly Route[]) {
@@ -81,7 +82,10 @@ export class RouteTable {
     }
   }
 
-  /** `target`: the request target as it came. If nothing serves the request, the returned route throws the refusal. */
+  /**
+   * Finds the route for a raw request target. If nothing serves the request, the returned route throws the
+   * refusal.
+   */
   find(method: string, target: string): RouteMatch {
     const local = target.startsWith('/') ? target : target.replace(ORIGIN, '') || '/';
     const mark = local.indexOf('?');
@@ -114,7 +118,7 @@ export class RouteTable {
   }
 }
 
-/** The key of a path that has a name between `start` and `end`. */
+/** The map key of a path that has a parameter between `start` and `end`. */
 function namedKey(start: string | null, end: string | null): string {
   return `${start ?? ''}{}${end ?? ''}`;
 }

@@ -59,7 +59,10 @@ function confinedNode(node: ServedNode, keys: ConfinedKeys): ServedNode {
   };
 }
 
-/** For calls that no route makes with such a token: it cannot have the scope admin, and routes read through `storedLogs`. */
+/**
+ * Replaces the calls that no route makes for a token with prefixes. That token cannot have the scope admin,
+ * and routes read through `storedLogs`.
+ */
 function unused(): never {
   throw new InvariantError('a route made a call that has no check of prefixes');
 }

@@ -12,9 +12,12 @@ import type { HttpServer } from './HttpServer';
 
 /** Options of the HTTP server that are not settings. */
 export interface HttpOptions {
-  /** Called with errors that are answered as INTERNAL, and when a file can no longer be read. */
+  /**
+   * Called with errors that are answered as INTERNAL, and when the token file or the certificate can no
+   * longer be read.
+   */
   readonly unexpected?: (error: Error) => void;
-  /** The node's figures, for `/metrics`. */
+  /** The node's metrics, such as a NodeMetrics. Without them there is no `/metrics`. */
   readonly metrics?: HttpMetrics;
   /** Called when the certificate has expired or soon will, and then once a day. `problem` says what to do. */
   readonly expires?: (problem: string) => void;
@@ -24,15 +27,16 @@ export interface HttpOptions {
 
 /** The running HTTP server of a node. */
 export interface OpenHttp {
-  /** `http://127.0.0.1:2100`, or with https. */
+  /** The server's URL, such as `http://127.0.0.1:2100`. With TLS it begins with https. */
   readonly address: string;
-  /** The certificate that it serves; null without TLS. */
+  /** The server's certificate; null without TLS. */
   readonly certificate: Pick<Certificate, 'expiresAt' | 'problem'> | null;
   /** The token that the cluster's nodes share, with all scopes; null if there is none. */
   readonly token: string | null;
   /**
-   * Accepts no more requests, and ends those that follow. Resolves when the others are answered, or after `deadline`
-   * ms. Call it before the node's `disconnect`, and once more afterwards to end requests that could not be answered.
+   * Accepts no more requests, and ends streams and long polls. Resolves when the other requests are answered,
+   * or after `deadline` ms. Call it before the node's `disconnect`, and once more afterwards to end requests
+   * that could not be answered.
    */
   stop(deadline?: number): Promise<void>;
 }
@@ -176,7 +180,7 @@ export function pageLine(settings: HttpSettings): string {
   return `in a browser: ${addressOf(settings)}/${token}`;
 }
 
-/** `http://127.0.0.1:2100`, or with https. */
+/** The URL of a server with these settings, such as `http://127.0.0.1:2100`. */
 function addressOf({ host = '127.0.0.1', port, tls = null }: HttpSettings): string {
   return httpAddress(tls !== null, host, port);
 }

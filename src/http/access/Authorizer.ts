@@ -17,7 +17,7 @@ type RequestHead = Pick<Incoming, 'headers' | 'socket'>;
 export interface AdmittedRequest {
   readonly exchange: HttpExchange;
   readonly scope: Scope | null;
-  /** Those that its token had when it began. */
+  /** The prefixes that the request's token had when the request began. */
   readonly prefixes?: Grant['prefixes'];
 }
 
@@ -25,7 +25,9 @@ export interface AdmittedRequest {
 interface KnownHeader {
   readonly authorization: Buffer;
   readonly grant: Grant;
-  /** See {@link Tokens.edition}. */
+  /**
+   * The value of {@link Tokens.edition} when the header was checked. After a change it must be checked again.
+   */
   readonly edition: number;
 }
 
@@ -114,8 +116,8 @@ export class Authorizer {
 }
 
 /**
- * Takes the same time wherever the two differ, so that nobody can guess a token byte by byte. A proxy may send the
- * requests of many clients over one connection.
+ * Compares two headers in constant time, so that nobody can guess a token byte by byte. That matters even
+ * within one connection, since a proxy may send the requests of many clients over it.
  */
 function isSame(one: Buffer, other: Buffer): boolean {
   return one.length === other.length && timingSafeEqual(one, other);

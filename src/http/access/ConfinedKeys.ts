@@ -22,7 +22,10 @@ export class ConfinedKeys {
     for (const { key } of items) this.key(key);
   }
 
-  /** Checks that a read selects only allowed keys. It is never narrowed, since its caller would take a part for the whole. */
+  /**
+   * Checks that a read selects only allowed keys. A wider read is refused, not narrowed, since its caller
+   * would mistake the partial result for a complete one.
+   */
   selection<Options extends KeyOptions>(options: Options | undefined): Options | undefined {
     const { key, keyPrefix = '' } = options ?? {};
     if (key !== undefined) this.key(key);
@@ -32,7 +35,10 @@ export class ConfinedKeys {
     return options;
   }
 
-  /** Checks a log that was read by its index. The refusal has its time, so that a client can search the log for a date. */
+  /**
+   * Checks a log that was read by its index. The refusal has the log's `createdAt`, so that a client can
+   * still search the log for a date.
+   */
   entry(entry: Entry): void {
     const { logNumber: index, createdAt } = entry;
     if (!this.has(logParts(entry).key))

@@ -47,7 +47,7 @@ export class Tokens {
     if (this.timer !== null) clearInterval(this.timer);
   }
 
-  /** Says that the file cannot be read, and what that means; null while it can. */
+  /** A warning that the token file cannot be read, with its consequences; otherwise null. */
   get problem(): string | null {
     const { failure } = this.file;
     if (failure === null) return null;

@@ -9,12 +9,12 @@ export class WatchedFiles {
 
   constructor(private readonly paths: readonly string[]) {}
 
-  /** Why the last poll could not read them; null if it could. */
+  /** Why the last poll could not read the files; null if it could. */
   get failure(): Error | null {
     return this.lastError;
   }
 
-  /** Reads them for the first time. `read` learns whether any of them exists. */
+  /** Reads the files for the first time. `read` gets whether any of them exists. */
   async open<T>(read: (exists: boolean) => T): Promise<T> {
     const version = await this.version();
     const result = read(version !== '');
@@ -23,8 +23,8 @@ export class WatchedFiles {
   }
 
   /**
-   * Reads them if they have changed. A failed read is repeated at each call, because its cause may pass while the files stay
-   * the same. It is reported once for each change.
+   * Reads the files if they have changed. A failed read is repeated at each call, because its cause may pass
+   * while the files stay the same. The failure is reported once for each change.
    */
   async poll(read: (exists: boolean) => void, report: (error: Error) => void): Promise<void> {
     const version = await this.version();

@@ -21,7 +21,9 @@ export function allows(scopes: readonly Scope[], scope: Scope): boolean {
 /** The rights of a token. */
 export interface Grant {
   readonly scopes: readonly Scope[];
-  /** It may use only the keys that begin with one of these. By default it may use all. */
+  /**
+   * The token may use only the keys that begin with one of these prefixes. By default it may use all keys.
+   */
   readonly prefixes?: readonly string[] | undefined;
 }
 

@@ -6,34 +6,42 @@ import { problemAnswer, type HttpAnswer } from './problemAnswer';
 import type { Release, MemoryBudget } from './MemoryBudget';
 import type { Incoming, Outgoing } from './messages';
 
-/** Statuses of answers that have neither a body nor its length. */
+/** The status of a success without a body. Its response has no Content-Length. */
 const NO_CONTENT = 204;
+
+/** The status for a cached copy that is still valid. Its response has no body and no Content-Length. */
 const NOT_MODIFIED = 304;
 
 const SINCE_HEADER = 'mokka-since';
 
-/** The reason of every aborted signal. Without one, each would make an error with a stack trace. */
+/**
+ * The abort reason of every request's signal. Without a reason, each abort would make an error with a stack
+ * trace.
+ */
 const ENDED = new Error('the request has ended');
 
 /** One request and its answer. */
 export class HttpExchange {
   /** Whether the request had a token that allows it. */
   isAuthorized = false;
-  /** Whether the server has slots for requests of its kind that stay open. */
+  /** Whether the server has enough free slots to offer that requests of this kind stay open. */
   mayStayOpen = false;
   /**
    * Called by {@link probeClient}, if set. It is needed when the answer has begun, or when nothing may be sent before the
    * answer.
    */
   onProbe: (() => void) | null = null;
-  /** Only {@link refuse} sets it. */
+  /**
+   * The error with which the rest of the request was refused; null if it was not. Only {@link refuse} sets
+   * it.
+   */
   refusal: RequestError | null = null;
   private ending: AbortController | null = null;
 
   constructor(
     readonly incoming: Incoming,
     readonly outgoing: Outgoing,
-    /** The values for the names in the route's path. */
+    /** The values of the route's path parameters. */
     readonly path: Readonly<Record<string, string>>,
     readonly query: Readonly<Record<string, string>>,
     private readonly node: { readonly logApi: PushMarks },
@@ -66,7 +74,7 @@ export class HttpExchange {
     const { incoming, outgoing } = this;
     outgoing.once('finish', () => {
       if (incoming.complete) return;
-      // Otherwise a sender that reads no answers would never learn of it.
+      // Close the connection. Otherwise a sender that reads no responses would never notice the refusal.
       const { socket } = incoming.resume();
       socket.end();
       setTimeout(() => socket.destroy(), HTTP_LINGER_MS).unref();
@@ -143,7 +151,10 @@ export class HttpExchange {
     endTogether(outgoing, sent);
   }
 
-  /** Answers with the problem of an error, or breaks off an answer that has begun. `unexpected` gets an INTERNAL one. */
+  /**
+   * Responds with the problem for an error, or breaks off a response that has begun. An INTERNAL error is
+   * also passed to `unexpected`.
+   */
   fail(thrown: unknown, unexpected: (error: Error) => void): void {
     const answer = problemAnswer(thrown);
     if (answer.status === 500) unexpected(toError(thrown));
@@ -152,7 +163,7 @@ export class HttpExchange {
   }
 }
 
-/** Whether a client sends its body only when the server asks for it. */
+/** Whether a client waits for 100 Continue before it sends its body. */
 export function expectsContinue({ expect = '' }: IncomingHttpHeaders): boolean {
   return /\b100-continue\b/i.test(expect);
 }

@@ -27,7 +27,7 @@ const LENGTHS = Uint8Array.from(ESCAPES, (escape) => escape?.length ?? 1);
  * keep until it collects its whole heap.
  */
 class EscapedBytes {
-  /** Bytes that it takes. */
+  /** The length with escapes, in bytes. */
   readonly length: number;
 
   constructor(private readonly bytes: Buffer) {
@@ -61,7 +61,7 @@ export class JsonText {
   private text = '';
   private bytes = 0;
 
-  /** Bytes that it takes. */
+  /** The length of the JSON, in bytes. */
   get length(): number {
     return this.bytes;
   }
@@ -85,7 +85,7 @@ export class JsonText {
     this.endPiece();
     this.pieces.push(escaped);
     this.bytes += escaped.length;
-    // An expiry has no value, so it is never this long.
+    // `expired` is not needed here: an expiry has no value, so it is never this long.
     const [kv, ttlMs, transaction] = [entryPairWrite(entry), entryTtlMs(entry), entryTransaction(entry)];
     this.add(`","nonce":${entryNonce(entry)}}}`);
     if (kv !== null) this.add(`,"kv":"${kv}"`);

@@ -11,7 +11,7 @@ import type { HttpExchange } from './HttpExchange';
 
 /** The keep-alives of one stream or long poll. */
 export interface KeepAlive {
-  /** Tells the client how often they come. */
+  /** The response header that announces the interval between keep-alives. */
   readonly headers: Readonly<Record<string, string>>;
   stop(): void;
 }
@@ -22,12 +22,16 @@ interface Reader {
   readonly due: (isServing: boolean) => void;
 }
 
-/** A parameter of Accept, because earlier releases refuse an unknown query, and let no browser send an unknown header. */
+/**
+ * Matches a client's request for fast keep-alives. That is a parameter of Accept, because earlier releases
+ * refuse an unknown query, and let no browser send an unknown header.
+ */
 const ASKED = /;\s*keep-alive="?fast\b/i;
 
 /**
- * Times the fast keep-alives of all readers that ask for them. While there are such readers, it checks again and again that this
- * node gets all committed logs. It counts ticks, so that time in which the node was blocked does not count.
+ * Times the fast keep-alives of all readers that request them. While there are such readers, it keeps
+ * checking that this node gets all committed logs. It counts ticks, so that time in which the node was
+ * blocked does not count.
  */
 export class KeepAlives {
   private readonly readers = new Set<Reader>();
@@ -35,12 +39,12 @@ export class KeepAlives {
   private isChecking = false;
   /** Ticks since the last check that passed. */
   private unconfirmedTicks = 0;
-  /** Whether the node has reported a problem, or no leader, since then. */
+  /** Whether the node has reported a problem, or no leader, since the last check that passed. */
   private knowsCause = false;
 
   constructor(private readonly node: Pick<ServedNode, 'storedLogs' | 'getDb'>) {}
 
-  /** Calls `due` for each keep-alive. Returns null if the request does not ask for them. */
+  /** Calls `due` for each keep-alive. Returns null if the client has not requested fast keep-alives. */
   start({ incoming, isHead }: HttpExchange, due: Reader['due']): KeepAlive | null {
     if (isHead || !ASKED.test(incoming.headers.accept ?? '')) return null;
     const { readers } = this;
@@ -98,7 +102,10 @@ export class KeepAlives {
   }
 }
 
-/** Whether a quorum confirms that this node has all committed logs. It confirms each miss, and no log has this index. */
+/**
+ * Whether a quorum confirms that this node has all committed logs. It reads an index that no log has, because
+ * a quorum must confirm each miss.
+ */
 export function isConfirmed(logs: Pick<StoredLogs, 'get'>): Promise<boolean> {
   return logs.get(Number.MAX_SAFE_INTEGER).then(
     () => true,

@@ -18,10 +18,13 @@ export class MemoryBudget {
   private readonly waiting = new Set<Waiting>();
   private extraBudget: MemoryBudget | null = null;
 
-  /** `max`: tests set a small one. */
+  /** @param max the size of the budget, bytes */
   constructor(private readonly max = HTTP_BYTES_MAX) {}
 
-  /** A smaller budget for requests that hold memory of this one, and need more. If they waited here, they could wait for each other. */
+  /**
+   * A second, smaller budget for requests that already hold memory of this one, and need more. If they waited
+   * for the same budget, they could deadlock.
+   */
   get extra(): MemoryBudget {
     return (this.extraBudget ??= new MemoryBudget(this.max / 2));
   }
@@ -67,7 +70,10 @@ export class MemoryBudget {
     });
   }
 
-  /** The same for a caller that must not fail: it waits for as long as `wants` returns true. */
+  /**
+   * Reserves the bytes as soon as they are free, for a caller that must not fail. It keeps waiting while
+   * `wants` returns true, and otherwise reserves nothing.
+   */
   async takeWhile(bytes: number, wants: () => boolean): Promise<Release> {
     while (wants()) {
       try {
@@ -79,7 +85,10 @@ export class MemoryBudget {
     return () => undefined;
   }
 
-  /** A request for more than the whole budget is granted when nothing else is reserved. */
+  /**
+   * Whether these bytes can be reserved now. More than the whole budget is granted when nothing else is
+   * reserved.
+   */
   private fits(bytes: number): boolean {
     return this.held === 0 || this.held + bytes <= this.max;
   }

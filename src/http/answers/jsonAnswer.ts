@@ -11,12 +11,12 @@ export const NDJSON_TYPE = 'application/x-ndjson';
 /** The media type of server-sent events. */
 export const SSE_TYPE = 'text/event-stream';
 
-/** For answers that may differ the next time. */
+/** The header that forbids caching, for responses that may differ the next time. */
 export const NOT_STORED = { 'cache-control': 'no-store' } as const;
 
 /**
- * For answers that are sent little by little. Without this header, nginx holds back an answer, with its head, until it
- * has some KiB.
+ * The headers of a streamed response. Without X-Accel-Buffering, nginx holds back a response, with its head,
+ * until it has some KiB.
  */
 export const STREAMED = { ...NOT_STORED, 'x-accel-buffering': 'no' } as const;
 

@@ -1,4 +1,7 @@
-/** The parts of Node's IncomingMessage and ServerResponse that routes use. Requests of the node's own program have only these. */
+/**
+ * The parts of Node's IncomingMessage and ServerResponse that routes use. The in-memory requests of
+ * `node.log` have only these.
+ */
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
 

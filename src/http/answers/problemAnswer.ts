@@ -123,7 +123,7 @@ export class StatusError extends RequestError {
     readonly status: number,
     code: RequestErrorCode,
     message: string,
-    /** Additional headers of its answer. */
+    /** Additional headers of the error's response. */
     readonly headers: Readonly<Record<string, string>> = {},
   ) {
     super(code, message);

@@ -8,9 +8,15 @@ import type { HttpExchange } from '../answers/HttpExchange';
 
 /** The parts that all routes share. */
 export interface RouteContext {
-  /** For a token with prefixes, it refuses each call beyond them. */
+  /**
+   * The node that the routes call. For a token with prefixes, it is a wrapper that refuses calls outside
+   * them.
+   */
   readonly node: HttpNode;
-  /** Reads again the logs that a request has stored. Such a token may do that without naming their keys. */
+  /**
+   * Reads back the logs that a request has stored. Unlike through `node`, a token with prefixes needs no key
+   * filter here.
+   */
   readonly writtenLogs: Pick<StoredLogs, 'page'>;
   /** Memory for the bodies of requests. */
   readonly bytes: MemoryBudget;
@@ -31,18 +37,18 @@ export interface DocumentedAnswer {
   readonly headers?: Readonly<Record<string, string>>;
   /** The schema for each media type; null: plain text. For a stream it is that of one line or event. */
   readonly content?: Readonly<Record<string, z.ZodType | null>>;
-  /** The same for a caller that may send `Prefer: return=minimal`, if that changes the answer. */
+  /** Replaces `content` for a caller that may send `Prefer: return=minimal`, if that changes the response. */
   readonly minimalContent?: Readonly<Record<string, z.ZodType>>;
 }
 
 /** A path and method, with the function that serves it. The other fields describe it in the OpenAPI document. */
 export interface Route {
   readonly method: 'get' | 'post' | 'put' | 'delete';
-  /** As OpenAPI writes it: `/v1/log/{index}`. */
+  /** The path as OpenAPI writes it: `/v1/log/{index}`. */
   readonly path: string;
-  /** Whether the name at the end of the path may contain slashes. */
+  /** Whether the parameter at the end of the path may contain slashes. */
   readonly takesSlashes?: boolean;
-  /** Generated clients name their functions by it. */
+  /** The route's name in OpenAPI. Generated clients name their functions after it. */
   readonly operationId: string;
   /** The scope that the caller's token needs; null if no token is needed. */
   readonly scope: Scope | null;
@@ -56,7 +62,10 @@ export interface Route {
   readonly answers: Readonly<Record<number, DocumentedAnswer>>;
   /** Whether a request with this query waits for new logs. It then has a slot among the node's readers. */
   readonly isLive?: (query: HttpExchange['query']) => boolean;
-  /** For renewals: they begin before other waiting requests, and have slots of their own. */
+  /**
+   * Requests of this route begin before other waiting requests, and have slots of their own. It is set for
+   * renewals.
+   */
   readonly isUrgent?: true;
   /** Answers the request. An error that it throws is answered as a problem. */
   readonly serve: (exchange: HttpExchange, context: RouteContext) => Promise<void> | void;
@@ -64,14 +73,21 @@ export interface Route {
 
 /** The part of a node that the HTTP server needs. A TCPMokka has it. */
 export interface HttpNode extends ServedNode {
-  /** The same node as its servers use it, if it behaves differently for its own program. */
+  /**
+   * If set, the HTTP server calls this object instead of the node. It is for a node that treats requests
+   * differently from the calls of its own program.
+   */
   readonly served?: ServedNode;
-  /** Takes a warning for `problem` in `info`: that of a token file or a certificate which cannot be read. */
+  /**
+   * Registers a function whose warning, unless null, appears as `problem` in `info`. The server uses it for a
+   * token file or a certificate that cannot be read.
+   */
   addWarning?(warning: () => string | null): void;
 }
 
-/** The node's figures for Prometheus. */
+/** The node's metrics for Prometheus. */
 export interface HttpMetrics {
   readonly contentType: string;
+  /** The body of a response to `/metrics`. */
   text(): Promise<string>;
 }

@@ -200,7 +200,7 @@ function jsonSchema(schema: z.ZodType): Json {
   return embedded(z.toJSONSchema(schema, AS_INPUT));
 }
 
-/** The whole document has one dialect, and one address. */
+/** Removes `$schema` and `$id` from a schema, because the whole document has one dialect and one address. */
 function embedded(schema: Json): Json {
   return Object.fromEntries(Object.entries(schema).filter(([name]) => name !== '$schema' && name !== '$id'));
 }

@@ -55,7 +55,10 @@ export const minimalEntrySchema = entrySchema
   .partial({ log: true })
   .describe('A committed log. With Prefer: return=minimal it has no `log`.');
 
-/** Only the index is left of a held answer whose log is trimmed. */
+/**
+ * An entry in a response that was held until the end of its request's body. If the log was trimmed meanwhile,
+ * only its index is left.
+ */
 export const heldEntrySchema = entrySchema.partial().required({ index: true });
 
 export const identitySchema = z.string().regex(/^[0-9a-f]{32}$/, 'must be 32 hex digits, as in /v1/info');
@@ -177,7 +180,7 @@ export const putSchema = z
   })
   .describe('The new value of a pair.');
 
-/** The fields that name the append or transaction of a line. */
+/** The fields of an NDJSON line that identify its append or transaction for retries. */
 export const NAME_FIELDS = {
   idempotencyKey: z
     .string()
@@ -199,7 +202,7 @@ export const appendLineSchema = appendSchema
   })
   .describe('One line of NDJSON: a log to append, with its options.');
 
-/** The fields of an error that name the condition that a transaction failed by. */
+/** The fields of an error that describe a transaction's failed condition. */
 const UNMET_CONDITION = {
   condition: z
     .int()
@@ -250,7 +253,7 @@ const level = z
   .optional()
   .describe('the cluster’s level: 0 until it first uses a feature that earlier releases do not know');
 
-/** The program of a member. `info` and `status` have these fields for each member. */
+/** The software that a member runs. `info` and `status` have these fields for each member. */
 const program = {
   version: z
     .string()
@@ -391,7 +394,10 @@ export const pairPathSchema = z.strictObject({
   key: z.string().describe('percent-encoded UTF-8; a / may stay as it is'),
 });
 
-/** The shell calls it `prefix`, so people guess that name. */
+/**
+ * The error message for a query with `prefix` instead of `keyPrefix`. The shell's option is called `prefix`,
+ * so people guess that name.
+ */
 const ADVISES_KEY_PREFIX = {
   error: (issue: z.core.$ZodRawIssue) =>
     issue.code === 'unrecognized_keys' && issue.keys.includes('prefix')

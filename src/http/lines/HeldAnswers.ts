@@ -14,14 +14,14 @@ interface Range {
   from: number;
   /** The number of lines. */
   count: number;
-  /** As in {@link LineAnswer}. */
+  /** The number of logs in each line's transaction; null if the lines are appends. */
   readonly size: number | null;
   readonly isNamed: boolean;
 }
 
 interface Text {
   readonly text: string;
-  /** Where its memory is counted. */
+  /** The window in which the text's memory is counted. */
   readonly window: LineWindow;
 }
 
@@ -32,7 +32,7 @@ interface Text {
 export class HeldAnswers {
   private readonly parts = new Deque<Range | Text>();
   private readonly texts: LineWindow;
-  /** Ranges, and the errors between them. */
+  /** Counts the memory of the ranges, and of the errors between them. */
   private readonly rest: LineWindow;
   /** Logs up to this index cannot be read any more. */
   private unreadableTo = 0;
@@ -52,7 +52,8 @@ export class HeldAnswers {
 
   /** Holds an answer as it is. Returns false if there is no memory for it. */
   addText(answer: LineAnswer): boolean {
-    // Otherwise a few long requests would leave others no memory even for their indexes.
+    // Texts may use only half of the budget. Otherwise a few long requests would leave others no memory even
+    // for their indexes.
     return !this.memory.isHalfUsed && this.addTo(this.texts, answer);
   }
 
@@ -136,7 +137,7 @@ function continues({ from, count, size, isNamed }: Range, line: LineAnswer): boo
   return line.index === from + count * (size ?? 1) && line.size === size && line.isNamed === isNamed;
 }
 
-/** The whole groups of this size. */
+/** Splits logs into groups of this size, and drops an incomplete last group. */
 function groupsOf(size: number, logs: readonly LogEntry[]): LogEntry[][] {
   const length = Math.floor(logs.length / size);
   return Array.from({ length }, (_, at) => logs.slice(at * size, (at + 1) * size));

@@ -41,12 +41,15 @@ export class LineWindow {
     this.used += bytes;
   }
 
-  /** Counts more bytes for a line that is taken already. They must be fewer than a step, which the next line then reserves. */
+  /**
+   * Counts more bytes for a line that is already in the window. They must be fewer than
+   * NDJSON_WINDOW_STEP_BYTES, because only the next line reserves them.
+   */
   enlarge(bytes: number): void {
     this.used += bytes;
   }
 
-  /** Lines of this size together are answered. */
+  /** Removes answered lines with this many bytes in all, and releases the memory that is no longer needed. */
   remove(bytes: number): void {
     this.used -= bytes;
     for (let step = this.steps[0]; step !== undefined; step = this.steps[0]) {

@@ -9,9 +9,12 @@ import { mayLoseBytes, type Arrival, type Sender } from './earlyAnswers';
 
 const LINE_FEED = 0x0a;
 
-/** The body of a request of lines. It measures how the bytes arrive, and returns none that a proxy may have spliced. */
+/**
+ * The body of an NDJSON request. It measures how the bytes arrive. It withholds any part from which a proxy
+ * may have dropped bytes, since pieces of two lines could be read as one.
+ */
 export class LinesBody {
-  /** As of the last poll. */
+  /** How the body has arrived, as of the last poll. */
   arrival: Arrival = { ms: 0, bytes: 0, lines: 0, slowBytesPerMs: null, slowMs: 0, pausedMs: 0 };
   private bytes = 0;
   /** `bytes` at the last polls, oldest first. */
@@ -34,7 +37,10 @@ export class LinesBody {
     return this.end !== null;
   }
 
-  /** Whether the sender has announced or begun more than has come. */
+  /**
+   * Whether the body is shorter than its Content-Length so far. Without that header: whether it stops within
+   * a line.
+   */
   get isIncomplete(): boolean {
     return this.sender.length === null ? !this.endsWithLine : this.bytes < this.sender.length;
   }
@@ -62,7 +68,10 @@ export class LinesBody {
     }
   }
 
-  /** Call it every ARRIVAL_POLL_MS. Time is counted in polls, so a node that was blocked does not blame the sender. */
+  /**
+   * Updates `arrival`. Call it every ARRIVAL_POLL_MS. Time is counted in polls, so a node that was blocked
+   * does not blame the sender.
+   */
   poll(lines: number): void {
     const { bytes, polled, arrival } = this;
     const hasRate = polled.length === ARRIVAL_RATE_POLLS;
@@ -80,7 +89,10 @@ export class LinesBody {
     };
   }
 
-  /** A sender that waits for each answer would never reach the end. Its lines come alone, and each in one piece. */
+  /**
+   * Whether a chunk is exactly one line, from a sender that may wait for each response. Such a line is not
+   * withheld, or that sender would never reach the end of its body.
+   */
   private isSingleLine(chunk: Buffer): boolean {
     if (this.end !== null || this.sender.program !== 'other') return false;
     return this.endsWithLine && chunk.indexOf(LINE_FEED) === chunk.length - 1;

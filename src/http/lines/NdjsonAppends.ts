@@ -38,10 +38,11 @@ import { UnreadAnswers } from './UnreadAnswers';
 /** The settings that all lines of a request share. */
 export interface LinesRequest extends Preferences {
   readonly api: PushApi;
-  /** Missing at a program's own node. */
+  /** Stores transactions. Undefined if the node does not support them. */
   readonly transactions?: TransactionApi | undefined;
-  /** See {@link lineNameOf}. */
+  /** The header Mokka-Session: the session of lines that have a nonce, but no session of their own. */
   readonly session: string | undefined;
+  /** The header Mokka-Since: the `since` of lines that have an id, but no `since` of their own. */
   readonly since: string | undefined;
   /** Additional headers of the answer. */
   readonly headers: Readonly<Record<string, string>>;
@@ -49,9 +50,9 @@ export interface LinesRequest extends Preferences {
 
 /** An accepted line. The slots are in the order of the lines. */
 interface Slot {
-  /** Its answer, once there is one. */
+  /** The line's response; null until there is one. */
   answer: LineAnswer | null;
-  /** Its part of the window. */
+  /** The bytes that the line occupies in the LineWindow. */
   bytes: number;
   command: LineCommand;
 }
@@ -99,12 +100,18 @@ export class NdjsonAppends {
   private hasAll = false;
   /** Whether a line of an ordered request has failed. No later one is pushed then. */
   private skipsRest = false;
-  /** Whether further lines are refused, and whether one was already. */
+  /** Whether further lines are refused, because the client reads no responses. */
   private refusesRest = false;
+  /** Whether the error line that refuses all further lines is already queued. */
   private refused = false;
   private readonly unread: UnreadAnswers;
   private readonly held: HeldAnswers;
-  /** `held`: no byte of the answer is sent. `catching up`: the held answers are being sent, and later ones join them. */
+  /**
+   * The state of the response.
+   * - `held`: no byte of it is sent.
+   * - `catching up`: the held answers are being sent, and later ones join them.
+   * - `live`: answers are sent as they come.
+   */
   private answers: 'held' | 'catching up' | 'live' = 'held';
   private readonly answerOf: StoredAnswer;
   private readonly sender: Sender;
@@ -166,7 +173,10 @@ export class NdjsonAppends {
     return this.exchange.gone || this.exchange.signal.aborted;
   }
 
-  /** Whether an end of the request now needs an error. Between lines, a sender with early answers sees the end by itself. */
+  /**
+   * Whether ending the request now needs an error line, because the sender has more to send. A sender with
+   * early answers that is between two lines needs none: it sees the end by itself.
+   */
   private get sendsMore(): boolean {
     return !this.exchange.incoming.readableEnded && (this.body.isIncomplete || this.answers === 'held');
   }
@@ -282,7 +292,12 @@ export class NdjsonAppends {
     this.scheduleSend();
   }
 
-  /** @param wanted the index in the line's condition */
+  /**
+   * Answers a line with an error. In an ordered request, later lines then fail too, unless the error is a
+   * conflict that may be skipped.
+   *
+   * @param wanted the index in the line's condition
+   */
   private fail(slot: Slot, thrown: unknown, wanted?: number): void {
     const { ordered, skipsConflicts } = this.request;
     if (ordered && !(skipsConflicts && isConflict(thrown, wanted))) this.skipsRest = true;
@@ -291,7 +306,8 @@ export class NdjsonAppends {
 
   private answer(slot: Slot, answer: LineAnswer): void {
     slot.answer = answer;
-    // At the end of this turn the node may wait for its disk. The client can use that time.
+    // Send a success at once. At the end of this turn the node may block on its disk, and the client can use
+    // that time.
     this.scheduleSend(this.answers === 'live' && answer.index !== null);
   }
 
@@ -320,12 +336,15 @@ export class NdjsonAppends {
     } else if (this.hasAll || gone || sender.program !== 'client') {
       clearInterval(this.polls);
     } else if (body.collectsEnd && body.arrival.bytes > bytesBefore) {
-      // The client gives up a silent answer. JSON allows spaces before the next line.
+      // The client times out on a silent response, so send a space. JSON allows spaces before the next line.
       outgoing.write(' ');
     }
   }
 
-  /** A sender may wait for the head. Otherwise the head leaves with the first answers. */
+  /**
+   * Sends the response's head now, for a sender that may wait for it. Without this call, the head leaves with
+   * the first answers.
+   */
   private sendHead(): void {
     this.stopHolding();
     this.exchange.outgoing.flushHeaders();

@@ -55,7 +55,7 @@ export class NdjsonReads {
     if (!exchange.gone) outgoing.end(last);
   }
 
-  /** null: there is none now. */
+  /** The next line of the body; null if no complete line has arrived. */
   private nextLine(): InputLine | null {
     const { reader } = this;
     const { incoming } = this.exchange;

@@ -1,9 +1,10 @@
 /**
- * Decides when a request of lines may get an early answer: one that begins while the body still arrives. Some senders need that, and
- * some proxies cannot carry it (docs/consensus.md, proxies). docs/network.md#early-answers has the cases that no rule can tell apart.
+ * Decides when an NDJSON request may get an early answer: one that begins while the body still arrives. Some
+ * senders need that, and some proxies cannot carry it (docs/consensus.md, proxies).
+ * docs/network.md#early-answers has the cases that no rule can distinguish.
  *
- * In doubt the answers are held, because a hang is better than a splice. Add no further guess about proxies: a new case gets a
- * `Prefer` header, or a setting of the proxy.
+ * In doubt the answers are held: a request that hangs is better than a body with bytes missing from its
+ * middle. Add no further guess about proxies: a new case gets a `Prefer` header, or a setting of the proxy.
  */
 import type { IncomingMessage } from 'node:http';
 import {
@@ -18,9 +19,15 @@ import type { Preferences } from '../requests/pushHeaders';
 
 /** The sender of a request, as far as its headers show. */
 export interface Sender extends Pick<Preferences, 'answers' | 'ordered'> {
-  /** After an early answer, `go` discards parts of the body, and `nginx` may stop sending it. null: neither is on the way. */
+  /**
+   * The kind of proxy that the request has passed; null: neither kind. After an early answer, `go` discards
+   * parts of the body, and `nginx` may stop sending it.
+   */
   readonly proxy: 'go' | 'nginx' | null;
-  /** `client` is mokka-cluster/client. Neither it nor curl waits for an answer within a body of known length. */
+  /**
+   * The program that sends the request. `client` is mokka-cluster/client. Neither it nor curl waits for an
+   * answer within a body of known length.
+   */
   readonly program: 'client' | 'curl' | 'other';
   /** Content-Length; null if there is none. */
   readonly length: number | null;
@@ -35,9 +42,9 @@ export interface Arrival {
   readonly lines: number;
   /** The recent rate, if the node waits for a slow sender; otherwise null. */
   readonly slowBytesPerMs: number | null;
-  /** For how long that was so, in all. */
+  /** How long the node has waited for a slow sender in all, ms. */
   readonly slowMs: number;
-  /** For how long the node has always been found waiting at the end of a line. */
+  /** For how long each poll in a row has found the node waiting at the end of a line, ms. */
   readonly pausedMs: number;
 }
 
@@ -80,7 +87,10 @@ export function mayLoseBytes({ proxy, answers }: Sender): boolean {
   return answers === undefined ? proxy === 'go' : answers !== 'early';
 }
 
-/** Only a known length shows afterwards whether bytes were discarded. */
+/**
+ * Whether to answer early behind a proxy in Go. That needs a Content-Length, since nothing else shows
+ * afterwards whether bytes were discarded.
+ */
 function answersThroughGo({ program, length, ordered }: Sender, arrival: Arrival): boolean {
   if (length === null || program === 'curl') return false;
   if (program === 'client') return length - arrival.bytes > GO_DISCARD_BYTES && isTooSlow(length, arrival);
@@ -88,11 +98,15 @@ function answersThroughGo({ program, length, ordered }: Sender, arrival: Arrival
   return !ordered && arrival.lines === 1 && arrival.pausedMs >= EARLY_AFTER_PAUSE_MS.long;
 }
 
-/** nginx stops only if it gets the body faster than it can pass it on. */
+/**
+ * Whether to answer early behind nginx. nginx stops sending the body only if it gets the body faster than it
+ * can pass it on.
+ */
 function answersThroughNginx({ program, length }: Sender, arrival: Arrival): boolean {
   const { lines, pausedMs, slowMs } = arrival;
   if (program === 'curl') return length === null && lines > 0 && pausedMs >= EARLY_AFTER_PAUSE_MS.curl;
-  // The client keeps a request open only after an early answer, so it has got one before the node's upgrade.
+  // The client keeps a request open only after an early answer. So if its body has no length, it got such an
+  // answer before the node was upgraded.
   if (program === 'client' && (length === null || isTooSlow(length, arrival))) return true;
   return slowMs >= EARLY_AFTER_SLOW_MS || pausedMs >= EARLY_AFTER_PAUSE_MS[lines > 0 ? 'short' : 'long'];
 }
@@ -117,7 +131,10 @@ function mayDiscard({ headers, rawHeaders }: RequestHead): boolean {
   );
 }
 
-/** By default nginx adds no header. But it writes Host and the length itself, before the headers of its client. */
+/**
+ * Whether the request has passed nginx. By default nginx adds no header. But it writes Host and the length
+ * itself, before the headers of its client.
+ */
 function isNginx({ headers, rawHeaders }: RequestHead): boolean {
   if (headers.via?.includes('nginx') === true) return true;
   const [first, second] = namesOf(rawHeaders).filter((name) =>

@@ -4,16 +4,16 @@ import type { LogEntry } from '../../entry/Entry';
 import { errorFields, toError } from '../../errors';
 import { problemOf } from '../answers/problemAnswer';
 
-/** What a line is. One that could not be parsed counts as `add_log`. */
+/** The kind of an NDJSON line. A line that could not be parsed counts as `add_log`. */
 export type LineCommand = 'add_log' | 'transaction';
 
 export interface LineAnswer {
   readonly text: string;
-  /** The index of its first log; null if the line failed. */
+  /** The index of the line's first log; null if the line failed. */
   readonly index: number | null;
   /** The number of logs of a stored transaction; null for any other line. */
   readonly size: number | null;
-  /** Whether the line named its push. */
+  /** Whether the line had an id for retries: a session and nonce, or an idempotency key. */
   readonly isNamed: boolean;
 }
 
@@ -23,14 +23,17 @@ type Stored = LogEntry | LogEntry[];
 /** Makes the answer to a line that was stored. */
 export type StoredAnswer = (stored: Stored, isNamed: boolean) => LineAnswer;
 
-/** For `Prefer: return=minimal`. */
+/** Makes the answer to a stored line without its keys and values, for `Prefer: return=minimal`. */
 export const minimalAnswer: StoredAnswer = (stored, isNamed) => answerTo(stored, isNamed, minimalJson, '');
 
 function minimalJson({ index, term, hash, createdAt }: LogEntry): string {
   return `{"index":${index},"term":${term},"hash":"${hash}","createdAt":${createdAt}}`;
 }
 
-/** With whole entries, and a fresh `since` for a named line. */
+/**
+ * Returns the function that answers a stored line with whole entries. A line with an id for retries also gets
+ * a fresh `since`.
+ */
 export function wholeAnswer(marks: PushMarks): StoredAnswer {
   const wholeJson = (entry: LogEntry): string => JSON.stringify(entry);
   return (stored, isNamed) => {

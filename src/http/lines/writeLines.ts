@@ -7,7 +7,8 @@ export function writeLines(outgoing: Outgoing, text: string, isFirst: boolean): 
   const { socket } = outgoing;
   const isShortChunk =
     outgoing.chunkedEncoding === true && text !== '' && text.length <= HTTP_DIRECT_CHUNK_LENGTH_MAX;
-  // Node.js would make four writes of a chunk. It gets the first one, which may need the head, and all that must wait for a drain.
+  // Write a short HTTP chunk directly, because Node.js would make four writes of it. The first chunk, which
+  // may need the head, and chunks that must wait for a drain still go through Node.js.
   if (
     isShortChunk &&
     !isFirst &&

@@ -54,7 +54,11 @@ export class Push {
     }
   }
 
-  /** Whether the pair is past the condition, so that no try can ever be stored. @param {unknown} thrown */
+  /**
+   * Whether the pair's index is above `ifIndex`, so that no try can ever be stored.
+   *
+   * @param {unknown} thrown
+   */
   #isFinal(thrown) {
     const ifIndex = this.condition?.ifIndex ?? 0;
     return thrown instanceof Refusal && ifIndex > 0 && thrown.lastIndex > ifIndex;
@@ -73,7 +77,7 @@ export class Push {
   }
 }
 
-/** @param {unknown} thrown */
+/** Whether a failure may be temporary. @param {unknown} thrown */
 function mayPass(thrown) {
   return !(thrown instanceof Refusal) || [502, 503, 504].includes(thrown.status);
 }

@@ -10,7 +10,7 @@ const ANSWER_MS_MAX = 15_000;
  * as dead.
  */
 const SILENCE_MS_MAX = 25_000;
-/** Logs on one page of a key: as many as in the list. */
+/** Logs on one page of a key: as many as in the list of last logs. */
 const KEY_LOGS_MAX = 50;
 /** Pairs on one page: as many as a person reads. */
 const PAIRS_MAX = 50;
@@ -93,7 +93,7 @@ async function requestJson(path, options = {}) {
 }
 
 /**
- * A query, in which every key is safe. Empty texts are left out.
+ * Builds a query string, which unlike a path can carry any key. Empty values are left out.
  *
  * @param {Record<string, string | number>} parameters
  * @throws Refusal for half a surrogate pair, which would silently become another key

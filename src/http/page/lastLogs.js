@@ -21,7 +21,7 @@ let received = 0;
 /** The cluster whose logs are shown. @type {string | null | undefined} */
 let cluster;
 let paused = false;
-/** Ends the list of one token and prefix. */
+/** Aborted when the token or the prefix changes, which ends the present list. */
 let listing = new AbortController();
 /** Ends the current stream of logs. The next one may begin at another index. */
 let following = new AbortController();
@@ -37,7 +37,7 @@ export function listenForPauses() {
   addEventListener('hashchange', endUnseenStream);
 }
 
-/** A browser opens at most six connections to a node. So a list that nobody sees keeps none. */
+/** Ends the stream while nobody sees the list, because a browser opens at most six connections to a node. */
 function endUnseenStream() {
   if (!isWatched()) following.abort();
 }
@@ -88,7 +88,7 @@ async function followOnce() {
   } catch (thrown) {
     if (signal.aborted) return;
     if (!(thrown instanceof api.Refusal) || thrown.code !== 'TRIMMED') throw thrown;
-    // The logs before this one are trimmed.
+    // Continue after the trimmed logs.
     if (next !== 0) next = Math.max(next, thrown.floor + 1);
   }
 }

@@ -80,7 +80,11 @@ function logItem(entry, time, ofKey, whole) {
   return item;
 }
 
-/** A bar joins the rows of one transaction. @param {import('./words.js').Entry} entry */
+/**
+ * The CSS class for the bar that joins the rows of one transaction.
+ *
+ * @param {import('./words.js').Entry} entry
+ */
 function transactionClass({ index, transaction }) {
   if (transaction === undefined) return '';
   return index === transaction.first ? 'joined first' : 'joined';

@@ -51,7 +51,12 @@ function start() {
   void showWriting(signal);
 }
 
-/** Only this poll decides that a token is refused. Other requests may be refused for their key. @param {AbortSignal} signal */
+/**
+ * Polls the node's state, and shows it. Only this poll decides that a token is refused, since other requests
+ * may be refused for their key.
+ *
+ * @param {AbortSignal} signal
+ */
 function pollState(signal) {
   let seenAt = 0;
   const once = async () => {
@@ -89,7 +94,7 @@ function followPrefix(prefix) {
 /** @param {string} key */
 function showInPairs(key) {
   showView('pairs');
-  // A key is the first of those that begin with it.
+  // With the key as the prefix, its own pair is listed first.
   listPairs(key);
   part('pairs-title').focus();
 }

@@ -9,20 +9,20 @@ import { keyWords, number, shortKey } from './words.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
 /**
- * @typedef {object} Task the work of one opening of the dialog
+ * @typedef {object} Task the state of the dialog, from its opening to its closing
  * @property {'show' | 'create' | 'edit' | 'delete'} action
  * @property {string} key
  * @property {Pair | null} pair the pair that the person has seen; null for none
- * @property {string | null} identity that of the cluster which the pair's index is of
+ * @property {string | null} identity the identity of the cluster that the pair was read from
  * @property {string} conflict the sentence about the last conflict; '' for none
- * @property {Push | null} push the last one
+ * @property {Push | null} push the last change that was submitted
  * @property {boolean} isBusy
  */
 
 const TITLES = { show: 'The pair', create: 'New pair', edit: 'Edit', delete: 'Delete' };
 const WRONG_ESCAPE = String.raw`Not saved: a backslash begins no escape. Write \\ for a backslash.`;
 
-/** null while the dialog is closed. @type {Task | null} */
+/** The state of the open dialog; null while it is closed. @type {Task | null} */
 let current = null;
 /** Called after a change, or a conflict. @type {() => void} */
 let onChange = () => undefined;
@@ -62,7 +62,7 @@ export function openPair(action, pair, identity) {
   part(action === 'edit' ? 'pair-value' : 'pair-cancel').focus();
 }
 
-/** Closes the dialog. A change that is on its way goes on, and the view gets its outcome. */
+/** Closes the dialog. A change in flight goes on, and the view of pairs shows its outcome. */
 export function closePair() {
   const task = current;
   current = null;
@@ -87,7 +87,8 @@ function open(given) {
 /** @param {Task} task */
 function draw({ action, key, pair, conflict }) {
   const puts = action === 'create' || action === 'edit';
-  // An edit has the key nowhere else, and long keys may differ only at their end.
+  // An edit has the whole key in its title. It shows the key nowhere else, and long keys may differ only at
+  // their end.
   const name = action === 'create' ? '' : ` ${puts ? keyWords(key) : shortKey(key)}`;
   say('pair-title', `${TITLES[action]}${name}${action === 'delete' ? '?' : ''}`);
   say('pair-conflict', conflict, 'notice');

@@ -30,7 +30,11 @@ export function refillFields(read, now) {
   if (field('pair-ttl').value === ttlText(read)) field('pair-ttl').value = ttlText(now);
 }
 
-/** Text that is typed while a put is on its way would be lost. @param {boolean} isLocked */
+/**
+ * Makes the fields read-only, or editable again. Text that is typed while a put is in flight would be lost.
+ *
+ * @param {boolean} isLocked
+ */
 export function lockFields(isLocked) {
   for (const id of FIELDS) field(id).readOnly = isLocked;
 }
@@ -52,7 +56,9 @@ function fillValue(value) {
   warnOfJson();
 }
 
-/** A program that parses the value may end at one that is no JSON. */
+/**
+ * Warns if the stored value is JSON and the entered one is not. A program that parses the value could crash.
+ */
 export function warnOfJson() {
   const isBroken = wasJson && !isJson(enteredFields()?.value ?? '');
   say(

@@ -13,13 +13,16 @@ import { counted } from './words.js';
 
 /** @typedef {{ prefix: string, afters: string[] }} Place a prefix, and the `after` of each page since its first */
 
-/** The page that the person has asked for. @type {Place} */
+/** The page that the person has chosen. @type {Place} */
 let wanted = { prefix: '', afters: [] };
 /** @type {{ place: Place, page: import('./pairWords.js').PairPage, identity: string | null } | null} */
 let shown = null;
-/** A place that the node refuses, so that asking again does not help. @type {Place | null} */
+/** A page that the node has refused, and that polls do not request again. @type {Place | null} */
 let refused = null;
-/** The node's last state; null until a token has got one. @type {import('./words.js').Info | null} */
+/**
+ * The node's last `info`; null until one was read with the present token.
+ * @type {import('./words.js').Info | null}
+ */
 let state = null;
 /** Ends the read in flight. There is one at most, since a browser has few connections. @type {AbortController | null} */
 let reading = null;

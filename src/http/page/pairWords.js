@@ -14,13 +14,13 @@ const UNITS = [
   ['minute', 60_000],
 ];
 
-/** A time in a unit that suits it. @param {number} ms */
+/** A duration in a unit that suits it. @param {number} ms */
 export function durationWords(ms) {
   const [unit, size] = UNITS.find(([, each]) => ms % each === 0 || ms > 2 * each) ?? ['second', 1000];
   return `${ms % size === 0 ? '' : 'about '}${counted(Math.round(ms / size), unit)}`;
 }
 
-/** The warning before a pair is changed; '' if nobody can hold it. @param {Pair | null} pair */
+/** The warning before a pair is changed; '' if the pair cannot be a lock. @param {Pair | null} pair */
 export function holderWarning(pair) {
   if (pair?.ttlMs === undefined || pair.ttlMs > RENEWABLE_MS_MAX) return '';
   return 'This pair can be renewed, so a program may hold it as a lock. If you change or delete it, that holder loses it.';

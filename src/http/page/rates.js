@@ -7,10 +7,10 @@ const RATES_SHOWN_MAX = 120;
 
 /** The committed index in the latest state, and when that state came. */
 let committed = { index: 0, at: 0 };
-/** The latest is last. @type {number[]} */
+/** The recent adds per second, the latest last. @type {number[]} */
 const rates = [];
 
-/** @param {number} index the committed one */
+/** @param {number} index the node's `committedIndex` */
 export function showRate(index) {
   const now = Date.now();
   if (committed.at !== 0 && now > committed.at) {

@@ -2,10 +2,10 @@
 
 /** How often the node's state is polled, ms. */
 const POLL_MS = 1000;
-/**
- * Pause before a lost node is tried again, ms. It starts with the first value and doubles each time, up to the second.
- */
+/** The first pause before a lost node is tried again, ms. It doubles with each failure. */
 export const PAUSE_MS_MIN = 1000;
+
+/** The longest pause before a lost node is tried again, ms. */
 const PAUSE_MS_MAX = 15_000;
 
 /** @param {number} ms */

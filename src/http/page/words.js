@@ -2,13 +2,17 @@
 
 /** Characters that are invisible, or that turn or hide the text around them, as in src/text/escapeControls.ts. */
 const UNSEEN = /(?![\ufe0e\ufe0f])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
+
+/** The invisible characters of UNSEEN, without line feeds and tabs. */
 const UNSEEN_ON_LINES =
   /(?![\ufe0e\ufe0f\n\t])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
 /** Spaces that look like an ordinary space. */
 const OTHER_SPACES = /(?! )\p{Zs}/gu;
 
-/** Characters of a key and of a value that a row shows. A button shows the rest. */
+/** Characters of a key that a row shows. A button shows the rest. */
 export const KEY_LENGTH_MAX = 80;
+
+/** Characters of a value that a row shows. A button shows the rest. */
 export const VALUE_LENGTH_MAX = 200;
 /** Characters that are shown of a whole value. More make a browser slow. */
 const WHOLE_LENGTH_MAX = 2_000_000;
@@ -20,7 +24,7 @@ const WHOLE_LENGTH_MAX = 2_000_000;
 /** @typedef {{ logs: Entry[], next: number | null, floor?: number }} KeyPage */
 
 /**
- * Returns a text with nothing hidden, on one line or with its own lines.
+ * Escapes the invisible characters of a text. With `withLines`, line feeds and tabs stay as they are.
  *
  * @param {string} text
  */
@@ -138,18 +142,18 @@ export function searchSentence(from) {
   return `Logs before #${number(from)} are not listed. Look up a key to see its earlier logs.`;
 }
 
-/** Why a key has no logs. @param {number} floor as of beginSentence */
+/** Why a key has no logs. @param {number} floor index of the last trimmed log; 0 for none */
 export function noneOfKey(floor) {
   if (floor === 0) return 'There is no log of this key.';
   return `There is no log of this key from #${number(floor + 1)} on. What came before was trimmed.`;
 }
 
-/** Why a key with a pair has no logs. @param {number} floor as of beginSentence */
+/** Why a key with a pair has no logs. @param {number} floor index of the last trimmed log */
 export function putTrimmed(floor) {
   return `The logs of this key were trimmed, with all before #${number(floor + 1)}. A pair outlasts a trim.`;
 }
 
-/** Why a key has no earlier page. @param {number} floor as of beginSentence */
+/** Why a key has no earlier page. @param {number} floor index of the last trimmed log; 0 for none */
 export function noneBefore(floor) {
   if (floor === 0) return 'There is none before.';
   return `What came before #${number(floor + 1)} was trimmed.`;

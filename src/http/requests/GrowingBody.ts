@@ -5,8 +5,9 @@ import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 const LENGTHS = [HTTP_BYTES_OWN, HTTP_BODY_BYTES_MAX, Infinity];
 
 /**
- * The memory of a body or line whose length is not known yet. A long one reserves the limit of an append. Only one that passes that
- * limit reserves the rest of a transaction's. Otherwise far fewer long appends could arrive at once.
+ * Reserves memory for a body or line whose length is not known yet, in two steps. A long body first reserves
+ * the maximum size of an append. Only if it outgrows that, it reserves up to the maximum size of a
+ * transaction. With a single step, far fewer long appends could arrive at once.
  */
 export class GrowingBody {
   private readonly releases: Release[] = [];

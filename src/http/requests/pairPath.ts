@@ -11,7 +11,7 @@ export const ONE_PAIR = {
   querySchema: noQuerySchema,
 };
 
-/** The key in that path. @throws RequestError BAD_ARGUMENT */
+/** The key in the path `/v1/kv/{key}`. @throws RequestError BAD_ARGUMENT */
 export function pairKeyIn({ incoming, path }: HttpExchange): string {
   requireEncoded(incoming.url);
   return checked(path, pairPathSchema).key;

@@ -1,4 +1,4 @@
-/** Reads the headers of an append: the name that makes a retry safe, the conditions, and the preferences. */
+/** Reads the headers of an append: the id that makes a retry safe, the conditions, and the preferences. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../client/sharedLimits';
 import { SESSION } from '../../entry/payload';
@@ -10,7 +10,7 @@ import type { Incoming } from '../answers/messages';
 
 /** Identifies the push of a request, and holds its conditions. */
 export interface PushName {
-  /** undefined: the node picks one. */
+  /** The push's nonce; undefined: the node picks one. */
   readonly nonce: number | undefined;
   readonly options: PushOptions;
 }
@@ -29,7 +29,7 @@ export const PUSH_HEADERS = [
 
 /** The values that identify a push and its conditions, from headers or from a line of NDJSON. */
 export interface PushFields {
-  /** As the bytes of a header: a character for each. */
+  /** The idempotency key as Node.js reads a header: one character for each byte. */
   readonly idempotencyKey?: string | undefined;
   readonly session?: string | undefined;
   readonly nonce?: number | undefined;
@@ -40,8 +40,8 @@ export interface PushFields {
 }
 
 /**
- * Returns the headers of a request. A header of the push that comes twice with one value has it once. Node joins both, which would
- * identify another push.
+ * Returns the headers of a request, with any repeated header of the push reduced to one value. Node joins
+ * repeated values with a comma, which would identify another push.
  *
  * @throws RequestError BAD_ARGUMENT when the values differ
  */
@@ -57,7 +57,10 @@ export function withoutRepeats(incoming: Incoming): IncomingHttpHeaders {
   return headers;
 }
 
-/** Spellings of a condition, or of a push's name. Hyphens and underscores are removed first. */
+/**
+ * Matches the names of headers and parameters that are meant as a push's condition or id. Remove hyphens and
+ * underscores first.
+ */
 const OF_A_PUSH =
   /^(mokka)?(if(key)?last|idempotencykey)$|^mokka(session|nonce|since|(key)?last)$|^mokkaif($|key|last|index|match|none)/i;
 
@@ -66,8 +69,8 @@ function isOfAPush(name: string): boolean {
 }
 
 /**
- * Refuses a condition, or the name of a push, that would be ignored: in a misspelt header, or in the query. Other headers and
- * parameters are the caller's own.
+ * Refuses a push's condition or id that would be ignored: in a misspelt header, or in the query. Other
+ * headers and parameters are the caller's own.
  *
  * @throws RequestError BAD_ARGUMENT
  */
@@ -82,7 +85,10 @@ export function refuseIgnored({ headers }: Incoming, query: Readonly<Record<stri
   throw badArgument(`${what} is not supported, and nothing was stored: use ${PUSH_HEADERS.join(', ')}`);
 }
 
-/** `session` alone is a common name of a caller's own. It names a push only with a session's value, and beside a nonce. */
+/**
+ * The query parameter that is meant as a push's condition or id, if there is one. Callers often have a
+ * `session` of their own. So that parameter counts only if it has 16 hex digits, and comes with a nonce.
+ */
 function ignoredParameter(query: Readonly<Record<string, string>>): string | undefined {
   const names = Object.keys(query);
   const namesPush =
@@ -114,21 +120,22 @@ export function pushNameOf(headers: IncomingHttpHeaders): PushName {
 /**
  * Identifies the push of a line of NDJSON.
  *
- * @param shared the session of lines with a nonce, and the `since` of lines with a name, if they have none of their own
+ * @param shared defaults from the request's headers: the session for lines with a nonce, and the `since` for
+ * lines with an id
  * @throws RequestError BAD_ARGUMENT
  */
 export function lineNameOf(line: PushFields, shared: Pick<PushFields, 'session' | 'since'>): PushName {
   const { idempotencyKey: key, nonce, ifLast, ifKeyLast, ifIndex } = line;
   const session = line.session ?? (nonce === undefined ? undefined : shared.session);
   const since = line.since ?? ((session ?? key) === undefined ? undefined : shared.since);
-  // The same text names the same push as in a header, which has it in UTF-8.
+  // Convert the key to the form in which a header arrives, so that it identifies the same push in both.
   const idempotencyKey = key === undefined ? undefined : Buffer.from(key).toString('latin1');
   return namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast, ifIndex });
 }
 
 /**
- * Adds the mark of a put or a delete, its time, and the identity in its line to the options of a push. A program's own node would
- * ignore these, and `ifIndex`.
+ * Adds `kv`, `ttlMs` and `identity` of a put or delete to the options of its push. A node without pairs would
+ * ignore these and `ifIndex`, so there the write is refused.
  *
  * @throws RequestError BAD_ARGUMENT, CHANGE_REFUSED
  */
@@ -192,8 +199,8 @@ function namedBy({
 }
 
 /**
- * Derives a session from the key: each key has its own. The IETF's draft puts the key in quotes, which are not part of
- * it.
+ * Derives a session from an idempotency key, so that each key has its own session. The IETF's draft puts the
+ * key in quotes, which are not part of it.
  */
 function sessionOf(idempotencyKey: string): string {
   const key = /^"(.*)"$/.exec(idempotencyKey)?.[1] ?? idempotencyKey;
@@ -224,7 +231,10 @@ export interface Preferences {
   readonly minimal: boolean;
   /** `ordered`: a line is stored only after all earlier lines of its request. */
   readonly ordered: boolean;
-  /** `conflicts=skip`, with `ordered`: later lines go on after one whose condition the log has passed. */
+  /**
+   * `conflicts=skip`, with `ordered`: later lines are still stored after a line whose condition has failed
+   * for good.
+   */
   readonly skipsConflicts: boolean;
   /**
    * When lines are answered. `early`: while the body arrives. `last`: only after it. `late`: after it, unless it is very slow.
@@ -233,7 +243,7 @@ export interface Preferences {
   readonly answers?: 'early' | 'late' | 'last' | undefined;
 }
 
-/** @param canOrder whether `ordered` can be applied to this request */
+/** Parses the header Prefer. @param canOrder whether `ordered` can be applied to this request */
 export function preferencesOf({ prefer }: IncomingHttpHeaders, canOrder: boolean): Preferences {
   const wanted = String(prefer ?? '')
     .toLowerCase()

@@ -105,7 +105,10 @@ export function notJson(text: string, reason: string): RequestError {
 
 const FLAT_OBJECT = `send one flat object, whose value is a string (encode an object as JSON text, and binary data as base64), or a transaction of at most ${TRANSACTION_LOGS_MAX} logs and ${TRANSACTION_CONDITIONS_MAX} conditions`;
 
-/** No string of JSON contains this, since its quotes would be escaped. */
+/**
+ * Matches the fields `logs` and `conditions` in JSON text. It cannot match inside a string value, where the
+ * quotes would be escaped.
+ */
 const FIELD_OF_TRANSACTION = /"(logs|conditions)"\s*:/g;
 
 /** Whether a body or line is meant as a transaction or a check, and not as an append or a read of pairs. */
@@ -119,7 +122,9 @@ export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema
 }
 
 /**
- * @param advice for JSON with too many parts
+ * Parses the JSON of a body or line, after checking its size.
+ *
+ * @param advice ends the error message for JSON with too many parts
  * @throws RequestError BAD_ARGUMENT; TOO_LARGE if only a transaction may be so long
  */
 export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
@@ -138,7 +143,10 @@ export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
   return content;
 }
 
-/** JSON.parse keeps only the last of two lists with one name. The transaction would be stored without the other. */
+/**
+ * Refuses JSON that has `logs` or `conditions` twice. JSON.parse keeps only the last list, so the transaction
+ * would be stored without the other.
+ */
 function refuseRepeatedList(text: string): void {
   const names = text.match(FIELD_OF_TRANSACTION)?.map((field) => field.slice(0, field.lastIndexOf('"') + 1));
   const repeated = names?.find((name, at) => names.indexOf(name) < at);
@@ -146,7 +154,7 @@ function refuseRepeatedList(text: string): void {
     throw new RequestError('BAD_ARGUMENT', `this JSON has the field ${repeated} twice: send one list`);
 }
 
-/** Counts commas and opening brackets outside strings. */
+/** Whether JSON has more than JSON_PARTS_MAX commas and opening brackets outside strings. */
 export function hasTooManyParts(json: string): boolean {
   if (json.length <= JSON_PARTS_MAX) return false;
   let parts = 0;

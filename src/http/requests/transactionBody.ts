@@ -38,7 +38,11 @@ function conditionOf(fields: z.output<typeof checkSchema>['conditions'][number])
   return ifIndex === undefined ? { key, ifNoLogAfter } : { key, ifIndex };
 }
 
-/** The name of a transaction. @throws RequestError BAD_ARGUMENT if it comes with the condition of an append */
+/**
+ * The options that identify a transaction for retries.
+ *
+ * @throws RequestError BAD_ARGUMENT if the request has a Mokka-If header
+ */
 export function transactionOptions({ nonce, options }: PushName): TransactionOptions {
   if ((options.ifLast ?? options.ifKeyLast ?? options.ifIndex ?? options.identity) === undefined)
     return { nonce, ...options };
@@ -48,7 +52,7 @@ export function transactionOptions({ nonce, options }: PushName): TransactionOpt
   );
 }
 
-/** @throws RequestError CHANGE_REFUSED if the node has no such API */
+/** Returns a node's API for transactions. @throws RequestError CHANGE_REFUSED if the node has none */
 export function requireTransactions<Api>(api: Api | undefined): Api {
   if (api !== undefined) return api;
   throw new RequestError(

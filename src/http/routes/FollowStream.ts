@@ -28,18 +28,21 @@ interface PageText {
 /** The text format of a stream of logs. */
 export interface StreamFormat {
   readonly contentType: string;
-  /** Sent first, and again while there are no new logs. */
+  /** The keep-alive text. It is sent first, and again while there are no new logs. */
   readonly comment: string;
-  /** Sent instead while the node knows no leader. New logs do not reach it then. */
+  /** Sent instead of `comment` while the node knows no leader. New logs do not reach the node then. */
   readonly noLeader: string;
-  /** The text before the JSON of the log with this index. `after` is the text after it. */
+  /** The text before the JSON of the log with this index. */
   before(index: number): string;
+  /** The text after the JSON of each log. */
   readonly after: string;
   /** Sent after skipped logs: the reader continues from this index. */
   position(next: number): string;
   /** The last text of the stream, sent when the node cannot continue. */
   problem(problem: Problem): string;
-  /** Readers at the same position get the same page, and share its text. */
+  /**
+   * A cache of the texts of recent pages. Readers at the same position get the same page, and share its text.
+   */
   readonly texts: RecentValues<readonly Entry[], PageText>;
 }
 
@@ -89,7 +92,7 @@ export class FollowStream {
   private next = 1;
   /** The index from which the reader would continue. It is lower than `next` after skipped logs. */
   private readersNext = 1;
-  /** The last log of the transaction that the last sent log is of; 0 if it is of none. */
+  /** If the last sent log belongs to a transaction: the index of that transaction's last log. Otherwise 0. */
   private runEnd = 0;
   private keepAlive: KeepAlive | null = null;
   /** `next` at the last fast keep-alive; 0 before the first. */
@@ -165,14 +168,21 @@ export class FollowStream {
     this.runEnd = entryTransaction(last)?.last ?? 0;
   }
 
-  /** A reader may hold back a log of a transaction, until it knows that no other one follows. */
+  /**
+   * Records that logs of other keys were skipped. The position is sent after many of them, or when it passes
+   * the end of a transaction. A reader may hold back the logs of a transaction until it knows that no more
+   * follow.
+   */
   private readonly skipped = (next: number): void => {
     this.next = next;
     const passesRunEnd = this.readersNext <= this.runEnd && next > this.runEnd;
     if (passesRunEnd || next - this.readersNext >= FOLLOW_SKIPPED_MAX) this.sendPosition();
   };
 
-  /** With its old position, a reader that has missed nothing would get TRIMMED at the next node. */
+  /**
+   * Sends the position when a trim passes the one that the reader knows. With its old position, a reader that
+   * has missed nothing would get TRIMMED at the next node.
+   */
   private readonly trimmed = (floor: number): void => {
     if (this.readersNext <= floor) this.sendPosition();
   };
@@ -275,7 +285,10 @@ export class FollowStream {
     return outgoing.headersSent && !outgoing.writableNeedDrain && !outgoing.writableEnded && !gone;
   }
 
-  /** A node that gets no new logs still sends those that it has. */
+  /**
+   * Sends a fast keep-alive. If the node can get no new logs, it ends the stream instead, but only after the
+   * logs that the node has are sent.
+   */
   private readonly keepAliveDue = (isServing: boolean): void => {
     if (!this.takesComments) return;
     this.updateNext();

@@ -1,6 +1,6 @@
 import type { HttpAnswer } from '../answers/problemAnswer';
 
-/** The header in the OpenAPI document. */
+/** The description of Mokka-As-Of for the OpenAPI document. */
 export const AS_OF_HEADER = {
   'Mokka-As-Of':
     'the key was read as of the log with this index, also with NOT_FOUND and TRIMMED; give it as ifNoLogAfter in a transaction',

@@ -64,7 +64,7 @@ export const keyHistoryRoute: Route = {
   },
 };
 
-/** An answer that may differ the next time. */
+/** A response with the status 200 and this JSON, which must not be cached. */
 export function found(body: JsonText): HttpAnswer {
   return { status: 200, headers: { ...NOT_STORED, 'content-type': JSON_TYPE }, body };
 }

@@ -8,7 +8,7 @@ import type { HttpExchange } from '../answers/HttpExchange';
 import type { Route } from '../contract/Route';
 import { noQuerySchema } from '../contract/schemas';
 
-/** null in a bundle that is an ES module, which has no `__dirname`. */
+/** The folder with the page's files. null in a bundle that is an ES module, which has no `__dirname`. */
 const PAGE = typeof __dirname === 'string' ? join(__dirname, '..', 'page') : null;
 
 const SCRIPTS = [

@@ -91,7 +91,7 @@ const getRoute: Route = {
   },
 };
 
-/** `POST /v1/read`. It changes nothing, but a thousand keys fit into no URL. */
+/** `POST /v1/read`. It changes nothing, but is a POST because a thousand keys do not fit into a URL. */
 const readRoute: Route = {
   method: 'post',
   path: '/v1/read',
@@ -119,7 +119,10 @@ const readRoute: Route = {
   },
 };
 
-/** `POST /v1/check`: a second path for the checks of `/v1/read`, for the same reason as `/v1/transaction`. */
+/**
+ * `POST /v1/check`: a second path for the checks of `/v1/read`. The OpenAPI document describes them only
+ * here: with two kinds of responses at one path, programs with generated types would no longer compile.
+ */
 const checkRoute: Route = {
   method: 'post',
   path: '/v1/check',
@@ -154,7 +157,10 @@ async function check(exchange: HttpExchange, { node }: RouteContext, content: un
   exchange.answer(jsonAnswer(200, { index }, offersOf(exchange, node)));
 }
 
-/** Some proxies damage a body of known length whose answer has begun. Such a body gains nothing from lines. */
+/**
+ * Serves an NDJSON request of reads. A body with Content-Length is refused: some proxies damage it once its
+ * response has begun, and it gains nothing from lines.
+ */
 function readLines(exchange: HttpExchange, { node, readBytes }: RouteContext): Promise<void> {
   const pairs = pairsOf(node);
   if (exchange.incoming.headers['content-length'] !== undefined)

@@ -27,7 +27,7 @@ export const liveRoute: Route = {
   },
 };
 
-/** @param info null: the node did not return it */
+/** Whether a node responds, and its disk does not hang. @param info null if the node did not return it */
 export function isLive(info: NodeInfo | null): boolean {
   return info !== null && info.diskHangs !== true;
 }
@@ -73,7 +73,10 @@ async function readiness(node: RouteContext['node']): Promise<{ checks: Check[];
   return { checks: readyChecks(info, members), problem: info?.problem ?? null };
 }
 
-/** It waits for an election, so that a client learns at once when the node serves again. */
+/**
+ * The check of `/readyz?quorum`: a quorum confirms that the node has all logs. It waits for an election, so
+ * that a client learns at once when the node serves again.
+ */
 async function confirmation(node: RouteContext['node']): ReturnType<typeof readiness> {
   const ok = (await inTime(isConfirmed(node.storedLogs))) === true;
   return {
@@ -82,7 +85,10 @@ async function confirmation(node: RouteContext['node']): ReturnType<typeof readi
   };
 }
 
-/** A client sends its next batch to a ready node. After any other, it needs a new connection to get past a balancer. */
+/**
+ * The headers of a response to `/readyz?quorum`. A ready node sends its role, since it gets the client's next
+ * batch. Any other closes the connection, so that a balancer can lead the client to another node.
+ */
 function headersForClient(node: RouteContext['node'], isReady: boolean): Record<string, string> {
   return isReady ? roleHeader(node) : { connection: 'close' };
 }

@@ -120,14 +120,17 @@ export const logRoute: Route = {
 interface PageRequest {
   readonly from: number;
   readonly limit: number;
-  /** Seconds. */
+  /** How long to wait for the first log, in seconds. */
   readonly wait: number;
   /** Index of a log that the reader says it has seen; 0: none. */
   readonly seen: number;
   readonly keys: KeyOptions;
 }
 
-/** With keep-alives, the head leaves at once, with the status 200. Empty lines follow, and then the page or the problem. */
+/**
+ * Serves a page with `wait`. With keep-alives, the head leaves at once, with the status 200. Empty lines
+ * follow, and then the page or the problem.
+ */
 async function longPoll(exchange: HttpExchange, context: RouteContext, request: PageRequest): Promise<void> {
   const { incoming, outgoing } = exchange;
   const sendLine = (): void => {
@@ -210,8 +213,8 @@ async function committed(
   incoming.socket.setTimeout(HTTP_IDLE_MS + 1000 * seconds);
   const end = (): void => void logs.return();
   const timer = setTimeout(end, 1000 * seconds);
-  // With HTTP/1.0, only the answer itself can show whether the client is gone. So the wait ends early for a client that
-  // may be.
+  // With HTTP/1.0, only the answer itself can show whether the client is gone. So the wait ends early for a
+  // client that has closed its half of the connection.
   if (exchange.isHttp10) exchange.onProbe = end;
   try {
     const first = await logs.next();

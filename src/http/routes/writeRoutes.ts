@@ -84,7 +84,7 @@ export const WRITE_HEADERS = {
     'for a put or a delete: the identity (see /v1/info) of the cluster that Mokka-If-Index is of; any other answers POSITION_FOREIGN',
 };
 
-/** The answer of {@link appendOne}. */
+/** The OpenAPI description of the response of {@link appendOne}. */
 export const STORED = {
   description:
     'The log is committed. With Prefer: return=minimal the entry has no `log`, as in /openapi.json?return=minimal',
@@ -115,7 +115,8 @@ export const appendRoute: Route = {
     200: {
       description: 'With NDJSON: one result per line, in order. A single log sent as JSON gets 201 instead',
       headers: APPEND_HEADERS,
-      // openapi-fetch needs some JSON type for each status of success. Otherwise that of 201 is of no use.
+      // openapi-fetch needs some JSON type for each status of success. Otherwise programs cannot use the type
+      // of the 201 response.
       content: { [NDJSON_TYPE]: answerLineSchema, [JSON_TYPE]: entrySchema },
       minimalContent: { [NDJSON_TYPE]: minimalLineSchema, [JSON_TYPE]: minimalEntrySchema },
     },
@@ -174,7 +175,11 @@ export const trimRoute: Route = {
   },
 };
 
-/** @param transacts whether a parsed body is read as a transaction */
+/**
+ * Serves an append, a transaction, or NDJSON lines of them.
+ *
+ * @param transacts whether a parsed body is read as a transaction
+ */
 async function write(
   exchange: HttpExchange,
   context: RouteContext,
@@ -208,7 +213,7 @@ async function transact(
 }
 
 /**
- * Appends the one log of a request, with the name and the condition in its headers.
+ * Appends the one log of a request, with the id and the condition in its headers.
  *
  * @param needsPair whether the log is a put that must not create its pair
  */
@@ -252,7 +257,10 @@ function minimalEntry({ index, term, hash, createdAt }: LogEntry): object {
   return { index, term, hash, createdAt };
 }
 
-/** A parameter such as `ifIndex` would be ignored. Or it is the rest of a key with a question mark. */
+/**
+ * Refuses any query. A parameter such as `ifIndex` would be ignored, or the query is really the rest of a key
+ * with a question mark.
+ */
 function refuseQuery(query: HttpExchange['query'], message: string): void {
   if (Object.keys(query).length > 0) throw new StatusError(400, 'BAD_ARGUMENT', message);
 }
@@ -263,7 +271,7 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
   const headers = withoutRepeats(exchange.incoming);
   const allowed = preferences.ordered ? SHARED_HEADERS : [];
   const found = PUSH_HEADERS.find((name) => headers[name] !== undefined && !allowed.includes(name));
-  // Such a header could be meant for one line only.
+  // A header with an id or a condition could be meant for one line only.
   if (found !== undefined)
     throw new StatusError(
       400,
