@@ -4,6 +4,8 @@ import type {
   LogPage as ClientPage,
   MemberProgram,
   NodeInfo,
+  NodePair as Pair,
+  PairPage,
   Trimmed,
 } from './client/contract';
 import type { Receipts } from './entry/Receipts';
@@ -18,6 +20,8 @@ export type {
   MemberProgram,
   Membership,
   NodeInfo,
+  NodePair as Pair,
+  PairPage,
   PeerInfo,
   Trimmed,
 } from './client/contract';
@@ -358,18 +362,6 @@ export interface StoredLogs {
   takePlace(): () => void;
 }
 
-/** A key with the value of its last put. */
-export interface Pair {
-  readonly key: string;
-  readonly value: string;
-  /** The index of the pair's last put. That log may be trimmed. */
-  readonly index: number;
-  /** When the leader made the pair's last put, ms since 1970. */
-  readonly createdAt: number;
-  /** The TTL that the put gave the pair, ms. Missing if the pair does not expire. */
-  readonly ttlMs?: number;
-}
-
 /** A request to restart the TTLs of some pairs. */
 export interface Renewal {
   /** The pairs to renew; at most 1000. */
@@ -407,16 +399,6 @@ export interface PairPageOptions {
   readonly after?: string | undefined;
   /** The most pairs to return, 1 to 1000; 1000 by default. */
   readonly limit?: number | undefined;
-}
-
-/** Some pairs, sorted by the UTF-8 bytes of their keys. */
-export interface PairPage {
-  /** At most `limit` pairs and 1 MiB of keys and values, but at least one pair if there is one. */
-  readonly pairs: readonly Pair[];
-  /** Pass this as `after` to get the next pairs; null: there are no more. */
-  readonly next: string | null;
-  /** The page shows the pairs as they were after the log with this index. No log that was committed before the call is later. */
-  readonly index: number;
 }
 
 /** The pairs of some keys. */

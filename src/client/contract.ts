@@ -73,6 +73,28 @@ export interface LogPage {
   readonly identity?: string | null;
 }
 
+/** A key with the value of its last put, as a node returns it. No prefix is removed from the key. */
+export interface NodePair {
+  readonly key: string;
+  readonly value: string;
+  /** The index of the pair's last put. That log may be trimmed. */
+  readonly index: number;
+  /** When the leader made the pair's last put, ms since 1970. */
+  readonly createdAt: number;
+  /** The TTL that the put gave the pair, ms. Missing if the pair does not expire. */
+  readonly ttlMs?: number;
+}
+
+/** Some pairs, sorted by the UTF-8 bytes of their keys. */
+export interface PairPage {
+  /** At most `limit` pairs and 1 MiB of keys and values, but at least one pair if there is one. */
+  readonly pairs: readonly NodePair[];
+  /** Pass this as `after` to get the next pairs; null: there are no more. */
+  readonly next: string | null;
+  /** The page shows the pairs as they were after the log with this index. No log that was committed before the call is later. */
+  readonly index: number;
+}
+
 /** The result of a trim. */
 export interface Trimmed {
   /** Index of the last trimmed log: the log begins after it. */

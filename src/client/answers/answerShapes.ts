@@ -1,6 +1,14 @@
 /** The shapes of a node's answers. A field that release 0.2.0 does not send must be optional. */
-import type { LogEntry, LogHistory, LogPage, NodeInfo, PeerInfo, Trimmed } from '../contract';
-import type { Pair } from '../pairContract';
+import type {
+  LogEntry,
+  LogHistory,
+  LogPage,
+  NodeInfo,
+  NodePair,
+  PairPage,
+  PeerInfo,
+  Trimmed,
+} from '../contract';
 import {
   either,
   flag,
@@ -21,23 +29,11 @@ export type AppendResult = Omit<LogEntry, 'log'> & Partial<Pick<LogEntry, 'log'>
 /** A page of logs as a node sends it. A full page may lack `upToDate`. */
 export type PageAnswer = Pick<LogPage, 'logs' | 'next'> & Partial<Pick<LogPage, 'upToDate'>>;
 
-/** A pair as a node sends it, with its whole key. */
-export interface PairAnswer extends Pair {
-  readonly createdAt: number;
-}
-
-/** Some pairs, as they were after the log with this index. `next` is the `after` of the next page. */
-export interface PairPageAnswer {
-  readonly pairs: readonly PairAnswer[];
-  readonly next: string | null;
-  readonly index: number;
-}
-
 /**
  * The response to a batch of gets: a pair, null or an error for each key. It may cover only the first keys.
  */
 interface PairResultsAnswer {
-  readonly results: readonly (PairAnswer | null | { readonly error: object })[];
+  readonly results: readonly (NodePair | null | { readonly error: object })[];
   readonly index: number;
 }
 
@@ -85,15 +81,16 @@ export const isHistory = objectOf<LogHistory>(
   ['logs', 'next'],
 );
 
-const isPair = objectOf<PairAnswer>(
+const isPair = objectOf<NodePair>(
   { key: text, value: text, index: whole, createdAt: number, ttlMs: optional(whole) },
   ['key', 'value', 'index'],
 );
 
-export const isPairPage = objectOf<PairPageAnswer>(
-  { pairs: listOf(isPair), next: nullable(text), index: whole },
-  ['pairs', 'next', 'index'],
-);
+export const isPairPage = objectOf<PairPage>({ pairs: listOf(isPair), next: nullable(text), index: whole }, [
+  'pairs',
+  'next',
+  'index',
+]);
 
 const isRefusedKey = objectOf<{ error: object }>({ error: objectOf<object>({}) }, ['error']);
 

@@ -1,5 +1,4 @@
 import { unreachable, type NodeAnswer } from '../answers/answers';
-import type { PairAnswer } from '../answers/answerShapes';
 import { explainPairRefusal } from '../answers/explainRefusals';
 import { checkKey, msOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
@@ -12,7 +11,7 @@ import {
   CLIENT_GETS_ALONE_MIN,
   CLIENT_WAITING_MAX,
 } from '../clientLimits';
-import type { RequestOptions } from '../contract';
+import type { NodePair, RequestOptions } from '../contract';
 import { finalError } from '../nodes/Deadline';
 import { WaitingCalls, type TimeLimit, type WaitingCall } from '../WaitingCalls';
 import { ENDED } from '../waits';
@@ -24,7 +23,7 @@ interface Get extends WaitingCall {
   readonly key: string;
   /** The batch that carries this get; null while it waits for one. */
   batch: Batch | null;
-  readonly resolve: (pair: PairAnswer | null, asOf: AsOf) => void;
+  readonly resolve: (pair: NodePair | null, asOf: AsOf) => void;
   readonly reject: (reason: unknown) => void;
 }
 
@@ -70,7 +69,7 @@ export class GetQueue {
    *
    * @throws RequestError; the signal's reason.
    */
-  get(key: string, { deadline = this.calls.deadline, signal }: RequestOptions): Promise<PairAnswer | null> {
+  get(key: string, { deadline = this.calls.deadline, signal }: RequestOptions): Promise<NodePair | null> {
     return new Promise((resolve, reject) => {
       checkKey(key);
       const endsAt = performance.now() + msOf(deadline);
@@ -128,7 +127,7 @@ export class GetQueue {
     const { key, resolve, reject } = get;
     this.end(get);
     if (this.aloneLeft > 0) this.aloneLeft--;
-    const read = (answer: NodeAnswer): [PairAnswer | null, AsOf] => {
+    const read = (answer: NodeAnswer): [NodePair | null, AsOf] => {
       this.sender.answered(answer);
       return pairIn(answer, key);
     };

@@ -1,9 +1,9 @@
 import { contentOf, noAnswer } from '../answers/answers';
-import { isPairPage, type PairPageAnswer } from '../answers/answerShapes';
+import { isPairPage } from '../answers/answerShapes';
 import { explainPairRefusal } from '../answers/explainRefusals';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
-import type { KeyOptions, RequestOptions } from '../contract';
+import type { KeyOptions, PairPage, RequestOptions } from '../contract';
 import { KeyFilter } from '../reads/KeyFilter';
 import { LogPages } from '../reads/LogPages';
 import { PAGE_LOGS_MAX } from '../sharedLimits';
@@ -30,7 +30,7 @@ export class PairPages {
    * @param after the `next` of the last page; null for the first one
    * @throws RequestError; the signal's reason.
    */
-  async read(after: string | null = null, limit = PAGE_LOGS_MAX): Promise<PairPageAnswer> {
+  async read(after: string | null = null, limit = PAGE_LOGS_MAX): Promise<PairPage> {
     const { filter } = this;
     const path = `/v1/kv?limit=${limit}${filter.query}${after === null ? '' : `&after=${encodeURIComponent(after)}`}`;
     try {

@@ -1,12 +1,13 @@
 /** The requests that get pairs by their keys, and their answers. */
 import { contentOf, identityIn, noAnswer, reportedError, type NodeAnswer } from '../answers/answers';
-import { isPairPage, isPairResults, type PairAnswer } from '../answers/answerShapes';
+import { isPairPage, isPairResults } from '../answers/answerShapes';
 import type { RequestError } from '../clientErrors';
+import type { NodePair } from '../contract';
 import type { RequestContent } from '../nodes/NodeRequests';
 import { PAGE_LOGS_MAX } from '../sharedLimits';
 
 /** The pair of a key, null if it has none, or why a node refuses the key. */
-export type KeyResult = PairAnswer | null | RequestError;
+export type KeyResult = NodePair | null | RequestError;
 
 /**
  * The moment of a read: after the log with this index, in this cluster. `identity` is null if the node has
@@ -39,7 +40,7 @@ export function requestForKey(key: string): RequestContent {
 }
 
 /** Reads the answer to {@link requestForKey}. @throws RequestError or Fault */
-export function pairIn(answer: NodeAnswer, key: string): [PairAnswer | null, AsOf] {
+export function pairIn(answer: NodeAnswer, key: string): [NodePair | null, AsOf] {
   const { pairs, next, index } = contentOf(answer, isPairPage);
   // A proxy may have dropped the query.
   if (pairs.some((pair) => pair.key !== key) || (next !== null && pairs.length === 0)) throw noAnswer(answer);

@@ -1,10 +1,10 @@
 import { contentOf, identityIn, refusalOf, type NodeAnswer } from '../answers/answers';
-import { isCheckResult, isEntry, type PairAnswer } from '../answers/answerShapes';
+import { isCheckResult, isEntry } from '../answers/answerShapes';
 import { explainTransactionRefusal, withoutTransactions } from '../answers/explainRefusals';
 import { keyPathOf, wholeNumberIn } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError, TrimmedError } from '../clientErrors';
-import type { LogEntry } from '../contract';
+import type { LogEntry, NodePair } from '../contract';
 import type { GetQueue } from '../pairs/GetQueue';
 import type { AsOf } from '../pairs/pairRequests';
 import type { TimeLimit } from '../WaitingCalls';
@@ -42,10 +42,10 @@ export class TransactionReads {
     private readonly limit: TimeLimit,
   ) {}
 
-  pair(key: string): Promise<Read<PairAnswer | null>> {
+  pair(key: string): Promise<Read<NodePair | null>> {
     return new Promise((resolve, reject) => {
       // `ifIndex: 0` would hold again after a put and a delete. A refusal could then never be final.
-      const got = (found: PairAnswer | null, asOf: AsOf): void =>
+      const got = (found: NodePair | null, asOf: AsOf): void =>
         resolve({
           found,
           condition: found === null ? { key, ifNoLogAfter: asOf.index } : { key, ifIndex: found.index },
