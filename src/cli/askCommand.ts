@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type Logger from 'bunyan';
 import type { CommandContext } from './commands/Command';
+import { localTarget } from './commands/CommandTarget';
 import { PipePrompt } from './lines/PipePrompt';
 import type { Prompt } from './lines/Prompt';
 import { fitColumns, paint, terminalWidth, wrap } from './render/render';
@@ -35,7 +36,13 @@ export async function askCommand(
     ),
   );
   const color = (process.env['NO_COLOR'] ?? '') === '' && stdout.hasColors();
-  const prompt = new TerminalPrompt(context, { input: stdin, output: stdout, history, color, unexpected });
+  const prompt = new TerminalPrompt(localTarget(context), {
+    input: stdin,
+    output: stdout,
+    history,
+    color,
+    unexpected,
+  });
   if (stderr.stream.isTTY)
     stderr.writeAbove = (text) => prompt.writeAbove(stderr.stream, wrap(text, terminalWidth(stdout)));
   const endWatch = watchCatchUp(context.node, (line) =>

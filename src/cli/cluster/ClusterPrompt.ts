@@ -4,7 +4,7 @@ import { escapeControls } from '../../text/escapeControls';
 import type { NodeInfo } from '../../api';
 import { makeDirectory } from '../../storage/directory/durableFile';
 import { asStoreFailed } from '../../storage/storeErrors';
-import { clusterCommands, nodeInUse, type ClusterControl } from './clusterCommands';
+import { clusterCommands, clusterTarget, type ClusterControl } from './clusterCommands';
 import { ClusterWatch } from './ClusterWatch';
 import type { PromptEnd } from '../lines/Prompt';
 import { PromptHistory } from '../terminal/PromptHistory';
@@ -57,13 +57,11 @@ export class ClusterPrompt {
       // A terminal that cannot move the cursor gets no status line.
       if (env['TERM'] !== 'dumb') this.prompt.showStatus((style) => renderClusterState(state, style));
     });
-    const context = {
-      node: nodeInUse(() => this.node(this.inUse)),
-      commands: clusterCommands({ ...control, use: (node) => (this.inUse = node) }),
-    };
+    const commands = clusterCommands({ ...control, use: (node) => (this.inUse = node) });
+    const target = clusterTarget(commands, () => this.node(this.inUse));
     const currentInfo = (): NodeInfo | null => this.watch.infoOf(this.inUse);
     const environment = { input: stdin, output: stdout, history, color, unexpected, currentInfo };
-    this.prompt = new TerminalPrompt(context, environment);
+    this.prompt = new TerminalPrompt(target, environment);
     this.ended = this.prompt.ended;
     if (stderr.stream.isTTY)
       stderr.writeAbove = (text) => this.prompt.writeAbove(stderr.stream, wrap(text, terminalWidth(stdout)));

@@ -1,25 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RequestError } from '../../errors';
-import { PAGE_LOGS_MAX, NODE_START_MS_MAX } from '../../limits';
-import type {
-  ClusterNode,
-  Db,
-  LogHistory,
-  PushApi,
-  MemberStatus,
-  NodeInfo,
-  PairPage,
-  PairReader,
-  Trimmed,
-} from '../../api';
-import type { LogEntry } from '../../entry/Entry';
+import { NODE_START_MS_MAX } from '../../limits';
+import type { NodeInfo } from '../../api';
 import type { WatchedNode } from './ClusterWatch';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
-import { exactAddLine } from '../commands/addWords';
-import { exactGetLine, exactHistoryLine } from '../commands/keyCommands';
-import { exactPairLine } from '../commands/pairWords';
-import type { CommandTransactions } from '../commands/Command';
-import { exactTransactionLine } from '../commands/transactionWords';
+import type { Effect } from '../commands/Command';
 
 /** Pause between two tries to connect to a node that is starting, ms. */
 const CONNECT_AGAIN_MS = 50;
@@ -39,7 +24,7 @@ export interface NodeLife {
 }
 
 /** A node in another process of this machine, reached through the socket in its data directory. */
-export class SocketNode implements ClusterNode, WatchedNode {
+export class SocketNode implements WatchedNode {
   /**
    * Separate connections. On a single one, the answer to `info` would wait for earlier reads, and these for earlier
    * adds.
@@ -63,54 +48,21 @@ export class SocketNode implements ClusterNode, WatchedNode {
     return this.life.isRunning();
   }
 
-  /** The node picks the nonce of each push. A given nonce is not sent. */
-  readonly logApi: PushApi = {
-    push: async (key, { value }, condition = {}) => {
-      const { kv, ifIndex, identity, ttlMs } = condition;
-      const line =
-        kv === undefined
-          ? exactAddLine({ key, value, condition })
-          : exactPairLine(`kv ${kv}`, { key, value, ifIndex, identity, ttlMs });
-      return (await this.writes.request(line, { writes: true })) as LogEntry;
-    },
-  };
-
-  readonly pairs: PairReader = {
-    get: (key) => this.read(exactPairLine('kv get', { key })),
-    page: async ({ keyPrefix: key = '', ...rest } = {}) =>
-      (await this.reads.request(exactPairLine('kv list', { key, ...rest }))) as PairPage,
-  };
-
-  readonly transactions: CommandTransactions = {
-    transact: async (transaction, options) => {
-      const line = exactTransactionLine(transaction, options);
-      return ((await this.writes.request(line, { writes: true })) as { logs: LogEntry[] }).logs;
-    },
-    check: async (conditions) =>
-      (await this.reads.request(exactTransactionLine({ ...conditions, logs: [] }))) as { index: number },
-  };
-
-  async trim(index: number): Promise<Trimmed> {
-    return (await this.writes.request(`trim ${index} --yes`, { writes: true })) as Trimmed;
+  /**
+   * Sends the line of a command with this effect, and resolves with its result.
+   *
+   * @throws RequestError the node's error; NODE_UNREACHABLE; UNKNOWN_OUTCOME if a write or a trim gets no answer;
+   * BAD_ARGUMENT for a line with LF, which the node would run as two commands.
+   */
+  async send(line: string, effect: Effect): Promise<unknown> {
+    if (line.includes('\n')) throw new RequestError('BAD_ARGUMENT', 'a command must be one line');
+    // The node drops one CR at the end. Without this one, it would drop a CR that ends the value.
+    const sent = `${line}\r`;
+    if (effect === 'write' || effect === 'control') return this.writes.request(sent, { writes: true });
+    return (effect === 'inspect' ? this.polls : this.reads).request(sent);
   }
 
-  getDb(): Db {
-    return {
-      getEntry: () => ({
-        get: (index) => this.read(`get_log ${index}`),
-        latest: (key) => this.read(exactGetLine(key)),
-        history: async (key, { limit = PAGE_LOGS_MAX, before = null } = {}) =>
-          (await this.reads.request(exactHistoryLine({ key, count: limit, before }))) as LogHistory,
-      }),
-      getState: () => ({
-        getInfo: async () => (await this.polls.request('info')) as NodeInfo,
-        getStatus: async () =>
-          ((await this.polls.request('status')) as { members: readonly MemberStatus[] }).members,
-      }),
-    };
-  }
-
-  /** As `getInfo`, but does not wait for a node that is starting. */
+  /** Requests the node's info. Unlike a command, it does not wait for a node that is starting. */
   async pollInfo(): Promise<NodeInfo> {
     return (await this.polls.request('info', { waits: false })) as NodeInfo;
   }
@@ -119,15 +71,6 @@ export class SocketNode implements ClusterNode, WatchedNode {
     this.writes.close();
     this.reads.close();
     this.polls.close();
-  }
-
-  private async read<Found>(line: string): Promise<Found | null> {
-    try {
-      return (await this.reads.request(line)) as Found;
-    } catch (thrown) {
-      if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
-      throw thrown;
-    }
   }
 }
 

@@ -1,7 +1,11 @@
+import type { NodeInfo } from '../../api';
 import { RequestError } from '../../errors';
-import type { Command, CommandNode } from '../commands/Command';
+import { isPromptCommand, type Command, type PromptCommand } from '../commands/Command';
+import type { CommandTarget } from '../commands/CommandTarget';
 import { COMMANDS } from '../commands/CommandTable';
 import { wrap } from '../render/render';
+import type { LogList } from '../render/renderTables';
+import type { SocketNode } from './SocketNode';
 
 /** The operations of a prompt that controls several nodes of this machine. */
 export interface ClusterControl {
@@ -18,16 +22,21 @@ export interface ClusterControl {
 /** A node's commands, and those that choose, kill and start one of several nodes. */
 export function clusterCommands(control: ClusterControl): readonly Command[] {
   const parse = (text: string): number => parseNode(text, control.size);
-  const row = (name: string, summary: string, act: (node: number) => Promise<string> | string): Command =>
+  const row = (
+    name: string,
+    summary: string,
+    act: (node: number) => Promise<string> | string,
+  ): PromptCommand =>
     ({
       name,
       usage: `${name} N`,
       summary,
       effect: 'control',
+      runsInPrompt: true,
       parse,
       run: async (_context, node) => ({ done: await act(node) }),
       render: ({ done }, { columns }) => wrap(done, columns),
-    }) satisfies Command<number, { done: string }>;
+    }) satisfies PromptCommand<number, { done: string }>;
   const own = [
     row('use', 'move this prompt to node N', (node) => {
       control.use(node);
@@ -52,18 +61,20 @@ export function clusterCommands(control: ClusterControl): readonly Command[] {
   ];
 }
 
-/** Forwards each call to the node that is in use at that time. */
-export function nodeInUse(inUse: () => CommandNode): CommandNode {
+/** Sends each line to the node that is in use when the line's turn has come. */
+export function clusterTarget(
+  commands: readonly Command[],
+  inUse: () => Pick<SocketNode, 'send'>,
+): CommandTarget {
   return {
-    trim: (index) => inUse().trim(index),
-    logApi: { push: (key, value, options) => inUse().logApi.push(key, value, options) },
-    get pairs() {
-      return inUse().pairs;
+    commands,
+    prepare: (command, given, text) => () => {
+      if (isPromptCommand(command)) return command.run({ commands }, given);
+      command.checkBeforeSending?.(given);
+      return inUse().send(`${command.name} ${text}`, command.effect);
     },
-    get transactions() {
-      return inUse().transactions;
-    },
-    getDb: () => inUse().getDb(),
+    info: async () => (await inUse().send('info', 'inspect')) as NodeInfo,
+    list: async (from, count) => (await inUse().send(`list ${from} ${count}`, 'read')) as LogList,
   };
 }
 

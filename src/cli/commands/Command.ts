@@ -12,7 +12,7 @@ export interface ClusterStatus {
 }
 
 /** The calls of the command `transaction`. */
-export type CommandTransactions = Pick<NodeTransactions, 'transact' | 'check'>;
+type CommandTransactions = Pick<NodeTransactions, 'transact' | 'check'>;
 
 /** The node on which commands run. */
 export interface CommandNode extends ClusterNode {
@@ -69,6 +69,8 @@ export interface Command<Arguments = unknown, Result = unknown> {
   parse(text: string): Arguments;
   /** The command that runs in its place, if these arguments have another effect. */
   variantFor?(given: Arguments): Command | null;
+  /** Checks the arguments as a node would, before a prompt sends the line to another process. @throws RequestError */
+  checkBeforeSending?(given: Arguments): void;
   /** Runs the command. Resolves with the `result` of the JSON answer. */
   run(context: CommandContext, given: Arguments): Promise<Result>;
   /**
@@ -90,4 +92,14 @@ export interface Command<Arguments = unknown, Result = unknown> {
   warning?(given: Arguments, text: string): string | null;
   /** For a command that a terminal continues by showing new logs: the index of the first one, and their key. */
   follow?(result: Result): { readonly from: number; readonly key: string | undefined };
+}
+
+/** A command that needs no node, such as `help`. A prompt runs it itself, and never sends it to another process. */
+export interface PromptCommand<Arguments = unknown, Result = unknown> extends Command<Arguments, Result> {
+  readonly runsInPrompt: true;
+  run(context: Pick<CommandContext, 'commands'>, given: Arguments): Promise<Result>;
+}
+
+export function isPromptCommand(command: Command): command is PromptCommand {
+  return 'runsInPrompt' in command;
 }

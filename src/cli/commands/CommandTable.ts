@@ -17,7 +17,7 @@ import { exactTail, tail } from './tailCommands';
 import { transaction } from './transactionCommand';
 import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import { nearestName, JoinedCommands, separatorAdvice, isProgram, shellAdvice } from './suggestions';
-import type { ClusterStatus, Command } from './Command';
+import type { ClusterStatus, Command, PromptCommand } from './Command';
 import { wholeNumber } from './wholeNumber';
 
 const addLog: Command<AddWords, LogEntry> = {
@@ -141,23 +141,25 @@ const status: Command<undefined, ClusterStatus> = {
   render: ({ members, level }, style) => renderStatus(members, style, level),
 };
 
-const help: Command<string, HelpResult> = {
+const help: PromptCommand<string, HelpResult> = {
   name: 'help',
   synonyms: ['?'],
   usage: 'help [NAME]',
   summary: 'list the commands, or explain a command or an error code; help errors lists all codes',
   effect: 'inspect',
+  runsInPrompt: true,
   parse: (text) => text.trim(),
   run: ({ commands = COMMANDS }, word) => Promise.resolve(helpOf(word, commands)),
   render: renderHelp,
 };
 
-const exit: Command<undefined, Record<string, never>> = {
+const exit: PromptCommand<undefined, Record<string, never>> = {
   name: 'exit',
   synonyms: ['quit'],
   usage: 'exit',
   summary: 'stop the node, after all earlier commands have finished',
   effect: 'exit',
+  runsInPrompt: true,
   parse: parseNothing,
   run: () => Promise.resolve({}),
   render: () => '',

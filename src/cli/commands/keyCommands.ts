@@ -7,7 +7,7 @@ import { renderEntry } from '../render/render';
 import { renderLogs } from '../render/renderTables';
 import type { Command } from './Command';
 import { entryJson, listJson } from './entryJson';
-import { fromBase64, readKey, toBase64 } from './addWords';
+import { fromBase64, readKey } from './addWords';
 import { wholeNumber } from './wholeNumber';
 
 /** Shows the last log of a key. */
@@ -105,16 +105,6 @@ function parseHistory(text: string): HistoryWords {
 }
 
 const HISTORY_USAGE = 'history KEY [COUNT] [--before INDEX]';
-
-/** A line that reads the last log of exactly this key, whatever characters it contains. */
-export function exactGetLine(key: string): string {
-  return `get_base64 ${toBase64(key)}`;
-}
-
-/** A line that reads some logs of exactly this key. */
-export function exactHistoryLine({ key, count, before }: HistoryWords): string {
-  return `history_base64 ${toBase64(key)} ${count}${before === null ? '' : ` --before ${before}`}`;
-}
 
 /** Parses the text after `get_base64`. @throws RequestError BAD_ARGUMENT */
 function parseExactGet(text: string): string {

@@ -93,17 +93,6 @@ export async function followLogs(
   }
 }
 
-/** Follows the log of a prompt's node, or one key of it. A prompt follows only new logs, so it can read them all. */
-export function sourceOf(node: ClusterNode, key?: string): TailedLog {
-  return {
-    committedIndex: async () => (await node.getDb().getState().getInfo()).committedIndex,
-    list: async (from, count) => {
-      const { logs, next } = await listLogs(node, from, count);
-      return { logs: logs.filter(({ log }) => key === undefined || log.key === key), next };
-    },
-  };
-}
-
 /** The first logs, as many as fit into a list. */
 async function fittingLogs(all: AsyncIterable<LogEntry>): Promise<LogEntry[]> {
   const logs: LogEntry[] = [];

@@ -4,7 +4,12 @@ import { requireTransactions } from '../../http/requests/transactionBody';
 import { renderLogs } from '../render/renderTables';
 import type { Command } from './Command';
 import { listJson } from './entryJson';
-import { parseTransactionLine, TRANSACTION, type TransactionWords } from './transactionWords';
+import {
+  checkTransaction,
+  parseTransactionLine,
+  TRANSACTION,
+  type TransactionWords,
+} from './transactionWords';
 
 const SHARED = {
   name: TRANSACTION,
@@ -13,6 +18,7 @@ const SHARED = {
   details:
     'JSON is {"logs": [{"key": "a", "value": "1", "kv": "put"}], "conditions": [{"key": "a", "ifIndex": 17}]}. Leave out "kv" for a plain log. A put with "ttlMs": 30000 expires. The condition "ifNoLogAfter": 17 requires that the key has no log after this index. Without logs, the conditions are only checked.',
   parse: parseTransactionLine,
+  checkBeforeSending: (given: TransactionWords) => checkTransaction(given.transaction),
 };
 
 /** A transaction without logs. It is a read. */

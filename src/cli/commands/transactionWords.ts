@@ -46,9 +46,14 @@ export function parseTransactionLine(text: string): TransactionWords {
 /** A line with exactly this transaction, whatever characters it contains. @throws RequestError as a node would */
 export function exactTransactionLine(transaction: Transaction, options: TransactionOptions = {}): string {
   // Base64 would replace half a surrogate pair, and a line that is too long would hide its cause.
+  checkTransaction(transaction);
+  return `${TRANSACTION} ${BASE64}${JSON.stringify({ ...withTexts(transaction, toBase64), ...options })}`;
+}
+
+/** Checks the keys, values and sizes of a transaction. @throws RequestError as a node would */
+export function checkTransaction(transaction: Transaction): void {
   if (transaction.logs.length > 0) encodeTransaction(NO_PUSH, transaction);
   else encodeConditions(transaction.conditions);
-  return `${TRANSACTION} ${BASE64}${JSON.stringify({ ...withTexts(transaction, toBase64), ...options })}`;
 }
 
 /** Converts each key and value. */

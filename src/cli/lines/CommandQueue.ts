@@ -3,7 +3,8 @@ import { COMMANDS_IN_FLIGHT_MAX, READ_BYTES_RESERVED } from '../../limits/prompt
 import type { InputLine } from '../../text/LineReader';
 import { Deque } from '../../collections/Deque';
 import { type BudgetPart, CommandLoad } from '../answers/CommandLoad';
-import type { Command, CommandContext, Effect } from '../commands/Command';
+import type { Command, Effect } from '../commands/Command';
+import type { CommandTarget } from '../commands/CommandTarget';
 import { findCommand, parseArguments, shownName, splitLine, type SplitLine } from '../commands/CommandTable';
 
 /** The answer to one line. `command` is null when the line contains no known command. */
@@ -33,7 +34,7 @@ export interface QueueEnvironment {
 /** A valid command of a line. */
 interface Task {
   readonly command: Command;
-  readonly given: unknown;
+  readonly run: () => Promise<unknown>;
   /** The characters of its arguments. */
   readonly length: number;
   /** See {@link Command.warning}. */
@@ -80,10 +81,10 @@ export class CommandQueue {
   private exiting = false;
 
   constructor(
-    private readonly context: CommandContext,
+    private readonly target: CommandTarget,
     private readonly environment: QueueEnvironment,
   ) {
-    this.load = context.load ?? new CommandLoad();
+    this.load = target.load ?? new CommandLoad();
     this.budget = this.load.budget.open(() => environment.progress());
   }
 
@@ -133,7 +134,7 @@ export class CommandQueue {
     let command: Command | null = null;
     let given: unknown;
     try {
-      command = findCommand(name, this.context.commands);
+      command = findCommand(name, this.target.commands);
       given = parseArguments(command, text);
       command = command.variantFor?.(given) ?? command;
     } catch (thrown) {
@@ -142,7 +143,8 @@ export class CommandQueue {
     }
     const { effect } = command;
     const warning = command.warning?.(given, text) ?? null;
-    const line = new Line(name, { command, given, length: text.length, warning });
+    const run = this.target.prepare(command, given, text);
+    const line = new Line(name, { command, run, length: text.length, warning });
     if (effect === 'exit') this.exiting = true;
     this.unstarted++;
     const first = this.lines.length === 0;
@@ -197,17 +199,17 @@ export class CommandQueue {
   }
 
   /** This is no async function, because its promises would cost more than the rest. */
-  private run(line: Line, { command, given, warning }: Task): void {
+  private run(line: Line, { command, run, warning }: Task): void {
     const { name } = line;
-    this.resultOf(command, given).then(
+    this.resultOf(run).then(
       (result) => this.end(line, { name, command, result, warning }),
       (thrown: unknown) => this.end(line, { name, command, error: this.requestError(thrown) }),
     );
   }
 
-  private resultOf(command: Command, given: unknown): Promise<unknown> {
+  private resultOf(run: Task['run']): Promise<unknown> {
     try {
-      return command.run(this.context, given);
+      return run();
     } catch (thrown) {
       return Promise.reject(toError(thrown));
     }

@@ -7,6 +7,7 @@ import { AnswerWriter, piecesOf, type TextPieces } from '../answers/AnswerWriter
 import { CommandLoad, type PromptTurns } from '../answers/CommandLoad';
 import type { CommandContext } from '../commands/Command';
 import { JOINED } from '../commands/CommandTable';
+import { localTarget } from '../commands/CommandTarget';
 import { ONLY_CR } from '../commands/suggestions';
 import { CommandQueue, type CommandAnswer } from './CommandQueue';
 import type { Prompt, PromptEnd } from './Prompt';
@@ -56,15 +57,12 @@ export class PipePrompt implements Prompt {
       onDrain: () => this.pumpSoon(),
       onClosed: () => this.takeNoMore('output-closed'),
     });
-    this.queue = new CommandQueue(
-      { ...context, load },
-      {
-        deliver: (answer) => this.writer.write(answerJson(answer)),
-        mayDeliver: () => this.writer.isWritable,
-        progress: () => this.pumpSoon(),
-        unexpected,
-      },
-    );
+    this.queue = new CommandQueue(localTarget({ ...context, load }), {
+      deliver: (answer) => this.writer.write(answerJson(answer)),
+      mayDeliver: () => this.writer.isWritable,
+      progress: () => this.pumpSoon(),
+      unexpected,
+    });
     input.on('data', (chunk: Buffer) => {
       this.reader.push(chunk);
       this.pump();

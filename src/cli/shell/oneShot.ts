@@ -8,7 +8,7 @@ import { stdoutJson } from '../process/stdoutJson';
 import { requireOwnStdin } from '../remote/remoteCluster';
 import type { CommandHelp, HelpResult } from '../render/render';
 import { renderLogs } from '../render/renderTables';
-import { endedWait, reportWhyWaiting } from '../commands/InterruptibleNode';
+import { endedWait, reportWhyWaiting } from '../commands/WaitingWrites';
 import {
   exactAddLine,
   isConditionalAdd,

@@ -1,22 +1,22 @@
 import { clearScreenDown, createInterface, moveCursor, type Interface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import type { ClusterNode, NodeInfo } from '../../api';
+import type { NodeInfo } from '../../api';
 import { LINE_BYTES_MAX } from '../../limits';
 import { waitAtMost } from '../../system/waitAtMost';
 import { RequestError, toError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import type { LogEntry } from '../../entry/Entry';
 import { CommandQueue, type CommandAnswer } from '../lines/CommandQueue';
-import type { CommandContext } from '../commands/Command';
+import { sourceOf, type CommandTarget } from '../commands/CommandTarget';
 import { complete, RecentKeys } from './completion';
-import { followLogs, sourceOf } from '../commands/logLists';
+import { followLogs } from '../commands/logLists';
 import { keyWarning } from './quotedKey';
 import { RefusedLine, type InputLine } from '../../text/LineReader';
 import type { Prompt, PromptEnd } from '../lines/Prompt';
 import type { PromptHistory } from './PromptHistory';
 import { paint, renderError, SHORTENED, wrap, type Style } from '../render/render';
 import { renderLogs } from '../render/renderTables';
-import { InterruptibleNode } from '../commands/InterruptibleNode';
+import { WaitingWrites } from '../commands/WaitingWrites';
 import { interceptKeys, repairPaste, rowsAboveCursor, rowsBelowCursor, type Key } from './readlineInternals';
 import { StatusTerminal, type CursorPosition, type TerminalOutput } from './StatusTerminal';
 
@@ -71,8 +71,8 @@ export class TerminalPrompt implements Prompt {
   private readonly environment: TerminalEnvironment;
   private readonly terminal: StatusTerminal;
   private readonly interface: Interface;
-  private readonly node: ClusterNode;
-  private readonly adds: InterruptibleNode;
+  private readonly target: CommandTarget;
+  private readonly writes: WaitingWrites;
   private readonly queue: CommandQueue;
   private readonly keys = new RecentKeys();
   /** Typed lines that the queue cannot take yet, as after pasting many lines. */
@@ -84,14 +84,17 @@ export class TerminalPrompt implements Prompt {
   private leader: string | null = null;
   private state: State = { is: 'typing' };
 
-  constructor(context: CommandContext, environment: TerminalEnvironment) {
+  constructor(target: CommandTarget, environment: TerminalEnvironment) {
     this.ended = new Promise((resolve) => (this.resolveEnded = resolve));
     this.environment = environment;
-    this.node = context.node;
-    const notify = (text: string): void => this.notify(text);
-    this.adds = new InterruptibleNode(context.node, () => this.info(), notify);
+    this.target = target;
+    this.writes = new WaitingWrites(target.info, (text) => this.notify(text));
+    const prepare: CommandTarget['prepare'] = (command, given, text) => {
+      const run = target.prepare(command, given, text);
+      return command.effect === 'write' ? () => this.writes.wait(run()) : run;
+    };
     this.queue = new CommandQueue(
-      { ...context, node: this.adds },
+      { ...target, prepare },
       {
         deliver: (answer) => this.show(answer),
         progress: () => this.pump(),
@@ -108,7 +111,7 @@ export class TerminalPrompt implements Prompt {
       prompt: PROMPT,
       history,
       removeHistoryDuplicates: true,
-      completer: (line: string) => complete(line, this.keys, context.commands),
+      completer: (line: string) => complete(line, this.keys, target.commands),
     });
     interceptKeys(this.interface, (key) => this.endsFollowing(key));
     this.listen();
@@ -222,7 +225,7 @@ export class TerminalPrompt implements Prompt {
     this.notify('new logs appear here as they arrive; press any key to stop');
     const show = (logs: readonly LogEntry[]): void => this.write(renderLogs(logs, this.style));
     try {
-      await followLogs(sourceOf(this.node, key), from, show, following.end.signal);
+      await followLogs(sourceOf(this.target, key), from, show, following.end.signal);
     } catch (thrown) {
       this.notify(escapeControls(`no more logs are shown: ${toError(thrown).message}`));
     }
@@ -242,7 +245,7 @@ export class TerminalPrompt implements Prompt {
 
   private interrupt(): void {
     // A Ctrl-C that ends a wait does nothing else.
-    if (this.adds.interrupt()) return;
+    if (this.writes.interrupt()) return;
     if (this.state.is === 'interrupted') {
       this.takeNoMore();
       return;
@@ -319,14 +322,10 @@ export class TerminalPrompt implements Prompt {
   private async currentInfo(): Promise<NodeInfo | null> {
     if (this.environment.currentInfo !== undefined) return this.environment.currentInfo();
     try {
-      return await this.info();
+      return await this.target.info();
     } catch {
       return null;
     }
-  }
-
-  private info(): Promise<NodeInfo> {
-    return this.node.getDb().getState().getInfo();
   }
 
   private get style(): Style {

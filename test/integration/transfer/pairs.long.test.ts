@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startNode, type EmbeddedNode } from '../../../src';
-import { nodeInUse } from '../../../src/cli/cluster/clusterCommands';
+import { clusterTarget } from '../../../src/cli/cluster/clusterCommands';
 import { SocketNode } from '../../../src/cli/cluster/SocketNode';
 import { toBase64 } from '../../../src/cli/commands/addWords';
-import { InterruptibleNode } from '../../../src/cli/commands/InterruptibleNode';
+import type { Command } from '../../../src/cli/commands/Command';
 import { kvDelete, kvGet, kvList, kvPut } from '../../../src/cli/commands/pairCommands';
 import { NodeClient } from '../../../src/cli/local/NodeClient';
 import type { Progress } from '../../../src/cli/transfer/ProgressFile';
@@ -140,21 +140,17 @@ test('a piped get sees the lines before it, and none after it', async () => {
 
 test('the prompt of npm start passes pairs and conditions on to its node', async () => {
   const socket = new SocketNode(cluster.directory, { isRunning: () => true, isServing: () => true });
-  const context = {
-    node: new InterruptibleNode(
-      nodeInUse(() => socket),
-      () => socket.pollInfo(),
-      () => undefined,
-    ),
-  };
+  const target = clusterTarget([], () => socket);
   const pair = { key: '\n"', value: '' };
-  await kvPut.run(context, pair);
-  expect(await kvList.run(context, pair)).toMatchObject({ pairs: [pair] });
-  await expect(kvDelete.run(context, { ...pair, ifIndex: 1 })).rejects.toMatchObject({
-    code: 'CONDITION_FAILED',
-  });
-  await kvDelete.run(context, pair);
-  await expect(kvGet.run(context, pair)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  const type = (command: Command, options = '') => {
+    const text = `${options} --base64 ${toBase64(pair.key)}`;
+    return target.prepare(command, command.parse(text), text)();
+  };
+  await type(kvPut, '--empty');
+  expect(await type(kvList)).toMatchObject({ pairs: [pair] });
+  await expect(type(kvDelete, '--if-index 1')).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
+  await type(kvDelete);
+  await expect(type(kvGet)).rejects.toMatchObject({ code: 'NOT_FOUND' });
   socket.close();
 });
 

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { CommandSocket } from '../../../../src/cli/socket/CommandSocket';
 import { SocketNode } from '../../../../src/cli/cluster/SocketNode';
+import { exactAddLine, toBase64 } from '../../../../src/cli/commands/addWords';
 import { until } from '../../../support/until';
 import { KEYS } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
@@ -35,14 +36,15 @@ async function start(): Promise<void> {
   socket = await CommandSocket.open(directory, { node }, () => undefined);
 }
 
-const state = () => remote.getDb().getState();
+const add = (value = 'value') => remote.send(`add_log key ${value}`, 'write');
+const read = (line: string) => remote.send(line, 'read');
 
 /** Each command, typed at once. */
 const sendAll = (): readonly Promise<unknown>[] => [
-  state().getInfo(),
-  state().getStatus(),
-  remote.getDb().getEntry().get(1),
-  remote.logApi.push('key', { value: 'value' }),
+  remote.send('info', 'inspect'),
+  remote.send('status', 'inspect'),
+  read('list 1 1'),
+  add(),
 ];
 
 async function expectAllFail(requests: readonly Promise<unknown>[], message: string): Promise<void> {
@@ -50,24 +52,34 @@ async function expectAllFail(requests: readonly Promise<unknown>[], message: str
   expect(await Promise.allSettled(requests)).toMatchObject(requests.map(() => failure));
 }
 
-test('push passes its condition on to the node', async () => {
+test('an add passes its condition on to the node', async () => {
   await start();
   const conditions = [{}, { ifLast: 0 }, { ifLast: 41 }, { ifKeyLast: 0 }, { ifKeyLast: 41 }];
-  for (const condition of conditions) await remote.logApi.push('key', { value: 'value' }, condition);
+  for (const name of ['add_log', 'add_log_if 0', 'add_log_if 41', 'add_log_if_key 0', 'add_log_if_key 41'])
+    await remote.send(`${name} key value`, 'write');
   expect(node.options).toEqual(conditions);
 });
 
-test('latest and history return the logs of a key with any characters', async () => {
+test('get and history return the logs of a key with any characters', async () => {
   await start();
-  const entries = remote.getDb().getEntry();
-  for (const key of KEYS) for (const value of ['1', '2', '3']) await remote.logApi.push(key, { value });
+  for (const key of KEYS)
+    for (const value of ['1', '2', '3'])
+      await remote.send(exactAddLine({ key, value, condition: {} }), 'write');
   for (const [at, key] of KEYS.entries()) {
-    expect(await entries.latest(key)).toMatchObject({ index: 3 * at + 3, log: { key } });
-    const { logs, next } = await entries.history(key, { limit: 1, before: 3 * at + 3 });
-    expect([logs.map(({ index }) => index), next]).toEqual([[3 * at + 2], 3 * at + 2]);
+    expect(await read(`get_base64 ${toBase64(key)}`)).toMatchObject({ index: 3 * at + 3, log: { key } });
+    expect(await read(`history_base64 ${toBase64(key)} 1 --before ${3 * at + 3}`)).toMatchObject({
+      logs: [{ index: 3 * at + 2 }],
+      next: 3 * at + 2,
+    });
   }
-  expect(await entries.latest('none')).toBeNull();
-  expect(await entries.history('none')).toEqual({ logs: [], next: null });
+  await expect(read('get none')).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  expect(await read('history none')).toEqual({ logs: [], next: null });
+});
+
+test('a line with LF is refused, and a value keeps its CRs', async () => {
+  await start();
+  await expect(add('1\ninfo')).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
+  expect(await add('1\rinfo\r')).toMatchObject({ index: 1, log: { value: { value: '1\rinfo\r' } } });
 });
 
 test('commands wait for a node that starts', async () => {
@@ -100,7 +112,7 @@ test('commands fail at once when the node ends during its start, or does not run
 
 test('pollInfo fails at once while the node starts, whereas a command waits', async () => {
   const poll = expect(remote.pollInfo()).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
-  const command = state().getInfo();
+  const command = remote.send('info', 'inspect');
   expect(await Promise.race([poll.then(() => 'the poll'), command.then(() => 'the command')])).toBe(
     'the poll',
   );
@@ -113,11 +125,7 @@ test('polls and reads do not wait for an earlier push', async () => {
   const node = new FakeNode();
   socket = await CommandSocket.open(directory, { node }, () => undefined);
   node.hold();
-  const requests = [
-    remote.logApi.push('key', { value: 'value' }),
-    remote.getDb().getEntry().get(1),
-    remote.pollInfo(),
-  ];
+  const requests = [add(), read('list 1 1'), remote.pollInfo()];
   await until(30_000, 'all three are at work', () => (node.waiting === 3 ? true : undefined));
   node.release();
   await Promise.all(requests);

@@ -1,11 +1,14 @@
-import { clusterCommands, nodeInUse, type ClusterControl } from '../../../../src/cli/cluster/clusterCommands';
+import {
+  clusterCommands,
+  clusterTarget,
+  type ClusterControl,
+} from '../../../../src/cli/cluster/clusterCommands';
 import { COMMANDS, findCommand } from '../../../../src/cli/commands/CommandTable';
-import { FakeNode } from '../FakeNode';
+import { KEY_BYTES_MAX } from '../../../../src/limits';
 
 class Control implements ClusterControl {
   readonly size = 3;
   readonly running = new Set([0, 1, 2]);
-  readonly nodes = [new FakeNode(), new FakeNode(), new FakeNode()];
   inUse = 0;
   use(node: number): void {
     this.inUse = node;
@@ -24,19 +27,37 @@ class Control implements ClusterControl {
 
 const control = new Control();
 const commands = clusterCommands(control);
-const inUse = nodeInUse(() => control.nodes[control.inUse] ?? new FakeNode());
-const context = { node: inUse, commands };
+const sent: unknown[] = [];
+const target = clusterTarget(commands, () => ({
+  send: (line, effect) => Promise.resolve(sent.push([control.inUse, line, effect])),
+}));
 
-async function run(name: string, text = ''): Promise<unknown> {
+beforeEach(() => {
+  sent.length = 0;
+});
+
+function prepare(name: string, text: string): () => Promise<unknown> {
   const command = findCommand(name, commands);
-  return command.run(context, command.parse(text));
+  return target.prepare(command, command.parse(text), text);
 }
 
-test('a node’s commands go to the node in use', async () => {
-  await run('add_log', 'a 1');
-  await run('use', '2');
-  await run('add_log', 'b 2');
-  expect(control.nodes.map(({ calls }) => calls)).toEqual([['push a'], [], ['push b']]);
+const run = async (name: string, text = ''): Promise<unknown> => prepare(name, text)();
+
+test('a node’s commands go as typed to the node that is in use at their turn', async () => {
+  const pasted = [prepare('add_log', 'a 1'), prepare('use', '2'), prepare('add_log', '"b c"  2 ')];
+  for (const start of pasted) await start();
+  expect(sent).toEqual([
+    [0, 'add_log a 1', 'write'],
+    [2, 'add_log "b c"  2 ', 'write'],
+  ]);
+});
+
+test('help, exit and an invalid transaction need no node', async () => {
+  await run('help');
+  await run('exit');
+  const logs = [{ key: 'k'.repeat(KEY_BYTES_MAX + 1), value: '' }];
+  await expect(run('transaction', JSON.stringify({ logs }))).rejects.toMatchObject({ code: 'TOO_LARGE' });
+  expect(sent).toEqual([]);
 });
 
 test('kill refuses a stopped node, and start refuses a running one', async () => {

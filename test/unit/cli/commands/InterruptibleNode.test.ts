@@ -1,4 +1,4 @@
-import { InterruptibleNode } from '../../../../src/cli/commands/InterruptibleNode';
+import { WaitingWrites } from '../../../../src/cli/commands/WaitingWrites';
 import { ADD_WAIT_NOTICE_MS } from '../../../../src/limits';
 import { FakeNode } from '../FakeNode';
 
@@ -6,15 +6,14 @@ const PROBLEM = '1 of 3 members are reachable and 2 are needed; not reachable: n
 
 let node: FakeNode;
 let notices: string[];
-let adds: InterruptibleNode;
+let adds: WaitingWrites;
 
 beforeEach(() => {
   jest.useFakeTimers();
   node = new FakeNode();
   node.info = { ...node.info, problem: PROBLEM };
   notices = [];
-  adds = new InterruptibleNode(
-    node,
+  adds = new WaitingWrites(
     () => Promise.resolve(node.info),
     (text) => notices.push(text),
   );
@@ -25,7 +24,7 @@ afterEach(() => {
   jest.useRealTimers();
 });
 
-const add = (): Promise<unknown> => adds.logApi.push('key', { value: 'value' });
+const add = (): Promise<unknown> => adds.wait(node.logApi.push('key', { value: 'value' }));
 const after = (ms: number): Promise<void> => jest.advanceTimersByTimeAsync(ms);
 
 test('an add that waits for a second reports the node’s problem once', async () => {

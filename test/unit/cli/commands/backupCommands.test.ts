@@ -1,6 +1,7 @@
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 import { backupSourceOf } from '../../../../src/cli/local/backupSource';
 import { backupCommands } from '../../../../src/cli/commands/backupCommands';
+import { localTarget } from '../../../../src/cli/commands/CommandTarget';
 import { CommandQueue } from '../../../../src/cli/lines/CommandQueue';
 import { COMMANDS, findCommand } from '../../../../src/cli/commands/CommandTable';
 import type { HelpResult } from '../../../../src/cli/render/render';
@@ -46,20 +47,17 @@ function clientOf(log: CommittedLog): NodeClient {
   const send = (line: string): Promise<ClientAnswer> =>
     new Promise((resolve) => {
       const commands = [...COMMANDS, ...backupCommands(log, CLUSTER_ID)];
-      const queue = new CommandQueue(
-        { node: new FakeNode(), commands },
-        {
-          deliver: (answer) => {
-            const pieces = answerJson(answer);
-            const json = typeof pieces === 'string' ? pieces : [...pieces].join('');
-            resolve({ json, ...(JSON.parse(json) as Omit<ClientAnswer, 'json'>) } as ClientAnswer);
-          },
-          progress: () => queue.advance(),
-          unexpected: (error) => {
-            throw error;
-          },
+      const queue = new CommandQueue(localTarget({ node: new FakeNode(), commands }), {
+        deliver: (answer) => {
+          const pieces = answerJson(answer);
+          const json = typeof pieces === 'string' ? pieces : [...pieces].join('');
+          resolve({ json, ...(JSON.parse(json) as Omit<ClientAnswer, 'json'>) } as ClientAnswer);
         },
-      );
+        progress: () => queue.advance(),
+        unexpected: (error) => {
+          throw error;
+        },
+      });
       queue.offer(line);
     });
   return Object.assign(Object.create(NodeClient.prototype) as NodeClient, { send });

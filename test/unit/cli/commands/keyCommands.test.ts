@@ -1,6 +1,6 @@
 import type { LogHistory } from '../../../../src/api';
 import { findCommand, splitLine } from '../../../../src/cli/commands/CommandTable';
-import { exactGetLine, exactHistoryLine } from '../../../../src/cli/commands/keyCommands';
+import { toBase64 } from '../../../../src/cli/commands/addWords';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { KEYS } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
@@ -44,9 +44,11 @@ test.each([
 
 test('the base64 lines of get and history round-trip any key', () => {
   for (const key of KEYS) {
-    expect(parse(exactGetLine(key))).toBe(key);
+    expect(parse(`get_base64 ${toBase64(key)}`)).toBe(key);
     for (const before of [null, 17])
-      expect(parse(exactHistoryLine({ key, count: 3, before }))).toEqual({ key, count: 3, before });
+      expect(
+        parse(`history_base64 ${toBase64(key)} 3${before === null ? '' : ` --before ${before}`}`),
+      ).toEqual({ key, count: 3, before });
   }
 });
 

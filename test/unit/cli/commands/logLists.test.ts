@@ -1,6 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { findCommand } from '../../../../src/cli/commands/CommandTable';
-import { followLogs, listLogs, sourceOf, tailLogs } from '../../../../src/cli/commands/logLists';
+import { followLogs, listLogs, tailLogs } from '../../../../src/cli/commands/logLists';
+import { localTarget, sourceOf } from '../../../../src/cli/commands/CommandTarget';
 import { TrimmedError } from '../../../../src/errors';
 import { LIST_BYTES_MAX } from '../../../../src/limits';
 import type { LogEntry } from '../../../../src/entry/Entry';
@@ -79,7 +80,12 @@ test('followLogs shows each log once, in order, until its signal is aborted', as
   const node = await nodeWith(3);
   const seen: string[] = [];
   const end = new AbortController();
-  const ended = followLogs(sourceOf(node), 2, (logs) => seen.push(...keys({ logs })), end.signal);
+  const ended = followLogs(
+    sourceOf(localTarget({ node })),
+    2,
+    (logs) => seen.push(...keys({ logs })),
+    end.signal,
+  );
   while (seen.length < 2) await turn();
   await node.logApi.push('k4', { value: 'v' });
   while (seen.length < 3) await turn();

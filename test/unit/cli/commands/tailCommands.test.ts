@@ -1,7 +1,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { LogHistory } from '../../../../src/api';
 import { findCommand, splitLine } from '../../../../src/cli/commands/CommandTable';
-import { followLogs, oneByOne, sourceOf } from '../../../../src/cli/commands/logLists';
+import { followLogs, oneByOne } from '../../../../src/cli/commands/logLists';
+import { localTarget, sourceOf } from '../../../../src/cli/commands/CommandTarget';
 import { exactTailLine, tail } from '../../../../src/cli/commands/tailCommands';
 import { RequestError, TrimmedError } from '../../../../src/errors';
 import { KEYS } from '../../../support/storage/logFixture';
@@ -91,7 +92,7 @@ test('a prompt that follows a key shows only its logs, and nothing for others', 
   const shown: number[][] = [];
   const end = new AbortController();
   const ended = followLogs(
-    sourceOf(node, 'a'),
+    sourceOf(localTarget({ node }), 'a'),
     1,
     (logs) => shown.push(logs.map(({ index }) => index)),
     end.signal,

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { PromptHistory } from '../../../../src/cli/terminal/PromptHistory';
+import { localTarget } from '../../../../src/cli/commands/CommandTarget';
 import { TerminalPrompt } from '../../../../src/cli/terminal/TerminalPrompt';
 import { FakeNode } from '../FakeNode';
 import { temporaryFolder } from '../../../support/temporaryFolder';
@@ -27,10 +28,14 @@ beforeEach(() => {
   const history = new PromptHistory(join(directory, 'history'), (error) => {
     throw error;
   });
-  prompt = new TerminalPrompt(
-    { node },
-    { input, output: screen, history, color: false, unexpected: () => undefined, currentInfo: () => null },
-  );
+  prompt = new TerminalPrompt(localTarget({ node }), {
+    input,
+    output: screen,
+    history,
+    color: false,
+    unexpected: () => undefined,
+    currentInfo: () => null,
+  });
   status('the status');
 });
 afterEach(async () => {

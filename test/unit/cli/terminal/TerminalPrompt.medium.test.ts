@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { PromptHistory } from '../../../../src/cli/terminal/PromptHistory';
+import { localTarget } from '../../../../src/cli/commands/CommandTarget';
 import { TerminalPrompt } from '../../../../src/cli/terminal/TerminalPrompt';
 import { FOLLOW_POLL_MS } from '../../../../src/limits';
 import { FakeNode, noLeader } from '../FakeNode';
@@ -26,19 +27,16 @@ class Terminal {
 
   constructor(directory: string) {
     this.output.on('data', (text: string) => (this.#text += text));
-    this.prompt = new TerminalPrompt(
-      { node: this.node },
-      {
-        input: this.input,
-        output: this.output,
-        history: new PromptHistory(join(directory, 'history'), (error) => {
-          throw error;
-        }),
-        color: false,
-        unexpected: () => undefined,
-        stopJob: () => this.job.push('stopped'),
-      },
-    );
+    this.prompt = new TerminalPrompt(localTarget({ node: this.node }), {
+      input: this.input,
+      output: this.output,
+      history: new PromptHistory(join(directory, 'history'), (error) => {
+        throw error;
+      }),
+      color: false,
+      unexpected: () => undefined,
+      stopJob: () => this.job.push('stopped'),
+    });
   }
 
   /** Types, and gives what is written meanwhile and after it, as one text. */

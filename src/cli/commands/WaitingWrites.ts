@@ -1,7 +1,6 @@
 import { RequestError, toError } from '../../errors';
-import type { Db, PushApi, NodeInfo, Trimmed } from '../../api';
+import type { NodeInfo } from '../../api';
 import { ADD_WAIT_NOTICE_MS } from '../../limits';
-import type { CommandNode } from './Command';
 
 /** The error of an add when its user has ended the wait. */
 export const endedWait = (): RequestError =>
@@ -10,50 +9,25 @@ export const endedWait = (): RequestError =>
     'you ended the wait; the node keeps trying for up to 10 s, so it may or may not be committed: check with tail before you add it again',
   );
 
-/** A node for a prompt with a person. The person sees why an add waits, and can end the wait. */
-export class InterruptibleNode implements CommandNode {
+/** The unanswered writes of a terminal's prompt. The user sees why they wait, and can end the wait. */
+export class WaitingWrites {
   private readonly waiting = new Set<(error: RequestError) => void>();
   private stopWatching: () => void = () => undefined;
 
   constructor(
-    private readonly node: CommandNode,
     private readonly getInfo: () => Promise<NodeInfo>,
     private readonly notify: (text: string) => void,
   ) {}
 
-  readonly logApi: PushApi = {
-    push: (key, value, options) => this.wait(this.node.logApi.push(key, value, options)),
-  };
-
-  get pairs(): CommandNode['pairs'] {
-    return this.node.pairs;
-  }
-
-  get transactions(): CommandNode['transactions'] {
-    const { transactions } = this.node;
-    if (transactions === undefined) return undefined;
-    return {
-      transact: (transaction, options) => this.wait(transactions.transact(transaction, options)),
-      check: (conditions) => transactions.check(conditions),
-    };
-  }
-
-  trim(index: number): Promise<Trimmed> {
-    return this.node.trim(index);
-  }
-
-  getDb(): Db {
-    return this.node.getDb();
-  }
-
-  /** Ends the wait for all adds without an answer. Returns false when there are none. */
+  /** Ends the wait for all writes without an answer. Returns false when there are none. */
   interrupt(): boolean {
     if (this.waiting.size === 0) return false;
     for (const reject of this.waiting) reject(endedWait());
     return true;
   }
 
-  private wait<Stored>(push: Promise<Stored>): Promise<Stored> {
+  /** Settles as `write` does, unless {@link interrupt} rejects it first with UNKNOWN_OUTCOME. */
+  wait<Stored>(write: Promise<Stored>): Promise<Stored> {
     return new Promise((resolve, reject) => {
       if (this.waiting.size === 0) this.stopWatching = reportWhyWaiting(this.getInfo, this.notify);
       const end = (act: () => void): void => {
@@ -62,7 +36,7 @@ export class InterruptibleNode implements CommandNode {
       };
       const interrupted = (error: RequestError): void => end(() => reject(error));
       this.waiting.add(interrupted);
-      push.then(
+      write.then(
         (stored) => end(() => resolve(stored)),
         (thrown: unknown) => end(() => reject(toError(thrown))),
       );

@@ -1,0 +1,39 @@
+import type { NodeInfo } from '../../api';
+import type { LogList } from '../render/renderTables';
+import type { Command, CommandContext } from './Command';
+import { listLogs, type TailedLog } from './logLists';
+
+/** The node that runs a prompt's commands, in this process or in another one. */
+export interface CommandTarget extends Pick<CommandContext, 'commands' | 'load'> {
+  /**
+   * Returns the function that runs a command when its turn has come. The prompt keeps only this function, so a long
+   * text stays in memory only if the target needs it.
+   *
+   * @param text the line after the command's name, from which `given` was parsed
+   */
+  readonly prepare: (command: Command, given: unknown, text: string) => () => Promise<unknown>;
+  readonly info: () => Promise<NodeInfo>;
+  /** Reads at most `count` logs from an index on, for a `tail` that shows new logs. */
+  readonly list: (from: number, count: number) => Promise<LogList>;
+}
+
+/** Runs commands on a node in this process. */
+export function localTarget(context: CommandContext): CommandTarget {
+  return {
+    ...context,
+    prepare: (command, given) => () => command.run(context, given),
+    info: () => context.node.getDb().getState().getInfo(),
+    list: (from, count) => listLogs(context.node, from, count),
+  };
+}
+
+/** Follows the log of a prompt's node, or one key of it. A prompt follows only new logs, so it can read them all. */
+export function sourceOf(target: CommandTarget, key?: string): TailedLog {
+  return {
+    committedIndex: async () => (await target.info()).committedIndex,
+    list: async (from, count) => {
+      const { logs, next } = await target.list(from, count);
+      return { logs: logs.filter(({ log }) => key === undefined || log.key === key), next };
+    },
+  };
+}
