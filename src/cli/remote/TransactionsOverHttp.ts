@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { Conditions, Transaction, TransactionOptions } from '../../api';
-import { contentOf, parse, sinceIn, type NodeAnswer } from '../../client/answers/answers';
+import { contentOf, refusalOf, sinceIn, type NodeAnswer } from '../../client/answers/answers';
+import * as client from '../../client/clientErrors';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
 import type { LogEntry } from '../../entry/Entry';
 import { SESSION_BYTES } from '../../entry/payload';
@@ -24,14 +25,6 @@ const NO_LINES: RequestContent = {
 const IN_DOUBT = 'an earlier try of the transaction may be stored: look for its logs before you try again';
 
 const logsSchema = z.object({ logs: z.array(entrySchema) });
-
-const refusalSchema = z.object({
-  detail: z.string(),
-  lastIndex: z.int(),
-  condition: z.int(),
-  key: z.string(),
-  final: z.boolean(),
-});
 
 /** The transactions of the shell. Their conditions are the user's, so a refusal is the result, and nothing runs again. */
 export class TransactionsOverHttp {
@@ -77,9 +70,10 @@ function resultIn<Result>(answer: NodeAnswer, schema: z.ZodType<Result>): Result
   return contentOf(answer, (content): content is Result => schema.safeParse(content).success);
 }
 
-function refusalIn({ status, text }: NodeAnswer): TransactionRefusedError | null {
-  const refusal = status === 412 ? refusalSchema.safeParse(parse(text)).data : undefined;
-  return refusal === undefined
-    ? null
-    : new TransactionRefusedError(refusal, refusal.lastIndex, refusal.detail);
+/** The refusal in a response, if any. It gets the node's error class, because --json prints the condition only for that class. */
+function refusalIn(answer: NodeAnswer): TransactionRefusedError | null {
+  const refusal = answer.status === 412 ? refusalOf(answer) : null;
+  return refusal instanceof client.TransactionRefusedError
+    ? new TransactionRefusedError(refusal, refusal.lastIndex, refusal.message)
+    : null;
 }
