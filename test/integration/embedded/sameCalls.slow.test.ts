@@ -62,15 +62,16 @@ async function fails<Failure extends RequestError>(
   type: new (...args: never[]) => Failure,
   fields: Partial<Failure>,
 ): Promise<Failure> {
-  const error = (await refusalOf(call)) as Failure;
+  const error = (await call.then(
+    () => new Error('the call succeeded'),
+    (thrown: unknown) => thrown,
+  )) as Failure;
   if (error.constructor !== type) throw new Error(`expected ${type.name}, got ${String(error)}`);
   expect(Object.fromEntries(Object.entries(error))).toEqual({ name: type.name, ...fields });
   return error;
 }
 
 const refused = (call: Promise<unknown>, code: RequestErrorCode) => fails(call, RequestError, { code });
-const conflicts = (call: Promise<unknown>, lastIndex: number) =>
-  fails(call, ConditionFailedError, { code: 'CONDITION_FAILED', lastIndex });
 const newLogOf = ({ log }: LogEntry): NewLog => ({ key: log.key, value: log.value.value });
 const numbered = (key: string, length: number): NewLog[] =>
   Array.from({ length }, (_, at) => ({ key, value: String(at) }));
@@ -107,7 +108,7 @@ describe.each([
   ['connect', async (client: ClientOptions) => (await onDisk(client)).overHttp, 2],
   ['node.log in memory', inMemory, 0],
   ['node.log of a follower', async (client: ClientOptions) => (await onDisk(client)).inside, 2],
-])('%s', (_, open, peers) => {
+])('%s', (way, open, peers) => {
   let log: LogClient;
   /** The index of the last log before this test, and that of its first. */
   let end: number;
@@ -125,6 +126,14 @@ describe.each([
     afterAll(() => Promise.all(running.splice(0).map((node) => node.stop())));
   }
 
+  /** Wraps a write that must fail. Only over HTTP may it be sent twice, which hides its refusal in UNKNOWN_OUTCOME. */
+  async function write(call: Promise<unknown>): Promise<unknown> {
+    if (way === 'connect') throw await refusalOf(call);
+    return call;
+  }
+
+  const conflicts = (call: Promise<unknown>, lastIndex: number) =>
+    fails(write(call), ConditionFailedError, { code: 'CONDITION_FAILED', lastIndex });
   const add = (...keys: string[]) => Promise.all(keys.map((key) => log.append(key, 'value')));
   const added = () => all(log.scan({ from }));
 
@@ -208,13 +217,13 @@ describe.each([
         count: 1,
         last: entry,
       });
-      await refused(log.append('once', 'coffee', { idempotencyKey, since }), 'NONCE_REUSED');
+      await refused(write(log.append('once', 'coffee', { idempotencyKey, since })), 'NONCE_REUSED');
       expect(await added()).toEqual([entry]);
     });
 
     test('an append with the since of another cluster fails with STALE_NONCE', async () => {
       const since = await (await inMemory({})).since();
-      await refused(log.append('key', 'value', { idempotencyKey: 'foreign', since }), 'STALE_NONCE');
+      await refused(write(log.append('key', 'value', { idempotencyKey: 'foreign', since })), 'STALE_NONCE');
     });
 
     test.each([
@@ -268,10 +277,10 @@ describe.each([
       ['a value that is one byte too long', 'key', 'v'.repeat(VALUE_BYTES_MAX + 1)],
       ['a value whose JSON exceeds 2 MiB', 'key', '\u0001'.repeat(VALUE_BYTES_MAX / 2)],
     ])('%s is TOO_LARGE, alone and among other appends', async (_name, key, value) => {
-      await refused(log.append(key, value), 'TOO_LARGE');
+      await refused(write(log.append(key, value)), 'TOO_LARGE');
       const [before, , after] = await Promise.all([
         add('a', 'b'),
-        refused(log.append(key, value), 'TOO_LARGE'),
+        refused(write(log.append(key, value)), 'TOO_LARGE'),
         add('c'),
       ]);
       expect(await added()).toEqual([...before, ...after]);
@@ -430,7 +439,7 @@ describe.each([
 
     test('a put accepts the cluster’s identity, and refuses another with POSITION_FOREIGN', async () => {
       const put = (identity: string) => log.kv().put('of one cluster', '', { ifIndex: 0, identity });
-      await refused(put(OTHER_IDENTITY), 'POSITION_FOREIGN');
+      await refused(write(put(OTHER_IDENTITY)), 'POSITION_FOREIGN');
       expect(await put(await log.clusterIdentity())).toMatchObject({ index: from });
       await log.kv().delete('of one cluster');
     });
@@ -455,15 +464,21 @@ describe.each([
     });
 
     test.each<[string, () => Promise<unknown>]>([
-      ['an empty key', () => log.append('', 'value')],
-      ['an object as value', () => log.append('key', {} as never)],
-      ['half a surrogate pair', () => log.append('key', '\ud83c')],
-      ['a second condition', () => log.append('key', 'value', { ifLast: end, ifKeyLast: 0 })],
-      ['a negative condition', () => log.append('key', 'value', { ifLast: -1 })],
-      ['a misspelt option', () => log.append('key', 'value', { ifKeylast: 0 } as never)],
-      ['a nonce without a session', () => log.append('key', 'value', { nonce: 1 })],
-      ['a long idempotency key', () => log.append('key', 'value', { idempotencyKey: 'n'.repeat(256) })],
-      ['a malformed since', () => log.append('key', 'value', { idempotencyKey: 'name', since: 'today' })],
+      ['an empty key', () => write(log.append('', 'value'))],
+      ['an object as value', () => write(log.append('key', {} as never))],
+      ['half a surrogate pair', () => write(log.append('key', '\ud83c'))],
+      ['a second condition', () => write(log.append('key', 'value', { ifLast: end, ifKeyLast: 0 }))],
+      ['a negative condition', () => write(log.append('key', 'value', { ifLast: -1 }))],
+      ['a misspelt option', () => write(log.append('key', 'value', { ifKeylast: 0 } as never))],
+      ['a nonce without a session', () => write(log.append('key', 'value', { nonce: 1 }))],
+      [
+        'a long idempotency key',
+        () => write(log.append('key', 'value', { idempotencyKey: 'n'.repeat(256) })),
+      ],
+      [
+        'a malformed since',
+        () => write(log.append('key', 'value', { idempotencyKey: 'name', since: 'today' })),
+      ],
       ['appendMany of one object', () => log.appendMany({ key: 'key', value: 'value' } as never)],
       ['get of a fraction', () => log.get(1.5)],
       ['history with from', () => log.history('key', { from: 1 } as never)],
@@ -472,7 +487,7 @@ describe.each([
       ['key with keyPrefix', () => all(log.scan({ key: 'a', keyPrefix: 'a' }))],
       ['a malformed identity', () => log.entries({ identity: 'ours' })],
       ['follow from a negative index', async () => all(log.follow({ from: -1 }), 1)],
-      ['a negative trim', () => log.trim(-1)],
+      ['a negative trim', () => write(log.trim(-1))],
     ])('%s is refused with BAD_ARGUMENT', async (_name, call) => {
       await refused(call(), 'BAD_ARGUMENT');
       expect(await added()).toEqual([]);
@@ -490,11 +505,11 @@ describe.each([
     test('after a trim, calls that need a removed log fail with the floor', async () => {
       const [, , kept] = await add('gone', 'kept', 'kept');
       const floor = from + 1;
-      await refused(log.trim(floor + 2), 'NOT_FOUND');
+      await refused(write(log.trim(floor + 2)), 'NOT_FOUND');
       for (const index of [floor, floor, from]) expect(await log.trim(index)).toStrictEqual({ floor });
       const calls = [
         ...[log.get(floor), log.latest('gone'), log.latest('unknown'), log.history('gone'), log.entries()],
-        ...[all(log.scan()), all(log.follow(), 1), log.append('gone', 'no', { ifKeyLast: 0 })],
+        ...[all(log.scan()), all(log.follow(), 1), write(log.append('gone', 'no', { ifKeyLast: 0 }))],
       ];
       await Promise.all(calls.map((call) => fails(call, TrimmedError, { code: 'TRIMMED', floor })));
       expect(await log.info()).toMatchObject({ floor });
@@ -515,7 +530,7 @@ describe.each([
       ]);
       expect(entries.map(({ kv }) => kv)).toEqual(['put', undefined, 'put', 'delete', 'delete']);
       expect(await pairs.put('a', '', once)).toStrictEqual(entries[0]);
-      await refused(pairs.delete('a', once), 'NONCE_REUSED');
+      await refused(write(pairs.delete('a', once)), 'NONCE_REUSED');
       expect(await added()).toStrictEqual(entries);
       expect(await all(log.follow({ from }), 5)).toStrictEqual(entries);
       expect(await log.latest('marked/b')).toStrictEqual(entries[3]);
@@ -597,7 +612,7 @@ describe.each([
       const entry = await log.append('bill', 'tea', { nonce: 7, since });
       expect(entry.log).toEqual({ key: 'bill', value: { value: 'tea', nonce: 7 } });
       expect(await log.append('bill', 'tea', { nonce: 7, since })).toEqual(entry);
-      await refused(log.append('bill', 'coffee', { nonce: 7, since }), 'NONCE_REUSED');
+      await refused(write(log.append('bill', 'coffee', { nonce: 7, since })), 'NONCE_REUSED');
       const { last } = await log.appendMany(
         [7, 8].map((nonce) => ({ key: 'bill', value: 'tea', nonce })),
         { since },
