@@ -61,7 +61,10 @@ export class TCPMokka extends ReplicatedMokka {
    */
   private readonly cameBy = new Map<string, Link | null>();
   private listener: Listener | null = null;
-  /** @internal A node that fails disconnects by itself. A later `disconnect` waits for that one too. */
+  /**
+   * @internal Settles when the sockets of every `disconnect` so far are closed. A node that fails disconnects
+   * by itself, and a later `disconnect` must wait for those sockets too.
+   */
   private socketsClosed: Promise<unknown> | null = null;
   private readonly listenAt: ListenAddress | null;
   private endWarmUp: () => void = () => undefined;
@@ -131,7 +134,8 @@ export class TCPMokka extends ReplicatedMokka {
     const version = this.protocolVersionOf(publicKey);
     // If a request of this peer is being handled, its answer takes the packet along. That halves the number of frames.
     if (this.listener?.reply(publicKey, packet) === true) return;
-    // A link of another version than the full answer is to a process that has ended.
+    // A packet that did not fit into the answer is encoded for the answer's protocol version. A link with
+    // another version leads to a process that has ended, so the packet is dropped.
     if (link.protocolVersion === version) link.send(packet);
   }
 
@@ -170,8 +174,9 @@ export class TCPMokka extends ReplicatedMokka {
   }
 
   /**
-   * While a request of the peer is being handled, this is the version of its answer. After a restart with another release,
-   * the peer's two connections may have different versions for a while.
+   * The protocol version for packets to a peer; null without a connection. While a request of the peer is
+   * being handled, this is the version of the connection that takes the answer. After a restart with another
+   * release, the peer's two connections may have different versions for a while.
    */
   protected override protocolVersionOf(publicKey: string): number | null {
     const node = this.nodes.get(publicKey);
@@ -240,7 +245,10 @@ export class TCPMokka extends ReplicatedMokka {
     if (other !== undefined) this.link(other);
   }
 
-  /** For earlier releases, whose settings list no members: the cluster's name has changed. So all connections are made again, with the new one. */
+  /**
+   * For earlier releases, whose settings list no members: each join or leave then changes the cluster's name.
+   * So all connections are made again, with the new name.
+   */
   private reconnectAll(): void {
     this.listener?.dropConnections('the cluster has changed');
     for (const link of this.sockets.values()) link.reconnect('the cluster has changed');

@@ -20,7 +20,10 @@ export class DirectClient implements Input {
     this.log = new LogClient({ endpoints: requests.endpoints.urls, ...options }, requests);
   }
 
-  /** The node has failed, and has left by itself. This replaces the first call of {@link stop}, and fails `follow` too. */
+  /**
+   * Closes the client after the node has failed and disconnected by itself. This replaces the first call of
+   * {@link stop}. Unlike a stop, it makes `follow` fail too.
+   */
   fail(cause: Error): void {
     this.ending = new RequestError('NODE_UNREACHABLE', `this node has failed: ${cause.message}`, { cause });
     void this.log[CALLS].close({ error: this.ending, failsFollow: true });

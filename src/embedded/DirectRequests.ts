@@ -38,7 +38,10 @@ export class DirectRequests extends NodeRequests {
     }
   }
 
-  /** No request gets lost, and there is no other node. So a late answer is awaited. */
+  /**
+   * Waits for a late response instead of failing over. No request gets lost within a process, and there is no
+   * other node.
+   */
   override async failOver<T>(request: HttpRequest, work: Work<T>): Promise<T> {
     try {
       return await work.attempt(request);

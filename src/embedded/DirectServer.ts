@@ -24,7 +24,8 @@ export class DirectServer {
     private readonly mokka: ReplicatedMokka,
     private readonly unexpected: (error: Error) => void,
   ) {
-    // The one client limits its requests, and a slow reader holds only a few pages. With a budget it could block the others.
+    // No limit is needed: the only client limits its requests, and a slow reader holds only a few pages. With
+    // a limit, a slow reader could block the other calls.
     const bytes = new MemoryBudget(Infinity);
     const node = mokka.served;
     const keepAlives = new KeepAlives(node);
@@ -75,7 +76,8 @@ export class DirectServer {
     const { route, path, query } = this.table.find(incoming.method, incoming.url);
     const exchange = new HttpExchange(incoming, outgoing, path, query, node);
     exchange.isAuthorized = true;
-    // A single member answers a line of reads without a turn of the event loop. A loop of gets would hold up the node's timers.
+    // Requests for reads are not kept open. A cluster of one member would answer each of their lines without
+    // a turn of the event loop, so a loop of gets would starve the node's timers.
     exchange.mayStayOpen = route.scope !== 'read';
     try {
       if (route.isLive?.(query) === true) this.admitReader(exchange);

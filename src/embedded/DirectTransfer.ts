@@ -6,7 +6,10 @@ import type { OutgoingRequest, Transfer } from '../client/transports/Transport';
 import { NOTHING } from '../client/waits';
 import type { Connection, Incoming, Outgoing } from '../http/answers/messages';
 
-/** Both ends name this port, so the client sees that there is no proxy. */
+/**
+ * The client's port, as both client and route report it. From equal ports the client concludes that there is
+ * no proxy.
+ */
 const PORT = 0;
 
 const NO_CONNECTION: Connection = {
@@ -50,7 +53,7 @@ class DirectRequest extends Readable implements Incoming {
   readonly httpVersion = '1.1';
   readonly method: string;
   readonly headers: IncomingHttpHeaders;
-  /** Routes use them only to recognise proxies. */
+  /** Empty, since routes use the raw headers only to recognise proxies. */
   readonly rawHeaders = [];
   complete = false;
 
@@ -113,7 +116,7 @@ class DirectAnswer extends Writable implements Outgoing {
     throw cutShort();
   }
 
-  /** Routes write whole characters. */
+  /** Buffers a piece of the body. Each piece can be decoded alone, since routes write whole characters. */
   override _write(piece: string | Buffer, _encoding: string, done: () => void): void {
     this.text += piece.toString();
     if (this.text.length < CLIENT_READ_AHEAD_LENGTH) done();

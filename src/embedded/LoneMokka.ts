@@ -7,7 +7,7 @@ import { TCPMokka } from '../TCPMokka';
 
 /** The only member of a new cluster, with new keys and without a port. */
 export class LoneMokka extends TCPMokka {
-  /** @param store an empty one */
+  /** @param store must be empty */
   constructor(store: LogStore, logger: ElectionLogger) {
     const { publicKey, votingKey: privateKey, secretKey } = generateKeyPair();
     const { address } = buildMember('127.0.0.1', 0, publicKey);
@@ -16,10 +16,10 @@ export class LoneMokka extends TCPMokka {
   }
 
   override initialize(): void {
-    // No member ever connects to it.
+    // Opens no port, since no other member ever connects to this node.
   }
 
-  /** No other member can lead, so it does not wait for an election timeout. */
+  /** Starts the node without waiting for an election timeout, since no other member can lead. */
   override connect(): void {
     super.connect();
     this.election.leaderGone();

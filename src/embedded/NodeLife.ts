@@ -3,7 +3,7 @@ import type { ElectionLogger } from '../mokka/election/ElectionNode';
 
 /** Ends a node without ending its process, as ProcessLife does for a process. A failure leads to a whole stop too. */
 export class NodeLife {
-  /** Settles when all steps have run. It rejects with the first failure. */
+  /** Settles when all steps of the stop have run. It rejects with the first failure. */
   readonly closed: Promise<void>;
   private readonly steps: (() => Promise<void> | void)[] = [];
   private stopping: Promise<void> | null = null;
@@ -14,7 +14,7 @@ export class NodeLife {
     this.closed = new Promise((resolve, reject) => {
       this.settle = () => (this.failure === null ? resolve() : reject(this.failure));
     });
-    // An unhandled rejection would end a program that does not look at it.
+    // An unhandled rejection would end a program that does not await `closed`.
     this.closed.catch(() => undefined);
   }
 
@@ -38,7 +38,8 @@ export class NodeLife {
   }
 
   private async runSteps(): Promise<void> {
-    // A step that throws at once is caught later too. `fail` calls `stop`, which must have saved this run by then.
+    // The async wrapper defers a synchronous throw. Otherwise `fail` would call `stop` before `stopping` is
+    // set, and the steps would run twice.
     for (const step of this.steps) await (async () => step())().catch((thrown: unknown) => this.fail(thrown));
     this.settle();
   }

@@ -29,7 +29,10 @@ export interface EmbeddedNode {
   readonly mokka: TCPMokka;
   /** Resolves after {@link stop}, or rejects with the error that ended the node. In both cases its ports and files are free. */
   readonly closed: Promise<void>;
-  /** Ends each call with its outcome, leaves the cluster, and frees all. It may be called at any time, and never rejects. */
+  /**
+   * Settles each pending call with its outcome, disconnects from the cluster, and frees the node's ports and
+   * files. It may be called at any time, and never rejects.
+   */
   readonly stop: () => Promise<void>;
   /** Stops the node at the end of an `await using`. */
   [Symbol.asyncDispose](): Promise<void>;
@@ -82,7 +85,8 @@ async function serve(
   life: NodeLife,
 ): Promise<EmbeddedNode> {
   const unexpected = (err: Error): void => logger.error({ event: 'command_failed', err }, err.message);
-  // It loads the routes of HTTP, which a program that only uses TCPMokka may not need.
+  // Imported late, because DirectClient loads the HTTP routes, which a program that only uses TCPMokka may
+  // not need.
   const { DirectClient } = await import('./DirectClient');
   const client = new DirectClient(mokka, clientOptions, unexpected);
   const inputs: Input[] = [client];

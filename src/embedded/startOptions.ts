@@ -10,27 +10,35 @@ import type { ElectionLogger } from '../mokka/election/ElectionNode';
 /** The options of `connect` that `node.log` has too. */
 export type ClientOptions = Pick<ConnectOptions, 'deadline' | 'session' | 'underWay'>;
 
-/** The options of `startNode`. One that stands for a variable overrides it: see docs/configuration.md. */
+/**
+ * The options of `startNode`. An option overrides the environment variable with the same meaning: see
+ * docs/configuration.md.
+ */
 export interface StartOptions {
-  /** true: a log for a test, with one member, no file and no port. It reads no variable. */
+  /**
+   * Whether to keep the log in memory, for a test. The cluster then has one member, which uses no file, port
+   * or environment variable.
+   */
   readonly memory?: boolean | undefined;
-  /** INDEX */
+  /** This node's number among the members. Overrides INDEX. */
   readonly index?: number | undefined;
-  /** CLUSTER_CONFIG */
+  /**
+   * The path of cluster.json. Overrides CLUSTER_CONFIG. Without either, the node belongs to the demo cluster.
+   */
   readonly clusterConfig?: string | undefined;
-  /** NODE_KEY_FILE */
+  /** The path of the file with this node's secret key. Overrides NODE_KEY_FILE. */
   readonly nodeKeyFile?: string | undefined;
-  /** DATA_DIR */
+  /** The directory in which the node keeps its folder `node-INDEX`. Overrides DATA_DIR. */
   readonly dataDir?: string | undefined;
-  /** START_PORT */
+  /** The first port of the demo cluster: node i listens on this port + i. Overrides START_PORT. */
   readonly startPort?: number | undefined;
-  /** HTTP_PORT */
+  /** The port for HTTP, to which a node of the demo cluster adds its index. Overrides HTTP_PORT. */
   readonly httpPort?: number | 'off' | undefined;
-  /** MOKKA_LISTEN_ADDRESS */
+  /** `HOST` or `HOST:PORT`, where the node listens for the other members. Overrides MOKKA_LISTEN_ADDRESS. */
   readonly listenAddress?: string | undefined;
-  /** LOG_LEVEL, for the default logger; warn if neither is set. */
+  /** The level of the default logger. Overrides LOG_LEVEL. If neither is set, the level is warn. */
   readonly logLevel?: LogLevel | undefined;
-  /** The variables; `process.env` by default. With `{}`, only the options count. */
+  /** The environment variables; `process.env` by default. With `{}`, only the options count. */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined;
   /** A logger of bunyan or pino. By default the records go to stderr. */
   readonly logger?: ElectionLogger | undefined;
@@ -54,7 +62,10 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
 
 const path = z.string('must be a path, as a string');
-/** A program may pass on the text of a variable. {@link readConfig} checks the range. */
+/**
+ * A numeric option. It may be a string, since a program may pass on an environment variable.
+ * {@link readConfig} checks the range.
+ */
 const number = z.union([z.number(), z.string()], 'must be a number');
 
 const schema = strictFields({
@@ -85,7 +96,7 @@ export function checkStartOptions(options: StartOptions): void {
   const { error } = schema.safeParse(options);
   if (error !== undefined) throw badConfig(source, toFaults(error));
   if (options.memory !== true) return;
-  // If they were ignored, a program could believe that its logs are on disk.
+  // If the options of a node on disk were ignored, a program could believe that its logs are on disk.
   const faults = givenIn(options)
     .filter(([option]) => option !== 'logLevel')
     .map(([option]) => ({ path: option, message: 'must be left out with memory: true' }));
@@ -95,7 +106,7 @@ export function checkStartOptions(options: StartOptions): void {
 /** Reads the configuration of a node on disk. @throws StartError BAD_CONFIG or BAD_KEY */
 export function configOf(options: StartOptions): NodeConfig {
   const env = { ...(options.env ?? process.env) };
-  // It is for the program's logger then, which may have other levels.
+  // If the program has its own logger, LOG_LEVEL is meant for that logger, which may have other levels.
   if (options.logger !== undefined) delete env['LOG_LEVEL'];
   for (const [option, variable] of givenIn(options)) env[variable] = String(options[option]);
   const config = readConfig(env);
@@ -103,7 +114,7 @@ export function configOf(options: StartOptions): NodeConfig {
   return { ...config, dataDirectory: resolve(config.dataDirectory) };
 }
 
-/** Messages name variables. This adds which of those came from options. */
+/** Adds to a StartError which of the environment variables in its message were overridden by options. */
 export function namingOptions(error: Error, options: StartOptions): Error {
   const notes = givenIn(options)
     .filter(([, variable]) => error.message.includes(variable))

@@ -1,7 +1,10 @@
 import { httpAddress } from '../config/httpConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 
-/** For each address that means all addresses of a machine: the one that is always among them. */
+/**
+ * The loopback address for each wildcard address. A server that listens on the wildcard is always reachable
+ * there.
+ */
 const LOOPBACK_OF: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
 
 /** The address at which a program of the same machine reaches the HTTP of the node with this number. */
@@ -11,6 +14,7 @@ export function localHttpAddress(
 ): string {
   const loopback = LOOPBACK_OF[host];
   if (loopback === undefined) return httpAddress(tls !== null, host, port);
-  // A certificate has the member's name. Without TLS, the token should not leave the machine.
+  // With TLS, use the member's host name, since the certificate is for that name. Without TLS, use the
+  // loopback address, so that the token does not leave the machine.
   return (tls === null ? null : doors?.[node]) ?? httpAddress(tls !== null, loopback, port);
 }

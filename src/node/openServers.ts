@@ -17,7 +17,10 @@ export interface OpenServers extends Input {
 }
 
 interface OpenHttpServer extends OpenServers {
-  /** null: the server has given its port to another process. */
+  /**
+   * The server's URL for programs of this machine; null after the server has given its port to another
+   * process.
+   */
   address(): string | null;
 }
 

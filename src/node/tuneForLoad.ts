@@ -24,7 +24,10 @@ const OPTIMISE_AFTER_CALLS: Switch = {
 const LOAD_LOGS_MIN = 50;
 const LOAD_WINDOW_MS = 500;
 
-/** Nearly all objects of a start survive. V8 would conclude that the young generation is too small, and an idle node would keep 20 MB more. */
+/**
+ * Keeps the young generation from growing. Nearly all objects of a start survive. V8 would conclude that the
+ * young generation is too small, and an idle node would keep 20 MB more.
+ */
 const NO_YOUNG_GROWTH: Switch = { on: '--semi-space-growth-factor=1', off: '--semi-space-growth-factor=2' };
 
 /**
@@ -37,8 +40,9 @@ const NO_YOUNG_GROWTH: Switch = { on: '--semi-space-growth-factor=1', off: '--se
 const HEAP_GROWING = '--heap-growing-percent=300';
 
 /**
- * While adds are few, the recent entries survive many collections. V8 concludes that all entries live long, and from
- * then on allocates them in the old generation. Under a later load that costs a node 45 MB.
+ * Keeps V8 from allocating new objects in the old generation. While adds are few, the recent entries survive
+ * many collections. V8 would conclude that all entries live long, and allocate them there. Under a later load
+ * that costs a node 45 MB.
  */
 const NO_PRETENURING = '--no-allocation-site-pretenuring';
 
@@ -48,10 +52,10 @@ const NO_PRETENURING = '--no-allocation-site-pretenuring';
  */
 const BUFFER_POOL_BYTES = 65_536;
 
-/** The last major version of Node.js with which these flags were tried. */
+/** The last major version of Node.js with which the V8 flags of this file were tried. */
 const NODE_KNOWN_MAX = 26;
 
-/** A node, as far as its load shows. */
+/** The event of a node by which its load is measured. */
 interface Commits {
   on(event: 'commit', listener: (logNumber: number) => void): unknown;
 }
@@ -73,7 +77,7 @@ export function tuneForLoad(): void {
   setFlags(flagsOf(process.versions.node).load);
 }
 
-/** Changes between the two, as the load of a node comes and goes. */
+/** Switches between {@link tuneForLoad} and {@link tuneForIdle}, as the load of a node comes and goes. */
 export function tuneByLoad(node: Commits): void {
   let [latest, windowFrom] = [0, 0];
   let [isCounting, isLoaded] = [false, false];
