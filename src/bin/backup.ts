@@ -48,7 +48,10 @@ export const program = defineProgram(USAGE, {
   },
 });
 
-/** A signal closes the connection. So the backup fails and removes its partial file, before the signal ends the process. */
+/**
+ * Runs `backup` with a connection to the node. SIGINT or SIGTERM closes the connection. So the backup fails
+ * and removes its partial file, before the signal ends the process.
+ */
 async function withNode(
   directory: string,
   progress: Shell['progress'],
@@ -72,7 +75,10 @@ async function withNode(
   }
 }
 
-/** This output also shows how to choose among the backups of several nodes, and which logs are in doubt. */
+/**
+ * The output of a backup with --unconfirmed or --all. It adds the last term and index, by which users choose
+ * among the backups of several nodes, and how many logs are in doubt.
+ */
 function withoutLeader(
   head: TakenBackup,
   made: string,

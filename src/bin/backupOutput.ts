@@ -4,7 +4,10 @@ import type { BackupHead } from '../storage/backup/BackupHead';
 import type { CheckedPairs } from '../storage/PairCheck';
 import { escapeControls } from '../text/escapeControls';
 
-/** `made` is the new file or directory. `outcome` continues the line that counts the logs. */
+/**
+ * The output of `backup` or `restore`. `made` is the new file or directory. `outcome` continues the line that
+ * counts the logs.
+ */
 export function backupOutput(
   head: BackupHead & CheckedPairs,
   made: string,

@@ -83,7 +83,7 @@ function writeLogs(client: LogClient, selection: Selection, progress: Shell['pro
   return exportPages(client, pairsOverHttp(client, { key, keyPrefix }), selection, {
     write,
     onProgress: (done, total) => {
-      // On one terminal, the logs show the progress themselves.
+      // If the logs go to the terminal, they show the progress themselves.
       if (!process.stdout.isTTY)
         progress.count(done, total, (key ?? keyPrefix) === undefined ? 'logs' : 'logs searched');
     },
@@ -92,7 +92,7 @@ function writeLogs(client: LogClient, selection: Selection, progress: Shell['pro
 }
 
 async function writePairs(client: LogClient, keys: KeyOptions, progress: Shell['progress']): Promise<void> {
-  // A wrong address is reported before the long deadline.
+  // This first request has a short deadline, so that a wrong address is reported soon.
   await client.info({ deadline: TRANSFER_FIRST_DEADLINE_MS }).catch((thrown: unknown) => {
     throw withEnding(thrown, 'nothing was exported');
   });

@@ -95,7 +95,10 @@ function writeFiles(out: string, hosts: readonly string[], startPort: number): s
   ];
 }
 
-/** In double quotes, unless a shell would change the path there. */
+/**
+ * Quotes a path for a shell. It uses double quotes, unless the shell would expand a part of the path within
+ * them.
+ */
 function inQuotes(path: string): string {
   return /[$`!]/.test(path) ? shellQuote(path) : JSON.stringify(path);
 }

@@ -24,7 +24,7 @@ COMMAND gets the index of the lock in MOKKA_LOCK_INDEX. Signals are passed on to
 If the lock is lost, that group is killed before the lock can expire, and hold fails with LOCK_LOST.
 ${DEFAULT_CLUSTER_HELP}`;
 
-/** As in a shell. */
+/** The exit statuses that a shell uses for a command that it cannot execute, or cannot find. */
 const NOT_EXECUTABLE_STATUS = 126;
 const NOT_FOUND_STATUS = 127;
 
@@ -56,7 +56,7 @@ export const program = defineProgram(USAGE, {
         warnings: [`${lock} has ended the wait; the command was not run`],
       };
     } finally {
-      // This releases the lock, and one whose put is still in flight.
+      // Closing the client releases the lock, even if its put is still in flight.
       await client.close();
     }
   },
@@ -74,7 +74,7 @@ async function take(
   for (const name of STOP_SIGNALS) process.on(name, stop);
   progress.show(escapeControls(`waiting for the lock ${JSON.stringify(key)}`));
   try {
-    // A wrong address is reported here. The wait for the lock outlasts any outage.
+    // This request reports a wrong address. `hold` would take that for an outage, and keep waiting.
     await client.since({ signal, deadline: Math.min(waitMs || Infinity, TRANSFER_FIRST_DEADLINE_MS) });
     return await client.kv().hold(key, `${hostname()} ${process.pid}`, { ttlMs, deadline: waitMs, signal });
   } catch (thrown) {
@@ -82,7 +82,8 @@ async function take(
     throw withEnding(thrown, 'the command was not run');
   } finally {
     progress.clear();
-    // Node.js would lose a signal that has just come, unless the listeners for the command are there first.
+    // Remove these listeners only after those for the command are added. Otherwise Node.js would lose a
+    // signal that has just come.
     setImmediate(() => STOP_SIGNALS.forEach((name) => process.off(name, stop)));
   }
 }

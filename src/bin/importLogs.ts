@@ -33,9 +33,9 @@ const STDIN = '-';
 /** The result of an import: a sentence, and the fields for --json. */
 interface Imported {
   readonly text: string;
-  /** The logs of the input. All are stored now. */
+  /** The number of logs in the input. All are stored now. */
   readonly logs: number;
-  /** Those that this run did not send, because another run had stored them. */
+  /** The number of logs that were not sent, because another run of the import had stored them. */
   readonly skipped: number;
 }
 
@@ -46,7 +46,7 @@ export const program = defineProgram(USAGE, {
     ...REMOTE_OPTIONS,
   },
   takesWords: true,
-  // npm leaves its value behind, which is refused as a second file.
+  // If npm takes --progress, it leaves the path among the arguments, where it is refused as a second file.
   npmMayTake: ['progress'],
   check: requireUtf8,
   run: async (values, words, shell) => {
@@ -65,12 +65,12 @@ export const program = defineProgram(USAGE, {
 async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): Promise<Imported> {
   const { stdin } = process;
   requireOwnStdin(values);
-  // Node.js would read it as an empty input.
+  // Node.js would read a directory as an empty input.
   if (fstatSync(0).isDirectory()) throw badArgument('stdin is a directory: give it a file of NDJSON');
   const client = connectTo(await findCluster(values, env), { deadline: TRANSFER_DEADLINE_MS });
   try {
     const logs = await importStream(stdin, client, stopSignal(), (read) => {
-      // The line would overwrite what the user types.
+      // The progress line would overwrite what the user types.
       if (!stdin.isTTY) line.show(`${logsInWords(read)} read`);
     });
     return { text: `${logsInWords(logs)} imported`, logs, skipped: 0 };
@@ -120,7 +120,10 @@ function logsInWords(count: number): string {
   return `${grouped(count)} ${count === 1 ? 'log' : 'logs'}`;
 }
 
-/** After Ctrl-C or SIGTERM the import reports how far it has come. A second signal ends the process at once. */
+/**
+ * Returns a signal that Ctrl-C or SIGTERM aborts, so that the import can report how far it has come. A
+ * repeated Ctrl-C or SIGTERM ends the process at once.
+ */
 function stopSignal(): AbortSignal {
   const stop = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM'] as const)

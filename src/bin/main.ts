@@ -36,7 +36,7 @@ const shell: Shell = {
 
 if (findProgram(args[0])?.serves !== true) watchOutput();
 else for (const stream of [stdout, stderr]) stream.on('error', () => undefined);
-// A closed stdout ends the process at once.
+// A closed stdout ends the process at once, which would leave the progress line on the terminal.
 process.once('exit', () => shell.progress.clear());
 
 if (args[0] === '--version') shell.out(packageVersion());

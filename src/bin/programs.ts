@@ -8,18 +8,18 @@ export interface ListedProgram {
   readonly summary: string;
   /** Whether the program runs nodes. Nodes go on even if nobody reads their output. */
   readonly serves?: true;
-  /** The npm script that passes options to it, other than `cli`. */
+  /** The npm script that passes options to the program, other than `cli`. */
   readonly script?: string;
-  /** For a program that cannot work over HTTP: its answer to --url and MOKKA_URL. */
+  /** Set for a program that cannot work over HTTP: the parts of its messages about --url and MOKKA_URL. */
   readonly local?: {
-    /** Continues the program's name. */
+    /** The words after the program's name in a message, such as "runs nodes on this machine". */
     readonly does: string;
-    /** Another way, from any machine. */
+    /** Advice on an alternative that works from another machine. */
     readonly instead?: string;
-    /** Whether users may expect it to follow MOKKA_URL, and so need a note. */
+    /** Whether to note that MOKKA_URL is ignored, because users may expect the program to use it. */
     readonly warns?: true;
   };
-  /** Loads its code, so that no program pays for the others. */
+  /** Loads the program's code on demand, so that no program waits for the modules of the others. */
   load(): Promise<Program>;
 }
 

@@ -48,7 +48,10 @@ export const program = defineProgram(USAGE, {
   },
 });
 
-/** The members of a cluster.json that was written after a change; null for founders. */
+/**
+ * The members of a cluster.json that was written after a change of members; null if it lists the original
+ * members.
+ */
 function changedMembers({ members, changed = null }: NodeConfig): RestoredMembers | null {
   if (changed === null) return null;
   if (members.length > MEMBERS_MAX)

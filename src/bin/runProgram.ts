@@ -1,4 +1,6 @@
-/** The frame of all programs and commands of `mokka-cluster`. */
+/**
+ * The steps that all programs and commands of `mokka-cluster` share: parsing, help, output and exit status.
+ */
 import { stdoutJson } from '../cli/process/stdoutJson';
 import { paint, renderError } from '../cli/render/render';
 import { whyNpmTookOptions } from '../cli/shell/npmOptions';
@@ -72,7 +74,7 @@ function checkCall({ name, local }: ListedProgram, { leading, args }: Call, { en
     err(`note: MOKKA_URL is ignored: ${name} ${local.does}`);
 }
 
-/** Refuses to run without an option that npm took. */
+/** Fails if npm took one of the program's options for itself, as it does with those before `--`. */
 function checkNpm(
   { options, npmMayTake = [], npmError = badArgument }: Program,
   listed: ListedProgram | undefined,
@@ -81,8 +83,8 @@ function checkNpm(
 ): void {
   const script = env['npm_lifecycle_event'] ?? '';
   const isOurs = env['npm_package_name'] === 'mokka-cluster';
-  // A user's own script may have a use for npm's options.
-  // For earlier releases: the scripts that they checked by name stay protected.
+  // Not every npm script is checked, since a user's own script may have a use for npm's options. For earlier
+  // releases: the script names that they checked are still checked in any package.
   const checked = isOurs || listed?.local === undefined ? ['cli', listed?.script] : [listed.script];
   if (!checked.includes(script)) return;
   // For earlier releases: local programs ran without a --json that npm took, and a nightly backup must go on.

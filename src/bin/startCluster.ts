@@ -56,8 +56,8 @@ async function run(): Promise<Output> {
 }
 
 /**
- * Checked before any node starts. Otherwise the states of another cluster's nodes would be shown as those of this
- * one.
+ * Fails before any node starts if another process uses one of the data directories. Otherwise the states of
+ * another cluster's nodes would be shown as those of this cluster.
  */
 async function refuseUsedData(): Promise<void> {
   const given = dataDirectoryOf(process.env);
@@ -72,8 +72,8 @@ async function refuseUsedData(): Promise<void> {
 }
 
 /**
- * Checked before any node starts. Otherwise each node would report its own port. A port that is taken later is
- * reported by its node.
+ * Fails before any node starts if one of the nodes' ports is taken. Otherwise each node would report its own
+ * port. A port that is taken later is reported by its node.
  */
 async function refuseTakenPorts(): Promise<void> {
   const config = readConfig({ ...process.env, INDEX: '0' });
@@ -158,7 +158,7 @@ class StartedCluster {
   private onMessage(index: number, message: unknown): void {
     const parsed = parseNodeMessage(message);
     if (parsed?.event === 'leads') this.formed = true;
-    // Only the node with the input counts. The others have none from the start, nor has any node in a terminal.
+    // Only the end of stdin stops the cluster. Nodes that do not read it report 'input-ended' at their start.
     if (parsed?.event === 'input-ended' && this.hasInput(index)) void this.life.stop();
     const node = this.nodes[index];
     if (parsed?.event === 'serves' && node !== undefined) node.serves = true;
@@ -202,7 +202,7 @@ class StartedCluster {
     if (!this.inTerminal) this.stderr.writeLine(line);
     // The nodes mostly have the same reason, so it is shown once.
     else if (record?.event === 'no_http') this.showOnce(record.event, escapeControls(record.msg));
-    // All nodes report this. It is shown below the address of the page.
+    // All nodes warn of the demo keys. `onMessage` shows that warning once, below the address of the page.
     else if (record?.event !== 'demo_keys')
       this.show(`node ${index}: ${escapeControls(record?.msg ?? line)}`);
   }

@@ -137,7 +137,7 @@ async function changeTokens(
   change: (tokens: readonly StoredToken[]) => readonly StoredToken[],
 ): Promise<void> {
   const next = (): string => formatTokenFile(change(stored(path)));
-  // A change that is refused makes no directory, and waits for no lock.
+  // A dry run, so that a refused change makes no directory and waits for no lock.
   next();
   writing(path, () => makeDirectory(dirname(path)));
   await changeText(path, KEY_FILE_MODE, next);
@@ -147,7 +147,10 @@ function stored(path: string): readonly StoredToken[] {
   return isAbsent(path) ? [] : readTokenFile(path);
 }
 
-/** A file in a directory that this user may not enter is not absent: reading it reports the cause. */
+/**
+ * Whether a file is known not to exist. False if this user may not enter its directory: reading the file then
+ * reports the cause.
+ */
 function isAbsent(path: string): boolean {
   try {
     return statSync(path, { throwIfNoEntry: false }) === undefined;
@@ -195,7 +198,7 @@ function fileNamedBy(clusterFile: string): string {
   return resolve(dirname(clusterFile), readClusterFile(clusterFile).http?.tokens ?? TOKENS_FILE_NAME);
 }
 
-/** The file that the running nodes read; null if they name none, or several. */
+/** The token file that the running nodes read; null if they report none, or several. */
 async function fileOfRunning(nodes: readonly string[]): Promise<string | null> {
   const reports = await Promise.all(nodes.map((node) => resultOf(node, HTTP_ADDRESS, httpAddressSchema)));
   const [file, ...others] = new Set(reports.flatMap((report) => report?.tokensFile ?? []));
@@ -203,9 +206,9 @@ async function fileOfRunning(nodes: readonly string[]): Promise<string | null> {
 }
 
 /**
- * The file for the DATA_DIR of a cluster of one's own, as far as that directory shows it.
+ * Finds the token file of a cluster other than the demo cluster, from the files in its DATA_DIR alone.
  *
- * @param clusters the fingerprints of its nodes
+ * @param clusters the cluster fingerprints of the nodes in that directory
  * @throws StartError BAD_CONFIG
  */
 function fileWithin(directory: string, clusters: readonly string[]): string {

@@ -11,7 +11,10 @@ It is safe to run the same command again, and that shows the progress.`;
 interface Change {
   readonly takes: readonly string[];
   readonly does: string;
-  /** Makes a change of as many words as `takes` has. It is checked afterwards. */
+  /**
+   * Builds the change from the program's arguments, one for each item of `takes`. The caller validates the
+   * result.
+   */
   readonly changeOf: (words: readonly string[]) => object;
 }
 
@@ -53,7 +56,7 @@ export function changeProgram(name: keyof typeof CHANGES): Program {
   });
 }
 
-/** NaN for a word that is no plain whole number. */
+/** Parses a member's number; NaN for a word that is no plain whole number. */
 function numberOf(word = ''): number {
   return /^(0|[1-9]\d{0,15})$/.test(word) ? Number(word) : NaN;
 }

@@ -13,7 +13,9 @@ import { RequestError } from '../../errors';
 /** The options of all programs that show or change the members. */
 export const MEMBER_OPTIONS = { ...NODE_OPTION, ...REMOTE_OPTIONS, ...JSON_OPTION };
 
-/** Sends the change to the chosen node, if there is one, and resolves with the members. */
+/**
+ * Resolves with the members, as the chosen node reports them. A `change` that is not null is applied first.
+ */
 export async function requestMembers(
   change: MemberChange | null,
   choice: NodeChoice,

@@ -31,7 +31,10 @@ export const program = defineProgram(USAGE, {
   },
 });
 
-/** Without a leader the node may have missed a change, or lost its data. */
+/**
+ * Advice on where to copy the written cluster.json. A node without a leader may have missed a change of
+ * members, or lost its data.
+ */
 function nextStep({ members, version }: ClusterMembers): string {
   if (members.some(({ leads }) => leads)) return 'copy it to every node';
   const known = `it has version ${version} of the members, and this node knows no leader.`;

@@ -32,7 +32,8 @@ export function writeClusterFile(path: string, members: ClusterMembers, inUse: s
     written.trim() === '' ? textInUse(path, members, inUse) : valid(path, written, members),
     members,
   );
-  // A file that no node can read would also be refused as the one whose settings are kept.
+  // Check the text before it is written. The next --write could not repair an invalid file, since it reads
+  // the settings from there.
   parseClusterFile(text, `${sourceOf(path)} was not written, because no node could read it`);
   return replaceText(path, text, SHARED_FILE_MODE);
 }
@@ -52,7 +53,8 @@ function textOf(path: string): string {
 }
 
 /**
- * Returns the text if it is a cluster.json that these members may follow.
+ * Returns the text if it is a cluster.json of the same cluster, and its list of members is not newer than the
+ * given one.
  *
  * @throws StartError BAD_CONFIG, which names the path
  */
