@@ -19,12 +19,15 @@ import { withEnding } from './transferErrors';
 /** The calls of the client that an import uses. */
 export type ImportClient = Pick<LogClient, 'appendMany' | 'get' | 'since'>;
 
-/** The surroundings of an import. */
+/** The client, signal and callbacks that an import needs. */
 export interface ImportParts {
   /** A client of the cluster, with this session. */
   connect(session: string): ImportClient;
   readonly signal: AbortSignal;
-  /** May refuse the lines after this one, before any of them is sent and before a new progress is saved. */
+  /**
+   * Checks the lines after `storedTo`, and rejects to refuse them. It runs before any of them is sent, and
+   * before a new progress is saved.
+   */
   checkRest?(storedTo: number): Promise<void>;
   /** Is called with the number of logs that are stored, and of those that an earlier run has stored. */
   onProgress(stored: number, skipped: number): void;
@@ -33,13 +36,18 @@ export interface ImportParts {
 }
 
 /**
- * Stores each log of a file once, in the order of the file, however often the process is killed and started again.
+ * Stores each log of a file once, in the order of the file, however often the process is killed and started
+ * again.
  *
- * A log is named by the import's session and the number of its line. The file is sent in parts. Before a part is sent, the progress
- * is saved: all earlier lines are stored, and this part has this `since`. The next run sends that part again with that `since`,
- * and the cluster stores only what it lacks. Later parts get a new `since`, so nodes search their logs for one part at most.
+ * A log's id is the import's session, with the number of its line as the nonce. A `since` is the position
+ * from which nodes search their logs for an earlier try of that id.
  *
- * Imports that run at the same time share the progress file, and so the session and each `since`. Together they store each log once.
+ * The file is sent in parts. Before a part is sent, the progress is saved: all earlier lines are stored, and
+ * this part has this `since`. The next run sends that part again with that `since`, and the cluster stores
+ * only what it lacks. Later parts get a new `since`, so nodes search their logs for one part at most.
+ *
+ * Imports that run at the same time share the progress file, and so the session and each `since`. Together
+ * they store each log once.
  */
 export class FileImport {
   /** Logs from the beginning of the file that are known to be stored, and those that this run did not have to send. */
@@ -67,7 +75,10 @@ export class FileImport {
     return this.skipped;
   }
 
-  /** Returns the saved progress if it is of this import. Otherwise it saves that of a new one. */
+  /**
+   * Returns the saved progress if it is for this content and this cluster. Otherwise it saves and returns the
+   * progress of a new import.
+   */
   private async begin(): Promise<Progress> {
     const { file, progressFile, parts } = this;
     const session = randomUUID();
@@ -141,9 +152,11 @@ export class FileImport {
   }
 
   /**
-   * Sends logs with the `since` of their first try, and returns how many it has sent. For those that it lacks, a node searches all
-   * later logs of their keys. So they go in small steps, until one is stored after `fresh`. The rest can only be stored after that
-   * one, so `fresh` is good for them.
+   * Resends logs with the `since` of their first try, and returns how many it has sent.
+   *
+   * For each log that it lacks, a node searches all logs of that key after `since`. So the logs go in small
+   * batches, until one of them is stored after the position `fresh`. The remaining logs can only be stored
+   * later still, so the caller can send them with `fresh`.
    */
   private async repeat(
     client: ImportClient,
@@ -220,7 +233,10 @@ export class FileImport {
   }
 }
 
-/** After a try without an answer, the client reports a refusal as UNKNOWN_OUTCOME. */
+/**
+ * Whether an error or its cause is STALE_NONCE. After a try without a response, the client wraps a refusal in
+ * UNKNOWN_OUTCOME.
+ */
 function isStale(error: unknown): boolean {
   return error instanceof RequestError && (error.code === 'STALE_NONCE' || isStale(error.cause));
 }

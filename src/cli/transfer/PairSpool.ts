@@ -6,7 +6,7 @@ import type { Pair } from '../../api';
 import { FileError, toError } from '../../errors';
 import { EXPORT_MEMORY_BYTES_MAX } from '../../limits';
 
-/** The place of a page in the file. */
+/** The offset and length of a page in the temporary file, bytes. */
 interface Place {
   readonly position: number;
   readonly length: number;

@@ -7,22 +7,28 @@ import { changeText } from '../files/changeText';
 /** The name of the progress file is that of the input with this ending, unless the user gives another. */
 export const PROGRESS_ENDING = '.progress';
 
-/** It holds no secret. */
+/** The permissions of a new progress file, which holds no secret. */
 const MODE = 0o666;
 
 const progressSchema = z
   .object({
-    /** The content of the input. */
+    /** The size of the input. With the hashes `fingerprint` and `firstLog`, it identifies the content. */
     bytes: z.int().nonnegative(),
     fingerprint: z.string(),
     firstLog: z.string().nullable(),
-    /** Names each log together with the number of its line, so that it is stored once. */
+    /**
+     * The session of the import's appends. With a line's number it is the id of that line's log, so that the
+     * log is stored once.
+     */
     session: z.string().min(1),
-    /** The lines up to this one are stored. */
+    /** The number of the line up to which all lines are stored. */
     storedTo: z.int().nonnegative(),
-    /** No line after this one was sent. */
+    /** The number of the last line that may have been sent. */
     sentTo: z.int().nonnegative(),
-    /** From before the first try of any line after `storedTo`. It begins with the cluster's identity. */
+    /**
+     * A position in the log from before the first try of any line after `storedTo`. It begins with the
+     * cluster's identity.
+     */
     since: z.string().regex(/^[0-9a-f]{32}-\d{1,15}$/),
     isComplete: z.boolean(),
   })
@@ -33,14 +39,18 @@ export type Progress = Readonly<z.infer<typeof progressSchema>>;
 
 /** The file in which an import saves its progress. It stays after the import, so that a repeated command stores nothing. */
 export class ProgressFile {
-  /** For messages. */
+  /** The file's path in quotes, for messages. */
   readonly name: string;
 
   constructor(private readonly path: string) {
     this.name = JSON.stringify(path);
   }
 
-  /** null: there is no such file. @throws FileError FILE_FAILED, or TARGET_EXISTS if it holds something else */
+  /**
+   * Returns the saved progress; null if the file does not exist.
+   *
+   * @throws FileError FILE_FAILED, or TARGET_EXISTS if the file holds something else
+   */
   read(): Progress | null {
     let text: string;
     try {
@@ -65,7 +75,8 @@ export class ProgressFile {
   }
 
   /**
-   * Saves the result of `next` durably, and returns it. No other process changes the file between its reading and that.
+   * Saves the result of `next` durably, and returns it. No other process changes the file between the read
+   * and the write.
    *
    * @throws the errors of `next` and of {@link read}; FileError FILE_FAILED
    */

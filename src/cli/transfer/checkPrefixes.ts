@@ -30,7 +30,11 @@ export async function checkPrefixes(
   }
 }
 
-/** An import needs no `info`: its token or a proxy may allow only appends. The node then refuses the line itself. */
+/**
+ * The prefixes of the client's token; undefined if it has none, or if `info` fails. An import must work
+ * without `info`, since its token or a proxy may allow only appends. The node then refuses a forbidden key
+ * when it arrives.
+ */
 async function prefixesOf(
   client: Pick<LogClient, 'info'>,
   signal: AbortSignal,

@@ -10,7 +10,7 @@ export type ExportClient = Pick<LogClient, 'entries' | 'get' | 'info'>;
 
 /** The logs that the user wants. */
 export interface Selection {
-  /** undefined: from the first log that is not trimmed. */
+  /** The first index or time; undefined: from the first log that is not trimmed. */
   readonly from: number | Date | undefined;
   /** The last index or time; undefined: up to the end of the log. */
   readonly to: number | Date | undefined;
@@ -26,7 +26,7 @@ interface Range {
 
 /** Where an export goes. */
 export interface ExportOutput {
-  /** Resolves when more logs may follow. */
+  /** Writes logs. Resolves when the output can take more. */
   write(logs: readonly ExportedLog[]): Promise<void>;
   /** Is called with the number of indexes that are done, and of all. */
   onProgress(done: number, total: number): void;
@@ -53,7 +53,7 @@ export async function exportPages(
     const get: GetLog = (index) => client.get(index);
     const range = await rangeOf(selection, (time) => indexAt(time, info.committedIndex, get));
     let end = await lastIndex(info.committedIndex, get, range.to);
-    // A node that has just started may have learnt it meanwhile.
+    // A node that has just started may have learnt the identity since the first `info`.
     const identity = info.identity ?? (await client.info()).identity ?? null;
     const read = async (from: number): Promise<LogPage> => {
       if (from > end) return { logs: [], next: from, upToDate: true };
@@ -88,7 +88,10 @@ export async function exportPages(
   }
 }
 
-/** An import stores the logs one by one. For earlier releases: theirs refuses the field. */
+/**
+ * Removes the field `transaction`, since an import stores the logs one by one. For earlier releases: their
+ * import refuses the field.
+ */
 function withoutTransaction(entry: ExportedLog): ExportedLog {
   if (!('transaction' in entry)) return entry;
   const copy = { ...entry };
@@ -112,7 +115,9 @@ async function* pagesFrom(first: LogPage, read: (from: number) => Promise<LogPag
   while (!page.upToDate) yield (page = await read(page.next));
 }
 
-/** Without `from` it begins after the floor, which may rise meanwhile. */
+/**
+ * Reads the first page of a range. A range without `from` begins after the floor, which may rise meanwhile.
+ */
 async function firstPage(
   read: (from: number) => Promise<LogPage>,
   { from: given, to }: Range,
@@ -122,7 +127,8 @@ async function firstPage(
       return { from, page: await read(from) };
     } catch (thrown) {
       if (given !== undefined || !(thrown instanceof TrimmedError) || thrown.floor >= to) throw thrown;
-      // No node reports such a floor. The same request would follow for ever.
+      // A correct node reports no floor below `from`. With such a floor, this loop would repeat its requests
+      // for ever.
       if (thrown.floor < from) throw thrown;
       from = thrown.floor + 1;
     }

@@ -50,7 +50,7 @@ export async function exportPairs(
   }
 }
 
-/** The line of a pair. */
+/** The line of an export that puts this pair. */
 export function putOf({ index, createdAt, key, value, ttlMs }: Pair): ExportedLog {
   return {
     index,

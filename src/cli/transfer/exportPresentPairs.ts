@@ -15,7 +15,7 @@ export interface PairSource {
 }
 
 export interface PairOutput {
-  /** Resolves when more puts may follow. */
+  /** Writes puts. Resolves when the output can take more. */
   write(puts: readonly ExportedLog[]): Promise<void>;
   /** Is called with the state of the work, in words. */
   onProgress(text: string): void;
@@ -27,8 +27,10 @@ export interface PairOutput {
 type Changes = Map<string, Pair | null>;
 
 /**
- * Each page is as of its own index, and the logs up to the last page's index correct the earlier pages. So nothing can be written
- * before all is read.
+ * Writes each present pair once, sorted by key, and all as of one index.
+ *
+ * Each page is as of its own index, and the logs up to the last page's index correct the earlier pages. So
+ * nothing can be written before all is read.
  *
  * @throws RequestError or FileError, whose message says how far the export has come
  */
@@ -72,7 +74,8 @@ async function readAll(
     output.onProgress(`${grouped(count)} pairs read`);
     page = await source.read(next);
     const lastKey = Buffer.from(next);
-    // The later keys are in this page or a later one, which has these changes.
+    // Only keys up to `lastKey` need a correction. Later keys are in this page or a later one, which has
+    // their changes already.
     for await (const logs of logsBetween(source, index, page.index))
       for (const entry of logs)
         if (entry.kv !== undefined && Buffer.from(entry.log.key).compare(lastKey) <= 0)
@@ -118,7 +121,7 @@ async function* corrected(pages: AsyncIterable<readonly Pair[]>, changes: Change
   for await (const page of pages) yield* inPages(merged(page));
 }
 
-/** The changes may have made a page far too long for one write. */
+/** Splits pairs into pages again. The merged changes may have made a page far too long for one write. */
 function* inPages(all: Iterable<Pair>): Generator<Pair[]> {
   let [pairs, length]: [Pair[], number] = [[], 0];
   for (const pair of all) {

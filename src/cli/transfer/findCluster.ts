@@ -22,12 +22,14 @@ const infoSchema = z.object({ identity: z.string().nullish() });
 interface LocalNode {
   readonly address: string | null;
   readonly identity: string | null;
-  /** For earlier releases: their nodes cannot be asked for the address. */
+  /** For earlier releases: whether the node lacks the command that reports its HTTP address. */
   readonly isEarlier: boolean;
 }
 
 /**
- * The nodes are asked for their addresses. A port from the configuration may belong to another cluster.
+ * Returns the cluster of --url or MOKKA_URL, or else that of the nodes which run in DATA_DIR. Their HTTP
+ * addresses are requested through their sockets, since a port from the configuration may belong to another
+ * cluster.
  *
  * @throws RequestError NODE_UNREACHABLE or BAD_ARGUMENT; StartError BAD_CONFIG or BAD_KEY
  */

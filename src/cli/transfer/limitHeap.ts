@@ -1,7 +1,10 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { TRANSFER_HEAP_CHECK_MS, TRANSFER_HEAP_GROWTH_PERCENT, TRANSFER_YOUNG_BYTES } from '../../limits';
 
-/** The last major version of Node.js with which these flags were tried. V8 reports unknown flags on stderr. */
+/**
+ * The last major version of Node.js with which the flags of {@link limitHeap} were tried. V8 reports unknown
+ * flags on stderr.
+ */
 const NODE_KNOWN_MAX = 26;
 
 /**

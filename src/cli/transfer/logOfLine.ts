@@ -14,21 +14,27 @@ export interface InputLog {
   readonly value: string;
   readonly kv?: PairWrite | undefined;
   readonly ttlMs?: number | undefined;
-  /** The number of its line, from 1. Blank lines count. */
+  /** The number of the log's line, from 1. Blank lines count. */
   readonly line: number;
 }
 
 type Content = Omit<InputLog, 'line'>;
 
-/** The groups are a key without escapes, the source of the value, and that of `kv`. */
+/**
+ * The two usual forms of a line: a plain log, and an entry of an export. The groups are a key without
+ * escapes, the JSON of the value, and in an entry the JSON of `kv`.
+ */
 const USUAL_LOG = /^\{"key": ?"([ !#-[\]-\uffff]*)", ?"value":([^]*)\}$/;
 const USUAL_ENTRY =
   /^\{"index":[1-9]\d*,"term":[1-9]\d*,"hash":"\w*","createdAt":[1-9]\d*,"log":\{"key":"([ !#-[\]-\uffff]*)","value":\{"value":([^]*),"nonce":(?:0|[1-9]\d*)\}\}(?:,"kv":("put"|"delete"))?\}$/;
 
-/** Both forms of a line may have these. */
+/** The fields of a put or delete. Both a plain log and an entry of an export may have them. */
 const OF_PAIR = ['kv', 'ttlMs', 'expired'];
 const OF_LOG = ['key', 'value'];
-/** Of these only `log` is imported. The cluster makes the others anew. For earlier releases: their export copies `transaction`. */
+/**
+ * The fields of an exported entry. Only `log` is imported, and the cluster makes the others anew. For earlier
+ * releases: their export copies `transaction`.
+ */
 const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt', 'transaction'];
 const OF_ENTRY_VALUE = ['value', 'nonce'];
 
@@ -88,7 +94,7 @@ function anyLog(text: string): Content {
   const fields = all.filter(({ name }) => !OF_PAIR.includes(name));
   const kv = pairWriteOf(optionalSourceOf(all, 'kv'));
   const ttlMs = ttlOf(optionalSourceOf(all, 'ttlMs'), kv);
-  // Only a leader makes an expiry, so this one becomes a plain delete.
+  // Only a leader makes an expiry, so an imported expiry becomes a plain delete.
   const expired = optionalSourceOf(all, 'expired');
   if (expired !== undefined && (expired !== 'true' || kv !== 'delete'))
     throw bad(
@@ -158,7 +164,10 @@ function optionalSourceOf(fields: readonly JsonField[], wanted: string): string 
   return found;
 }
 
-/** An ignored field would be lost data, or a condition that the user relies on. */
+/**
+ * Refuses fields that are not in `known`. An ignored field would be lost data, or a condition that the user
+ * relies on.
+ */
 function refuseOthers(fields: readonly JsonField[], known: readonly string[]): void {
   for (const { name } of fields) {
     if (known.includes(name)) continue;
@@ -182,7 +191,10 @@ function checkText(name: string, text: string, bytesMax: number): void {
     );
 }
 
-/** A value of mostly quotes or control characters may be within its limit, and too long for a request. */
+/**
+ * Refuses a log whose JSON is too long for an HTTP request. A value of mostly quotes or control characters
+ * may be so, although it is within its own limit.
+ */
 function checkRequest(key: string, value: string, ttlMs: number | undefined): void {
   const ttlBytes = ttlMs === undefined ? 0 : `,"ttlMs":${ttlMs}`.length;
   const bytesMax = HTTP_BODY_BYTES_MAX - IMPORT_REQUEST_BYTES_OWN - ttlBytes;

@@ -1,4 +1,7 @@
-/** Finds out why an input is not NDJSON. It is only asked after a line was refused, and its guess only goes into the message. */
+/**
+ * Guesses why an input is not NDJSON. This only runs after a line was refused, and the guess only goes into
+ * the message.
+ */
 
 /** The first bytes of a format, in hex. Without a byte-order mark, UTF-16 and UTF-32 show by the NULs of an ASCII character. */
 const ENCODINGS: readonly (readonly [RegExp, string])[] = [
@@ -48,7 +51,7 @@ export function otherFormat(head: Buffer): string | null {
 }
 
 function tableFormat(text: string, first: string): string | null {
-  // The line before it is a header.
+  // The optional first line is a CSV header.
   if (/^([^{\n]*\n)?"\{ *""/.test(text))
     return `is JSON quoted as CSV, as psql's \\copy … csv writes it: ${FROM_POSTGRES}`;
   if (/^[^{\n]*\n-{3}[-+]*\r?\n/.test(text))
@@ -71,7 +74,10 @@ export function alteredLine(line: string): string | null {
   return null;
 }
 
-/** An escape sequence inside a value is another fault. */
+/**
+ * Whether a line begins with a colour code. An escape sequence inside a value is another fault, and does not
+ * count.
+ */
 function hasColours(line: string): boolean {
   return line.startsWith('\x1b[');
 }

@@ -48,7 +48,7 @@ class LogLines {
     for (let line = reader.next(); line !== null; line = reader.next()) {
       if (line instanceof RefusedLine)
         return line.error.code === 'TOO_LARGE' ? tooLong() : explained(notUtf8(), line.head);
-      // This removes a byte-order mark too. Files that were joined have one in the middle.
+      // `trim` removes a byte-order mark too. Files that were joined have one in the middle.
       const text = line.trim();
       try {
         if (text !== '') logs.push(logOfLine(text, this.line));
@@ -58,7 +58,7 @@ class LogLines {
       }
       this.line++;
     }
-    // The end of this line may never come.
+    // A line that is too long is refused at once, since its end may never come.
     return reader.unfinishedBytes > IMPORT_LINE_BYTES_MAX ? tooLong() : null;
   }
 

@@ -1,7 +1,10 @@
 import { withoutOutcome } from '../../client/clientErrors';
 import { FileError, ForbiddenKeyError, RequestError, toError, TrimmedError } from '../../errors';
 
-/** Returns an error of the client as the project's own. The message of both ends with what is stored. Bugs stay as they are. */
+/**
+ * Copies a RequestError or FileError, and ends its message with `ending`, which says how much of the work was
+ * done. An error of the client gets the class from `src/errors`. Other errors are returned unchanged.
+ */
 export function withEnding(thrown: unknown, ending: string): Error {
   const error = toError(thrown);
   const message = `${withoutOutcome(error.message)}; ${ending}`;
