@@ -26,7 +26,8 @@ export class AnswerWriter {
       // Text with one byte a character is ASCII. Written as latin1, it takes less time.
       if (!this.closed) this.output.write(text, Buffer.byteLength(text) === text.length ? 'latin1' : 'utf8');
     },
-    // Answers that come together are added in one step. They leave before the node continues, perhaps with a sync to disk.
+    // Answers that complete together are all added before the next tick. So they are written before the node
+    // continues, which may mean a sync to disk.
     (write) => process.nextTick(write),
   );
   /** The rest of a long answer. */

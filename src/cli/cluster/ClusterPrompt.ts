@@ -72,7 +72,10 @@ export class ClusterPrompt {
     this.prompt.notify(text);
   }
 
-  /** As {@link TerminalPrompt.stop}. It also restores the terminal. */
+  /**
+   * Takes no more lines, and restores the terminal. Resolves when the running commands are answered, or after
+   * `deadline` ms.
+   */
   async stop(deadline: number): Promise<void> {
     this.watch.stop();
     await this.prompt.stop(deadline);

@@ -6,13 +6,16 @@ const KEEPS_UP_SHARE = 0.95;
 
 /** A node that is watched. */
 export interface WatchedNode {
-  /** Whether its process runs. */
+  /** Whether the node's process runs. */
   isRunning(): boolean;
   /** Resolves with the node's current info. Rejects when the node cannot be reached. */
   pollInfo(): Promise<NodeInfo>;
 }
 
-/** `silent`: the process runs and has answered before, but does not answer now. */
+/**
+ * A node's state in the status line. `silent`: the process runs and has answered before, but does not answer
+ * now.
+ */
 export type WatchedState = NodeInfo['state'] | 'starting' | 'stopped' | 'silent' | CatchingUp;
 
 /** The state of a follower that lacks many logs, with the share that it has. */
@@ -20,7 +23,7 @@ export type CatchingUp = `catching up ${number} %`;
 
 /** The state of a cluster for the status line. */
 export interface ClusterState {
-  /** By INDEX. */
+  /** The state of each node, by its INDEX. */
   readonly nodes: readonly WatchedState[];
   /** The highest term that a node has reported; 0 before the first report. */
   readonly term: number;
@@ -110,7 +113,8 @@ function describe(node: WatchedNode, { info, answered }: LastStatus, logs: numbe
 }
 
 /**
- * The nodes are not polled at the same moment. So under load even a follower that keeps up seems to lack some logs.
+ * Whether a follower is shown as catching up. A small lag does not count: the nodes are not polled at the
+ * same moment, so under load even a follower that keeps up seems to lack some logs.
  */
 function isFarBehind(index: number, logs: number): boolean {
   return logs - index > CATCH_UP_SHOWN_ENTRIES && index < logs * KEEPS_UP_SHARE;

@@ -18,7 +18,8 @@ const notStarted = (startMsMax: number): string =>
 export interface NodeLife {
   isRunning(): boolean;
   /**
-   * Whether it accepts commands. A starting node may already listen, but answers nothing until its code is loaded.
+   * Whether the node accepts commands. A starting node may already listen, but answers nothing until its code
+   * is loaded.
    */
   isServing(): boolean;
 }

@@ -17,7 +17,7 @@ const nodeMessage = z.discriminatedUnion('event', [
 
 export type NodeMessage = z.infer<typeof nodeMessage>;
 
-/** Reads a message from a node; null when it is none of these. */
+/** Parses a message from a node; null if it is no {@link NodeMessage}. */
 export function parseNodeMessage(message: unknown): NodeMessage | null {
   return nodeMessage.safeParse(message).data ?? null;
 }

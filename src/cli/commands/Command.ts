@@ -16,9 +16,12 @@ type CommandTransactions = Pick<NodeTransactions, 'transact' | 'check'>;
 
 /** The node on which commands run. */
 export interface CommandNode extends ClusterNode {
-  /** Missing in a program's own node. */
+  /**
+   * Reads pairs. Undefined if the node does not support them, as with a program's own implementation of
+   * ClusterNode.
+   */
   readonly pairs?: PairReader | undefined;
-  /** The same. */
+  /** Undefined if the node does not support transactions. */
   readonly transactions?: CommandTransactions | undefined;
 }
 
@@ -46,9 +49,9 @@ export interface CommandContext {
  */
 export type Effect = 'write' | 'read' | 'lookup' | 'inspect' | 'control' | 'exit';
 
-/** One row of the table. To add a command, add a row. */
+/** A command of a prompt or socket. To add one, add it to COMMANDS in CommandTable. */
 export interface Command<Arguments = unknown, Result = unknown> {
-  /** One word, or `kv` and a second one. */
+  /** The command's name: one word, or `kv` and a second word. */
   readonly name: string;
   /** Other names of the command. */
   readonly synonyms?: readonly string[];
@@ -67,7 +70,10 @@ export interface Command<Arguments = unknown, Result = unknown> {
    * @throws RequestError BAD_ARGUMENT, with the expected arguments.
    */
   parse(text: string): Arguments;
-  /** The command that runs in its place, if these arguments have another effect. */
+  /**
+   * The command that runs instead of this one, if these arguments give it another {@link Effect}; otherwise
+   * null.
+   */
   variantFor?(given: Arguments): Command | null;
   /** Checks the arguments as a node would, before a prompt sends the line to another process. @throws RequestError */
   checkBeforeSending?(given: Arguments): void;

@@ -166,8 +166,9 @@ const exit: PromptCommand<undefined, Record<string, never>> = {
 };
 
 /**
- * The answer to `help`, with the word after it, or '' without one. It needs no node.
+ * The result of `help`. It needs no node.
  *
+ * @param word the argument of `help`; '' if there is none
  * @throws RequestError BAD_ARGUMENT when the word is neither a command nor a code.
  */
 export function helpOf(word: string, commands: readonly Command[] = COMMANDS): HelpResult {
@@ -299,7 +300,7 @@ export function unknownCommand(
       'BAD_COMMAND',
       'the line has NUL characters, so it may be UTF-16: send it in UTF-8',
     );
-  // The names of pairs are too similar for a guess: `kv set` is nearest to `kv get`.
+  // The names of the `kv` commands are too similar for a guess: `kv set` is nearest to `kv get`.
   const isOfPairs = name === KV || name.startsWith(`${KV} `);
   const nearest = name.length <= NAME_SHOWN_MAX && !isOfPairs ? nearestName(name, names) : null;
   const choice = isOfPairs ? names.filter(isPairCommand) : names;

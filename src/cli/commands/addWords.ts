@@ -18,7 +18,7 @@ export const NO_PUSH = { session: '0'.repeat(16), nonce: 0 };
 /** Commands with the index of a last log before the key. */
 const CONDITIONAL = ['add_log_if', 'add_log_if_key'] as const;
 
-/** The name of such a command. */
+/** The name of a command that adds a log under a condition. */
 export type ConditionalAdd = (typeof CONDITIONAL)[number];
 
 /** Whether a command stores its words without changes. */
@@ -76,7 +76,7 @@ export function parseCondition(name: ConditionalAdd, word: string): AddCondition
   );
 }
 
-/** In an exact line, this word before the index shows that it is the index of the key's last log. */
+/** In a line of `add_base64`, this word before the index shows that it is the index of the key's last log. */
 const OF_KEY = 'key';
 
 /** A line that adds exactly this key and value, whatever characters they contain. */

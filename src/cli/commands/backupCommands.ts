@@ -8,21 +8,25 @@ import { PAIRS_RELEASE, TRANSACTIONS_RELEASE } from '../../storage/laterVersion'
 import type { Command } from './Command';
 
 /**
- * The names of the commands. UNCONFIRMED after the first one requests a head that needs no confirmation by a quorum.
+ * The names of the socket's commands for a backup. With the argument UNCONFIRMED, HEAD needs no confirmation
+ * by a quorum.
  */
 export const HEAD = 'backup_head';
 export const PAGE = 'backup_page';
 export const RECEIPTS = 'backup_receipts';
 export const UNCONFIRMED = 'unconfirmed';
-/** With each of these words in its line, HEAD says that the program can write a backup with that feature. The oldest is first. */
+/**
+ * The arguments of `backup_head` by which a program declares the features that it can write to a backup. The
+ * oldest feature is first.
+ */
 export const FEATURE_WORDS = ['pairs', 'transactions'] as const;
-/** With this ending of its name, each command works on the node's whole log. */
+/** The suffix of the backup commands that read the node's whole log, including uncommitted entries. */
 export const OF_ALL = '_all';
 
 const HEAD_WORDS: readonly string[] = [UNCONFIRMED, ...FEATURE_WORDS];
 
 const hexOf = (bytes: number): z.ZodString => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
-/** The results of the commands. */
+/** The result of `backup_head`, which describes the entries that the backup will have. */
 export const headSchema = z.strictObject({
   entries: z.int().positive(),
   logs: z.int().nonnegative(),
@@ -91,7 +95,10 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
   return [head, page, receipts];
 }
 
-/** For earlier releases: their programs would report an entry of a later feature as a bug. */
+/**
+ * Refuses the backup if the program has not declared a feature that the cluster uses. For earlier releases:
+ * their programs would report an entry of a later feature as a bug.
+ */
 function requireFeature(
   words: readonly string[],
   feature: (typeof FEATURE_WORDS)[number],

@@ -81,7 +81,8 @@ let shared = { term: -1, createdAt: -1, beforeHash: '', afterHash: '' };
 
 function sharedTextsOf({ term, createdAt }: LogEntry): typeof shared {
   if (term === shared.term && createdAt === shared.createdAt) return shared;
-  // A template would leave pieces, which V8 would join again for each log.
+  // `join` makes a flat string. A template literal would leave pieces, which V8 would join again for each
+  // log.
   const beforeHash = [',"term":', term, ',"hash":"'].join('');
   const afterHash = ['","createdAt":', createdAt, ',"log":{"key":"'].join('');
   return (shared = { term, createdAt, beforeHash, afterHash });

@@ -158,7 +158,7 @@ const ERRORS: readonly ErrorHelp[] = Object.entries(ROWS).map(([code, [status, h
   advice,
 }));
 
-/** Longer words are not compared with the codes. */
+/** The longest word that is compared with the error codes for a suggestion, in characters. */
 const CODE_LENGTH_MAX = 32;
 
 /**

@@ -57,7 +57,7 @@ export function trimmedNote(floor: number | undefined): string[] {
     : [`the logs up to ${floor} are trimmed: this key may have had earlier ones`];
 }
 
-/** The same commands, for keys that a line cannot contain. */
+/** `get` and `history` with the key in base64, for keys that a line cannot contain. */
 export const exactKeyCommands: readonly Command[] = [
   { ...get, name: 'get_base64', usage: 'get_base64 KEY', internal: true, parse: parseExactGet },
   {

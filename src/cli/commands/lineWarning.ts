@@ -18,7 +18,10 @@ const STORED_IDENTITY =
 export interface StoredWords {
   readonly key: string;
   readonly value?: string | undefined;
-  /** See `PairWords`. */
+  /**
+   * Set if the value contains the word --ttl, which was probably meant as the option. `storesIdentity` is for
+   * --identity.
+   */
   readonly storesTtl?: true;
   readonly storesIdentity?: true;
 }

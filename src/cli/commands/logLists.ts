@@ -6,7 +6,9 @@ import type { ClusterNode } from '../../api';
 import type { LogList } from '../render/renderTables';
 import { wholeNumber } from './wholeNumber';
 
-/** An index that no log has. After reading it, this node knows all logs that were committed before. */
+/**
+ * An index that no log has. Reading it makes the node learn of all logs that were committed before the read.
+ */
 const NO_INDEX = Number.MAX_SAFE_INTEGER;
 
 /** The committed logs, as `list` and `tail` read them. */
@@ -67,7 +69,7 @@ export function bytesOf({ log }: LogEntry): number {
 export interface TailedLog {
   /** Index of the last committed log. */
   committedIndex(): Promise<number>;
-  /** Some logs from an index on. `count` logs exist there. */
+  /** Reads a page of logs from an index on. The caller knows that `count` logs are committed from there. */
   list(from: number, count: number): Promise<LogList>;
 }
 

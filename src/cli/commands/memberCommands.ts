@@ -5,7 +5,10 @@ import { RequestError, toError } from '../../errors';
 import { MEMBER_NUMBER_MAX } from '../../limits';
 import type { Command } from './Command';
 
-/** The names of the commands. The second one takes a {@link MemberChange} as JSON. */
+/**
+ * The names of the socket's commands that show and change the members. CHANGE takes a {@link MemberChange} as
+ * JSON.
+ */
 export const SHOW = 'cluster_members';
 export const CHANGE = 'change_members';
 

@@ -70,7 +70,10 @@ export const kvList: Command<PairWords, PairPage> = {
   caveats: ({ next }) => (next === null ? [] : [`more pairs follow: ${afterOption(next)}`]),
 };
 
-/** @throws RequestError BAD_COMMAND for a program's own node, which would store a put as a plain append. */
+/**
+ * @throws RequestError BAD_COMMAND for a node without pairs, such as a program's own implementation. It would
+ * store a put as a plain append.
+ */
 function pairsOf({ pairs }: CommandNode): PairReader {
   if (pairs !== undefined) return pairs;
   throw new RequestError('BAD_COMMAND', 'this node keeps no pairs: use add_log and get');

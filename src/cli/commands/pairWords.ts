@@ -5,7 +5,7 @@ import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
 import { fromBase64, readKey, toBase64 } from './addWords';
 import { wholeNumber } from './wholeNumber';
 
-/** The first word of their names. */
+/** The first word of `kv put`, `kv get`, `kv delete` and `kv list`. */
 export const KV = 'kv';
 
 export const PAIR_OPTIONS = {
@@ -36,20 +36,20 @@ const SYNTAX = {
 
 export type PairCommandName = keyof typeof SYNTAX;
 
-/** The arguments of any of these commands. */
+/** The arguments of any `kv` command. */
 export interface PairWords {
-  /** For `kv list`, the prefix. */
+  /** The pair's key, or the prefix for `kv list`. */
   readonly key: string;
   readonly value?: string | undefined;
   readonly ifIndex?: number | undefined;
-  /** The cluster that `ifIndex` is of. */
+  /** The identity of the cluster from which `ifIndex` was read. */
   readonly identity?: string | undefined;
   readonly ttlMs?: number | undefined;
   readonly after?: string | undefined;
   readonly limit?: number | undefined;
   /** Set if the value of a line has the word --ttl, which was probably meant as the option. */
   readonly storesTtl?: true;
-  /** The same for --identity. */
+  /** Set if the value of a line has the word --identity, which was probably meant as the option. */
   readonly storesIdentity?: true;
 }
 
@@ -57,7 +57,12 @@ export function isPairCommand(name: string | undefined): name is PairCommandName
   return name !== undefined && Object.hasOwn(SYNTAX, name);
 }
 
-/** @throws RequestError BAD_ARGUMENT for an option of pairs that this command lacks. It may be any command. */
+/**
+ * Refuses each option of the `kv` commands that the command `name` does not take. `name` need not be a `kv`
+ * command.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function checkPairOptions(name: string | undefined, given: PairOptions): void {
   for (const option of Object.keys(given).filter(isOption)) {
     const names = Object.entries(SYNTAX).flatMap(([each, { options }]) =>
@@ -93,13 +98,14 @@ export function parsePairLine(name: PairCommandName, text: string): PairWords {
   }
   if (options.raw === true)
     throw bad('--raw only works with kv get at a shell: npx mokka-cluster kv get --raw KEY');
-  // A condition that became a part of the value would overwrite another's put unnoticed.
+  // If a misplaced --if-index became part of the value, the put could overwrite another writer's value
+  // unnoticed.
   if (takesOptions && /(?:^| )--(?:if-index|empty|base64)(?![^ =])/.test(words[1] ?? ''))
     throw bad(
       `put options before the key: ${usageOf(name)}; to store an option as text, put -- before the key`,
     );
   const given = pairWords(name, words, options);
-  // For earlier releases: they stored such a value, so it is not refused.
+  // For earlier releases: they stored a value with --ttl or --identity in it, so that only gets a warning.
   return takesOptions ? { ...given, ...storedOptions(words[1]) } : given;
 }
 
@@ -204,7 +210,7 @@ function parseLimit(word: string): number {
   throw bad(`--limit must be a whole number from 1 to ${PAGE_LOGS_MAX}`);
 }
 
-/** A word under --base64. @throws RequestError BAD_ARGUMENT */
+/** Decodes a key or value that was given with --base64. @throws RequestError BAD_ARGUMENT */
 export function decoded(base64: string): string {
   const text = fromBase64(base64);
   if (text !== null) return text;

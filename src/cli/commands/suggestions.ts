@@ -69,7 +69,7 @@ export type ProgramName = (typeof PROGRAM_NAMES)[number];
 /** The first words of lines that the manual shows for a shell. */
 const SHELL_WORDS = ['npx', 'npm', 'mokka-cluster'];
 
-/** Longer words are not compared with the names. */
+/** The longest word that is compared with the names of programs, in characters. */
 const NAME_LENGTH_MAX = 32;
 
 /** Whether `mokka-cluster` has a program of this name. */
@@ -87,7 +87,7 @@ export function shellAdvice(word: string, commands: readonly string[]): string |
   return program === null ? null : `${program} is a program: run npx mokka-cluster ${program} at a shell`;
 }
 
-/** Some editors and spreadsheets on a Mac end lines with CR alone. */
+/** The advice for lines that end with CR alone, as some editors and spreadsheets on a Mac write them. */
 export const ONLY_CR = 'CR alone does not end a line: save the commands with LF or CRLF as line ends';
 
 const SEMICOLON =
@@ -98,7 +98,7 @@ export class JoinedCommands {
   private readonly afterCr: RegExp;
   private readonly afterSemicolon: RegExp;
 
-  /** `names`: of the commands, in letters, digits, spaces and `_`. */
+  /** @param names the names of the commands, which may only contain letters, digits, spaces and `_` */
   constructor(names: readonly string[]) {
     const command = `[ \\t]*(?:${names.join('|')})(?![^ \\t;\\r])`;
     this.afterCr = new RegExp(`\\r${command}`);

@@ -15,11 +15,11 @@ const KEY_USAGE = 'tail [N] --key KEY';
 /** The arguments of `tail`. */
 export interface TailWords {
   readonly count: number;
-  /** null: all keys. */
+  /** The key whose logs are shown; null: all keys. */
   readonly key: string | null;
 }
 
-/** The result of `tail`. The further fields are only there with a key. */
+/** The result of `tail`. Only `tail --key` sets `key` and `floor`. */
 export interface TailedList extends LogList {
   readonly key?: string;
   /** The logs up to this index are trimmed, and may have been of this key. */
@@ -41,7 +41,7 @@ export const tail: Command<TailWords, TailedList> = {
   follow: ({ next, key }) => ({ from: next, key }),
 };
 
-/** The same, for keys that a line cannot contain. */
+/** `tail` with the key in base64, for keys that a line cannot contain. */
 export const exactTail: Command<TailWords, TailedList> = {
   ...tail,
   name: 'tail_base64',
@@ -88,7 +88,10 @@ async function tailOfKey(
   return { logs: latest.toReversed(), next, key, ...(floor !== undefined && { floor }) };
 }
 
-/** A tail ends at the floor without an error, even if all logs are trimmed. */
+/**
+ * Reads the last logs of a key before an index. TRIMMED becomes an empty result with the floor, since a tail
+ * does not fail even if all logs are trimmed.
+ */
 async function historyBefore(
   node: ClusterNode,
   key: string,

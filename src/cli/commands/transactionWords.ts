@@ -1,4 +1,7 @@
-/** The argument of `transaction`: the JSON of a line over HTTP, which may also have no logs. */
+/**
+ * The argument of `transaction`. It has the JSON of a transaction in an NDJSON request over HTTP, but may
+ * have no logs.
+ */
 import type { Transaction, TransactionOptions } from '../../api';
 import { RequestError } from '../../errors';
 import { commandTransactionSchema } from '../../http/contract/transactionSchemas';
@@ -10,11 +13,14 @@ import { fromBase64, NO_PUSH, toBase64 } from './addWords';
 
 export const TRANSACTION = 'transaction';
 
-/** Before the JSON: its keys and values are in base64. With the escapes of JSON, the largest transaction would not fit into a line. */
+/**
+ * The option before JSON whose keys and values are in base64. With the escapes of JSON instead, the largest
+ * transaction would not fit into a line.
+ */
 const BASE64 = '--base64 ';
 
 export interface TransactionWords {
-  /** Without logs it is only checked. */
+  /** The logs and conditions. Without logs, the conditions are only checked. */
   readonly transaction: Transaction;
   readonly options: TransactionOptions;
 }
@@ -45,7 +51,8 @@ export function parseTransactionLine(text: string): TransactionWords {
 
 /** A line with exactly this transaction, whatever characters it contains. @throws RequestError as a node would */
 export function exactTransactionLine(transaction: Transaction, options: TransactionOptions = {}): string {
-  // Base64 would replace half a surrogate pair, and a line that is too long would hide its cause.
+  // The node could not report these faults. Base64 would replace half a surrogate pair, and a transaction
+  // that is too large might only be refused as a long line.
   checkTransaction(transaction);
   return `${TRANSACTION} ${BASE64}${JSON.stringify({ ...withTexts(transaction, toBase64), ...options })}`;
 }

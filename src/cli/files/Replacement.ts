@@ -40,10 +40,10 @@ export class Replacement {
   private file: number | null;
 
   /**
-   * Makes an empty draft. Call {@link discard} in the end, whatever happens.
+   * Makes the draft, an empty temporary file. Call {@link discard} in the end, whatever happens.
    *
-   * @param target a result of {@link targetOf}
-   * @param mode that of a file which does not exist yet
+   * @param target the file to replace, as {@link targetOf} returns it
+   * @param mode the permissions of the file if it does not exist yet
    */
   constructor(
     private readonly target: string,
@@ -133,13 +133,17 @@ export function writing<T>(path: string, step: () => T): T {
   }
 }
 
-/** Changes only what differs. On Windows, and on file systems without owners, nothing does. */
+/**
+ * Gives an open file this owner, group and mode. It changes only those that differ. On Windows, and on file
+ * systems without owners, none differs.
+ */
 function keepAccess(file: number, { uid, gid, mode }: Stats): void {
   const made = fstatSync(file);
   try {
     if (made.uid !== uid || made.gid !== gid) fchownSync(file, uid, gid);
   } catch (thrown) {
-    // After `chown USER FILE` the group is one that the user may not give. With the rights of all others, it does not matter.
+    // After `chown USER FILE`, the file has a group that this user may not assign. That is harmless if the
+    // group has the same permissions as all other users.
     const groupMatters = ((mode >> 3) & 0o7) !== (mode & 0o7);
     if (made.uid !== uid || groupMatters)
       throw new Error(`this user cannot keep its owner ${uid} and group ${gid}: run the command as root`, {
@@ -155,6 +159,6 @@ function giveToOwnerOf(directory: string, file: number): void {
   try {
     fchownSync(file, uid, gid);
   } catch {
-    // Root in a container may lack the right. The file then stays its own.
+    // Root in a container may lack the right to change owners. The file then belongs to root.
   }
 }

@@ -4,14 +4,15 @@ import { FILE_LOCK_HELD_MS, FILE_LOCK_POLL_MS, FILE_LOCK_WAIT_MS_MAX } from '../
 import { draftsOf, Replacement, targetOf, writing } from './Replacement';
 
 /**
- * Changes a file that other processes may change at the same time, and loses none of the changes. `next` reads the
- * file and returns its new text. It may be called more than once.
+ * Changes a file that other processes may change at the same time, and loses none of the changes. `next`
+ * reads the file and returns its new text. It may be called more than once.
  *
- * The lock is the draft of the {@link Replacement}: a process reads the file only after it has made its draft and seen
- * no other. A draft that stays for FILE_LOCK_HELD_MS is removed, since its process may have been killed. If that process
- * was only slow, it has no draft left to rename, and begins again. So no clock and no process id has to be trusted.
+ * The lock is the draft, which is the temporary file of a {@link Replacement}. A process reads the file only
+ * after it has made its draft and seen no other. A draft that stays for FILE_LOCK_HELD_MS is removed, since
+ * its process may have been killed. If that process was only slow, it has no draft left to rename, and begins
+ * again. So no clock and no process id has to be trusted.
  *
- * @param mode that of a file which does not exist yet
+ * @param mode the permissions of the file if it does not exist yet
  * @throws the errors of `next`; FileError FILE_FAILED
  */
 export async function changeText(path: string, mode: number, next: () => string): Promise<void> {
@@ -33,7 +34,7 @@ export async function changeText(path: string, mode: number, next: () => string)
         writing(path, () => replacement.discard());
       }
     }
-    // By chance, so that two processes that have met do not meet again.
+    // The pause is random, so that two processes that have collided do not collide again.
     await pause(Math.random() * FILE_LOCK_POLL_MS);
   }
   writing(path, () => {

@@ -13,12 +13,13 @@ export interface HoldWords {
   readonly file: string;
   readonly args: readonly string[];
   readonly ttlMs: number;
-  /** Infinity: no limit. 0: only a free lock is taken. */
+  /** How long to wait for the lock, ms. Infinity: no limit. 0: only a free lock is taken. */
   readonly waitMs: number;
 }
 
 /**
- * The `--` before the command is required. Without it, `hold` would take options that are meant for the command.
+ * Parses the arguments of `hold`. The `--` before the command is required. Without it, `hold` would take
+ * options that are meant for the command.
  *
  * @param words the arguments that are no options
  * @param given all arguments

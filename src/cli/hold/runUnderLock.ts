@@ -33,7 +33,8 @@ export async function runUnderLock(
   };
   const ignore = (): void => undefined;
   for (const signal of PASSED_SIGNALS) process.on(signal, pass);
-  // After Ctrl-Z the command would go on, and nobody would renew its lock.
+  // Ctrl-Z is ignored. It would suspend only this process: the command would go on, and nobody would renew
+  // its lock.
   process.on('SIGTSTP', ignore);
   lost.addEventListener('abort', onLost);
   try {

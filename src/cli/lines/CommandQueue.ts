@@ -35,9 +35,9 @@ export interface QueueEnvironment {
 interface Task {
   readonly command: Command;
   readonly run: () => Promise<unknown>;
-  /** The characters of its arguments. */
+  /** The length of the command's arguments, in characters. */
   readonly length: number;
-  /** See {@link Command.warning}. */
+  /** A notice that the line was probably meant otherwise, from {@link Command.warning}. */
   readonly warning: string | null;
 }
 
@@ -50,7 +50,7 @@ class Line {
 
   constructor(
     readonly name: string,
-    /** null: the line contains no valid command, and is answered at once. */
+    /** The line's command; null if the line is invalid, and is answered at once. */
     readonly task: Task | null,
   ) {}
 
@@ -70,11 +70,14 @@ class Line {
 export class CommandQueue {
   private readonly load: CommandLoad;
   private readonly budget: BudgetPart;
-  /** The lines, oldest first, and their summary for the next line. */
+  /**
+   * The lines whose answers are not delivered yet, oldest first. `before` counts them, to decide whether a
+   * new line may start.
+   */
   private readonly lines = new Deque<Line>();
   private readonly before = new LinesBefore();
   private unstarted = 0;
-  /** Bytes of delivered answers that still count, until the next answer may be delivered. */
+  /** Bytes of delivered answers. They count against the budget until the output accepts another answer. */
   private deliveredBytes = 0;
   private lacksBytes = false;
   /** Whether `exit` was taken. */
@@ -198,7 +201,10 @@ export class CommandQueue {
     return true;
   }
 
-  /** This is no async function, because its promises would cost more than the rest. */
+  /**
+   * Runs a line's command, and records the answer. This is no async function, because its promises would cost
+   * more than the rest.
+   */
   private run(line: Line, { command, run, warning }: Task): void {
     const { name } = line;
     this.resultOf(run).then(
@@ -261,7 +267,7 @@ class LinesBefore {
   private openLookups = 0;
   private openBarriers = 0;
 
-  /** Whether a command with this effect may start after them. */
+  /** Whether a command with this effect may start after the counted lines. */
   allow(effect: Effect): boolean {
     if (this.openBarriers > 0) return false;
     if (effect === 'write') return this.unstartedWrites === 0 && this.openLookups === 0;

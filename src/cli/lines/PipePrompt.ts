@@ -68,12 +68,12 @@ export class PipePrompt implements Prompt {
       this.pump();
     });
     input.on('end', () => this.endInput());
-    // Also when a terminal has disappeared, or stdin is a directory.
+    // An error ends the input too, as when a terminal has disappeared or stdin is a directory.
     input.on('error', () => this.endInput());
     input.on('close', () => this.endInput());
   }
 
-  /** See {@link CommandQueue.waitsForNode}. */
+  /** Whether the oldest unanswered command has started, and waits for the node. */
   get waitsForNode(): boolean {
     return this.queue.waitsForNode;
   }

@@ -30,9 +30,9 @@ export class FollowedNode implements TailedLog {
   private hasAnswered = false;
   private hasNotified = false;
   private readonly key: string | undefined;
-  /** The cluster that the logs are read from; null until a node has named it. */
+  /** The identity of the cluster that the logs are read from; null until the user or a node has given it. */
   private identity: string | null;
-  /** Whether the user named the cluster. */
+  /** Whether the user gave the cluster's identity. */
   private readonly isNamed: boolean;
   /** Index of the last log that was read or skipped, 0 for none. The hash is null if the log was not read here. */
   private last: { readonly index: number; readonly hash: string | null };
@@ -158,7 +158,10 @@ export class FollowedNode implements TailedLog {
     );
   }
 
-  /** Before the first answer, the message names the directory, which may be the wrong one. */
+  /**
+   * The notice that the node does not answer. If it has never answered, the notice names its directory, which
+   * may be the wrong one.
+   */
   private async whyWaiting(error: Error): Promise<string> {
     if (this.hasAnswered) return 'the node does not answer; waiting for it to come back';
     const others = error instanceof NodeUnreachableError ? await otherNodesAdvice(this.directory) : '';

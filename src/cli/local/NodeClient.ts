@@ -20,7 +20,10 @@ import { localSockets } from '../../system/localSockets';
 import { eachLine } from '../lines/eachLine';
 import { SOCKET_NAME } from '../socket/CommandSocket';
 
-/** `lastIndex` comes with CONDITION_FAILED, `floor` with TRIMMED, and the last three with a refused transaction. */
+/**
+ * The error in a node's answer. `lastIndex` comes with CONDITION_FAILED, and `floor` with TRIMMED.
+ * `condition`, `key` and `final` come with a refused transaction.
+ */
 const errorSchema = z.object({
   code: z.string(),
   message: z.string(),
@@ -82,7 +85,8 @@ export class NodeClient {
     socket.on('error', () => this.end());
     socket.on('close', () => this.end());
     socket.on('end', () => this.end());
-    // These listeners come first, so that nothing is taken of an incomplete answer.
+    // The listeners above must come first. Otherwise the end of the socket would deliver an incomplete line
+    // as an answer.
     eachLine(socket, (json) => this.take(json));
   }
 

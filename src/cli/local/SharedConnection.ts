@@ -14,7 +14,7 @@ export class SharedConnection {
     signal.addEventListener('abort', () => this.close(), { once: true });
   }
 
-  /** As {@link NodeClient.request}. */
+  /** Sends a line, and resolves with its result. It has the errors of {@link NodeClient.request}. */
   async request(line: string): Promise<unknown> {
     this.waiting++;
     try {

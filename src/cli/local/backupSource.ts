@@ -55,7 +55,10 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
   };
 }
 
-/** For earlier releases: their nodes refuse the words of later features. So each further try leaves out the newest. */
+/**
+ * Requests the head of a backup, and lists the features that this program supports. For earlier releases:
+ * their nodes refuse the names of later features. So each retry leaves out the newest feature.
+ */
 async function requestHead(client: NodeClient, line: string, features: readonly string[]): Promise<unknown> {
   try {
     return await client.request([line, ...features].join(' '));

@@ -9,7 +9,10 @@ import { NodeClient, NodeUnreachableError } from './NodeClient';
 /** The name of a node's directory in DATA_DIR. */
 export const NODE_DIRECTORY = /^node-(0|[1-9]\d*)$/;
 
-/** The markers of all releases fit this. */
+/**
+ * The fields of the marker file that say which cluster a data directory belongs to. The files of all releases
+ * fit this schema.
+ */
 const markerSchema = z.object({ clusterId: z.string(), identity: z.string().nullish() });
 const foundersSchema = z.object({ founders: z.object({ fingerprint: z.string() }) });
 const statusSchema = z.object({ members: z.array(z.object({ node: z.number(), address: z.string() })) });
@@ -25,7 +28,10 @@ export async function identityOf(directory: string): Promise<string | null> {
   return (await markerIn(directory))?.identity ?? null;
 }
 
-/** The fingerprint of the founders of a node's cluster; null: not known. A node has no marker until its cluster has formed. */
+/**
+ * The fingerprint of the original members of a node's cluster; null: not known. Until the cluster has formed,
+ * the directory has no marker file, so the fingerprint is requested from the node.
+ */
 export async function fingerprintOf(directory: string): Promise<string | null> {
   return (
     (await markerIn(directory))?.clusterId ??

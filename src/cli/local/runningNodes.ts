@@ -5,7 +5,11 @@ import { SOCKET_NAME } from '../socket/CommandSocket';
 import { NODE_DIRECTORY, nodesIn } from './localNodes';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
 
-/** As {@link NodeClient.connect}, for a node that the user chose. @throws NodeUnreachableError, which names the others. */
+/**
+ * Connects to the socket of the node that the user chose.
+ *
+ * @throws NodeUnreachableError, whose message lists the other nodes that run in the same DATA_DIR.
+ */
 export async function connectToChosen(directory: string): Promise<NodeClient> {
   try {
     return await NodeClient.connect(directory);

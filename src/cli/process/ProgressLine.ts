@@ -1,7 +1,7 @@
 /** The line is drawn at most once in this time, ms. */
 const DRAW_MS = 100;
 
-/** Shorter work shows no line, ms. After less time, the remaining time cannot be estimated. */
+/** No count is shown during this time after the start, ms. It is too short to estimate the remaining time. */
 const QUIET_MS = 500;
 
 const MINUTE_S = 60;
@@ -26,7 +26,9 @@ export class ProgressLine {
     this.show(describeProgress({ done, from: this.doneAtStart, total, unit, elapsed }) + detail);
   }
 
-  /** Other work begins, of which this amount is done already. The remaining time is estimated anew. */
+  /**
+   * Restarts the estimate of the remaining time for a new task, of which `done` units are complete already.
+   */
   restart(done = 0): void {
     this.startedAt = performance.now();
     this.doneAtStart = done;
@@ -65,7 +67,7 @@ interface ProgressSoFar {
   readonly elapsed: number;
 }
 
-/** "120,000 of 200,000 entries, 60 %, 12 s left" */
+/** The progress in words, such as "120,000 of 200,000 entries, 60 %, 12 s left". */
 export function describeProgress({ done, from = 0, total, unit, elapsed }: ProgressSoFar): string {
   const percent = Math.floor((100 * done) / Math.max(total, 1));
   const left =

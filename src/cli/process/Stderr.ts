@@ -5,7 +5,7 @@ import type { Writable } from 'node:stream';
  * being typed.
  */
 export class Stderr {
-  /** Set by a prompt on the same terminal. */
+  /** Writes above the line being typed. A prompt on the same terminal sets it. */
   writeAbove: ((text: string) => void) | null = null;
 
   constructor(readonly stream: NodeJS.WriteStream) {}
@@ -20,8 +20,9 @@ export class Stderr {
 const ignore = (): void => undefined;
 
 /**
- * A closed stderr reports an error for each write. The node goes on, even if nobody reads its records. Only the error of this write
- * is ignored, because the process may be another program's.
+ * Writes a text, or drops it if the stream fails. A closed stderr reports an error for each write, and the
+ * node must go on even if nobody reads its records. Only the error of this write is ignored, because the node
+ * may run inside another program.
  */
 export function writeOrDrop(stream: Writable, text: string): void {
   stream.write(text, (error) => {

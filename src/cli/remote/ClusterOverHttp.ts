@@ -35,7 +35,7 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
 
   /**
    * @param signal ends all calls
-   * @param onWait with this, calls wait for the nodes for ever, and report when all are lost
+   * @param onWait is called when no node answers. If it is given, calls wait for a node without a deadline
    */
   constructor(
     cluster: RemoteCluster,
@@ -50,7 +50,7 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
     this.client = new LogClient({ endpoints: cluster.endpoints, deadline: this.deadline }, this.requests);
   }
 
-  /** The context in which the table's commands run on this cluster. */
+  /** The context in which commands run on this cluster. */
   get context(): CommandContext {
     return { node: this, logs: new PagedLogs(this.client, this.signal), status: () => this.status() };
   }
@@ -108,7 +108,10 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
     });
   }
 
-  /** Leaves out the members' HTTP addresses, which the command does not have at a prompt. */
+  /**
+   * The result of `status`. It leaves out the members' HTTP addresses, which the command does not have at a
+   * prompt.
+   */
   private async status(): Promise<ClusterStatus> {
     const { members, level = 0 } = await this.request(isStatus, { path: '/v1/status' });
     for (const member of members) Reflect.deleteProperty(member, 'http');

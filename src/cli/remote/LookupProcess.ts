@@ -34,7 +34,7 @@ export class LookupProcess {
   private lastId = 0;
 
   readonly lookup: LookupFunction = (host, options, callback) => {
-    // That name needs no server, and so is not worth the start of a process.
+    // localhost needs no DNS server, and so is not worth the start of a process.
     const child = host === 'localhost' ? null : (this.child ??= this.start());
     if (child === null) {
       dns.lookup(host, options, callback);
@@ -72,7 +72,7 @@ export class LookupProcess {
     callback?.(error && Object.assign(new Error(error.message), error), address, family);
   }
 
-  /** The child was killed. The next look-up starts another. */
+  /** Fails the waiting look-ups after the child was killed. The next look-up starts another child. */
   private failAll(): void {
     this.child = null;
     const error = { message: 'the process that looks up host names has ended' };

@@ -33,7 +33,10 @@ export class PagedLogs implements LogSource {
     }
   }
 
-  /** Pages only go upwards. A range with more bytes than a list may have is halved, so that few logs are read in vain. */
+  /**
+   * Yields logs from an index backwards. Pages only go forwards, so it reads ranges and reverses them. A
+   * range with more bytes than a list may have is halved, so that few logs are read in vain.
+   */
   async *downwards(from: number, count: number): AsyncGenerator<LogEntry> {
     let lowest = Math.max(1, from - count + 1);
     let size = count;
@@ -53,7 +56,9 @@ export class PagedLogs implements LogSource {
     }
   }
 
-  /** These committed logs; null if those before the last page have too many bytes already. */
+  /**
+   * Reads the committed logs from `first` to `last`; null if they exceed LIST_BYTES_MAX before the last page.
+   */
   private async range(first: number, last: number): Promise<LogEntry[] | null> {
     const logs: LogEntry[] = [];
     let bytes = 0;

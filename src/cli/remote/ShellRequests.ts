@@ -29,11 +29,17 @@ export interface RemoteCluster {
   readonly ca: string | undefined;
 }
 
-/** When requests end before their deadline. By default they do if no address answers at the start. */
+/**
+ * The rules by which requests give up before their deadline. By default they give up if no address answers at
+ * the start.
+ */
 export interface Patience {
   /** From this long after the start, ms, a failed request is only repeated if a node is ready. */
   readonly retryMs?: number;
-  /** With this, requests wait for the nodes at the start too. It is called once each time that all nodes are lost. */
+  /**
+   * Called once each time that no node answers any more. If it is given, requests wait for a node at the
+   * start too.
+   */
   readonly onWait?: (why: string) => void;
 }
 
@@ -99,7 +105,11 @@ export class ShellRequests extends NodeRequests {
     return { ...answer, isStrict: true };
   }
 
-  /** Chooses the node for the next requests. @throws Fault if that is not this request's; RequestError to end the retries */
+  /**
+   * Probes all addresses, and chooses the node for the next requests.
+   *
+   * @throws Fault if `request` must be retried, for instance at another node; RequestError to end the retries
+   */
   private async check(request: HttpRequest): Promise<void> {
     const { endpoints } = this;
     const { node } = request;
@@ -141,7 +151,7 @@ export class ShellRequests extends NodeRequests {
           'mokka-cluster token create makes one on a node’s machine, and the demo cluster’s token is in data/token',
       );
     const location = head.status >= 300 && head.status < 400 ? head.header('location') : null;
-    // The token goes to no address that the user has not given.
+    // Redirects are not followed, so that the token goes to no address that the user has not given.
     if (location !== null)
       return unreachable(
         node,
@@ -151,7 +161,11 @@ export class ShellRequests extends NodeRequests {
   }
 }
 
-/** @param refusal the node's own, which also names the prefixes of a token that has some */
+/**
+ * The error for a token that lacks a scope, with advice for the shell.
+ *
+ * @param refusal the node's error, whose message also lists the token's prefixes if it has any
+ */
 function lackOfScope(scope: string, refusal: Error): RequestError {
   const isOfNode = refusal instanceof RequestError && refusal.code === 'FORBIDDEN';
   return new RequestError(

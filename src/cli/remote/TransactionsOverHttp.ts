@@ -14,7 +14,10 @@ import { checkedSchema } from '../../http/contract/transactionSchemas';
 /** Repeats a request at any node, until `read` accepts an answer. */
 type Request = <T>(content: RequestContent, read: (answer: NodeAnswer) => T) => Promise<T>;
 
-/** A request without lines stores nothing. Its answer has a fresh since. */
+/**
+ * An append without logs. It stores nothing, and its response has a fresh `since`: the position from which
+ * nodes search for an earlier try of a write.
+ */
 const NO_LINES: RequestContent = {
   path: '/v1/log',
   method: 'POST',
@@ -26,7 +29,10 @@ const IN_DOUBT = 'an earlier try of the transaction may be stored: look for its 
 
 const logsSchema = z.object({ logs: z.array(entrySchema) });
 
-/** The transactions of the shell. Their conditions are the user's, so a refusal is the result, and nothing runs again. */
+/**
+ * Sends the transactions of the shell. The user wrote their conditions, so a refusal is reported, and leads
+ * to no new attempt.
+ */
 export class TransactionsOverHttp {
   constructor(private readonly request: Request) {}
 
@@ -56,14 +62,17 @@ export class TransactionsOverHttp {
     );
   }
 
-  /** With a name, the retries store the transaction once. */
+  /** Makes the session, nonce and `since` of a transaction, so that it is stored once despite retries. */
   private async newName(): Promise<TransactionOptions> {
     const since = await this.request(NO_LINES, sinceIn);
     return { session: randomBytes(SESSION_BYTES).toString('hex'), nonce: 0, since };
   }
 }
 
-/** Fields of later releases stay in the result. */
+/**
+ * Validates and returns the body of a response, or throws its error. Fields that later releases add stay in
+ * the result.
+ */
 function resultIn<Result>(answer: NodeAnswer, schema: z.ZodType<Result>): Result {
   const refusal = refusalIn(answer);
   if (refusal !== null) throw refusal;

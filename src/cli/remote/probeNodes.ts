@@ -79,7 +79,7 @@ async function probeNode(url: string, request: HttpRequest): Promise<Probe> {
     if (said === 'ready') return { url, state: 'ready', cause: 'the node is ready' };
     if (said === 'not ready') return { url, state: 'unready', cause: 'the node is not ready' };
     const { code } = fieldsOf(content);
-    // Below a route, as in /v1/log/readyz, a node asks for a token first.
+    // If the URL has a route's path, as in /v1/log/readyz, the node reports the missing token first.
     if (code === 'BAD_COMMAND' || (code === 'UNAUTHENTICATED' && url.includes('/v1/')))
       return { url, state: 'wrong', cause: 'the node has no such path: leave the path out of --url' };
     return { url, state: 'other', cause: `the answer (${status}) is not that of a node` };

@@ -7,7 +7,10 @@ import type { RemoteCluster } from './ShellRequests';
 
 export type { RemoteCluster };
 
-/** There is no option for the token itself, since every user of a machine can read the arguments of its processes. */
+/**
+ * The options that name a cluster over HTTP. There is none for the token itself, since every user of a
+ * machine can read the arguments of its processes.
+ */
 export const REMOTE_OPTIONS = {
   url: { type: 'string', value: 'A,B,C', help: 'connect to these HTTP addresses (default: MOKKA_URL)' },
   'token-file': { type: 'string', value: 'FILE', help: 'read the token from FILE instead of MOKKA_TOKEN' },
@@ -19,10 +22,17 @@ export type RemoteValues = { readonly [Name in keyof typeof REMOTE_OPTIONS]?: st
 
 /** The characters of a bearer token, by RFC 6750. */
 const TOKEN = /^[\w.~+/-]+=*$/;
-/** Its base64. OpenSSL would refuse it with CR or spaces as line ends. */
+/**
+ * Matches the base64 of each certificate in a PEM file. It is decoded here, because OpenSSL refuses PEM with
+ * CR or spaces as line ends.
+ */
 const CERTIFICATE = /(?<=-----BEGIN CERTIFICATE-----)[^-]*(?=-----END CERTIFICATE-----)/g;
 
-/** The cluster of --url or MOKKA_URL; null without both. An empty variable is not set. @throws RequestError BAD_ARGUMENT */
+/**
+ * The cluster of --url or MOKKA_URL; null if neither is given. An empty variable counts as unset.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function remoteClusterOf(values: RemoteValues, env: NodeJS.ProcessEnv): RemoteCluster | null {
   const urls = values.url ?? nonEmpty(env['MOKKA_URL']);
   if (urls === undefined) return null;
@@ -47,7 +57,8 @@ export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string
 }
 
 /**
- * For a program that reads its data from stdin. An option that reads the same pipe would leave nothing of them.
+ * Refuses a --token-file or --ca that is the pipe of stdin, for a program that reads its data from there.
+ * Reading the option would consume the data.
  *
  * @throws RequestError BAD_ARGUMENT
  */
@@ -90,7 +101,10 @@ function endpointsOf(urls: string, source: string): readonly string[] {
   return [...new Set(given.map((url) => new URL(url).href.replace(/\/+$/, '')))];
 }
 
-/** Node.js ignores a `ca` that it cannot read, and would then report the node's certificate as the fault. */
+/**
+ * Reads and validates the certificates of --ca, and returns them as PEM. Node.js ignores a `ca` that it
+ * cannot parse, and would then blame the node's certificate.
+ */
 function certificatesIn(path: string): string {
   const source = `the file of --ca, ${JSON.stringify(path)},`;
   const found = textIn(path, source).match(CERTIFICATE);

@@ -23,7 +23,7 @@ const COLUMNS_DEFAULT = 80;
 /** The number of lines that a value may fill. Longer values are cut. */
 const VALUE_LINES_MAX = 5;
 
-/** Narrower terminals wrap the lines themselves. */
+/** The least width to which text is wrapped. Narrower terminals wrap the lines themselves. */
 const COLUMNS_MIN = 20;
 
 const LABEL_GAP = 2;
@@ -131,7 +131,9 @@ function identityField({ identity = null }: NodeInfo): [string, string][] {
   return identity === null ? [] : [['identity', identity]];
 }
 
-/** The field is only shown above 0. At 0 the cluster uses nothing that an earlier release does not know. */
+/**
+ * The cluster's level, if it is above 0. At 0 the cluster uses nothing that an earlier release does not know.
+ */
 function levelField({ level = 0 }: NodeInfo): [string, string][] {
   return level === 0 ? [] : [['level', levelWords(level)]];
 }
@@ -141,14 +143,14 @@ export function levelWords(level: number): string {
   return `${level} (the cluster uses features that some earlier releases do not know)`;
 }
 
-/** The field is only shown over HTTP, for a token with prefixes. */
+/** The prefixes of the request's token, if it has any. Only `info` over HTTP reports them. */
 function prefixesField({ prefixes }: NodeInfo): [string, string][] {
   if (prefixes === undefined) return [];
   const all = prefixes.map((prefix) => escapeControls(JSON.stringify(prefix))).join(', ');
   return [['prefixes', `${all} (this token is only for keys that begin so)`]];
 }
 
-/** The field is only shown for a trimmed log. */
+/** The floor, if the log is trimmed. */
 function floorField({ floor }: NodeInfo): [string, string][] {
   return floor === 0 ? [] : [['floor', `${floor} (trimmed: the log begins with ${floor + 1})`]];
 }
@@ -214,7 +216,10 @@ function renderErrorHelp({ code, status, happened, advice }: ErrorHelp, style: S
   return `${paint(title, 'bold', style)}\n${wrap(`${happened}: ${advice}`, style.columns, '  ')}`;
 }
 
-/** Formats an error, with advice. The advice says what is stored, so an error that says that itself goes without. */
+/**
+ * Formats an error, with a hint for its code. A hint may say whether anything was stored. So `hasHint` is
+ * false for an error whose message says that itself.
+ */
 export function renderError(error: { code: string; message: string }, style: Style, hasHint = true): string {
   const hint = hasHint ? HINTS[error.code] : undefined;
   const first = wrap(escapeControls(`${error.code}: ${error.message}`), style.columns);

@@ -5,7 +5,7 @@ import type { MemberStatus, ClusterMember, ClusterMembers, Pair } from '../../ap
 import type { LogEntry } from '../../entry/Entry';
 import { fitColumns, hostAndPort, levelWords, localTime, paint, wrap, type Style } from './render';
 
-/** In narrower terminals a log's time is left out, columns. */
+/** The least width of a terminal in which a log's time is shown, columns. */
 const TIME_COLUMNS_MIN = 60;
 
 /** The result of `list` and `tail`. */
@@ -60,7 +60,7 @@ function renderRow({ index, createdAt, key, value }: Pair, width: number, style:
 
 /** One line of a table of members. */
 interface MemberRow {
-  /** The last one is the address. */
+  /** The texts of the row's columns. The last is the member's address. */
   readonly cells: readonly string[];
   readonly reachable: boolean;
   /** Why the member is not reachable, if known. */
@@ -103,7 +103,10 @@ function renderRows(rows: readonly MemberRow[], style: Style): string {
     .join('\n');
 }
 
-/** @param cells the last one is the address */
+/**
+ * Fits a member's row into the terminal. The reason, and then the address, which is the last cell, move below
+ * the row if necessary.
+ */
 function fitMember(cells: readonly string[], reason: string, columns: number): string {
   const line = cells.join('  ');
   const whole = `${line}  ${reason}`.trimEnd();
@@ -142,7 +145,7 @@ export function renderMembers({ members, waitsFor }: ClusterMembers, style: Styl
 
 function progressOf(members: ClusterMembers['members'], waitsFor: string | null): string {
   if (waitsFor === null) return 'no change is under way';
-  // Without a leader this is no change, but says that the list may be old.
+  // Without a leader, `waitsFor` describes no change of members. It says that the list may be out of date.
   return members.some(({ leads }) => leads) ? `under way: ${waitsFor}` : waitsFor;
 }
 

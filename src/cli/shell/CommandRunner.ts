@@ -9,7 +9,7 @@ export interface ParsedCommand {
   readonly given: unknown;
 }
 
-/** A `tail` that follows. */
+/** The options and callbacks of `tail --follow`. */
 export interface Following {
   /** Index or time of the first log; null: begin with the result of the `tail`. */
   readonly from: number | Date | null;
@@ -19,7 +19,7 @@ export interface Following {
   readonly key: string | undefined;
   /** Only the logs with this prefix are shown. Without `from`, they begin at the end of the log. */
   readonly prefix?: string | undefined;
-  /** Resolves when more logs may follow. */
+  /** Prints logs. Resolves when the output can take more. */
   readonly show: (logs: readonly LogEntry[]) => Promise<void>;
   /** Gets the reason when no node answers, and the note that logs of the key may be trimmed. */
   readonly notify: (text: string) => void;

@@ -1,4 +1,6 @@
-/** `kv delete --prefix` at a shell: it counts the pairs, asks, and deletes them page by page. */
+/**
+ * `kv delete --prefix` at a shell: it counts the pairs, has the user confirm, and deletes them page by page.
+ */
 import type { NodeInfo, Pair, PairPage } from '../../api';
 import { withoutOutcome } from '../../client/clientErrors';
 import { NOTHING, onAbort, onTimeout } from '../../client/waits';
@@ -17,21 +19,23 @@ import type { OneShot } from './shellWords';
 
 const INFO: ParsedCommand = { command: findCommand('info'), line: 'info', given: undefined };
 
-/** The pairs that the user is asked about. */
+/** A summary of the pairs to delete, which the user confirms. */
 interface Count {
-  /** They were put up to this log. No later put is deleted. */
+  /** The index of the last log when the count began. No pair with a later put is deleted. */
   readonly index: number;
   readonly pairs: number;
-  /** Those with `ttlMs`. */
+  /** The number of counted pairs that have a TTL. */
   readonly withTtl: number;
   readonly firstKey: string;
   readonly lastKey: string;
 }
 
 /**
- * One run of the command. It keeps one page in memory, and reads all pages twice. Each delete has its pair's index as a condition.
+ * One execution of `kv delete --prefix`. It keeps one page in memory, and reads all pages twice: to count,
+ * and to delete. Each delete has its pair's index as a condition.
  *
- * It uses no transactions. Those would close the way back to 0.5.0, and a full cluster refuses them.
+ * It uses no transactions. Their first use would prevent a downgrade to 0.5.0, and a full cluster refuses
+ * them.
  */
 export class PrefixDeletion {
   private counted = 0;
@@ -40,9 +44,9 @@ export class PrefixDeletion {
   private kept = 0;
   /** Deletes that were sent, and have no certain answer. */
   private uncertain = 0;
-  /** The cluster of the count. */
+  /** The identity of the cluster whose pairs are counted; null while it is unknown. */
   private identity: string | null = null;
-  /** Whether each delete can name that cluster. */
+  /** Whether all members accept the cluster's identity as a condition of a delete. */
   private sendsIdentity = false;
   /** Ends all requests. */
   private readonly done = new AbortController();
@@ -125,12 +129,15 @@ export class PrefixDeletion {
     } catch (thrown) {
       if (!mayBeDone(thrown)) this.uncertain--;
       if (!(thrown instanceof ConditionFailedError)) throw thrown;
-      // With 0, the pair has expired or was deleted by someone else.
+      // A `lastIndex` of 0 means that the pair has expired, or was deleted by someone else.
       if (thrown.lastIndex > 0) this.kept++;
     }
   }
 
-  /** Yields at least one page. All pages of both readings are of one cluster, so their indexes can be compared. */
+  /**
+   * Yields the pairs with the prefix, in at least one page. It checks that the pages for the count and for
+   * the deletes all come from one cluster, so that their indexes can be compared.
+   */
   private async *pages(): AsyncGenerator<PairPage> {
     await this.checkCluster();
     for (let after: string | undefined; ;) {
@@ -147,7 +154,7 @@ export class PrefixDeletion {
     const info = (await this.read(INFO)) as NodeInfo;
     const { identity = null } = info;
     this.sendsIdentity = [info, ...info.peers].every(knowsIdentity);
-    // A node that has just started may not know it yet.
+    // A node that has just started may not know the identity yet.
     this.identity ??= identity;
     if (identity !== null && identity !== this.identity)
       throw new RequestError(
@@ -162,7 +169,7 @@ export class PrefixDeletion {
     return result;
   }
 
-  /** After Ctrl-C, the work has `ms` more to end. */
+  /** Waits for `work`. Rejects with UNKNOWN_OUTCOME if it has not settled `ms` after Ctrl-C. */
   private untilInterrupt<T>(work: Promise<T>, ms: number): Promise<T> {
     const { interrupt } = this;
     let cancel = NOTHING;

@@ -3,7 +3,7 @@ import type { ProgressLine } from '../process/ProgressLine';
 import type { Style } from '../render/render';
 import type { Options, Values } from './parseOptions';
 
-/** The surroundings of a program. */
+/** A program's access to its process: environment variables, output, terminal and signals. */
 export interface Shell {
   readonly env: NodeJS.ProcessEnv;
   readonly style: Style;
@@ -39,7 +39,7 @@ export interface Program<O extends Options = Options> {
   readonly help: string;
   /** All options but --help. */
   readonly options: O;
-  /** Whether it accepts arguments other than options. */
+  /** Whether the program accepts arguments other than options. */
   readonly takesWords?: true;
   /** Options that npm has too, and that it may take without harm. */
   readonly npmMayTake?: readonly string[];
@@ -49,7 +49,7 @@ export interface Program<O extends Options = Options> {
   readonly hasTextErrors?: true;
   /** Can refuse the call before its options are parsed. */
   readonly check?: () => void;
-  /** @param args its arguments before they were parsed */
+  /** @param args the program's arguments before they were parsed */
   run(
     values: Values<O>,
     words: readonly string[],

@@ -10,14 +10,14 @@ export const NODE_OPTION = {
   node: { type: 'string', value: 'N', help: 'use node N of this machine (default: INDEX, or 0)' },
 } as const;
 
-/** The options that choose. */
+/** The options that choose the node of a command. */
 export type NodeChoice = RemoteValues & { readonly node?: string | undefined };
 
 /** The data directory of a node of this machine, or a cluster over HTTP. */
 export type ChosenNode = { readonly directory: string } | { readonly cluster: RemoteCluster };
 
 /**
- * An option counts before a variable, and MOKKA_URL before INDEX.
+ * Chooses the node of a command. An option overrides an environment variable, and MOKKA_URL overrides INDEX.
  *
  * @throws RequestError BAD_ARGUMENT
  */

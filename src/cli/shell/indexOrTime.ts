@@ -17,7 +17,10 @@ export function indexOrTime(option: string, text: string): number | Date {
   throw new RequestError('BAD_ARGUMENT', `${option} ${fault}`);
 }
 
-/** Ms since 1970, or NaN. A time without a zone is local, as are those that commands print. */
+/**
+ * Parses a time or an age into ms since 1970; NaN if it is invalid. A time without a zone is local, as are
+ * those that commands print.
+ */
 function timeOf(text: string): number {
   if (/^\d+[a-z]$/.test(text)) return Date.now() - durationMs(text);
   const [, day = '', time = '00:00', zone = ''] = TIME.exec(text) ?? [];

@@ -9,7 +9,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { environmentOf } from '../../system/processes';
 
-/** npm 10 reads --node, and npm 11 reads --to, as an abbreviation. The values of both begin with a digit. */
+/**
+ * The npm options to which npm expands ours: npm 10 reads --node, and npm 11 reads --to, as an abbreviation.
+ * Our values for both begin with a digit.
+ */
 const EXPANDED: Readonly<Record<string, string>> = { node: 'node-options', to: 'token-description' };
 
 /** Values that only npm's own settings have: false or none, a scope of packages, and the PEM of `ca` or `key`. */

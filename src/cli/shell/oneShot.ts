@@ -47,7 +47,8 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   const plain =
     storesItsWords(name) || isPairCommand(name) || name === TRANSACTION ? null : parseCommand(shot);
   if (plain?.command.name === 'help') return helpHere(plain, shell, programs);
-  // These may block on a pipe. So signals are caught only afterwards, or Ctrl-C would do nothing.
+  // The next two steps read files, and may block on a pipe. So signals are caught only afterwards, or Ctrl-C
+  // would do nothing.
   const chosen = chosenNode(shot.choice, shell.env);
   const transaction = name === TRANSACTION ? await readTransaction(shot) : null;
   const environment = { ...shell, signal: shell.catchSignals() };
@@ -129,7 +130,10 @@ function rowOf({ name, usage, summary }: HelpRow): CommandHelp {
   return { name, usage, summary, details: `See ${name} --help for details.` };
 }
 
-/** Also checks the command on this side. So a wrong command has its own exit status, even if no node runs. */
+/**
+ * Parses a command before it is sent to a node. So a wrong command has its own exit status, even if no node
+ * runs.
+ */
 function parseCommand({ words, key }: Pick<OneShot, 'words' | 'key'>): ParsedCommand {
   const line = key === undefined ? lineOf(words) : exactTailLine(key, words.slice(1));
   const split = splitLine(line);
@@ -169,7 +173,8 @@ async function parseAdd(
       'BAD_ARGUMENT',
       `${name} needs a key and a value: ${command.usage}; - reads the value from stdin, "" is an empty one`,
     );
-  // It was harmless to store such a word, so it is not refused. But the add may go to another cluster than was meant.
+  // Storing the word --url was harmless before it became an option, so it is not refused. It gets a note,
+  // since the add may go to another cluster than was meant.
   if (words.some((word) => /^--url(=|$)/.test(word)))
     err(`note: --url is stored as a part of this log; to use it as an option, put it before ${name}`);
   const readsStdin = rest.length === 1 && rest[0] === '-';

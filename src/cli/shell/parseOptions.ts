@@ -9,7 +9,7 @@ export type Options = Readonly<Record<string, Option>>;
 
 interface Option {
   readonly type: 'string' | 'boolean';
-  /** Whether it may be repeated. Its values are then a list. */
+  /** Whether the option may be repeated. Its values are then a list. */
   readonly multiple?: true;
   readonly value?: string;
   readonly help?: string;

@@ -8,7 +8,10 @@ const WITH_PREFIX: Readonly<Partial<Record<string, string>>> = {
   export: 'add --prefix P or --key KEY',
 };
 
-/** Adds to a refusal how this command can name its keys. Other errors stay as they are. */
+/**
+ * Adds advice to a ForbiddenKeyError: how to limit this command to the keys that the token allows. Other
+ * errors stay as they are.
+ */
 export function withPrefixAdvice(thrown: unknown, command: string): unknown {
   const advice = WITH_PREFIX[command];
   if (!(thrown instanceof ForbiddenKeyError) || advice === undefined) return thrown;

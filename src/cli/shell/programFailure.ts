@@ -10,7 +10,10 @@ export interface ProgramFailure extends ReturnType<typeof errorFields> {
   readonly status: number;
 }
 
-/** The failure of work in many steps. Its JSON has that of its cause, and the counts of what was done. */
+/**
+ * The failure of a task that may be partly done. Its JSON has the fields of its cause, and the counts of what
+ * was done.
+ */
 export class PartialFailure extends Error {
   override readonly name = 'PartialFailure';
   constructor(

@@ -12,7 +12,10 @@ import { ResultPrinter } from './ResultPrinter';
 import type { OneShot } from './shellWords';
 import { valueFromInput } from './valueFromInput';
 
-/** The first word after the name is the key. The others, or stdin, are the value of a put. */
+/**
+ * Parses the arguments of a `kv` command. The first word after the name is the key. The others, or stdin, are
+ * the value of a put.
+ */
 export async function readPairWords(
   name: PairCommandName,
   { words: [, key = '', ...rest], pairOptions = {}, choice }: OneShot,

@@ -30,7 +30,10 @@ export async function readTransaction({ words: [, ...words], choice }: OneShot):
   return { command, line: exactTransactionLine(given.transaction, given.options), given };
 }
 
-/** For earlier releases: their nodes know neither the command nor the path. */
+/**
+ * For earlier releases: their nodes know neither the command `transaction` nor its HTTP path. Rethrows their
+ * BAD_COMMAND with the advice to upgrade.
+ */
 export function explainEarlierNode(thrown: unknown): never {
   if (!(thrown instanceof RequestError) || thrown.code !== 'BAD_COMMAND') throw thrown;
   throw new RequestError(
@@ -39,7 +42,7 @@ export function explainEarlierNode(thrown: unknown): never {
   );
 }
 
-/** It stops reading when there is too much. */
+/** Reads a file, or stdin for `-`. It stops with TOO_LARGE after HTTP_TRANSACTION_BYTES_MAX bytes. */
 async function readAll(file: string, source: string): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let length = 0;

@@ -26,19 +26,22 @@ export interface OneShot {
   readonly from: number | Date | null;
   /** The cluster that the logs before `from` were read from, or that a write of pairs is for; null: not given. */
   readonly identity: string | null;
-  /** For a `tail` of one key. */
+  /** The value of --key, which limits a `tail` to one key. */
   readonly key: string | undefined;
-  /** For `kv delete` of many keys, and a `tail` that follows them. It is not empty. */
+  /** The value of --prefix, for `kv delete` and `tail --follow`. It is never empty. */
   readonly prefix?: string;
-  /** Whether a `kv delete` with a prefix need not ask. */
+  /** Whether --yes was given, so that `kv delete --prefix` needs no confirmation. */
   readonly isConfirmed?: boolean;
-  /** For the `kv` commands. */
+  /** The options of a `kv` command; missing for other commands. */
   readonly pairOptions?: PairOptions;
   /** The command's name and its arguments, each word as the shell passed it. */
   readonly words: readonly string[];
 }
 
-/** The options without `help` belong to one command, whose own help explains them. */
+/**
+ * The options of all commands at a shell. Those without `help` belong to one command, whose own help explains
+ * them.
+ */
 export const COMMAND_OPTIONS = {
   ...NODE_OPTION,
   ...REMOTE_OPTIONS,
@@ -77,7 +80,11 @@ export function splitCall(given: readonly string[]): Call {
   return { name, leading, args: [...leading, ...(stores && !leading.includes('--') ? ['--'] : []), ...rest] };
 }
 
-/** The first word is the command. @throws RequestError BAD_ARGUMENT */
+/**
+ * Checks that the options fit the command, which is the first of `words`, and parses their values.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonly string[]): OneShot {
   const { json = false, follow = false, yes = false, from, identity, key, before, ...choice } = values;
   checkOptionsFit(values, words);

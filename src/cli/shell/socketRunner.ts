@@ -27,7 +27,7 @@ export function socketRunner(directory: string): CommandRunner {
         throw thrown;
       }
     },
-    // On the connection of an add, the answer would wait for that of the add.
+    // `info` gets its own connection. On the shared one, its answer would queue behind that of a waiting add.
     info: async () => {
       const client = await NodeClient.connect(directory);
       try {

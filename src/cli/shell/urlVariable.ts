@@ -12,10 +12,12 @@ import { chosenNode, localDirectory, type ChosenNode, type NodeChoice } from './
 import { programFailure } from './programFailure';
 
 /**
- * As {@link chosenNode}, after a comparison of MOKKA_URL with the nodes that run on this machine.
+ * Chooses the node as {@link chosenNode} does, and compares MOKKA_URL with the nodes that run on this
+ * machine. A MOKKA_URL without a token that names the local cluster leads to the socket. An irreversible
+ * command is refused if DATA_DIR or INDEX names another cluster than MOKKA_URL.
  *
  * @param isIrreversible whether the command is a trim, a delete by prefix, or a change of members
- * @param chosen for a caller that has read the options already
+ * @param chosen the result of `chosenNode`, if the caller has it already
  * @throws RequestError BAD_ARGUMENT; the client's error if MOKKA_URL must be checked and does not answer
  */
 export async function checkedNode(
@@ -47,7 +49,10 @@ export async function meansLocalCluster(
   return false;
 }
 
-/** A node reports a loopback address also if it listens on all addresses. Then its host as a member reaches it too. */
+/**
+ * The URLs that may reach the HTTP server of a local node. A node reports a loopback address even if it
+ * listens on all addresses. So the host of its member address is included then.
+ */
 async function httpAddressesOf(directory: string): Promise<string[]> {
   const address = (await resultOf(directory, HTTP_ADDRESS, httpAddressSchema))?.address ?? null;
   if (address === null) return [];
@@ -80,7 +85,8 @@ async function requireSameCluster(
   });
   if (info === null) return;
   const [local, remote] = [await identityOf(directory), info.identity ?? null];
-  // A node with an empty disk knows no identity yet, and one of 0.2.0 reports none. A member's address includes its key.
+  // Without both identities, compare the members' addresses, which include their public keys. A node with an
+  // empty disk knows no identity yet, and a node of 0.2.0 reports none.
   const shareAMember = async (): Promise<boolean> => {
     const [here, there] = await Promise.all([membersOf(directory), state.getStatus()]);
     return here.some(({ address }) => there.some((member) => member.address === address));

@@ -76,7 +76,7 @@ export class CommandSocket {
     const again = !this.listens;
     if (this.listens) {
       this.listens = false;
-      // If the file must stay, the next start replaces it.
+      // If the socket's file cannot be removed, the next start replaces it.
       errorOf(() => removeSocket(this.path));
       CommandSocket.paths.delete(this.path);
       this.server.close();

@@ -15,7 +15,10 @@ export function keyPageLine(key: string, from: number): string {
   return `${NAME} ${from} ${toBase64(key)}`;
 }
 
-/** Reads a key forwards, by the index. Prompts do not have this command, and help does not show it. */
+/**
+ * The command that reads a page of one key's logs, from an index on. Prompts do not have it, and help does
+ * not show it.
+ */
 export function keyPageCommand(
   log: Pick<LogReader, 'entries'>,
 ): Command<{ from: number; key: string }, LogList> {

@@ -20,7 +20,7 @@ export interface CommandSocketOptions {
   readonly load?: CommandLoad;
   /** @internal Where programs of this machine reach the node's HTTP; null while it serves none. */
   readonly httpAddress?: () => string | null;
-  /** @internal The file of tokens that its HTTP server reads. */
+  /** @internal The token file that the node's HTTP server reads. */
   readonly tokensFile?: string | null;
 }
 

@@ -10,8 +10,9 @@ export class CatchUp {
   private begun: { readonly at: number; readonly held: number } | null = null;
 
   /**
-   * Returns '' when the node lacks only few entries. `behind`: null when the number is not known, as without a
-   * leader.
+   * The progress in words; '' when the node lacks only few entries.
+   *
+   * @param behind the number of entries that the node lacks; null if unknown, as without a leader
    */
   describe(held: number, behind: number | null, now: number): string {
     if (behind === null || behind < CATCH_UP_SHOWN_ENTRIES) {
@@ -25,7 +26,10 @@ export class CatchUp {
   }
 }
 
-/** Calls `show` with that description while the node lacks many entries. The returned function ends this. */
+/**
+ * Polls a node, and calls `show` with its progress while it lacks many entries, otherwise with ''. The
+ * returned function ends the polling.
+ */
 export function watchCatchUp(node: ClusterNode, show: (line: string) => void): () => void {
   const catchUp = new CatchUp();
   let polling = false;

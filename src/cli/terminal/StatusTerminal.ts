@@ -9,7 +9,7 @@ export type TerminalOutput = Writable & { readonly columns?: number };
 export interface CursorPosition {
   /** The number of rows of that text below the cursor. */
   readonly rowsBelow: number;
-  /** 0 is the leftmost. */
+  /** The cursor's column; 0 is the leftmost. */
   readonly column: number;
 }
 
@@ -93,8 +93,8 @@ export class StatusTerminal extends Writable {
   }
 
   /**
-   * The terminal may have wrapped the status line, so its position is unknown. readline clears everything below the
-   * prompt.
+   * Handles a new size of the terminal. The status line is not erased here: the terminal may have wrapped it,
+   * so its position is unknown. readline clears everything below the prompt.
    */
   private resize(): void {
     this.drawn = null;

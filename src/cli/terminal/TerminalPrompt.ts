@@ -26,8 +26,8 @@ const PROMPT = 'enter command > ';
 const LEADER_POLL_MS = 250;
 
 /**
- * After a stop by Ctrl-Z, the terminal is set up again after this time, ms of the process's time. By then the process
- * must have stopped.
+ * The delay after Ctrl-Z before the terminal is set up again, ms. The process must be suspended by then, so
+ * that the timer only fires when the job continues.
  */
 const TAKE_BACK_MS = 50;
 
@@ -233,8 +233,8 @@ export class TerminalPrompt implements Prompt {
   }
 
   /**
-   * Any key ends the following of logs, and is not typed. Only Ctrl-Z still stops the job, and the logs continue with
-   * it.
+   * Stops showing new logs at a key press. Returns true if it did, and the key is then not typed. Ctrl-Z is
+   * an exception: it suspends the job, and the logs continue when the job does.
    */
   private endsFollowing(key: Key | undefined): boolean {
     const isCtrlZ = key?.name === 'z' && key.ctrl === true;

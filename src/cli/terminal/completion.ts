@@ -5,7 +5,7 @@ import { COMMANDS, shownCommands, splitLine } from '../commands/CommandTable';
 /** A key after `add_log`, with or without quotes. */
 const TYPED_KEY = /^ *("(?:[^"\\]|\\["\\])*"|[^ "][^ ]*)/;
 
-/** Such a key while it is being typed. */
+/** A line that ends in an unfinished key, with or without quotes. The group is that key. */
 const BEGUN_KEY = /^(?:add_log|get|history|kv +(?:put|get|delete|list)) +("(?:[^"\\]|\\.)*|[^ "][^ ]*|)$/;
 
 /** The keys of recent `add_log` and `kv put` lines, newest last, for completion. */

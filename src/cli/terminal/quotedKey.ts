@@ -26,7 +26,7 @@ export function keyWarning(line: string): string | null {
   return `Nothing is stored yet: the key would be  ${key}  with the quotation mark. Only " quotes a key:  ${command} ${right}  To store the line as it is, enter it again.`;
 }
 
-/** `condition`: the words before the key. */
+/** Parses the line of an add or a put; null if it is invalid. `condition` has the words before the key. */
 function addedBy(
   name: string,
   text: string,
