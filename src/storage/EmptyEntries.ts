@@ -9,7 +9,7 @@ import { countLeading } from './countLeading';
  */
 export class EmptyEntries {
   private readonly indexes: number[] = [];
-  /** The number of such entries that are trimmed. */
+  /** The number of trimmed entries that were not logs. */
   private before = 0;
 
   constructor(indexes: Iterable<number> = []) {
@@ -32,7 +32,7 @@ export class EmptyEntries {
     this.indexes.length = countLeading(this.indexes, (at) => at < index);
   }
 
-  /** The log now begins after this entry. Only the number of non-logs before it is kept. */
+  /** Drops the indexes up to a new floor, and keeps only their count. */
   trimTo({ index, logNumber }: LogPoint): void {
     this.indexes.splice(
       0,

@@ -22,30 +22,34 @@ export interface HardState {
 }
 
 /**
- * Which entries a store has room for:
- * - `some`: all.
+ * The kinds of entries for which a store has disk space:
+ * - `some`: all entries.
  * - `full`: no more logs of users. Entries that free space, such as trims, can still be written.
- * - `none`: only what is indispensable: not even a leader's own entries.
+ * - `none`: only indispensable writes, which do not even include a leader's own entries.
  */
 export type Room = 'some' | 'full' | 'none';
 
-/** The space on a store's disk, whatever its settings allow. */
+/** The space on a store's disk, regardless of the limit in the store's settings. */
 export interface Space {
   /** Bytes of entries that the disk can still take. */
   readonly freeBytes: number;
   /** Bytes of the present pairs in the store's first file. A trim must copy them before it frees anything. */
   readonly keptBytes: number;
-  /** Whether the space of trimmed files is still to come. */
+  /** Whether trimmed files are still being removed, so that more space will become free. */
   readonly isFreeing: boolean;
 }
 
 /**
- * Called when appended entries are on disk, or with the failure because of which they may never be. After a failure
- * every other call throws it.
+ * The callback of {@link LogStore.append}. It gets null when the appended entries are on disk, or the error
+ * of a failed write. After a failure the entries may never reach the disk, and further calls of the store
+ * throw that error.
  */
 export type OnDurable = (failure: StartError | null) => void;
 
-/** @internal The key of a store's {@link Space}. A program's own store may have a member named `space`. */
+/**
+ * @internal The property key of a store's {@link Space}. It is a symbol, because a program's own store may
+ * have a member named `space`.
+ */
 export const SPACE = Symbol('space');
 
 /** The smallest part of a log that a trim can remove: a file. */
@@ -55,22 +59,26 @@ export interface LogPart {
   readonly bytes: number;
 }
 
-/** Receipts of trimmed entries. */
+/**
+ * A store's receipts of trimmed entries. A receipt has the few fields of an entry by which a leader
+ * recognises a retry of its push.
+ */
 export interface StoredReceipts {
   /** The lowest index whose receipt is kept. If none is kept, this is one above the floor's index. */
   readonly first: number;
   /**
-   * Returns receipts from an index on: all that are there, but at most `maxCount`. The index must be between
-   * {@link first} and the floor's.
+   * Returns the stored receipts from the index `from` on, at most `maxCount`. The index must be between
+   * {@link first} and the floor's index.
    *
    * @throws StartError DATA_DAMAGED when data on disk have a wrong hash.
    */
   read(from: number, maxCount: number): Receipts;
   /**
-   * Prepares a trim to this floor, by reading a part of the entries that the trim will remove. Returns whether all
-   * are read; then the trim is short. A trim that was not prepared reads them all at once.
+   * Prepares a trim to this floor, by reading a part of the entries that the trim will remove. Returns true
+   * once all of them are read, so that the trim will be quick. A trim that was not prepared reads them all at
+   * once.
    *
-   * @throws StartError DATA_DAMAGED as {@link read}
+   * @throws StartError DATA_DAMAGED when data on disk have a wrong hash.
    */
   prepare(floor: LogPoint): boolean;
 }
@@ -78,25 +86,33 @@ export interface StoredReceipts {
 /** The saved checkpoint of a node's index of pairs. It is a cache, so a store may lose it. */
 export interface StoredCheckpoint {
   readonly isWriting: boolean;
-  /** The pieces of the last complete write, joined; null if there is none, or it is damaged. */
+  /** Returns the last completely written checkpoint; null if there is none, or it is damaged. */
   read(): Buffer | null;
-  /** Replaces the checkpoint in the background, by pieces with this many bytes. Returns false if there is no room for them. */
+  /**
+   * Replaces the checkpoint in the background. `pieces` yields the new content, and `bytes` is its total
+   * size. Returns false if the store lacks the disk space.
+   */
   write(pieces: Iterator<Buffer>, bytes: number): boolean;
   remove(): void;
 }
 
 /** A store's optional services for pairs. */
 export interface PairSupport {
-  /** From now on the store keeps this many bytes from users, so that a trim has room for its copies. */
+  /**
+   * Reserves this many bytes of disk space for the copies of pairs that precede a trim. Writes of users may
+   * not use that space. Each call replaces the previous amount.
+   */
   keepRoom?(bytes: number): void;
-  /** If left out, each start reads the whole log. */
+  /** The saved checkpoint of the index of pairs. If left out, each start reads the whole log. */
   readonly checkpoint?: StoredCheckpoint;
 }
 
 /**
- * The durable part of a node: hard state and entries. When a call returns, its data and all earlier data are on disk.
- * For appended entries that is true when `onDurable` is called. After a call has thrown {@link StartError} STORE_FAILED,
- * the node must end, since nobody knows which part of the data is on disk. Indexes are 1, 2, 3, … without gaps.
+ * The durable part of a node: hard state and entries. Indexes are 1, 2, 3, … without gaps.
+ *
+ * When a call returns, its data and all earlier data are on disk. The exception is an `append` with
+ * `onDurable`, whose entries are on disk when that callback reports success. After a call has thrown
+ * {@link StartError} STORE_FAILED, the node must stop, since nobody knows which part of the data is on disk.
  *
  * Implementations: MemoryLogStore (tests, simulation) and DurableLogStore (users, simulation).
  */
@@ -109,7 +125,10 @@ export interface LogStore {
   readonly membership: Membership;
   /** Identifies the cluster, 32 hex digits; null until the node knows it. */
   readonly identity: string | null;
-  /** Set if the log was restored from a backup, until the node knows its cluster's identity. */
+  /**
+   * The end of the backup from which the log was restored. Only set until the node knows its cluster's
+   * identity.
+   */
   readonly restored?: RestoredEnd | null;
   /**
    * The cluster's level: a number that shows which features it has used (src/mokka/members/ClusterLevel.ts). 0 at first. If left
@@ -119,14 +138,17 @@ export interface LogStore {
   /** The members of the cluster; null until they first change. If left out, they cannot change. */
   readonly memberRegister?: MemberRegister | null;
   /**
-   * Set by a store that can keep pairs: it saves its level, keeps the bytes of entries unchanged, and counts only entries of kind
-   * 1 as logs. If left out, the cluster refuses puts and deletes.
+   * The store's support for pairs. If left out, the cluster refuses puts and deletes. A store that sets it
+   * must save the cluster's level, keep the bytes of entries unchanged, and count only entries of kind 1 as
+   * logs.
    */
   readonly pairs?: PairSupport | undefined;
   /**
-   * Set by a store that can keep transactions: it has {@link pairs}, and after a crash it has all or none of the entries that one
-   * `append` or `beginAt` got of a transaction. If left out, the cluster refuses transactions. A wrapper may pass this on only if
-   * it passes on each of these calls in one piece.
+   * Whether the store supports transactions. If left out, the cluster refuses them.
+   *
+   * A store that sets it must have {@link pairs}, and must write atomically: of a transaction's entries in
+   * one call of `append` or `beginAt`, a crash leaves all or none. A wrapper of another store may forward
+   * this flag only if it never splits these calls.
    */
   readonly keepsRuns?: boolean | undefined;
   /** @internal The cluster.json with which `openStore` opened the store; null for the demo cluster. It is not saved. */
@@ -138,46 +160,57 @@ export interface LogStore {
   /** The last entry; null when the log is empty. An empty log was never trimmed. */
   readonly last: Entry | null;
 
-  /** The entries for which there is room. A caller may ignore this: the store then writes the entries or fails. */
+  /**
+   * The kinds of entries for which the store has disk space. A caller may append others too: the store then
+   * writes them or fails.
+   */
   readonly room: Room;
   /** The used part of the disk space that the store may use: 0 to 1. */
   readonly fill: number;
   /**
-   * With room `none`: whether the disk has no space even for logs that the cluster needs on this node to have a
-   * quorum. If left out, it has. A node reads this only from a program's own store.
+   * Whether the disk is too full even for logs that this node must store so that the cluster has a quorum. It
+   * applies while {@link room} is `none`, and defaults to false. A node reads it only from a program's own
+   * store.
    */
   readonly isExhausted?: boolean;
   /** @internal The free and the reserved bytes on the store's disk. */
   readonly [SPACE]?: Space | undefined;
 
-  /** Bytes to remove so that the store stays below the limit in its settings. If left out, none. */
+  /** The bytes that must be trimmed to keep the store below the limit in its settings. If left out, 0. */
   readonly excess?: number;
 
   /**
-   * Saves the membership. When a node leaves 'none', this writes the marker to disk, before any other data of the
-   * node.
+   * Saves the node's membership, which never returns to 'none'. The first call marks the store as this
+   * node's, on disk, before any other data of the node are saved.
    */
   setMembership(membership: Membership): void;
 
-  /** Saves the cluster's identity, which can never change. Only in a marked store. */
+  /** Saves the cluster's identity, which can never change. The membership must not be 'none'. */
   setIdentity(identity: string): void;
 
-  /** Saves the cluster's level, which only rises. Only in a marked store. */
+  /** Saves the cluster's level, which only rises. The membership must not be 'none'. */
   setLevel?(level: number): void;
 
-  /** Saves the members of the cluster. Only newer registers replace others, and only in a marked store with a level. */
+  /**
+   * Saves the members of the cluster. The register must be newer than the saved one, the level must be at
+   * least 1, and the membership must not be 'none'.
+   */
   setMemberRegister?(register: MemberRegister): void;
 
-  /** Saves term and vote. Only in a marked store (membership is not 'none'). */
+  /** Saves term and vote. The membership must not be 'none'. */
   saveHardState(hardState: HardState): void;
 
   /**
-   * Appends entries and saves commitIndex with them, in one transaction. Entries at the first one's index and after
-   * it are replaced. The first index must be from 1 to last + 1, and the others must follow without a gap. An empty
+   * Appends entries and saves commitIndex with them. Stored entries at the first one's index and after it are
+   * replaced. The first index must be from 1 to last + 1, and the others must follow without a gap. An empty
    * list only saves commitIndex. The caller must have checked the hashes.
    *
-   * The entries can be read at once. `onDurable` is called when they are on disk: during this call, or in a later turn of
-   * the event loop. The order is that of the calls. After a close it is not called. Without `onDurable` they are on disk on return.
+   * A crash must never leave the new commitIndex without its entries. It may leave only the first entries of
+   * a long append, but see {@link keepsRuns}.
+   *
+   * The entries can be read at once. `onDurable` is called when they are on disk: during this call, or in a
+   * later turn of the event loop. Callbacks are called in the order of their appends, and never after
+   * `close`. Without `onDurable`, the entries are on disk on return.
    */
   append(entries: readonly Entry[], commitIndex: number, onDurable?: OnDurable): void;
 
@@ -188,17 +221,18 @@ export interface LogStore {
   seal(): void;
 
   /**
-   * Removes the entries up to and including the floor. The floor must be saved as committed and must not be the last
-   * entry. A file is removed when all its entries are trimmed. Their receipts are kept.
+   * Removes the entries up to and including the floor. The floor must be saved as committed and must not be
+   * the last entry. A file is removed when all its entries are trimmed. The {@link receipts} of trimmed
+   * entries are kept.
    */
   trimTo(floor: LogPoint): void;
 
   /**
-   * Replaces the whole log: it then begins after a floor, with these entries, at least one. The floor must be above
-   * all committed entries of the store. Its index is saved as commitIndex. If it is inside a transaction, the index of that
-   * transaction's last entry may be saved instead.
+   * Replaces the whole log by one that begins after `floor` with these entries, at least one. The floor must
+   * be above all committed entries of the store. The floor's index is saved as commitIndex. If the floor is
+   * inside a transaction, the index of that transaction's last entry may be saved instead.
    *
-   * @param receipts of the entries up to the floor, as far as they are known
+   * @param receipts the receipts of the entries up to the floor, as far as they are known
    */
   beginAt(floor: LogPoint, entries: readonly Entry[], receipts?: Receipts | null): void;
 
@@ -208,10 +242,16 @@ export interface LogStore {
   /** The files that a trim can remove, the oldest first. The file that still grows is not included. */
   trimmable(): readonly LogPart[];
 
-  /** Why trimmed files could not be archived, in a sentence that says what to do; null when none waits for that. */
+  /**
+   * Why trimmed files could not be archived, in a sentence that says what to do; null when there is no
+   * problem.
+   */
   readonly archiveProblem: string | null;
 
-  /** @internal The error that all calls throw since a write has failed, perhaps in the background; else null. */
+  /**
+   * @internal The error of a failed write, which may have run in the background; null if none has failed. All
+   * later calls throw it.
+   */
   readonly failedWrite?: Error | null;
 
   /**
@@ -242,8 +282,9 @@ export interface LogStore {
   lastOfKey(key: Buffer, below: number): Entry | number;
 
   /**
-   * The same forwards: one step of a search for the first log with a key from an index on, which must be an entry's. Returns the
-   * log, or the index from which the search must go on. A store without an index by key leaves this out. Its log is scanned.
+   * One step of a forward search for the first log with a key (UTF-8). The search begins at `from`, which
+   * must be the index of a stored entry. Returns the log, or the index from which the search must go on. A
+   * store without an index by key leaves this method out, and the node then scans its log.
    *
    * @throws StartError DATA_DAMAGED when data on disk have a wrong hash.
    */

@@ -1,14 +1,14 @@
 import { z } from 'zod';
 import { MEMBERS_MAX, MEMBERS_LISTED_MAX } from '../limits';
 
-/** Raft's terms and this project's log numbers are at most this. */
+/** The schema of a term, a version or a member's number: a safe integer from 0 on. */
 const wholeNumber = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 
-/** `tcp://host:port/publicKey` */
+/** The schema of a member's address: `tcp://host:port/publicKey`. */
 export const memberAddress = z.string().regex(/^tcp:\/\/[^/]{1,264}\/[0-9a-f]{130}$/);
 
 const registeredMember = z.strictObject({
-  /** Its INDEX. A number is never used again, even after its member has left. */
+  /** The member's INDEX. A number is never used again, even after its member has left. */
   number: wholeNumber,
   address: memberAddress,
   /**
@@ -17,7 +17,7 @@ const registeredMember = z.strictObject({
    * - `leaving`: a voter that the leader removes as soon as possible.
    */
   role: z.enum(['voter', 'learner', 'leaving']),
-  /** Of a learner: the number of the member that it replaces. */
+  /** The number of the member that this one replaces. Only a learner has it. */
   replaces: wholeNumber.optional(),
 });
 
@@ -26,14 +26,17 @@ const registeredMember = z.strictObject({
  * one with the higher term is newer, and in one term the one with the higher version.
  */
 export const memberRegister = z.strictObject({
-  /** The term of the leader that last wrote it. */
+  /** The term of the leader that last wrote the register. */
   term: wholeNumber.min(1),
-  /** Counts the changes. */
+  /** Counts the changes of members. */
   version: wholeNumber,
   members: z.array(registeredMember).min(1).max(MEMBERS_LISTED_MAX),
-  /** The number of the next member. */
+  /** The number that the next new member will get. */
   nextNumber: wholeNumber,
-  /** Public keys of the members whose votes could elect the leader of `term`. The leader's proof is checked by them. */
+  /**
+   * Public keys of the members whose votes could elect the leader of `term`. The proof of its election is
+   * checked against these keys.
+   */
   electors: z
     .array(z.string().regex(/^[0-9a-f]{130}$/))
     .min(1)
@@ -43,10 +46,10 @@ export const memberRegister = z.strictObject({
 export type MemberRegister = z.infer<typeof memberRegister>;
 export type RegisteredMember = z.infer<typeof registeredMember>;
 
-/** Which register a node has. */
+/** The fields that identify a register of members, and show which of two is newer. */
 export type RegisterVersion = Pick<MemberRegister, 'term' | 'version'>;
 
-/** The cluster's level from which on markers have a register. */
+/** The lowest cluster level at which a store saves a register of members. */
 export const REGISTER_LEVEL = 1;
 
 /** The version of a node that has no register yet. */

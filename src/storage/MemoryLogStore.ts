@@ -26,11 +26,11 @@ export interface StoreSnapshot {
   readonly hardState: HardState;
   readonly membership: Membership;
   readonly identity: string | null;
-  /** If left out, null. */
+  /** The end of the backup from which the log was restored. If left out, null. */
   readonly restored?: RestoredEnd | null;
-  /** If left out, 0. */
+  /** The cluster's level. If left out, 0. */
   readonly level?: number;
-  /** If left out, null. */
+  /** The members of the cluster, once they have changed. If left out, null. */
   readonly memberRegister?: MemberRegister | null;
   readonly commitIndex: number;
   readonly floor: LogPoint;
@@ -46,10 +46,17 @@ export class MemoryLogStore implements LogStore {
   readonly place = 'memory';
   readonly archiveProblem = null;
   readonly pairs: PairSupport = {};
-  /** A subclass with its own `append` or `beginAt` may save a part of a run. So it must set this itself. */
+  /**
+   * Whether the store supports transactions. False in a subclass that overrides `append` or `beginAt`,
+   * because it might save only a part of a transaction. A subclass that saves them atomically must set this
+   * itself.
+   */
   readonly keepsRuns: boolean =
     this.append === MemoryLogStore.prototype.append && this.beginAt === MemoryLogStore.prototype.beginAt;
-  /** Tests and simulators set this to simulate the disk. */
+  /**
+   * The kinds of entries for which the store reports space. Tests and simulators set it to simulate a full
+   * disk.
+   */
   room: Room = 'some';
   isExhausted = false;
   private state: Omit<StoreSnapshot, 'entries'> = {
@@ -203,7 +210,7 @@ export class MemoryLogStore implements LogStore {
     };
   }
 
-  /** This store has no files. */
+  /** Returns an empty list, because this store has no files. */
   trimmable(): readonly LogPart[] {
     return [];
   }
@@ -268,7 +275,10 @@ export class MemoryLogStore implements LogStore {
 
 /** For earlier releases: a snapshot from 0.1.0, whose logs were never trimmed and whose clusters had no identity. */
 export interface EarlierSnapshot extends Pick<StoreSnapshot, 'hardState' | 'membership' | 'commitIndex'> {
-  /** Only `bytes` is used, which contains every field. The names of the other fields have changed since. */
+  /**
+   * The entries of the log. Only their `bytes` are used, which contain every field. The other fields have
+   * been renamed since 0.1.0.
+   */
   readonly entries: readonly { readonly position: number; readonly bytes: Buffer }[];
 }
 

@@ -22,11 +22,14 @@ import type { MemberRegister } from './MemberRegister';
 export type WriteKind =
   'membership' | 'identity' | 'level' | 'members' | 'hardState' | 'append' | 'seal' | 'trim' | 'close';
 
-/** Can measure how long writes take, and notice when one never ends. */
+/** Hooks around a store's writes, to measure how long they take or to notice one that hangs. */
 export interface WriteObserver {
-  /** Runs `write` once. That returns true for a late append: one that the store will report after the call. */
+  /**
+   * Must run `write` once. `write` returns true for an append that is still in flight: its `onDurable` has
+   * not been called yet.
+   */
   call(kind: WriteKind, write: () => boolean): void;
-  /** The store has reported the oldest late append. */
+  /** Called when the oldest append in flight has ended, just before its `onDurable`. */
   reported(): void;
 }
 
@@ -34,7 +37,10 @@ export interface WriteObserver {
 export class ObservedStore implements LogStore {
   /** The cluster's level, for a store that does not save it. */
   private levelInMemory = 0;
-  /** Left out if the store lacks it, so that no caller takes a register for saved. */
+  /**
+   * Saves the members of the cluster. Undefined if the wrapped store lacks this method, so that no caller
+   * wrongly assumes that a register was saved.
+   */
   readonly setMemberRegister?: (register: MemberRegister) => void;
 
   constructor(

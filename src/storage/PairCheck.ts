@@ -2,7 +2,10 @@ import { EntryKind, entryTrim, isPairEntry, type Entry } from '../entry/Entry';
 
 /** The result of a {@link PairCheck}. */
 export interface CheckedPairs {
-  /** Set if the log has a floor, but ends before the trim that made it. The copies of trimmed pairs come before that trim. */
+  /**
+   * Set if a trimmed log with pairs ends before the trim entry that set its floor. The copies of trimmed
+   * pairs come before that entry, so some of them may be missing too.
+   */
   readonly pairsMayBeMissing?: true;
 }
 

@@ -26,9 +26,12 @@ export interface StoreFile extends ReadableFile {
   /** Syncs on another thread. `done` is called in a later turn of the event loop, even after a close. */
   syncLater(done: (error: Error | null) => void): void;
   /**
-   * Begins a sync that a caller may have to wait for, at most one on a disk at a time. If the disk prefers to sync during the call,
-   * this returns null, and `done` is not called. Otherwise `done` is called in a later turn of the event loop, even after a
-   * wait or a close. If left out, each sync is in its call.
+   * Begins a sync for which the caller can later wait synchronously. A disk runs at most one such sync at a
+   * time.
+   *
+   * If the disk chooses to sync during the call, this returns null, and `done` is not called. Otherwise
+   * `done` is called in a later turn of the event loop, even after a wait or a close. If the method is left
+   * out, callers use {@link sync}.
    */
   beginSync?(done: (error: Error | null) => void): RunningSync | null;
 }
@@ -46,9 +49,7 @@ export interface RunningSync {
 export interface StoreDisk {
   /** The directory of all files, for messages. */
   readonly place: string;
-  /**
-   * Names of the files in a folder; '' is the folder with the marker. Returns none when the folder does not exist.
-   */
+  /** The names of the files in a folder; '' is the store's top folder. Empty if the folder does not exist. */
   names(folder: string): string[];
   /** Makes a folder if it is missing. Its name is on disk on return. */
   makeFolder(folder: string): void;
@@ -63,7 +64,7 @@ export interface StoreDisk {
   /** Removes a file on another thread. `done` is called in a later turn of the event loop. */
   removeLater(name: string, done: (error: Error | null) => void): void;
   syncNames(folder: string): void;
-  /** As `syncNames`, on another thread. */
+  /** Syncs a folder's list of files on another thread, and then calls `done`. */
   syncNamesLater(folder: string, done: (error: Error | null) => void): void;
   /** Does work that nobody waits for, after the present turn of the event loop. A test may do it at once. */
   afterTurn(work: () => void): void;

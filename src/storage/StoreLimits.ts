@@ -4,20 +4,21 @@ const KiB = 1024;
 const MiB = 1024 * KiB;
 
 /**
- * The length of each file of the journal, bytes. Each is read and checked at a start, which takes some 10 ms. The
- * largest entry or run fits after the longest opening, so a record never needs a file of its own.
+ * The length of each file of the journal, bytes. Each is read and checked at a start, which takes some 10 ms.
+ * The largest entry or run fits after the longest opening record, so no record needs a special file.
  */
 export const JOURNAL_BYTES = 1.5 * MiB;
 
 /**
- * With this number of journal files, a store waits for the sync of its segments. At full speed they are filled in
- * half a second. Entries that are not committed may need more files, see UNCOMMITTED_BYTES_MAX.
+ * The number of journal files at which a store waits for the sync of its segments. At full speed this many
+ * files fill in half a second. Entries that are not committed may need more files, see UNCOMMITTED_BYTES_MAX.
  */
 export const JOURNAL_FILES_MAX = 8;
 
 /**
- * Bytes of appended entries that may wait for the journal's sync. Above this an append waits too. That is four times what a leader
- * sends a follower without an answer, and a disk behind a network writes it in a fraction of a second.
+ * Bytes of appended entries that may wait for the journal's sync. Above this limit an append blocks. The
+ * limit is four times what a leader sends a follower without a response, and a network disk writes it in a
+ * fraction of a second.
  */
 export const UNSYNCED_BYTES_MAX = 16 * MiB;
 
@@ -44,7 +45,8 @@ export const SEGMENT_SYNC_BYTES = 512 * KiB;
 export const CLOSING_PACE = 8;
 
 /**
- * Entries of a segment that are read together, bytes; at least one entry. These are two pages, read for one entry.
+ * The size of a block, bytes: two pages. To read one entry of a segment, the store reads its whole block. A
+ * block has at least one entry.
  */
 export const BLOCK_BYTES = 8 * KiB;
 
@@ -59,11 +61,15 @@ export const SPARE_DESCRIPTORS = 2 * SEGMENT_FILES_OPEN_MAX;
 /** How often a node checks the free space on its disk, ms. If the disk fills up faster, the reserve is used. */
 export const DISK_POLL_MS = 1000;
 
-/** How long after its start a node begins to make its reserve, ms. A start is busy enough. */
+/**
+ * How long after its start a node begins to write the file that reserves disk space, ms. A start is busy
+ * enough.
+ */
 export const RESERVE_AFTER_MS = 10_000;
 
 /**
- * Pause after each step of making the reserve, ms. So 64 MiB take half a minute, and the journal's syncs stay short.
+ * The pause after each write to the file that reserves disk space, ms. So 64 MiB take half a minute, and the
+ * journal's syncs stay short.
  */
 export const RESERVE_STEP_MS = 500;
 
@@ -80,7 +86,8 @@ export const ARCHIVE_RETRY_MS = 10_000;
 export const ARCHIVE_SLOW_MS = 60_000;
 
 /**
- * Bytes of two files that are compared at once. This means few reads and little memory. It runs on another thread.
+ * The chunk size for comparing a file with its copy in the archive, bytes. It needs few reads and little
+ * memory. The reads run on another thread.
  */
 export const ARCHIVE_COMPARE_BYTES = MiB;
 
@@ -91,18 +98,21 @@ export const ARCHIVE_COMPARE_BYTES = MiB;
 export const CONVERSION_STEP_BYTES = MiB;
 
 /**
- * Receipts that a store keeps, those of the last trimmed entries. The number is that of the remembered pushes. Each
- * has 66 bytes, in memory too.
+ * How many receipts a store keeps, for its last trimmed entries: as many as a node remembers pushes. Each
+ * takes 66 bytes, on disk and in memory.
  */
 export const RECEIPTS_MAX = REMEMBERED_PUSHES_MAX;
 
 /**
- * Bytes of entries that are read in one step before their segment is trimmed. A step blocks the node for a
- * millisecond.
+ * Bytes of entries that are read in one step to make their receipts, before their segment is trimmed. A step
+ * blocks the node for a millisecond.
  */
 export const RECEIPT_STEP_BYTES = 512 * KiB;
 
-/** While the log grows, that many times its new bytes are read too. So a trim keeps up with any rate of appends. */
+/**
+ * While a trim collects receipts, it reads this many more bytes for each byte that is appended to segments.
+ * So a trim keeps up with any rate of appends.
+ */
 export const RECEIPT_PACE = 4;
 
 /** The sizes of a durable store's parts. Tests use smaller ones. */

@@ -69,7 +69,11 @@ export function readProven<Content>(path: string, schema: z.ZodType<Content>, js
   throw laterVersion(path, needing.safeParse(content).data?.needs ?? null, read.error);
 }
 
-/** @throws StartError DATA_FOREIGN when the file has a stamp at this offset */
+/**
+ * Refuses a file whose layout a later version has marked as new.
+ *
+ * @throws StartError DATA_FOREIGN when the file has a {@link STAMP} at this offset
+ */
 export function refuseStamped(file: ReadableFile, at: number): void {
   const bytes = Buffer.alloc(STAMP_BYTES);
   if (at < 0 || file.read(bytes, at) < STAMP_BYTES || !bytes.subarray(0, STAMP.length).equals(STAMP)) return;

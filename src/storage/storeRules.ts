@@ -10,7 +10,7 @@ import { compareRegisters, NO_REGISTER, REGISTER_LEVEL, type MemberRegister } fr
  * Checks that every LogStore makes before it writes. A failed check is a bug of the caller, and nothing is written.
  */
 
-/** A node never returns to 'none'. */
+/** Checks a new membership: a node never returns to 'none'. */
 export function checkMembership(
   store: LogStore,
   next: Membership,
@@ -18,7 +18,7 @@ export function checkMembership(
   invariant(next !== 'none', () => `membership from '${store.membership}' back to 'none'`);
 }
 
-/** A node belongs to one cluster as long as it has its data. */
+/** Checks a cluster's identity: a node belongs to one cluster as long as it has its data. */
 export function checkIdentity(store: LogStore, next: string): void {
   checkMarked(store);
   invariant(
@@ -27,20 +27,23 @@ export function checkIdentity(store: LogStore, next: string): void {
   );
 }
 
-/** A restored log belongs to a cluster whose identity is not known yet. */
+/** Checks that a log may be marked as restored: its cluster's identity must not be known yet. */
 export function checkRestored(store: LogStore): void {
   checkMarked(store);
   invariant(store.identity === null, () => `restored, and of the cluster ${String(store.identity)}`);
 }
 
-/** The cluster's level only rises. */
+/** Checks that the cluster's level does not fall. */
 export function checkLevel(store: LogStore, next: number): void {
   checkMarked(store);
   const { level = 0 } = store;
   invariant(Number.isSafeInteger(next) && next >= level, () => `level from ${level} to ${next}`);
 }
 
-/** A register of members is only replaced by a newer one. Marker files without a level have no field for it. */
+/**
+ * Checks that a register of members is newer than the saved one. The store must have a level, because the
+ * marker file of level 0 has no field for a register.
+ */
 export function checkMemberRegister(store: LogStore, next: MemberRegister): void {
   checkMarked(store);
   const { level = 0, memberRegister } = store;
@@ -51,7 +54,7 @@ export function checkMemberRegister(store: LogStore, next: MemberRegister): void
   );
 }
 
-/** Checks term and vote: only in a marked store, and the term never decreases (Raft 5.1). */
+/** Checks term and vote: the membership must not be 'none', and the term never decreases (Raft 5.1). */
 export function checkHardState(store: LogStore, next: HardState): void {
   checkMarked(store);
   const { term } = store.hardState;
@@ -120,7 +123,7 @@ export function commitIndexAfter(floor: LogPoint, entries: readonly Entry[]): nu
   return first !== undefined && continuesRun(first) ? runEnd(first) : floor.index;
 }
 
-/** The point before the entry at index + 1; null when the log does not reach it. */
+/** The entry or the floor at an index; null when the log has neither there. */
 export function pointAt(store: LogStore, index: number): LogPoint | null {
   return index === store.floor.index ? store.floor : store.entryAt(index);
 }
@@ -149,7 +152,7 @@ function runFault(entry: Entry, previous: Entry): string | null {
   return isNext ? null : 'a transaction lacks its end';
 }
 
-/** As {@link orderFault}, and also checks the hash. */
+/** Why an entry cannot follow `previous`, by {@link orderFault} or by its hash; null when it can. */
 export function chainFault(entry: Entry, previous: LogPoint | null): string | null {
   const fault = orderFault(entry, previous);
   if (fault !== null) return fault;
@@ -157,8 +160,8 @@ export function chainFault(entry: Entry, previous: LogPoint | null): string | nu
 }
 
 /**
- * As {@link chainFault}, for the entry at an index. Here `previous` null means that the entry before is trimmed and
- * unknown; then only the index is checked.
+ * Why an entry cannot be at `index` after `previous`; null when it can. If `previous` is null, the entry
+ * before is trimmed and unknown, and only the index is checked.
  */
 export function knownFault(entry: Entry, index: number, previous: LogPoint | null): string | null {
   return previous === null && entry.index === index ? null : chainFault(entry, previous);
@@ -178,7 +181,10 @@ function checkOrder(entries: readonly Entry[], after: LogPoint | null): void {
   }
 }
 
-/** The level comes first, so that earlier releases refuse the store before they meet a run or a time. */
+/**
+ * Checks that entries do not end inside a run, and that the store's level allows their runs and TTLs. The
+ * level must be saved first, so that earlier releases refuse the store before they read such an entry.
+ */
 function checkRuns({ level = 0 }: LogStore, entries: readonly Entry[]): void {
   const last = entries.at(-1);
   if (last === undefined) return;

@@ -13,7 +13,7 @@ const MARK_NAME = /^mokka-archive-[0-9a-f]{8}$/;
 
 const known = z.object({ directory: z.string(), mark: z.string().regex(MARK_NAME) });
 
-/** The archive does not have the mark that the node remembers. */
+/** The archive lacks the mark file by which the node recognises it. */
 export class MissingMarkError extends Error {}
 
 /**

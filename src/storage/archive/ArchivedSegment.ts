@@ -14,8 +14,8 @@ import { damagedArchive } from '../storeErrors';
 import type { ArchiveSource } from './joinedLog';
 
 /**
- * A closed segment that is only read; its disk may be read-only. Between its first entry and its end it uses memory
- * and an open file.
+ * A closed segment that is only read; its disk may be read-only. From the first read until `end` or `close`,
+ * it keeps its file open and its entries in memory.
  */
 export class ArchivedSegment implements ArchiveSource {
   readonly path: string;

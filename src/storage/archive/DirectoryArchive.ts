@@ -31,7 +31,10 @@ export interface ArchiveOptions {
 export class DirectoryArchive implements SegmentArchive {
   private failure: string | null = null;
   private timer: NodeJS.Timeout | undefined;
-  /** After `close`, work in progress must change no more files: they may be those of the next store. */
+  /**
+   * Aborted by `close`. Work in progress must then change no more files, because they may belong to the next
+   * store.
+   */
   private readonly closing = new AbortController();
   private readonly mark: ArchiveMark | null;
   /** Why the archive is not the one that this node knows; null while it is. */
@@ -41,7 +44,7 @@ export class DirectoryArchive implements SegmentArchive {
   private made: string | null = null;
 
   private constructor(
-    /** An absolute path. */
+    /** The archive's absolute path. */
     private readonly directory: string,
     /** The node's INDEX. */
     private readonly index: number,

@@ -6,11 +6,12 @@ import { StartError } from '../../errors';
 export interface ArchiveSource {
   /** The path for messages. */
   readonly path: string;
-  /** The indexes of the first and the last entry. */
+  /** The index of the first entry. */
   readonly first: number;
+  /** The index of the last entry. */
   readonly last: number;
   /**
-   * The entry at an index, which must follow `previous`; null: the entry before it is not known.
+   * The entry at an index. It must follow `previous`, which is null if the entry before is not known.
    *
    * @throws StartError DATA_DAMAGED
    */

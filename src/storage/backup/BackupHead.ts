@@ -41,7 +41,7 @@ import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
  * distinguishes it from a damaged file.
  */
 export interface BackupHead {
-  /** At least 1. */
+  /** The number of entries in the backup, at least 1. */
   readonly entries: number;
   readonly logs: number;
   /** The cluster's fingerprint, in hex. */
@@ -56,16 +56,18 @@ export interface BackupHead {
   readonly receipts?: Receipts;
   /** Set if the cluster has the level of pairs. */
   readonly hasPairs?: true;
-  /** Set if it has the level of transactions, which includes that of pairs. */
+  /** Set if the cluster has the level of transactions, which includes that of pairs. */
   readonly hasTransactions?: true;
 }
 
-/** The latest version of the format above. Files of later versions are refused. */
+/** The latest version of the backup format ({@link BackupHead}). Files of later versions are refused. */
 export const BACKUP_FORMAT = 5;
 
-/** The versions that added transactions, pairs and receipts. */
+/** The format version that added transactions. */
 const FORMAT_OF_TRANSACTIONS = 5;
+/** The format version that added pairs. */
 const FORMAT_OF_PAIRS = 4;
+/** The format version that added receipts. */
 const FORMAT_OF_RECEIPTS = 3;
 
 /** The version without receipts. */
@@ -77,7 +79,7 @@ const RELEASE_OF_RECEIPTS = '0.3.0';
 /** The version whose heads end after the head hash. */
 const FORMAT_OF_WHOLE_LOGS = 1;
 
-/** Length of the sha256 at the end, bytes. */
+/** Length of the sha256 at the end of a backup, bytes. */
 export const CHECKSUM_BYTES = 32;
 
 const MAGIC = Buffer.from('MOKKABAK');
@@ -114,7 +116,7 @@ export function lastIndexOf({ floor, entries }: Pick<BackupHead, 'floor' | 'entr
   return floor.index + entries;
 }
 
-/** Index of the last log. */
+/** The log number of a backup's last log. */
 export function lastLogOf({ floor, logs }: Pick<BackupHead, 'floor' | 'logs'>): number {
   return floor.logNumber + logs;
 }
@@ -138,7 +140,7 @@ export function encodeHead(head: BackupHead): Buffer {
   ]);
 }
 
-/** The lowest version for this head among those that name a release, and that release. */
+/** The lowest format version from 3 on that can hold this head, and the first release that reads it. */
 function namingFormatOf({ hasPairs, hasTransactions }: BackupHead): { format: number; needs: string } {
   if (hasTransactions === true) return { format: FORMAT_OF_TRANSACTIONS, needs: TRANSACTIONS_RELEASE };
   if (hasPairs === true) return { format: FORMAT_OF_PAIRS, needs: PAIRS_RELEASE };

@@ -18,7 +18,7 @@ import {
 
 /** Reads a backup file as a stream. Each returned entry follows the one before it. */
 export class BackupReader {
-  /** Covers the pages that were returned. */
+  /** The check for missing pairs. It covers the entries that {@link pages} has returned so far. */
   readonly pairs: PairCheck;
 
   private constructor(

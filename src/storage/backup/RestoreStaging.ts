@@ -24,15 +24,16 @@ import { RESERVE_NAME } from '../room/DiskSpaceMonitor';
 import { RECEIPTS_FOLDER } from '../receipts/ReceiptFiles';
 import { SEGMENTS_FOLDER } from '../segments/Segments';
 
-/** Names in the folder in which a restore builds: a mark that shows that a restore made the folder, and the data. */
+/** The file in a staging folder that shows that a restore made the folder. */
 const MARK_NAME = 'restore.mark';
 const MARK = 'A restore builds a data directory here, and removes this folder: keep nothing in it.\n';
+/** The folder in a staging folder that receives the restored data. */
 const BUILT_NAME = 'data';
 
-/** Found on a new disk to which nothing was written. */
+/** A folder that even a new disk has. A directory with only this folder counts as empty. */
 const OF_NEW_DISK = 'lost+found';
 
-/** Sockets that an ended process may have left of its lock. */
+/** Matches the lock sockets that a process may have left behind. */
 const LOCK = /^lock-.*\.sock(\.new)?$/;
 
 /**

@@ -15,7 +15,10 @@ import { BackupReader } from './BackupReader';
 import { RestoreStaging } from './RestoreStaging';
 import type { OnProgress } from './takeBackup';
 
-/** The members as a cluster.json lists them that was written after a change. All become voters. */
+/**
+ * The members in a cluster.json that was written after a change of members. A restore makes all of them
+ * voters.
+ */
 export interface RestoredMembers {
   readonly version: number;
   readonly members: readonly Pick<RegisteredMember, 'number' | 'address'>[];
@@ -23,11 +26,11 @@ export interface RestoredMembers {
 
 /** The options of a restore. */
 export interface RestoreOptions {
-  /** The backup. */
+  /** The path of the backup file. */
   readonly file: string;
   /** The data directory of the node that will use the data. It must be missing or empty. */
   readonly directory: string;
-  /** That node, and its cluster. */
+  /** The node that will use the data, and its cluster. */
   readonly owner: StoreOwner;
   /** Whether the node may belong to the same cluster as the backup. */
   readonly sameCluster: boolean;

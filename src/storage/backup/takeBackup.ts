@@ -10,7 +10,10 @@ import { BackupWriter } from './BackupWriter';
 
 /** The node from which a backup is taken. */
 export interface BackupSource {
-  /** Whether it has entries that may not be committed, and that a leader can replace during the copy. */
+  /**
+   * Whether the source includes entries that may not be committed, which a leader can replace during the
+   * copy.
+   */
   readonly mayChange?: boolean;
   /** Describes the log and its cluster. */
   head(): Promise<BackupHead>;
@@ -26,9 +29,12 @@ export interface BackupSource {
 
 /** A backup that was written. */
 export interface TakenBackup extends BackupHead, CheckedPairs {
-  /** The term of its last entry. */
+  /** The term of the backup's last entry. */
   readonly lastTerm: number;
-  /** The last log that is trimmed once all its entries are committed. Above the floor if a trim was pending. */
+  /**
+   * The number of the last log that will be trimmed once all entries of the backup are committed. It is above
+   * the floor if a trim was pending.
+   */
   readonly trimsTo: number;
 }
 

@@ -155,8 +155,8 @@ class DirectoryFile implements StoreFile {
   }
 
   /**
-   * Waits for running syncs. If the descriptor was closed before, the system could give its number to another file,
-   * and the sync would concern that file.
+   * Closes the descriptor, unless a sync still runs. If it were closed earlier, the system could give its
+   * number to another file, and the sync would apply to that file.
    */
   private closeUnused(): void {
     if (this.syncs === 0) this.spares.close(this.descriptor);

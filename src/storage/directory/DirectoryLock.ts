@@ -11,7 +11,10 @@ import { errorOf } from '../../system/systemErrors';
 
 const LOCK_NAME = /^lock-(\d+)-[0-9a-f]{16}\.sock$/;
 
-/** The names of this process's locks. Their pid is no proof: a process in another container may have the same one. */
+/**
+ * The socket names of this process's locks. The pid in a name does not identify them, because a process in
+ * another container may have the same pid.
+ */
 const ownNames = new Set<string>();
 
 /**
@@ -58,15 +61,15 @@ export class DirectoryLock {
 
   /** Releases the lock. Further calls do nothing. */
   release(): void {
-    // If the file must stay, it locks nothing without its server.
+    // A failed removal does no harm: the socket file locks nothing once its server is closed.
     errorOf(() => rmSync(this.path, { force: true }));
     ownNames.delete(basename(this.path));
     this.server.close();
   }
 
   /**
-   * Listens under a temporary name first, because a socket that does not listen yet looks like that of a dead
-   * process.
+   * Creates this process's lock socket. It listens under a temporary name first, because a socket that does
+   * not listen yet looks like that of a dead process.
    */
   private static async announce(directory: string): Promise<DirectoryLock> {
     const name = `lock-${process.pid}-${randomBytes(8).toString('hex')}.sock`;

@@ -6,19 +6,23 @@ import type { RunningSync } from '../StoreDisk';
 import { SyncThread } from './SyncThread';
 
 /**
- * Chooses the thread for each sync of appended entries, by the time that the last ones took. On a slow disk they run on a
- * {@link SyncThread}, so that the node and its program go on meanwhile. On a fast disk they run in the call, because waking two
- * threads would slow them down. They also do while there is no such thread.
+ * Chooses the thread for each sync of appended entries, by the duration of recent syncs. On a slow disk,
+ * syncs run on a {@link SyncThread}, so that the node and its program go on meanwhile. On a fast disk they
+ * run on the calling thread, because waking two threads would slow them down. They also run there while no
+ * SyncThread is ready.
  */
 export class JournalSyncs {
   /** How many more of the last syncs were slow than quick: 0 to SLOW_SYNCS_LEAD. */
   private lead = 0;
   private isSlow = false;
   private thread: SyncThread | null = null;
-  /** Slow syncs without a thread until the next try to start one. */
+  /** The number of syncs on a slow disk that must pass before the next attempt to start a thread. */
   private syncsUntilTry = 0;
 
-  /** See {@link StoreFile.beginSync}. The file must stay open until `done`. */
+  /**
+   * Syncs a file during the call or on the thread, as {@link StoreFile.beginSync} describes. The file must
+   * stay open until `done`.
+   */
   begin(descriptor: number, done: (error: Error | null) => void): RunningSync | null {
     if (this.isSlow && this.thread?.hasEnded !== false && this.syncsUntilTry-- === 0) this.startThread();
     if (this.isSlow && this.thread?.isReady === true) return this.thread.sync(descriptor, done);

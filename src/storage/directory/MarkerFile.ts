@@ -13,24 +13,27 @@ import { replaceFile } from './durableFile';
 import { earlierFormat } from './earlierFormats';
 
 /**
- * Version of a data directory's layout, in a cluster of level 0. A start converts a directory of format 3 or 4, and refuses any other format
- * but this one. laterVersion.ts explains how to raise it.
+ * Version of a data directory's layout, in a cluster of level 0. A start converts a directory of format 3 or
+ * 4, and refuses the other earlier formats. laterVersion.ts explains how to raise the version.
  */
 const STORE_FORMAT = 6;
 
 /**
- * The format of the marker in a cluster whose {@link LogStore.level} is above 0, and of a restored log whose cluster has no
- * identity yet. Release 0.2.0 refuses it by name.
+ * The format of the marker in a cluster whose {@link LogStore.level} is above 0, and of a restored log whose
+ * cluster has no identity yet. Release 0.2.0 refuses it, and names the release that is needed.
  */
 const LEVEL_FORMAT = 7;
 
 /** The first release that reads {@link LEVEL_FORMAT}. */
 const LEVEL_RELEASE = '0.3.0';
 
-/** The same fields, from {@link PAIRS_LEVEL} on. Releases 0.2.0 to 0.4.0 refuse it before they meet a put. */
+/**
+ * The marker's format from {@link PAIRS_LEVEL} on, with the fields of {@link LEVEL_FORMAT}. Releases 0.2.0 to
+ * 0.4.0 refuse it before they read a put.
+ */
 const PAIRS_FORMAT = 8;
 
-/** The same fields, from {@link TRANSACTIONS_LEVEL} on. */
+/** The marker's format from {@link TRANSACTIONS_LEVEL} on, with the fields of {@link LEVEL_FORMAT}. */
 const TRANSACTIONS_FORMAT = 9;
 
 /** The name of the marker in a data directory. */
@@ -86,11 +89,14 @@ export interface StoreOwner {
 
 /** The part of a store's state that is in its marker. */
 export interface Marked extends Pick<LogStore, 'membership' | 'identity'> {
-  /** See {@link LogStore.restored}. */
+  /**
+   * The end of the backup from which the log was restored; null if there was none, or the cluster's identity
+   * is known.
+   */
   readonly restored: RestoredEnd | null;
-  /** See {@link LogStore.level}. */
+  /** The cluster's level, which shows which features it has used. */
   readonly level: number;
-  /** See {@link LogStore.memberRegister}. */
+  /** The members of the cluster; null until they first change. */
   readonly memberRegister: MemberRegister | null;
 }
 

@@ -10,7 +10,10 @@ export class SpareDescriptors {
   private readonly held: number[] = [];
   private wanted = 0;
 
-  /** Sets aside this many. It sets aside none unless as many stay free, because a node needs those for its links. */
+  /**
+   * Reserves `count` descriptors. It reserves none unless as many stay free, because a node needs those for
+   * its connections to peers.
+   */
   setAside(count: number): void {
     this.keep(2 * count);
     this.keep(this.held.length < 2 * count ? 0 : count);
@@ -34,7 +37,10 @@ export class SpareDescriptors {
     }
   }
 
-  /** Closes a file. If a spare descriptor is missing, it takes that one before a connection does. */
+  /**
+   * Closes a file. If a spare is missing, the freed descriptor is reserved at once, before a connection can
+   * take it.
+   */
   close(descriptor: number): void {
     closeSync(descriptor);
     this.refill();
@@ -50,7 +56,7 @@ export class SpareDescriptors {
     try {
       while (this.held.length < this.wanted) this.held.push(openSync(devNull, 'r'));
     } catch {
-      // None is free. The next open or close tries again.
+      // No descriptor is free. The next open or close tries again.
     }
   }
 }

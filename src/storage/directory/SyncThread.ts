@@ -7,19 +7,23 @@ import { SYNC_LOOP, type SyncError, type SyncLoopData } from './syncLoop';
 type Done = (error: Error | null) => void;
 
 /**
- * A thread that syncs one file at a time. Node's thread pool cannot do that for the journal: the program around a node may fill
- * the pool, and a synchronous call cannot wait for it.
+ * A thread that syncs one file at a time. Node's thread pool cannot do that for the journal: the program
+ * around a node may fill the pool, and a synchronous call cannot wait for it.
  *
- * The threads talk through shared memory, which takes half as long as messages. It keeps the process alive only during a sync.
+ * The threads communicate through shared memory, which takes half as long as messages. This thread keeps the
+ * process alive only during a sync.
  */
 export class SyncThread {
   private readonly data: SyncLoopData;
-  /** It is referenced during a sync, since a wait for shared memory does not keep a process alive. */
+  /**
+   * The port that receives the errors of failed syncs. It is referenced during a sync, since a wait for
+   * shared memory does not keep a process alive.
+   */
   private readonly errors: MessagePort;
   private readonly worker: Worker;
   /** The callback of the running sync; null: none runs. */
   private done: Done | null = null;
-  /** Whether it was closed, could not start, or has died. Only this class sets it. */
+  /** Whether the thread was closed, could not start, or has died. Only this class sets it. */
   hasEnded = false;
 
   /**
@@ -42,12 +46,15 @@ export class SyncThread {
     process.on('exit', this.awaitEnd);
   }
 
-  /** Whether it takes a sync. It needs some ms to start, and may never. */
+  /** Whether the thread accepts syncs. It needs some ms to start, and may never start. */
   get isReady(): boolean {
     return Atomics.load(this.data.isReady, 0) === 1 && !this.hasEnded;
   }
 
-  /** See {@link StoreFile.beginSync}. The file must stay open until `done`. */
+  /**
+   * Begins to sync a file on the thread, as {@link StoreFile.beginSync} describes. The file must stay open
+   * until `done`.
+   */
   sync(descriptor: number, done: Done): RunningSync {
     invariant(this.isReady && this.done === null, () => 'a sync for a thread that is not free');
     this.done = done;
@@ -68,7 +75,10 @@ export class SyncThread {
     void this.worker.terminate();
   }
 
-  /** A process that exits waits for the running sync anyway. It does so here, while the watcher of the disk can still end it. */
+  /**
+   * Blocks until the running sync has ended. This also runs at exit, when the process would wait for the sync
+   * anyway. Waiting here lets `watchedStore` still kill the process if the disk hangs.
+   */
   private readonly awaitEnd = (): void => {
     const { requested, ended } = this.data;
     for (let count = Atomics.load(ended, 0); count !== requested[0]; count = Atomics.load(ended, 0))
@@ -82,7 +92,10 @@ export class SyncThread {
     if (error !== null) throw error;
   }
 
-  /** Calls `done` after the sync that follows this number of ended ones, unless a call has waited for it. */
+  /**
+   * Calls `done` when the running sync ends, unless {@link wait} has taken its result. `count` is the number
+   * of syncs that ended before it.
+   */
   private async reportEnd(count: number): Promise<void> {
     const { requested, ended } = this.data;
     // The signal of the previous sync may come late.
@@ -113,7 +126,10 @@ export class SyncThread {
     return Object.assign(new Error(message), { code });
   }
 
-  /** The thread could not start, or has died. Nobody knows whether its last sync has ended. */
+  /**
+   * Handles a thread that could not start, or has died. A running sync fails, because nobody knows whether it
+   * has ended.
+   */
   private failed(error: Error): void {
     this.close();
     if (this.done !== null) this.end()(error);

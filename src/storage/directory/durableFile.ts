@@ -5,17 +5,17 @@ import { toError } from '../../errors';
 import { syncDirectory } from '../../system/files';
 import type { StoreDisk } from '../StoreDisk';
 
-/** File operations that are complete, or that survive a crash. */
+/** File operations that handle partial reads and writes, or that survive a crash. */
 
 /** Mode of the files in a data directory: only for their owner. */
 export const FILE_MODE = 0o600;
 
-/** Mode of the directories. */
+/** Mode of a store's directories: only for their owner. */
 export const DIRECTORY_MODE = 0o700;
 
 /**
- * Writes the first `length` bytes, completely, from a position of the file on. With null it writes after the last
- * write.
+ * Writes the first `length` bytes, completely, at the file offset `index`. If that is null, they follow the
+ * last write.
  */
 export function writeWhole(file: number, bytes: Buffer, index: number | null, length = bytes.length): void {
   for (let written = 0; written < length;)

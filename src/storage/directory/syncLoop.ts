@@ -5,8 +5,9 @@ import type * as workerThreads from 'node:worker_threads';
 export interface SyncLoopData {
   /** The descriptor of the file to sync next. */
   readonly descriptor: Int32Array;
-  /** The number of syncs that were requested, and of those that have ended. Both may overflow. */
+  /** The number of syncs that were requested. It may overflow. */
   readonly requested: Int32Array;
+  /** The number of syncs that have ended. It may overflow. */
   readonly ended: Int32Array;
   /** Set when the worker takes requests. */
   readonly isReady: Int32Array;
@@ -15,7 +16,7 @@ export interface SyncLoopData {
   readonly errors: workerThreads.MessagePort;
 }
 
-/** An Error would lose its code on the way between threads. */
+/** The error of a failed sync, as a plain object. An Error would lose its code on the way between threads. */
 export type SyncError = Pick<NodeJS.ErrnoException, 'code' | 'message'>;
 
 /**

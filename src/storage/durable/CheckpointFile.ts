@@ -7,9 +7,14 @@ import type { StoreDisk, StoreFile } from '../StoreDisk';
 
 const NAME = 'pairs';
 const UNFINISHED_NAME = 'pairs.new';
-/** The hash covers this, so a file of another layout counts as damaged. */
+/**
+ * Names the file's layout. The file's hash covers this text, so a file of another layout counts as damaged.
+ */
 const LAYOUT = 'mokka pairs 1';
-/** A checkpoint has all keys, and less than as much again. A longer file is damaged, and is not read into memory. */
+/**
+ * The largest valid checkpoint, bytes. It has the keys of all pairs, and its other data are less than
+ * PAIR_BYTES_MAX too. A longer file is damaged, and is not read into memory.
+ */
 const FILE_BYTES_MAX = 2 * PAIR_BYTES_MAX;
 
 /** The store that the file belongs to. */
@@ -19,9 +24,9 @@ interface CheckpointOwner {
 }
 
 /**
- * The file with the checkpoint of the index of pairs: its content, and a SHA-256. It is written in the background under another
- * name. The log has all its facts, so no call throws. A file that is damaged or cannot be read is removed, and a write that fails
- * is dropped.
+ * The file with the checkpoint of the index of pairs: its content, and a SHA-256. It is written in the
+ * background under a temporary name. No call throws, because the index can be rebuilt from the log. A file
+ * that is damaged or cannot be read is removed, and a write that fails is dropped.
  */
 export class CheckpointFile implements StoredCheckpoint {
   private savedBytes = 0;
@@ -65,7 +70,10 @@ export class CheckpointFile implements StoredCheckpoint {
     return true;
   }
 
-  /** A file that stays does no harm: a start checks that a checkpoint fits the log. */
+  /**
+   * Removes the checkpoint, and ignores errors. A file that stays does no harm: a start checks that a
+   * checkpoint fits the log.
+   */
   remove(): void {
     this.savedBytes = 0;
     errorOf(() => this.disk.remove(NAME));
@@ -103,7 +111,7 @@ export class CheckpointFile implements StoredCheckpoint {
     errorOf(() => this.disk.remove(UNFINISHED_NAME));
   }
 
-  /** Does a step of a write. */
+  /** Runs a step of a write, and abandons the write if the step throws. */
   private attempt(work: () => void): void {
     if (errorOf(work) !== null) this.abandon();
   }

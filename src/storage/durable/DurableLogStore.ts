@@ -66,20 +66,23 @@ import {
 
 /** The directory of a node's data, and its owner. */
 export interface DurableLogStoreOptions extends StoreOwner {
-  /** Made if it does not exist, for its owner only. Nothing else may use it. */
+  /**
+   * The data directory. If it is missing, it is created with access for its owner only. Nothing else may use
+   * it.
+   */
   readonly directory: string;
   /** The archive for trimmed segments. If left out, they are removed. The store closes the archive. */
   readonly archive?: SegmentArchive | null;
   /**
-   * For the store of a node. It then keeps a reserve of disk space and of file descriptors. `bytesMax`: the
-   * limit for logs; null: the whole disk. If left out, the store has room until a write fails.
+   * Makes the store reserve disk space and file descriptors, as the store of a node should. `bytesMax` limits
+   * the space for logs; null allows the whole disk. If left out, the store has room until a write fails.
    */
   readonly room?: { readonly bytesMax: number | null };
   /** Gets the progress when the directory has an earlier format and is converted. */
   readonly conversion?: ConversionListener | undefined;
 }
 
-/** For a directory that is locked already. */
+/** A lock that does nothing, for a directory that is locked already. */
 const NO_LOCK = { release: (): void => undefined };
 
 /**
@@ -108,7 +111,7 @@ export class DurableLogStore implements LogStore {
   private willWriteCommitted = false;
   /** Whether a journal file can only be reused after the next sync of segments. */
   private awaitsSync = false;
-  /** See SEGMENT_SYNC_BYTES. */
+  /** The segments are synced after this many written bytes: a random value near SEGMENT_SYNC_BYTES. */
   private readonly syncBytes: number;
 
   private constructor(
@@ -258,7 +261,10 @@ export class DurableLogStore implements LogStore {
     return this.storeRoom.fillOf(this.takenBytes);
   }
 
-  /** For earlier releases: a program's own store may pass it on. */
+  /**
+   * Whether the disk is too full even for logs that a quorum needs. For earlier releases: a program's own
+   * store that wraps this one may forward it.
+   */
   get isExhausted(): boolean {
     return this[SPACE].freeBytes <= 2 * this.limits.JOURNAL_BYTES;
   }
@@ -272,9 +278,12 @@ export class DurableLogStore implements LogStore {
     return this.storeRoom.excessOf(this.takenBytes);
   }
 
-  /** Takes the result of a check of the disk. Returns the size that the reserve should have, bytes. */
+  /**
+   * Updates the store's room from a measurement of its disk. Returns how many bytes of disk space should be
+   * reserved.
+   */
   lookedAt(disk: DiskLook): number {
-    // The check has not seen the space that the journal's entries will take in segments.
+    // The measurement does not include the space that the journal's entries will take in segments.
     return this.storeRoom.update(
       disk,
       this.takenBytes - this.loaded.tail.bytes,
@@ -299,7 +308,7 @@ export class DurableLogStore implements LogStore {
     this.removeTrimmed();
   }
 
-  /** Saves that the log is that of a backup. Only while the cluster's identity is not known. */
+  /** Records that the log was restored from a backup. The cluster's identity must not be known yet. */
   setRestored(restored: RestoredEnd): void {
     this[FINISH_APPENDS]();
     checkRestored(this);
@@ -366,7 +375,7 @@ export class DurableLogStore implements LogStore {
     this.writing(() => {
       if (segments.isArchived) this.writeCommitted();
       this.receipts.replace(receipts);
-      // The longest records of this kind only fit into a file of their own.
+      // The longest `begin` records only fit into an empty journal file.
       journal.rotate(this.state);
       this.storeRoom.trimmed(segments.bytes);
       segments.beginAt(floor.index);
@@ -423,7 +432,10 @@ export class DurableLogStore implements LogStore {
     return this.keys.first(key, from);
   }
 
-  /** For a check: all entries that still exist here, from {@link firstHeld} on, even if they are trimmed. */
+  /**
+   * Reads all entries that the store still has, from {@link firstHeld} on, even trimmed ones. It is meant for
+   * verifying the store.
+   */
   get held(): Pick<CheckedEntries, 'read'> {
     this.checkUsable();
     return this.entries;
@@ -433,7 +445,10 @@ export class DurableLogStore implements LogStore {
     return this.parts.segments.firstIndex;
   }
 
-  /** See {@link Segments.checkKeys}. */
+  /**
+   * Verifies the index by key of the closed segment that has the entry at `index`. Returns the index after
+   * that segment; null if the entry is in no closed segment. See {@link Segments.checkKeys}.
+   */
   checkKeys(index: number): number | null {
     this.checkUsable();
     return this.parts.segments.checkKeys(index);
@@ -452,7 +467,10 @@ export class DurableLogStore implements LogStore {
     }
   }
 
-  /** Every write but an append begins with this, so that the disk has the writes in the order of their calls. */
+  /**
+   * Blocks until all earlier appends are on disk. Every write but an append calls this first, so that writes
+   * reach the disk in the order of their calls.
+   */
   private [FINISH_APPENDS](): void {
     this.checkUsable();
     this.writing(() => this[UNSYNCED].finish());
@@ -482,7 +500,10 @@ export class DurableLogStore implements LogStore {
     );
   }
 
-  /** Writes the node's first data. They must be on disk before the marker, which promises them. */
+  /**
+   * Writes the node's first data. They must be on disk before the marker, because a marker without data
+   * counts as damage.
+   */
   private beginData(): void {
     const { journal } = this.parts;
     this.disk.makeFolder(SEGMENTS_FOLDER);
@@ -508,8 +529,8 @@ export class DurableLogStore implements LogStore {
   }
 
   /**
-   * Does now what later appends would do, because a full store gets none. That removes the trimmed segments that were not closed
-   * yet, and the files that the journal took in a burst.
+   * Removes the trimmed segments that were not closed yet, and the extra files that the journal made in a
+   * burst. Normally later appends do that, but a full store gets none.
    */
   private [FREE_SPACE](): void {
     const { journal, segments } = this.parts;
@@ -529,7 +550,10 @@ export class DurableLogStore implements LogStore {
     return recordPieces(entries, entryRoomOf(this.limits.JOURNAL_BYTES));
   }
 
-  /** Writes to a segment when the answer to the present append, for which a leader or a user waits, is on its way. */
+  /**
+   * Writes committed entries to a segment after this turn of the event loop. So the response to the current
+   * append, for which a leader or a user waits, is sent first.
+   */
   private writeCommittedSoon(): void {
     if (this.willWriteCommitted || this.loaded.tail.committedBytes < this.limits.SEGMENT_WRITE_BYTES) return;
     this.willWriteCommitted = true;
@@ -540,7 +564,7 @@ export class DurableLogStore implements LogStore {
         this[WRITE_RECEIPTS_AGAIN]();
       });
     });
-    // A disk may do this at once, and fail.
+    // A disk may run the callback of `afterTurn` at once, and that write may have failed.
     this.checkUsable();
   }
 
@@ -552,7 +576,7 @@ export class DurableLogStore implements LogStore {
     if (copyAt < 0 || this.storeRoom.hasRoomAfterCopies(this.takenBytes)) segments.append(committed);
     else {
       segments.append(committed.slice(0, copyAt));
-      // Copies in the file of their pairs would keep the trim from removing it.
+      // If copies shared a segment with their originals, the trim could not remove that segment.
       segments.closeOnlySegment();
       segments.append(committed.slice(copyAt));
     }
@@ -591,8 +615,8 @@ export class DurableLogStore implements LogStore {
   }
 
   /**
-   * Removes one file after the other. It pauses while receipts are being written, since those of the next file may
-   * not be on disk yet.
+   * Removes or archives the trimmed segments one by one. It pauses while receipts are being written, since
+   * those of the next segment may not be on disk yet.
    */
   private removeTrimmed(): void {
     if (this.closed || this.failure !== null || this.receipts.isWriting) return;
@@ -640,7 +664,10 @@ export class DurableLogStore implements LogStore {
     this.loaded.commitIndex = commitIndex;
   }
 
-  /** After a failed write nothing more is written, since nobody knows which part of it is on disk. */
+  /**
+   * Runs a write, and marks the store as failed if it throws. Nothing more is written then, since nobody
+   * knows which part of the write is on disk.
+   */
   private writing(write: () => void): void {
     try {
       write();

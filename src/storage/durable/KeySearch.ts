@@ -15,7 +15,7 @@ export class KeySearch {
     private readonly start: { readonly floor: LogPoint },
   ) {}
 
-  /** See {@link LogStore.lastOfKey}. */
+  /** One step of a backward search for a key, with the result of {@link LogStore.lastOfKey}. */
   last(key: Buffer, below: number): Entry | number {
     const { index, searchedTo } = this.segments.lastOfKey(key, below);
     const first = this.start.floor.index + 1;
@@ -24,7 +24,7 @@ export class KeySearch {
     return hasKey(entry, key) ? entry : index;
   }
 
-  /** See {@link LogStore.firstOfKey}. */
+  /** One step of a forward search for a key, with the result of {@link LogStore.firstOfKey}. */
   first(key: Buffer, from: number): Entry | number {
     const { index, searchedTo } = this.segments.firstOfKey(key, from);
     if (index === 0) return searchedTo;

@@ -8,8 +8,9 @@ import type { Entry } from '../../entry/Entry';
 export class LogTail {
   private list: Entry[] = [];
   private sum = 0;
-  /** The number of committed entries, and their bytes. */
+  /** The number of committed entries. */
   private committed = 0;
+  /** The bytes of the committed entries. */
   private committedSum = 0;
 
   /** @param from the index that the first entry will have */
@@ -54,7 +55,7 @@ export class LogTail {
     }
   }
 
-  /** The journal has on disk that the entries up to an index are committed. */
+  /** Marks the entries up to an index as committed. The journal must have that commitIndex on disk. */
   commitTo(index: number): void {
     const count = Math.min(index - this.from + 1, this.list.length);
     for (; this.committed < count; this.committed++)

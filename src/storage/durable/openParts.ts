@@ -72,7 +72,7 @@ export function openParts(
   }
 }
 
-/** A marker without data is damage, and so are data without a marker: a node that votes has both. */
+/** Reports a marker without data, or data without a marker, as damage. A node that votes has both. */
 function checkMarker(
   disk: StoreDisk,
   marker: MarkerFile,

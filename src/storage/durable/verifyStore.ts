@@ -27,7 +27,7 @@ export interface VerifiedStore extends CheckedPairs {
   readonly floor: Pick<LogPoint, 'index' | 'logNumber'>;
   /** The number of entries after the floor, including the empty ones of leaders. */
   readonly entries: number;
-  /** The number of logs among them. */
+  /** The number of logs after the floor. */
   readonly logs: number;
   /** The hash of the last entry, which covers all entries before it; zeros when there is none. */
   readonly headHash: string;
@@ -152,7 +152,10 @@ async function walk(
   };
 }
 
-/** A node reads no pairs from archives, so the floor of its store counts. */
+/**
+ * Makes the check for missing pairs. It uses the store's floor if there is a store, because a node reads no
+ * pairs from archives.
+ */
 function pairCheckOf(store: DurableLogStore | null, begin: number): PairCheck {
   return store === null ? new PairCheck(begin) : new PairCheck(store.floor.index, store.level >= PAIRS_LEVEL);
 }
@@ -181,7 +184,7 @@ class StoreSource implements ArchiveSource {
       throw differing(this.path, 'the archive', floor.index);
     const known = this.batch[index - (this.batch[0]?.index ?? Infinity)];
     if (known !== undefined) return known;
-    // Only the archive knows the entry before the first one below the floor.
+    // If the store's first entry is trimmed, only the archive has the entry before it.
     const joins = index === this.first && index > 1 && index <= floor.index;
     this.batch = this.store.held.read(
       index,

@@ -15,7 +15,7 @@ const COPY_NAME = 'marker.earlier.json';
 /** The marker of the new store, until it replaces the earlier one. */
 const BUILT_NAME = 'marker.converted.json';
 
-/** The other files of an earlier store. */
+/** The files of an earlier store, except its marker. */
 const EARLIER_NAMES = [LMDB_NAME, `${LMDB_NAME}-lock`, EARLIER_JOURNAL_NAME];
 
 /**
@@ -27,7 +27,7 @@ const TAKES_NO_FILES = ['ENOTDIR', 'EEXIST', 'EACCES', 'EXDEV'];
 /** The files of an earlier store after its conversion. */
 export interface KeptFiles {
   readonly format: EarlierMarker['format'];
-  /** The folder where they are. */
+  /** The folder to which the files were moved. */
   readonly folder: string;
 }
 
@@ -142,7 +142,10 @@ export class ConversionStaging {
     return this.disk.names('').includes(COPY_NAME);
   }
 
-  /** Does nothing unless a conversion has begun: otherwise the files belong to a store that is in use. */
+  /**
+   * Removes the files of the new store. Does nothing unless a conversion has begun, because otherwise they
+   * belong to a store that is in use.
+   */
   private removeBuilt(): void {
     if (!this.isBegun) return;
     const names = this.builtNames();

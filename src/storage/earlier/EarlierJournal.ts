@@ -11,7 +11,7 @@ import type { EarlierState } from './EarlierState';
 /** The name of the journal in a directory of formats 3 and 4. */
 export const EARLIER_JOURNAL_NAME = 'journal';
 
-/** The length of that file, bytes. */
+/** The length of the journal file of formats 3 and 4, bytes. */
 const JOURNAL_BYTES = 1024 * 1024;
 
 /**

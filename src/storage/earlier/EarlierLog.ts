@@ -13,7 +13,9 @@ import { LmdbFile } from './LmdbFile';
 /** The name of LMDB's file in a directory of formats 3 and 4. */
 export const LMDB_NAME = 'data.mdb';
 
-/** The state of a store that has none yet: a store of format 3 got its marker first. */
+/**
+ * The default for a store without a saved state. A store of format 3 wrote its marker before its first state.
+ */
 const NEW_STATE = { hardState: { term: 0, votedFor: null }, commitIndex: 0 };
 const NO_JOURNAL: EarlierJournal = { path: '', appends: [], isTakenIn: false };
 
@@ -63,7 +65,7 @@ export class EarlierLog {
     return this.tail.from + this.tail.entries.length - 1;
   }
 
-  /** About the bytes that the entries take on disk. */
+  /** The approximate size of the entries on disk, bytes. */
   get bytes(): number {
     return this.blocks.bytes;
   }

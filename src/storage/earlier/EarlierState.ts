@@ -28,7 +28,10 @@ export interface EarlierState {
   readonly commitIndex: number;
   /** The generation of the journal's records that come after this state. */
   readonly generation: string;
-  /** The generation before it. Null: there was none. Undefined: the format does not name it. */
+  /**
+   * The journal's generation before {@link generation}. Null: there was none. Undefined: the format does not
+   * name it.
+   */
   readonly previousGeneration: string | null | undefined;
   /** How many blocks of entries there are. */
   readonly blocks: number;

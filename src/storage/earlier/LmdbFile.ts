@@ -6,9 +6,9 @@ import { damagedEarlier } from '../storeErrors';
 export interface LmdbTable {
   /** The page where the tree begins; null when it has no records. */
   readonly root: number | null;
-  /** How many records it has. */
+  /** The number of records in the table. */
   readonly count: number;
-  /** The length of all its pages. */
+  /** The size of all pages of the table, bytes. */
   readonly bytes: number;
 }
 
@@ -42,10 +42,13 @@ const MAGIC = 0xbeefc0de;
 const DATA_VERSION = 2;
 const FIRST_TREE_PAGE = 2;
 
-/** Flags of a page: its kind. */
+/** The flag of an inner page of a tree. */
 const BRANCH = 0x01;
+/** The flag of a page with records. */
 const LEAF = 0x02;
+/** The flag of a page with a value that is too long for a leaf. */
 const OVERFLOW = 0x04;
+/** The flag of a page with a meta record. */
 const META = 0x08;
 
 const PAGE_HEADER_BYTES = 24;
@@ -54,12 +57,14 @@ const OVERFLOW_POINTER_BYTES = 24;
 const TABLE_BYTES = 48;
 const NO_PAGE = 0xffff_ffff_ffff_ffffn;
 
-/** Flags of a node: where its value is. */
+/** The flags of a tree node that contains its value. */
 const IN_NODE = 0;
+/** The flag of a tree node whose value is in overflow pages. */
 const IN_OVERFLOW = 1;
+/** The flag of a tree node whose value describes a table. */
 const IS_TABLE = 2;
 
-/** LMDB's own limit. */
+/** The greatest depth of a tree, which is LMDB's own limit. */
 const DEPTH_MAX = 32;
 
 /**
@@ -279,7 +284,7 @@ function valueOf(page: TreePage, node: number): Buffer {
   return page.bytes.subarray(start, start + sizeOf(page, node));
 }
 
-/** Where a node ends in its page; beyond the page when it cannot be one. */
+/** The offset at which a tree node ends in its page. For a node that does not fit, it is beyond the page. */
 function endOf(page: TreePage, node: number): number {
   if (node + NODE_HEADER_BYTES > page.bytes.length) return Infinity;
   const start = valueAt(page, node);

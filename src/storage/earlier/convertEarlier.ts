@@ -20,11 +20,11 @@ export interface ConversionProgress {
   readonly directory: string;
   /** The earlier format. */
   readonly format: number;
-  /** All entries are written first, and then all are read back. */
+  /** The current phase. All entries are written first, and then read back to check them. */
   readonly step: 'write' | 'check';
   /** How many entries are written, or checked. */
   readonly done: number;
-  /** How many there are. */
+  /** The total number of entries. */
   readonly entries: number;
 }
 
@@ -50,7 +50,7 @@ export interface ConversionTools {
   readonly owner: StoreOwner;
   /** Opens the owner's store of this version on a disk that nothing else uses. */
   readonly openStore: (disk: StoreDisk) => LogStore;
-  /** The free room on the disk, bytes. */
+  /** Returns the free space on the disk, bytes. */
   readonly freeBytes: () => number;
   readonly listener?: ConversionListener | undefined;
 }
@@ -209,7 +209,10 @@ function checkRoom({ bytes }: EarlierLog, freeBytes: number): void {
   );
 }
 
-/** Adds that the earlier data can still be used, unless the error is about those data. */
+/**
+ * The error for a failed conversion. It says that the earlier data can still be used, unless `thrown` is
+ * about those data.
+ */
 function notConverted(thrown: unknown, place: string, { format }: EarlierMarker): Error {
   const error = asStoreFailed(thrown, `cannot write to ${place}`);
   if (error instanceof InvariantError || (error instanceof StartError && error.code !== 'STORE_FAILED'))

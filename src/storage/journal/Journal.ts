@@ -23,18 +23,18 @@ export interface JournalState {
 /** The content of a journal: its latest state, and the appends whose entries may not be in segments yet. */
 export interface JournalContent extends JournalState {
   /**
-   * In order. An append follows the one before it, replaces the end of it, or follows missing entries that a later
-   * append replaces.
+   * The entries of each append, in order. An append follows the one before it, replaces the end of it, or
+   * follows missing entries that a later append replaces.
    */
   readonly appends: readonly (readonly Entry[])[];
   /** The path of the newest file. */
   readonly path: string;
 }
 
-/** An older generation that is still needed. */
+/** An older generation (one use of a journal file) with entries that are not in synced segments yet. */
 interface OlderGeneration {
   readonly file: JournalFile;
-  /** The highest index of an entry in it that no later record has replaced. */
+  /** The highest index of an entry in this generation that no later record has replaced. */
   highest: number;
 }
 
@@ -66,7 +66,7 @@ const FILES_MIN = 3;
  * still needed because some of their entries are not in segments. Nothing is copied from one generation to the next.
  * A file is reused when its generation is no longer needed, and a record on disk says so.
  *
- * Only the last record of the last generation may be incomplete after a crash: then nobody was told that it is on disk. Any
+ * Only the last record of the last generation may be incomplete after a crash: it was never reported as durable. Any
  * other damage is reported. Even a missing file is noticed, since each generation names the next one.
  */
 export class Journal {
@@ -97,7 +97,7 @@ export class Journal {
     }
   }
 
-  /** Whether it has a generation, so that it can write records. */
+  /** Whether the journal has begun its first generation, so that it can write records. */
   get hasBegun(): boolean {
     return this.current !== null;
   }
@@ -133,12 +133,18 @@ export class Journal {
     return files * this.limits.JOURNAL_BYTES;
   }
 
-  /** Whether it has too many files. Then the caller must sync the segments before the next {@link rotate}. */
+  /**
+   * Whether the journal has too many files. Then the caller must sync the segments before the next
+   * {@link rotate}.
+   */
   get isLong(): boolean {
     return this.files().length >= this.limits.JOURNAL_FILES_MAX;
   }
 
-  /** Whether it has more files than an idle store needs. {@link rotate} removes those whose entries are stored. */
+  /**
+   * Whether the journal has more files than an idle store needs. {@link rotate} removes those whose entries
+   * are in synced segments.
+   */
   get hasGrown(): boolean {
     return this.files().length > FILES_MIN;
   }
@@ -149,8 +155,8 @@ export class Journal {
   }
 
   /**
-   * Whether these entries need the next generation, and {@link rotate} would first write and sync a record about spare files. An
-   * empty append does the same.
+   * Whether these entries need a {@link rotate} that would first write and sync a record about spare files.
+   * The caller can avoid that blocking sync with an empty append, which records the same.
    */
   needsRecordBefore(entries: readonly Entry[]): boolean {
     return this.hasUnrecordedSpares && !this.hasRoomFor(entries) && this.hasRoomFor([]);
@@ -164,8 +170,8 @@ export class Journal {
   }
 
   /**
-   * As {@link append}, but the sync may run on another thread, see {@link StoreFile.beginSync}. Then call {@link endAppend} after
-   * it, before any other write.
+   * Writes entries and commitIndex, and begins their sync ({@link StoreFile.beginSync}). Returns null if they
+   * are on disk already. Otherwise call {@link endAppend} after the sync, before any other write.
    */
   beginAppend(
     entries: readonly Entry[],
@@ -181,7 +187,7 @@ export class Journal {
     return running;
   }
 
-  /** The sync of {@link beginAppend} has succeeded. */
+  /** Completes a {@link beginAppend} whose sync has succeeded on another thread. */
   endAppend(): void {
     const state = this.syncing;
     invariant(state !== null, () => 'the end of an append that has not begun');
@@ -235,11 +241,14 @@ export class Journal {
     this.current = next;
     this.highest = 0;
     this.unclosed = current;
-    // Only now, so that `close` finds the file after a failed write.
+    // The file stays among the spares until here, so that `close` finds it after a failed write.
     this.spare = this.spare.slice(1).map(({ file }) => ({ file, knownAt: 0 }));
   }
 
-  /** Segments have all entries up to this index on disk. Generations without later entries are no longer needed. */
+  /**
+   * Frees the files of older generations that have no entries after `storedIndex`. The segments must be
+   * synced up to that index.
+   */
   retire(storedIndex: number): void {
     const isNeeded = ({ highest }: OlderGeneration): boolean => highest > storedIndex;
     for (const { file } of this.older.filter((generation) => !isNeeded(generation)))

@@ -27,13 +27,13 @@ const neededSchema = z.strictObject({
   /** The name of the generation's file. */
   name: z.string(),
   generation: generationName,
-  /** The hash of its last record. */
+  /** The hash of the generation's last record. */
   hash: hex(32),
-  /** The highest index of an entry in it that no later record has replaced. */
+  /** The highest index of an entry in the generation that no later record has replaced. */
   highest: count,
 });
 const openingSchema = z.strictObject({
-  /** 1, 2, 3, …: the generation with the highest number is the current one. */
+  /** The generation's number: 1, 2, 3, … The one with the highest number is the current one. */
   sequence: count,
   /** The previous generation. */
   previous: generationName.nullable(),
@@ -226,7 +226,7 @@ export class JournalFile {
     this.put('seal', NO_BODY, state);
   }
 
-  /** Names the next generation. This record overwrites the seal. */
+  /** Ends this generation with a record that names the next one. The record overwrites the seal. */
   close(next: string, state: RecordedState): void {
     this.put('closing', asJson({ next } satisfies z.infer<typeof closingSchema>), state);
   }
@@ -235,7 +235,10 @@ export class JournalFile {
     this.file.sync();
   }
 
-  /** See {@link StoreFile.beginSync}. */
+  /**
+   * Begins a sync, as {@link StoreFile.beginSync} describes. Returns null if the file was synced during the
+   * call.
+   */
   beginSync(done: (error: Error | null) => void): RunningSync | null {
     if (this.file.beginSync !== undefined) return this.file.beginSync(done);
     this.file.sync();
@@ -290,8 +293,9 @@ export class JournalFile {
 const KEPT_BYTES = 2 * SECTOR_BYTES;
 
 /**
- * Linux caches a file in pieces as large as the writes that made it. Each later write and sync walks through its whole piece, which
- * costs half as much CPU again if that is the whole file.
+ * The size of each write that fills a new journal file, bytes. Linux caches a file in pieces as large as the
+ * writes that made it. Each later write and sync walks through its whole piece, which costs 50 % more CPU if
+ * the piece is the whole file.
  */
 const ALLOCATE_STEP_BYTES = 32 * 1024;
 

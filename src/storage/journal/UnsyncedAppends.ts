@@ -20,17 +20,20 @@ interface Batch {
 export interface AppendingStore {
   /** Makes room in the journal for a record of these entries. Returns the state on disk before that record. */
   makeRoom(entries: readonly Entry[]): JournalState;
-  /** A record with this commitIndex is on disk. */
+  /** Called when a record with this commitIndex is on disk. */
   synced(commitIndex: number): void;
-  /** Does the work that follows a sync on another thread, unless the store has failed or is closed. Returns its failure. */
+  /**
+   * Runs the work that follows a sync on another thread, unless the store has failed or is closed. Returns
+   * the store's failure, or null.
+   */
   inBackground(error: Error | null, work: () => void): StartError | null;
 }
 
 /**
- * The appends that a store has taken, until they are on disk and their callers are told.
+ * The appends that a store has accepted, until they are on disk and their `onDurable` is called.
  *
- * Recovery allows only the last record of the journal to be incomplete. So a record is written only after the previous one is
- * synced. Appends that come during a sync wait here, and share the next record.
+ * Recovery allows only the last record of the journal to be incomplete. So a record is written only after the
+ * previous one is synced. Appends that come during a sync wait here, and share the next record.
  *
  * Methods throw the system's errors.
  */
@@ -39,10 +42,11 @@ export class UnsyncedAppends {
   /** The record that another thread syncs now. */
   private running: { readonly batch: Batch; readonly sync: RunningSync } | null = null;
   private bytes = 0;
-  /** The number of appends so far, and of those on disk. */
+  /** The number of appends so far. */
   private added = 0;
+  /** The number of appends that are on disk. */
   private synced = 0;
-  /** Each waits until that number of appends is on disk. */
+  /** The pending callbacks. Each is called when `count` appends are on disk. */
   private readonly unreported = new Deque<{ readonly count: number; readonly onDurable: OnDurable }>();
 
   constructor(
@@ -51,7 +55,7 @@ export class UnsyncedAppends {
     private readonly limits: StoreLimits,
   ) {}
 
-  /** Takes entries that fit into one record. Call {@link begin} or {@link finish} next. */
+  /** Queues entries that fit into one record. Call {@link begin} or {@link finish} next. */
   add(entries: readonly Entry[], commitIndex: number): void {
     const bytes = framedBytes(entries);
     this.unwritten.push({ entries: [...entries], commitIndex, bytes, count: 1 });
@@ -68,7 +72,7 @@ export class UnsyncedAppends {
     }
   }
 
-  /** Calls `onDurable` when all appends so far are on disk, and after the earlier ones were told. */
+  /** Calls `onDurable` when all appends so far are on disk, and after all earlier callbacks. */
   reportWhenSynced(onDurable: OnDurable): void {
     if (this.synced === this.added && this.unreported.length === 0) onDurable(null);
     else this.unreported.push({ count: this.added, onDurable });
@@ -87,7 +91,7 @@ export class UnsyncedAppends {
     }
   }
 
-  /** Nobody is told any more. */
+  /** Drops the pending callbacks without calling them. */
   close(): void {
     this.unreported.cut(0);
   }
@@ -102,7 +106,10 @@ export class UnsyncedAppends {
     }
   }
 
-  /** As {@link takeBatch}, but if the journal would wait for a record of its own first, that record is an empty batch. */
+  /**
+   * Takes the next batch. If the journal would first block on the sync of a record of its own, this returns
+   * an empty batch, which serves as that record.
+   */
   private takeBatchWithoutWait(): Batch {
     const batch = this.takeBatch();
     if (!this.journal.needsRecordBefore(batch.entries)) return batch;
@@ -158,7 +165,10 @@ export class UnsyncedAppends {
     this.report(failure);
   }
 
-  /** Tells the appends that are on disk, or all of them of a failure. A `onDurable` that throws does not keep the others from it. */
+  /**
+   * Calls the callbacks of the appends that are on disk, or all callbacks after a failure. If one throws, the
+   * others are still called.
+   */
   private report(failure: StartError | null): void {
     const isDue = (): boolean => {
       const next = this.unreported.at(0);

@@ -10,13 +10,16 @@ import { KEY_HASH_BITS } from './KeyHash';
  * the upper bits, the ordinal in the lower ones.
  */
 
-/** No segment has more entries than this allows: the smallest entry takes 61 bytes of 16 MiB. */
+/**
+ * The bits of an ordinal, which is an entry's position in its segment. They suffice for any segment: it has
+ * 16 MiB, and the smallest entry takes 61 bytes.
+ */
 export const ORDINAL_BITS = 19;
 export const ORDINALS = 2 ** ORDINAL_BITS;
 
 export const PAIR_BYTES = (KEY_HASH_BITS + ORDINAL_BITS) / 8;
 
-/** The pairs that fit into 4 KiB, which a disk reads at once. */
+/** The number of (hash, ordinal) pairs in a page of 4 KiB, which a disk reads at once. */
 export const PAGE_PAIRS = Math.floor((4096 - HASH_BYTES) / PAIR_BYTES);
 export const PAGE_BYTES = PAGE_PAIRS * PAIR_BYTES + HASH_BYTES;
 
@@ -29,7 +32,7 @@ export interface KeyPagesInfo {
   readonly keySeed: string;
   /** The number of logs. */
   readonly keyCount: number;
-  /** The first pair of each page. */
+  /** The first (hash, ordinal) pair of each page. */
   readonly keyFirsts: readonly number[];
 }
 
@@ -44,7 +47,7 @@ export function keyPageRange({ keyCount }: KeyPagesInfo, page: number): { start:
   return { start: page * PAGE_BYTES, length: pairs * PAIR_BYTES + HASH_BYTES };
 }
 
-/** Whether a page is unchanged. */
+/** Whether a page is undamaged: its SHA-256 is correct, and it begins as the footer says. */
 export function isKeyPageWhole({ keySeed, keyFirsts }: KeyPagesInfo, page: number, bytes: Buffer): boolean {
   const pairs = bytes.subarray(0, bytes.length - HASH_BYTES);
   return (
@@ -53,22 +56,25 @@ export function isKeyPageWhole({ keySeed, keyFirsts }: KeyPagesInfo, page: numbe
   );
 }
 
-/** The pair of a hash and an ordinal. An ordinal after the last one gives a bound for all pairs of the hash. */
+/**
+ * Packs a key's hash and an entry's ordinal into one number. An ordinal after the last one gives an upper
+ * bound for all pairs with that hash.
+ */
 export function pairOf(hash: number, ordinal: number): number {
   return hash * ORDINALS + Math.min(ordinal, ORDINALS);
 }
 
-/** The ordinal of a pair; -1 if there is no pair, or it has another hash. */
+/** The ordinal of a (hash, ordinal) pair; -1 if there is no pair, or it has another hash. */
 export function ordinalOf(pair: number | undefined, hash: number): number {
   return pair !== undefined && Math.floor(pair / ORDINALS) === hash ? pair % ORDINALS : -1;
 }
 
-/** The page with the last pair below a bound; -1: there is no such pair. */
+/** The page with the last (hash, ordinal) pair below a bound; -1: there is no such pair. */
 export function keyPageOf({ keyFirsts }: KeyPagesInfo, bound: number): number {
   return countLeading(keyFirsts, (first) => first < bound) - 1;
 }
 
-/** The last pair of a page below a bound, and the first one from the bound on. */
+/** A page's last (hash, ordinal) pair below a bound, and its first one from the bound on. */
 export function pairsAround(
   bytes: Buffer,
   bound: number,
@@ -87,7 +93,7 @@ export function pairsAround(
   ];
 }
 
-/** The pair at an offset, as a number. */
+/** The (hash, ordinal) pair at an offset, as a number. */
 export function pairAt(bytes: Buffer, at: number): number {
   return bytes.readUIntBE(at, PAIR_BYTES);
 }

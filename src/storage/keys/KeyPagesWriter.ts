@@ -14,7 +14,7 @@ import {
 } from './KeyPages';
 import { NO_KEY } from './RecentKeys';
 
-/** The lower half of a hash's bits. The pairs are sorted by these first. */
+/** The number of bits in the lower half of a hash, by which the index is sorted first. */
 const LOWER_BITS = Math.ceil(KEY_HASH_BITS / 2);
 const LOWER_MASK = 2 ** LOWER_BITS - 1;
 
@@ -25,23 +25,27 @@ interface Pass {
 }
 
 /**
- * Makes a segment's index by key in steps, so that nothing has to wait for the whole work. The pairs are sorted by
- * one half of the hash after the other, the lower half first. Pairs with the same hash stay in the order of their
- * ordinals. This takes a tenth of the time of sorting by comparison. Each entry of the log passes these loops once.
+ * Makes a segment's index by key in steps, so that nothing has to wait for the whole work. The (hash,
+ * ordinal) pairs get a radix sort: by the lower half of the hash, then by the upper half. Pairs with the same
+ * hash stay in the order of their ordinals. This takes a tenth of the time of sorting by comparison. Each
+ * entry of the log passes these loops once.
  */
 export class KeyPagesWriter {
-  /** For each value of a half: the slot of the next pair with that value. */
+  /** For each value of a hash's lower half: the slot of the next pair with that value. */
   private readonly lower = new Int32Array(LOWER_MASK + 2);
+  /** For each value of a hash's upper half: the slot of the next pair with that value. */
   private readonly upper = new Int32Array(LOWER_MASK + 2);
-  /** The ordinals, sorted by the lower half of their hashes, and those hashes in the same order. */
+  /** The ordinals, sorted by the lower half of their hashes. */
   private readonly halfSorted: Int32Array;
+  /** The hashes in the order of {@link halfSorted}. */
   private readonly itsHashes: Int32Array;
   private pages = Buffer.alloc(0);
   private keyCount = 0;
   private readonly keyFirsts: number[] = [];
   private readonly passes: readonly Pass[];
-  /** The current pass, and the progress in it. */
+  /** The number of the current pass. */
   private pass = 0;
+  /** The position reached in the current pass. */
   private at = 0;
 
   /** @param hashes of a segment's entries, in order; NO_KEY for an entry without a key */

@@ -57,7 +57,7 @@ export class RecentKeys {
     return this.hashes.slice(0, index + 1 - this.from);
   }
 
-  /** Removes the entries up to an index, which must be one of theirs. */
+  /** Removes the entries up to an index, which must be that of an entry kept here. */
   trimTo(index: number): void {
     const trimmed = index + 1 - this.from;
     this.hashes.copyWithin(0, trimmed, this.count);

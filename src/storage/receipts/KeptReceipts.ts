@@ -36,7 +36,7 @@ export class KeptReceipts implements StoredReceipts {
   private preparing: LogPoint | null = null;
   /** Receipts that are not on disk, because the disk is or was full. */
   private unwritten: Receipts | null = null;
-  /** The number of runs that are being written. */
+  /** The number of writes in flight. */
   private writing = 0;
 
   private constructor(
@@ -88,7 +88,10 @@ export class KeptReceipts implements StoredReceipts {
     return this.preparing === null;
   }
 
-  /** This many bytes were written to segments. Continues a preparation. If that fails, the next {@link prepare} reports it. */
+  /**
+   * Continues an unfinished {@link prepare}, in proportion to the bytes that were just written to segments.
+   * If that fails, the next `prepare` reports it.
+   */
   keepPace(writtenBytes: number): void {
     const { preparing } = this;
     if (preparing !== null && writtenBytes > 0)
@@ -96,9 +99,9 @@ export class KeptReceipts implements StoredReceipts {
   }
 
   /**
-   * Segments up to {@link prepare}'s floor are trimmed. Writes the receipts of their entries, and then calls `done`.
-   * If the disk is full, they stay in memory, and {@link writeAgain} tries again. `done` gets any other error: then the
-   * entries must stay.
+   * Writes the receipts that {@link prepare} has collected, and then calls `done`. Call this when their
+   * segments are trimmed. If the disk is full, the receipts stay in memory, and {@link writeAgain} retries.
+   * `done` gets any other error, and the segments must then not be removed.
    */
   save(done: (error: Error | null) => void): void {
     const run = this.takeCollected();
@@ -106,7 +109,10 @@ export class KeptReceipts implements StoredReceipts {
     else this.write(run, done);
   }
 
-  /** As `save`, for a start: on return the receipts are on disk, or in memory if the disk is full. Throws other errors. */
+  /**
+   * Writes the collected receipts synchronously, for a start. If the disk is full, they stay in memory.
+   * Throws other errors.
+   */
   saveNow(): void {
     const run = this.takeCollected();
     if (run !== null) this.writeNow(run);
@@ -132,7 +138,7 @@ export class KeptReceipts implements StoredReceipts {
     if (receipts !== null) this.writeNow(receipts);
   }
 
-  /** The disk space that they take, bytes. */
+  /** The disk space that the receipts take, bytes. */
   get bytes(): number {
     return this.files.bytes;
   }
@@ -169,7 +175,10 @@ export class KeptReceipts implements StoredReceipts {
     this.unwritten = run;
   }
 
-  /** On a disk without space the receipts wait. The rest of the space is for trims, which free some. */
+  /**
+   * Writes receipts in the background. If disk space is short, they stay in memory, because the remaining
+   * space is needed for trims, which free some.
+   */
   private write(run: Receipts, done: (error: Error | null) => void): void {
     if (!this.fits(run)) {
       this.unwritten = this.lastWith(this.unwritten, run);
@@ -188,7 +197,7 @@ export class KeptReceipts implements StoredReceipts {
     return this.hasRoomFor((last - first + 1) * RECEIPT_BYTES);
   }
 
-  /** A run, and those of the earlier receipts that lead to it and are still needed. */
+  /** Prepends to `run` those earlier receipts that precede it without a gap and are still needed. */
   private lastWith(earlier: Receipts | null, run: Receipts): Receipts {
     const all = following(earlier, run);
     return all.slice(Math.min((this.log.last?.index ?? 0) - RECEIPTS_MAX + 1, run.first), run.last);
@@ -209,12 +218,14 @@ export class KeptReceipts implements StoredReceipts {
   }
 }
 
-/** Joins two runs if the second one continues the first. Otherwise returns the second one. */
+/** Joins two ranges of receipts if the second one continues the first. Otherwise returns the second one. */
 function following(first: Receipts | null, second: Receipts): Receipts {
   return first?.last === second.first - 1 ? Receipts.join([first, second]) : second;
 }
 
-/** Joins those of the ordered runs that lead to this index without a gap; null: none does. */
+/**
+ * Joins those of the sorted ranges of receipts that lead to the index `last` without a gap; null: none does.
+ */
 function lastOf(runs: readonly Receipts[], last: number): Receipts | null {
   let joined: Receipts | null = null;
   for (const run of [...runs].reverse()) {

@@ -86,7 +86,10 @@ export class ReceiptFiles {
     });
   }
 
-  /** As `write`, but the receipts are on disk on return. */
+  /**
+   * Writes receipts, which are on disk on return. Then removes the files whose entries are all below
+   * `oldest`.
+   */
   writeNow(receipts: Receipts, oldest: number): void {
     const name = nameOf(receipts.first);
     const file = this.begin(receipts);

@@ -47,7 +47,7 @@ export class DiskSpaceMonitor {
   private async poll(): Promise<void> {
     let next = DISK_POLL_MS;
     try {
-      // In this order, so that the store writes little between the check and its report.
+      // The disk is measured last, so that the store writes little between the measurement and its report.
       const [held, disk] = [await this.reserve.size(), await diskSpace(this.directory)];
       const space = { freeBytes: disk.freeBytes + held, sizeBytes: disk.sizeBytes };
       if (this.stopping.signal.aborted) return;
@@ -94,7 +94,10 @@ const STEP_BYTES = 1024 * 1024;
  */
 export class ReserveFile {
   private readonly path: string;
-  /** All steps use this buffer. An idle node rarely collects garbage, so it would keep the whole reserve in memory. */
+  /**
+   * The buffer that all calls of {@link grow} share. An idle node rarely collects garbage, so new buffers
+   * would keep the whole reserve in memory.
+   */
   private step: Buffer | null = null;
 
   constructor(directory: string) {
@@ -127,7 +130,7 @@ export class ReserveFile {
     await rm(this.path, { force: true });
   }
 
-  /** As `remove`, synchronously. */
+  /** Removes the file synchronously. */
   removeNow(): void {
     rmSync(this.path, { force: true });
   }

@@ -19,15 +19,17 @@ const RESERVE_PART = 1 / 10;
 const OWN_PART = 1 / 4;
 
 /**
- * Entries need more space than their own bytes: perhaps a new file of the journal, and the index of a segment that they close. That
- * is counted as twice their bytes, and as this many journal files at most.
+ * The extra disk space that entries may need, as a multiple of their bytes. It covers a new file of the
+ * journal, and the index of a segment that they close.
  */
 const OVERHEAD_FACTOR = 2;
+/** The most extra disk space that entries may need, in journal files. */
 const OVERHEAD_FILES = 2;
 
 /**
- * A store with pairs keeps this many journal files' bytes beside the room for the next copies. They cover the overhead, a next file
- * that is longer by one entry, and the deletes that every full store takes after a trim.
+ * The space that a store with pairs reserves beyond the bytes of the next copies, in journal files. It covers
+ * the copies' overhead, a next segment that is longer by one entry, and the deletes that every full store
+ * accepts after a trim.
  */
 const COPY_MARGIN_FILES = 2 * OVERHEAD_FILES;
 
@@ -67,10 +69,10 @@ export class StoreRoom {
   private reserve = 0;
   /** Bytes of the files that were trimmed since the last check of the disk. They may still be there. */
   private trimmedBytes = 0;
-  /** Whether trimmed files waited for their removal at that check. */
+  /** Whether trimmed files were waiting for their removal at the last check of the disk. */
   private wasRemoving = false;
   private keptBytes = 0;
-  /** 0 in a store without pairs. */
+  /** The bytes that are reserved beyond those of the next copies of pairs; 0 in a store without pairs. */
   private copyMargin = 0;
 
   /** @param bytesMax the limit in the store's settings; null: the whole disk */
@@ -90,13 +92,15 @@ export class StoreRoom {
     return (this.reserve = reserveOf(sizeBytes));
   }
 
-  /** The store has pairs. Users must leave this many bytes for their copies. */
+  /** Reserves this many bytes, and a margin, for copies of pairs. Only a store with pairs calls this. */
   keep(bytes: number): void {
     this.keptBytes = bytes;
     this.copyMargin = COPY_MARGIN_FILES * this.limits.JOURNAL_BYTES;
   }
 
-  /** A trim has taken this many bytes from those that the store uses. */
+  /**
+   * Notes that files of this size were trimmed. They count as still on disk until the next {@link update}.
+   */
   trimmed(bytes: number): void {
     this.trimmedBytes += bytes;
   }
@@ -123,15 +127,18 @@ export class StoreRoom {
     return this.of(takenBytes + this.keptBytes) === 'some';
   }
 
-  /** Whether the store may write receipts with this many bytes. After a trim, the next file may hold nothing but pairs. */
+  /**
+   * Whether the store may write receipts of this size. With pairs, space for a whole segment must remain,
+   * because the next segment to be trimmed may hold only pairs, which must be copied.
+   */
   takesReceipts(takenBytes: number, bytes: number): boolean {
     if (this.of(takenBytes) === 'none') return false;
     return this.copyMargin === 0 || takenBytes + bytes + this.limits.SEGMENT_BYTES < this.usersEnd;
   }
 
   /**
-   * Bytes that the store uses beyond its limit less one segment file. The stores of a cluster's nodes may differ by
-   * up to half a file.
+   * The bytes that must be trimmed to bring the store one segment below its limit. The margin is needed
+   * because the stores of a cluster's nodes may differ by up to half a segment.
    */
   excessOf(takenBytes: number): number {
     return this.bytesMax === null
@@ -146,7 +153,7 @@ export class StoreRoom {
     return fullAt <= used ? 1 : used / fullAt;
   }
 
-  /** Used and kept bytes with which the disk has no more room for users. */
+  /** The store's size, including the bytes reserved for copies, at which the disk's room becomes `none`. */
   private get usersEnd(): number {
     return this.diskEnd - this.reserve * OWN_PART - this.copyMargin;
   }

@@ -31,7 +31,7 @@ export async function diskSpace(directory: string): Promise<DiskSpace> {
   return spaceOf(directory, await statfs(directory));
 }
 
-/** As {@link diskSpace}, synchronously. */
+/** Reads the space of a directory's disk synchronously. */
 export function diskSpaceNow(directory: string): DiskSpace {
   return spaceOf(directory, statfsSync(directory));
 }
@@ -42,8 +42,9 @@ function spaceOf(directory: string, disk: Blocks): DiskSpace {
 }
 
 /**
- * Blocks are counted in `frsize`. `bsize` is the best size of a transfer, and mostly the same. A large one says
- * nothing: it is 256 times the block on a shared folder of Docker Desktop, but the block itself on NFS and ZFS.
+ * The size of the blocks that statfs counts, bytes. That is `frsize`, if Node.js reports it. `bsize` is the
+ * best size of a transfer, and mostly the same. A large `bsize` is unreliable: it is 256 blocks on a shared
+ * folder of Docker Desktop, but one block on NFS and ZFS.
  */
 function blockBytes(directory: string, { type, bsize, frsize = 0 }: Blocks): number {
   if (frsize > 0) return frsize;

@@ -27,7 +27,7 @@ type Content = { -readonly [Field in keyof SegmentFooter]: SegmentFooter[Field] 
  * only written at its end. When it is closed, it gets an index by key and a footer, and never changes again.
  */
 export class Segment {
-  /** The offset of the last block. With this first value, any entry begins a block. */
+  /** The offset of the last block. The initial value makes the first entry begin a block. */
   private blockStart = -Infinity;
 
   private constructor(
@@ -238,10 +238,13 @@ export class SegmentClosing {
 /** Consecutive entries of a segment that were read together. The next block reuses the memory. */
 export class EntryBlock {
   private first = 0;
-  /** Grows to the size of the largest block. `bytes` is the part with the current block. */
+  /**
+   * The buffer for blocks, which grows to the size of the largest one. `bytes` is the part with the current
+   * block.
+   */
   private memory = Buffer.alloc(0);
   private bytes = Buffer.alloc(0);
-  /** See {@link entryBounds}. */
+  /** The offset of each entry in the block, and the end of the last one. */
   private bounds: number[] = [];
 
   /** The index of the first entry; 0 when nothing is loaded. */
@@ -279,11 +282,11 @@ export class EntryBlock {
 
 /** The part of a store's segments that is known to be on disk. Data after it may be lost in a crash. */
 export interface StoredExtent {
-  /** The last index in it; 0 when it is empty. */
+  /** The index of the last synced entry; 0 when there is none. */
   readonly index: number;
-  /** The first index of its last segment. All segments before that one are closed. */
+  /** The first index of the last synced segment. All segments before that one are closed. */
   readonly first: number;
-  /** The stored bytes of entries in that segment. */
+  /** The synced bytes of entries in the segment that begins at {@link first}. */
   readonly bytes: number;
 }
 

@@ -5,11 +5,13 @@ import { PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion
 
 const count = z.number().int().nonnegative();
 const footerSchema = z.strictObject({
-  /** Indexes of the first and the last entry. */
+  /** The index of the first entry. */
   first: count,
+  /** The index of the last entry. */
   last: count,
-  /** The last entry's log number, and its hash in hex, which covers all entries before it. */
+  /** The last entry's log number. */
   logNumber: count,
+  /** The last entry's hash in hex, which covers all entries before it. */
   hash: z.string(),
   /** Bytes of all entries, which begin at offset 0 without gaps. */
   bytes: count,
@@ -19,18 +21,29 @@ const footerSchema = z.strictObject({
   blockStarts: z.array(count),
   /** Indexes of the entries that are not logs. */
   empties: z.array(count),
-  /** The description of the index by key, which is between the entries and the footer: see KeyPagesInfo. */
+  /**
+   * The seed of the hashes in the index by key, which is between the entries and the footer: see
+   * KeyPagesInfo.
+   */
   keySeed: z.string(),
+  /** The number of logs in the index by key. */
   keyCount: count,
+  /** The first (hash, ordinal) pair of each page of the index by key. */
   keyFirsts: z.array(count),
-  /** Only if the segment has a put, a delete, a copy or an entry of a run. */
+  /**
+   * The first release that reads the segment. Only set if it has a put, a delete, a copy or an entry of a
+   * run.
+   */
   needs: z.literal([PAIRS_RELEASE, TRANSACTIONS_RELEASE]).optional(),
 });
 
 /** The footer of a closed segment, which describes its entries. */
 export type SegmentFooter = Readonly<z.infer<typeof footerSchema>>;
 
-/** The trailer after the footer's JSON: the JSON's SHA-256, its length, and this mark of a closed segment. */
+/**
+ * The last bytes of a closed segment. The footer's JSON is followed by a trailer: the JSON's SHA-256, its
+ * length, and these bytes.
+ */
 const MAGIC = Buffer.from('mokkaSEG');
 const LENGTH_AT = HASH_BYTES;
 const MAGIC_AT = LENGTH_AT + 4;

@@ -15,7 +15,10 @@ import type { ReadableFile } from '../StoreDisk';
 import { damagedSegment, type DamagedAs } from '../storeErrors';
 import type { Segment } from './Segment';
 
-/** Seeds whose factors are cached, 4 KiB each. A process uses one seed for all segments that it closes. */
+/**
+ * How many instances of {@link KeyHash} are cached, one for each seed. Each takes 4 KiB. A process uses one
+ * seed for all segments that it closes.
+ */
 const HASHES_KEPT_MAX = 16;
 
 /** Searches the indexes by key of closed segments, one page at a time. It caches the last page. */
@@ -35,7 +38,12 @@ export class SegmentKeys {
     return this.around(segment, file, key, below)[0];
   }
 
-  /** The same for the first entry from an index on. @throws StartError DATA_DAMAGED */
+  /**
+   * The first entry of a segment from an index on whose key has the same hash as this key; 0 when there is
+   * none.
+   *
+   * @throws StartError DATA_DAMAGED
+   */
   firstFrom(segment: Segment, file: ReadableFile, key: Buffer, from: number): number {
     return this.around(segment, file, key, from)[1];
   }

@@ -139,7 +139,10 @@ export class Segments {
     this.markTrimmed(this.takeBelow(floorIndex));
   }
 
-  /** As `trimTo`, for a start: without an archive the files are removed on return. */
+  /**
+   * Trims the log to this index at a start. Without an archive, the trimmed files are removed before this
+   * returns.
+   */
   removeFound(floorIndex: number): void {
     for (const { name, bytes } of this.takeBelow(floorIndex)) {
       this.sum -= bytes;
@@ -183,17 +186,19 @@ export class Segments {
   }
 
   /**
-   * Removes or archives the first trimmed file on another thread, and then calls `done`. Call this only when the trim
-   * is recorded on disk, and again for the next file.
+   * Removes or archives the first trimmed file on another thread, and then calls `done`. Call this only when
+   * the trim is recorded on disk, and again for the next file.
    *
-   * @param identity the cluster's; null: not known yet
+   * @param identity the cluster's identity; null: not known yet
    */
   removeTrimmed(identity: string | null, done: (error: Error | null) => void): void {
     const leaving = (path: string): void => this.closeFile(basename(path));
     this.trimmed.removeLater(identity, leaving, done);
   }
 
-  /** See {@link TrimmedSegments.isRemoving}. */
+  /**
+   * Whether trimmed files are waiting to be removed or archived, and no problem of the archive blocks them.
+   */
   get isRemoving(): boolean {
     return this.trimmed.isRemoving;
   }
@@ -286,8 +291,9 @@ export class Segments {
   }
 
   /**
-   * The same forwards: searches the part with the entry at `from`. Returns the index of the first entry there, from `from` on,
-   * whose key may be this one (0: none), and the index after the searched part.
+   * Searches one part of the log forwards for a key: the part with the entry at `from`. Returns the index of
+   * the first entry there, from `from` on, whose key may be this one (0: none), and the index after the
+   * searched part.
    *
    * @throws StartError DATA_DAMAGED
    */

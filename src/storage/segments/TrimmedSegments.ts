@@ -30,7 +30,7 @@ export class TrimmedSegments {
   private removing = false;
   private closed = false;
 
-  /** @param archive null: the files are removed */
+  /** @param archive receives the trimmed files; null: they are removed */
   constructor(
     private readonly disk: StoreDisk,
     private readonly archive: SegmentArchive | null,
@@ -46,7 +46,9 @@ export class TrimmedSegments {
     return this.archive?.problem ?? null;
   }
 
-  /** Whether files are still there, and will be gone without anybody's help. */
+  /**
+   * Whether trimmed files are waiting to be removed or archived, and no problem of the archive blocks them.
+   */
   get isRemoving(): boolean {
     return (this.removing || this.names.length > 0) && this.problem === null;
   }
@@ -66,7 +68,7 @@ export class TrimmedSegments {
    * It is one file at a time, since a trim may free thousands. If the process ends before, the next start finds the
    * rest.
    *
-   * @param identity the cluster's, if it is known: before that nothing is archived
+   * @param identity the cluster's identity, if it is known: before that nothing is archived
    * @param leaving called with the file's name before the file is removed
    */
   removeLater(

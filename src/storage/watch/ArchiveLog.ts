@@ -15,7 +15,7 @@ export class ArchiveLog {
     private readonly records: Records,
   ) {}
 
-  /** Called every few ms. */
+  /** Logs if archiving has begun to fail, or works again. Called every few ms. */
   tick(): void {
     const { archiveProblem: problem } = this.store;
     if ((problem !== null) === this.isFailing) return;

@@ -16,7 +16,10 @@ export class SlowDiskLog {
 
   constructor(private readonly warn: (fields: object, message: string) => void) {}
 
-  /** Appends have waited for this time without any report. A node inside a program has no watcher that would log that. */
+  /**
+   * Warns once if a sync hangs. `ms` is how long appends have waited without any `onDurable`. A node inside a
+   * program needs this warning, because it has no `watchedStore`.
+   */
   waits(place: string, ms: number): void {
     const hangs = ms > SLOW_WRITE_MS_MAX;
     if (hangs && !this.hangs)

@@ -5,8 +5,9 @@ import type * as workerThreads from 'node:worker_threads';
 export interface WriteCounts {
   /** Counts the beginnings and ends of the store's writes, so it is odd during a write. */
   readonly calls: Int32Array;
-  /** Count the appends that the store reports after their calls, and those that it has reported. */
+  /** Counts the appends that returned before their `onDurable` was called. */
   readonly lateAppends: Int32Array;
+  /** Counts those of {@link lateAppends} whose `onDurable` has been called since. */
   readonly reported: Int32Array;
   /** Counts the main thread's answers to the worker's messages. */
   readonly answers: Int32Array;
@@ -28,7 +29,10 @@ export interface HangLoopData extends WriteCounts {
 
 type Load = (name: string) => unknown;
 type Write = (line: string) => void;
-/** Takes the time since its last call, and returns for how long the present write has been waited for; 0 for a new one, or none. */
+/**
+ * Takes the ms since its last call. Returns how long the current write has lasted, ms; 0 for a new write, or
+ * none.
+ */
 type WaitTimer = (passedMs: number) => number;
 type Report = (level: 40 | 50, event: string, msg: string) => void;
 
@@ -39,8 +43,9 @@ type Report = (level: 40 | 50, event: string, msg: string) => void;
 export const HANG_LOOP = `(${String(watchCalls)})(require, ${String(openStderr)}, ${String(reporter)}, ${String(waitTimer)});`;
 
 /**
- * Runs even if the main thread waits for the disk for ever. Time is measured in timer ticks. So a process that was
- * stopped (Ctrl-Z) during a write is not mistaken for one whose write hangs.
+ * The worker's loop, which reports a hanging write and finally kills the process. It runs even if the main
+ * thread waits for the disk for ever. Time is measured in timer ticks. So a process that was stopped (Ctrl-Z)
+ * during a write is not mistaken for one whose write hangs.
  */
 function watchCalls(
   load: Load,
@@ -87,10 +92,12 @@ function watchCalls(
 }
 
 /**
- * Times the present call and the oldest late append, and returns the longer time.
+ * Makes a timer that measures the store's current call and the oldest append in flight, and returns the
+ * longer time.
  *
- * The report of a late append needs the main thread. So its time counts only while that thread is in a call of the store, or answers
- * `ask`. Otherwise a terminal that blocks the node's output would be mistaken for a disk that hangs.
+ * An append's `onDurable` needs the main thread. So the append's time counts only while that thread is in a
+ * call of the store, or responds to the ping that `ask` sends. Otherwise a terminal that blocks the node's
+ * output would be mistaken for a disk that hangs.
  */
 export function waitTimer(
   { calls, lateAppends, reported, answers }: WriteCounts,

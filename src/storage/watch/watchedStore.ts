@@ -6,7 +6,7 @@ import { ObservedStore } from '../ObservedStore';
 import { HANG_LOOP, type HangLoopData, type WriteCounts } from './hangLoop';
 
 export interface WatchedStoreOptions {
-  /** The node's INDEX, for the records. */
+  /** The node's INDEX, for the watcher's messages on stderr. */
   readonly node: number;
   /** Called when the watcher could not start, or ended early. The node goes on without it. */
   readonly unwatched: (error: Error) => void;
@@ -14,7 +14,7 @@ export interface WatchedStoreOptions {
 
 /**
  * Watches a store's writes from another thread. A disk that hangs may block the main thread, which then cannot report
- * it. An append counts until the store has reported it. When a write takes SLOW_WRITE_MS_MAX, the watcher reports it on stderr. After HUNG_WRITE_MS_MAX it writes a
+ * it. An append lasts until its `onDurable` is called. When a write takes SLOW_WRITE_MS_MAX, the watcher reports it on stderr. After HUNG_WRITE_MS_MAX it writes a
  * STORE_FAILED message and ends the process by SIGKILL.
  *
  * Use it only in a process that is a node: a program that wraps its store in this allows it to end the process.
@@ -41,7 +41,7 @@ export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreO
   };
   const worker = startThread(HANG_LOOP, workerData, unwatched);
   worker.on('message', () => Atomics.add(answers, 0, 1)).unref();
-  // An exit waits for the running sync, as a call would.
+  // An exit blocks until the running sync ends, so the watcher must time it like a call of the store.
   const exiting = (): void => {
     if (lateAppends[0] !== reported[0]) Atomics.or(calls, 0, 1);
   };
