@@ -23,7 +23,7 @@ export const CONFIG_FILE_BYTES_MAX = 64 * KiB;
 /** The wait for a pipe given as --token-file or --ca, ms. Its writer may ask a person for a passphrase first. */
 export const PIPE_WAIT_MS_MAX = 60_000;
 
-/** The pause between two reads of such a pipe, ms. Nobody notices it. */
+/** The pause between two reads of a pipe given as --token-file or --ca, ms. Nobody notices it. */
 export const PIPE_POLL_MS = 10;
 
 /** Faults in one start message. The message is one line, and nobody corrects more at once. */
@@ -50,8 +50,11 @@ export const ELECTION_TIMEOUT_HEARTBEATS_MIN = 3;
  */
 export const FILE_LOCK_HELD_MS = 2000;
 
-/** The longest pause between two checks of that lock, ms: about as long as a change takes. */
+/** The longest pause between two checks of the token file's lock, ms: about as long as a change takes. */
 export const FILE_LOCK_POLL_MS = 40;
 
-/** How long a command waits for that lock in all, ms. It is enough to fill a file with tokens, all made at once. */
+/**
+ * How long a command waits for the token file's lock in all, ms. It is enough to fill the file with tokens
+ * that are all created at once.
+ */
 export const FILE_LOCK_WAIT_MS_MAX = 60_000;

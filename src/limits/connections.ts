@@ -8,7 +8,10 @@ import { KiB, MiB } from './bytes';
  */
 export const FRAME_BYTES_MAX = 4 * MiB;
 
-/** The first frame on a link, bytes. A hello has 64. So strangers get no memory. */
+/**
+ * The size limit of the first frame on a link, bytes: that of a hello. So a peer that is no member cannot
+ * make the node allocate memory.
+ */
 export const HELLO_FRAME_BYTES_MAX = 64;
 
 /**
@@ -32,8 +35,8 @@ export const LINK_REQUESTS_UNANSWERED_MAX = 16_384;
 export const ANSWER_BYTES_WAITING_MAX = 16 * MiB;
 
 /**
- * The number of such answers. A peer has no more requests in flight, and small answers take more memory than their
- * bytes.
+ * Answers that a member may leave unread before its connection is closed. A peer has no more requests in
+ * flight. A limit in bytes is not enough, because small answers take more memory than their bytes.
  */
 export const ANSWERS_WAITING_MAX = LINK_REQUESTS_UNANSWERED_MAX;
 
@@ -77,17 +80,18 @@ export const HANDSHAKE_MS_MAX = 5000;
 export const FRAME_MS_MAX = 5000;
 
 /**
- * Limits on incoming bytes that TLS does not turn into data. For each byte that TLS returns, UNDECRYPTED_RATIO_MAX
- * bytes may come in. When the excess is over UNDECRYPTED_BYTES_MAX, the connection is closed: TLS is holding the
- * bytes, or they are no frames. For comparison: a record has 16 KiB, a handshake with its tickets less than 8 KiB,
- * and the record of a small frame adds 22 bytes.
+ * A connection is closed when it has received this many bytes more than UNDECRYPTED_RATIO_MAX allows for its
+ * decrypted data. TLS is then buffering the bytes, or they are no frames. For comparison: a record has 16
+ * KiB, and a handshake with its tickets less than 8 KiB.
  */
 export const UNDECRYPTED_BYTES_MAX = 256 * KiB;
+
+/** Bytes that a connection may receive for each byte that TLS returns. The record of a small frame adds 22 bytes. */
 export const UNDECRYPTED_RATIO_MAX = 4;
 
 /**
- * How often that excess is checked for each connection, ms. Strangers may be many, and leave soon. A member has proven its key, and
- * each check of its connections wakes an idle node.
+ * How often each connection is checked against UNDECRYPTED_BYTES_MAX, ms. Strangers may be many, and leave
+ * soon. A member has proven its key, and each check of its connections wakes an idle node.
  */
 export const UNDECRYPTED_POLL_MS = { stranger: 50, member: 1000 };
 
@@ -98,10 +102,12 @@ export const UNDECRYPTED_POLL_MS = { stranger: 50, member: 1000 };
 export const HANDSHAKES_MAX = 64;
 
 /**
- * Pause before connecting again, ms. It starts with the first value and nearly doubles each time, up to the second.
- * After a hello it starts again.
+ * The first pause before reconnecting to a peer, ms. It grows by half each time, up to RETRY_MS_MAX. A
+ * successful hello resets it.
  */
 export const RETRY_MS_MIN = 50;
+
+/** The longest pause before reconnecting to a peer, ms. */
 export const RETRY_MS_MAX = 300;
 
 /** A refused peer is logged once in this time, ms, not at each try. */

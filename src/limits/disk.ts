@@ -9,8 +9,8 @@ import { KiB, MiB } from './bytes';
 export const LOCK_TRIES_MAX = 5;
 
 /**
- * The longest pause between two such tries, ms; each pause is random. A process that is just ending has this time to
- * release the lock.
+ * The longest pause between two attempts to lock a data directory, ms; each pause is random. A process that
+ * is just ending has this time to release the lock.
  */
 export const LOCK_RETRY_MS_MAX = 100;
 
@@ -42,8 +42,8 @@ export const SLOW_SYNC_MS = 2;
 export const SLOW_SYNCS_LEAD = 16;
 
 /**
- * Slow syncs between two tries to start that thread. It fails while the process has no free file descriptors. A try costs as much as
- * a few syncs.
+ * Slow syncs between two attempts to start the thread for syncs. A start fails while the process has no free
+ * file descriptors. An attempt costs as much as a few syncs.
  */
 export const THREAD_RETRY_SYNCS = 100;
 
@@ -63,10 +63,12 @@ export const HUNG_WRITE_MS_MAX = 20_000;
 export const HANG_POLL_MS = 250;
 
 /**
- * The number of own writes whose duration is remembered, and for how long, ms. A disk that was slow once is soon
- * forgiven.
+ * The number of its latest disk writes whose duration a node remembers. So a single slow write soon stops
+ * counting.
  */
 export const WRITE_TIMES_REMEMBERED = 8;
+
+/** How long a node remembers the duration of a disk write, ms. So a single slow write soon stops counting. */
 export const WRITE_TIME_REMEMBERED_MS = 60_000;
 
 /** A slow disk is logged once in this time, ms, not at each write. */

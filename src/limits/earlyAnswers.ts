@@ -1,43 +1,69 @@
-/** The limits for requests of lines whose answers wait for the end of the body (http/lines/earlyAnswers.ts). */
+/**
+ * The limits that decide whether the response to an NDJSON request begins before its body ends
+ * (http/lines/earlyAnswers.ts).
+ */
 
 import { KiB, MiB } from './bytes';
 
 /** Go's server discards the rest of a body of known length only if it is shorter than this, bytes. */
 export const GO_DISCARD_BYTES = 256 * KiB;
 
-/** How often the arrival of such a body is checked, ms. Without a proxy, a sender that waits gets its first answer this late. */
+/**
+ * How often the progress of an NDJSON request's body is checked, ms. Without a proxy, a sender that waits
+ * gets its first answer this late.
+ */
 export const ARRIVAL_POLL_MS = 50;
 
-/** The rate of a body is taken over this many checks. A link of 128 kbit/s brings five packets in that time. */
+/**
+ * The arrival rate of a request's body is averaged over this many times ARRIVAL_POLL_MS. A link of 128 kbit/s
+ * delivers five packets in that time.
+ */
 export const ARRIVAL_RATE_POLLS = 10;
 
 /** A sender below this rate is slow, bytes per ms: 2 Mbit/s. Nodes, and the links from proxies to them, are faster. */
 export const SLOW_BYTES_PER_MS = 250;
 
-/** Without a known proxy, answers wait at most this long, ms. That is less than senders allow. */
+/**
+ * Without a known proxy, the response to an NDJSON request waits at most this long for the end of the body,
+ * ms. That is less than the timeouts of senders.
+ */
 export const EARLY_AFTER_MS = 1000;
 
-/** Behind a proxy, a sender that pauses this long at the ends of lines may wait for answers, ms. */
+/**
+ * Behind a proxy, a sender that pauses this long at the end of an NDJSON line is assumed to be waiting for
+ * the response, ms.
+ */
 export const EARLY_AFTER_PAUSE_MS = {
-  /** Longer than TCP takes to repeat a packet. */
+  /** The pause behind nginx, once a line has arrived. It is longer than a retransmission of TCP. */
   short: 500,
-  /** Longer than the client's probe, so that the client keeps no request open through such a proxy. */
+  /**
+   * The pause behind a proxy in Go, or behind nginx before the first line. It is longer than the client's
+   * probe, so that the client keeps no request open through these proxies.
+   */
   long: 2000,
-  /** curl mostly waits for its input, which may then come at full speed. */
+  /**
+   * The pause for curl behind nginx. curl mostly waits for its own input, which may then come at full speed.
+   */
   curl: 10_000,
 } as const;
 
-/** Behind nginx or with `answers=late`, a sender that has been slow for this long gets answers, ms, before its own time limit ends the request. */
+/**
+ * Behind nginx or with `answers=late`, the response begins once the sender has been slow for this long, ms.
+ * Otherwise the sender's own timeout would end the request.
+ */
 export const EARLY_AFTER_SLOW_MS = 10_000;
 
-/** A batch of the client gets early answers if it would take longer than this, ms. The client waits for 20 s. */
+/**
+ * The response to a batch of the client begins early if the upload would take longer than this, ms. The
+ * client's timeout is 20 s.
+ */
 export const EARLY_AFTER_BATCH_MS = 15_000;
 
 /**
- * Characters of one request's answers that are held as text: those of 10,000 short lines. Of further lines only
- * the indexes are held.
+ * Characters of an NDJSON response that are buffered as text until the request's body ends: enough for 10,000
+ * short lines. For further lines only the indexes are buffered.
  */
 export const HELD_TEXT_LENGTH_MAX = 4 * MiB;
 
-/** Bytes that each held text or range of indexes counts as, in addition to its characters. */
+/** The memory overhead of each buffered text or range of indexes of an NDJSON response, bytes. */
 export const HELD_PART_BYTES = 64;

@@ -17,7 +17,10 @@ export const SLEEP_MS_MAX = 100;
 /** A leader is idle when its log has not grown for this time, ms. Its followers have saved everything by then. */
 export const IDLE_AFTER_MS = 1000;
 
-/** How long a leader may take to hand over during a clean stop, ms. A shorter election timeout counts instead. */
+/**
+ * How long a leader may take to hand over during a clean stop, ms. If the election timeout is shorter, that
+ * is the limit.
+ */
 export const HANDOVER_MS_MAX = 1000;
 
 /**
@@ -29,18 +32,26 @@ export const FULL_LEADER_HANDOVER_MS = 2000;
 /** Changes of members that wait for the leader on one node. People make them one by one. */
 export const MEMBER_CHANGES_WAITING_MAX = 16;
 
-/** Requests for such changes whose answers a leader remembers: more than can wait on all nodes together. */
+/**
+ * Requests for changes of members whose responses a leader remembers: more than can wait on all nodes
+ * together.
+ */
 export const MEMBER_ANSWERS_MAX = 256;
 
 /** A learner that lacks at most this many entries becomes a voter. A leader sends them within a few ms. */
 export const LEARNER_BEHIND_MAX = 1000;
 
 /**
- * An empty node of a cluster.json listens this long, ms, and this many heartbeats more, before it forms a cluster. Members of an
- * existing one call within RETRY_MS_MAX, or NAME_LOOKUP_PAUSE_MS. Their connection takes up to three round trips.
+ * How long a node with a cluster.json and no data waits before it forms a new cluster, ms. If the cluster
+ * exists already, its members connect within RETRY_MS_MAX, or NAME_LOOKUP_PAUSE_MS.
  */
 export const FORM_LISTEN_MS = 1000;
+
+/** Heartbeats that are added to FORM_LISTEN_MS, because a member's connection takes up to three round trips. */
 export const FORM_LISTEN_HEARTBEATS = 3;
 
-/** How long the call of a stranger counts, ms. A member calls three times a second, and may restart in between. */
+/**
+ * How long a node remembers that an unknown node with the same founders has connected, ms. A member retries
+ * three times a second, and may restart in between.
+ */
 export const STRANGER_CALL_MS = 10_000;

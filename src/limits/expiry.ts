@@ -4,10 +4,12 @@
 export const RENEWED_PAIRS_WAITING_MAX = 65_536;
 
 /**
- * Of the time between two answers of a quorum, at most this counts for renewable pairs, ms, or this many heartbeats if that is more. An
- * idle leader hears a quorum every second heartbeat.
+ * The most time between two responses of a quorum that counts towards the TTL of renewable pairs, ms.
+ * QUORUM_GAP_HEARTBEATS_MAX may raise it.
  */
 export const QUORUM_GAP_MS_MAX = 150;
+
+/** QUORUM_GAP_MS_MAX is raised to this many heartbeats, if that is longer. An idle leader hears from a quorum every second heartbeat. */
 export const QUORUM_GAP_HEARTBEATS_MAX = 3;
 
 /** Expiries that a leader appends in a ms, and one more for each put with a TTL. More would delay the logs of users. */

@@ -7,30 +7,40 @@ import { TRANSACTION_BYTES_MAX } from '../client/sharedLimits';
 import { KiB, MiB } from './bytes';
 
 /**
- * Reads in progress at once, and as many requests that need no token. One more is refused (BUSY). A prompt may have the same number
- * of commands in flight. Each kind has its own slots. So readers cannot keep appends out, programs cannot keep probes
- * from an answer, and strangers cannot keep programs out. Streams and long polls count as READERS_MAX says.
+ * Reads in progress at once, and as many requests that need no token. One more is refused (BUSY). A prompt
+ * may have the same number of commands in flight. Each kind of request has its own slots. So reads cannot
+ * starve appends, programs cannot starve probes, and requests without a token cannot starve programs. Streams
+ * and long polls count towards READERS_MAX instead.
  */
 export const HTTP_REQUESTS_MAX = 256;
 
-/** The same for appends and other changes. A client has one such request, or two for a moment, and a large fleet has a thousand clients. */
+/**
+ * Requests for appends and other changes in progress at once. One more is refused (BUSY). A client has one
+ * such request, or two for a moment, and a large fleet has a thousand clients.
+ */
 export const HTTP_CHANGES_MAX = 2048;
 
-/** The same for renewals, which must not be refused because of a backlog of others. Each of these clients may hold locks. */
+/**
+ * Requests for renewals in progress at once. They have their own slots, so that a backlog of other requests
+ * cannot get them refused. Each client of a large fleet may hold locks.
+ */
 export const HTTP_RENEWALS_MAX = 2048;
 
 /**
- * How long a client may keep its request of lines open for later appends, ms: less than proxies allow a request. Such a request takes
- * a slot even between two appends. So the offer ends at the second number of changes in progress.
+ * How long a client may keep an NDJSON request open for later appends, ms: less than proxies allow a request.
  */
 export const HTTP_KEEP_OPEN_MS = 10_000;
+
+/** With more changes in progress than this, the node stops offering to keep their requests open. An open request takes a slot even between two appends. */
 export const HTTP_KEEP_OPEN_CHANGES_MAX = 1536;
 
 /**
- * Requests of reads that stay open, and their number at which that offer ends. They have their own slots, since they are mostly idle.
- * Each holds two times HTTP_BYTES_OWN at most. With the other reads they stay below KEY_READS_MAX.
+ * Read requests that may stay open at once. They have their own slots, since they are mostly idle. Each holds
+ * two times HTTP_BYTES_OWN at most. With the other reads they stay below KEY_READS_MAX.
  */
 export const HTTP_OPEN_READS_MAX = 512;
+
+/** With more open read requests than this, the node stops offering to keep them open. */
 export const HTTP_KEEP_OPEN_READS_MAX = 384;
 
 /**
@@ -43,8 +53,8 @@ export const HTTP_PIPELINED_MAX = 32;
 export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 
 /**
- * The same for a transaction, which cannot be split. JSON may escape each of its bytes with six. The rest is for the names of its
- * fields, and for indentation.
+ * The JSON of one transaction, bytes. A transaction cannot be split, and JSON may escape each of its bytes
+ * with six. The rest is for the names of its fields, and for indentation.
  */
 export const HTTP_TRANSACTION_BYTES_MAX = 6 * TRANSACTION_BYTES_MAX + 256 * KiB;
 
@@ -66,7 +76,7 @@ export const NDJSON_WINDOW_BYTES_MAX = 4 * MiB;
 /** A request reserves memory for its unanswered lines in steps of this size, bytes. */
 export const NDJSON_WINDOW_STEP_BYTES = 128 * KiB;
 
-/** Bytes that a line counts as in addition to its own: the node's notes on it, and its answer. */
+/** The memory overhead of an NDJSON line, bytes: the node's state for it, and its answer. */
 export const NDJSON_LINE_BYTES_OWN = 384;
 
 /**
@@ -75,7 +85,10 @@ export const NDJSON_LINE_BYTES_OWN = 384;
  */
 export const HTTP_BYTES_MAX = 12 * MiB;
 
-/** The same for the bodies of renewals: two of the longest. Few need any, since HTTP_BYTES_OWN holds a thousand short keys. */
+/**
+ * Bytes that the bodies of all renewal requests together may hold: two of the longest bodies. Few renewals
+ * need this memory, since HTTP_BYTES_OWN holds a thousand short keys.
+ */
 export const HTTP_RENEWAL_BYTES_MAX = 2 * HTTP_BODY_BYTES_MAX;
 
 /**
@@ -106,23 +119,28 @@ export const HTTP_MEMORY_WAIT_MS_MAX = 10_000;
 export const FOLLOW_COMMENT_MS = 10_000;
 
 /**
- * Each time, the node also checks whether it knows a leader. After this number of checks in a row without one, it ends
- * the stream. An election takes a fraction of the time between two checks, and another node may have newer logs.
+ * A live reader's stream is ended after this many checks in a row at which the node knows no leader. There is
+ * a check every FOLLOW_COMMENT_MS. An election takes a fraction of that time, and another node may have newer
+ * logs.
  */
 export const FOLLOW_CHECKS_WITHOUT_LEADER_MAX = 2;
 
 /**
- * A reader that asks for fast keep-alives gets them this often, ms: one tick. With many such readers, a new one gets them less
- * often, by this time for each. So 10,000 readers cost about 4,000 writes a second.
+ * The shortest interval of the fast keep-alives that a live reader can request, ms. It is one tick of their
+ * timer.
  */
 export const KEEP_ALIVE_MS_MIN = 250;
+
+/** A new reader's interval of fast keep-alives is this many ms for each reader that gets them. So 10,000 readers cost about 4,000 writes a second. */
 export const KEEP_ALIVE_MS_PER_READER = 1;
 
 /**
- * Such readers are ended when no quorum has confirmed the node's log for this many ticks, and the node reports a problem. Most
- * elections take less. Without a problem the cluster may only be slow, and gets the second number: four syncs of 500 ms.
+ * Streams with fast keep-alives are ended when no quorum has confirmed the node's log for this many ticks of
+ * KEEP_ALIVE_MS_MIN, if the node also reports a problem. Most elections take less.
  */
 export const UNCONFIRMED_TICKS_MIN = 2;
+
+/** Ticks without a quorum's confirmation after which streams with fast keep-alives are ended, if the node reports no problem. The cluster may only be slow, so this allows four syncs of 500 ms. */
 export const UNCONFIRMED_TICKS_MAX = 8;
 
 /**
@@ -155,7 +173,7 @@ export const HTTP_HALF_CLOSED_PROBE_MS = 500;
 /** How long the head of a request may take, ms, counted from its first byte or from connecting. */
 export const HTTP_HEAD_MS = 10_000;
 
-/** How often connections are checked for that, ms. */
+/** How often connections are checked against the header timeout, HTTP_HEAD_MS, in ms. */
 export const HTTP_POLL_MS = 2000;
 
 /** Size of a request's head, bytes: many times what a token, an Idempotency-Key and a browser's headers take. */
@@ -176,13 +194,22 @@ export const HTTP_BACKLOG = 4096;
 /** For how long a turn of the event loop begins requests, ms. Their commits and answers take as long again. A heartbeat is due every 50 ms. */
 export const HTTP_TURN_MS = 15;
 
-/** Requests of earlier turns that one turn may begin: more than a fast machine begins in that time. */
+/**
+ * Waiting requests that one turn of the event loop may begin: more than a fast machine begins in
+ * HTTP_TURN_MS.
+ */
 export const HTTP_TURN_WAITING_MAX = 512;
 
-/** For how long a burst of connections goes before requests, ms. A client finds an answer late after 150 ms. */
+/**
+ * How long accepting a burst of connections has priority over requests, ms. A client considers a response
+ * late after 150 ms.
+ */
 export const HTTP_ACCEPT_MS_MAX = 100;
 
-/** The same for each of its turns, on average. An accept takes less. If other work makes the turns long, requests would wait in vain. */
+/**
+ * A burst of connections keeps its priority over requests only while turns of the event loop average less
+ * than this, ms. An accept takes less. If other work makes the turns long, requests would wait in vain.
+ */
 export const HTTP_ACCEPT_TURN_MS = 1.5;
 
 /**
@@ -236,5 +263,8 @@ export const CORS_MAX_AGE_S = 600;
  */
 export const HEALTH_MS_MAX = 3000;
 
-/** The longest answer that it reads, characters. An answer has some hundred characters, and a problem in words. */
+/**
+ * The longest response that `mokka-cluster health` reads, characters. A response has some hundred characters,
+ * and the description of a problem.
+ */
 export const HEALTH_LENGTH_MAX = 64 * KiB;

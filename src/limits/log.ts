@@ -7,11 +7,10 @@ import { MiB } from './bytes';
  */
 export const VALUE_BYTES_MAX = MiB;
 
-/**
- * Bytes that a leader writes to disk in one step, and entries that it makes of pushes in that step. During the step
- * it sends no heartbeat. In a process that has just started, an entry takes fifty times as long as later.
- */
+/** Bytes that a leader writes to disk in one flush. It sends no heartbeat meanwhile. */
 export const FLUSH_BYTES_MAX = MiB;
+
+/** Entries that a leader makes of pushes in one flush. It sends no heartbeat meanwhile. In a process that has just started, an entry takes fifty times as long as later. */
 export const FLUSH_ENTRIES_MAX = 512;
 
 /**
@@ -21,17 +20,16 @@ export const FLUSH_ENTRIES_MAX = 512;
 export const UNCOMMITTED_ENTRIES_MAX = 8192;
 
 /**
- * The same limit in bytes. A node keeps uncommitted entries in memory, and also the journal files that hold them.
- * Twice the bytes that can be in flight at full speed.
+ * Bytes of uncommitted entries above which a leader makes no more entries of pushes. A node keeps these
+ * entries in memory, and cannot reuse their journal files. This is twice the bytes that can be in flight at
+ * full speed.
  */
 export const UNCOMMITTED_BYTES_MAX = 64 * MiB;
 
-/**
- * Recent entries kept in memory, bytes and number. Followers that lag only a little are served without the disk. A leader
- * makes 4,000 entries between two collections of V8's young generation. Keeping that many would move them to the old
- * one, and cost 50 MB.
- */
+/** Bytes of recent entries kept in memory. Followers that lag only a little are served without the disk. */
 export const RECENT_BYTES_MAX = 8 * MiB;
+
+/** Recent entries kept in memory. A leader makes 4,000 entries between two collections of V8's young generation. Keeping that many would move them to the old one, and cost 50 MB. */
 export const RECENT_ENTRIES_MAX = 1500;
 
 /**
@@ -44,10 +42,12 @@ export const REMEMBERED_PUSHES_MAX = 131_072;
 export const RECEIPTS_SENT_MAX = 4096;
 
 /**
- * Remembered pushes that are read back from the store in one step after a start, entries and bytes. There is a step
+ * Entries that one step reads from the store after a start, to rebuild the remembered pushes. There is a step
  * every few ms, and it must not delay heartbeats.
  */
 export const REMEMBER_STEP_ENTRIES = 256;
+
+/** Bytes that one step reads from the store after a start, to rebuild the remembered pushes. */
 export const REMEMBER_STEP_BYTES = MiB;
 
 /**

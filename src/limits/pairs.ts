@@ -5,17 +5,25 @@ import { KiB, MiB } from './bytes';
 /** Pairs in a cluster. Each node keeps all keys in memory, and about 200 bytes more for each. */
 export const PAIRS_MAX = 1_048_576;
 
-/** Bytes of all their keys and values. A trim may copy all of them, in entries that take a small part of REMEMBERED_PUSHES_MAX. */
+/**
+ * Bytes of the keys and values of all pairs in a cluster. A trim may copy all of them, in entries that take a
+ * small part of REMEMBERED_PUSHES_MAX.
+ */
 export const PAIR_BYTES_MAX = 256 * MiB;
 
-/** Bytes and number of the pairs in one copy; at least one pair. A read of one pair reads and hashes its whole copy. */
+/**
+ * Bytes of the pairs in one copy entry, which has at least one pair. A read of one pair reads and hashes its
+ * whole copy.
+ */
 export const COPY_BYTES_MAX = 16 * KiB;
+
+/** Pairs in one copy entry. A read of one pair reads and hashes its whole copy. */
 export const COPY_PAIRS_MAX = 64;
 
-/**
- * Copies that a leader makes in one step while nobody pushes, and at most. Each takes about half a ms, in which it sends no heartbeat.
- */
+/** Copy entries that a leader makes in one step while nobody pushes. */
 export const COPIES_A_QUIET_STEP = 8;
+
+/** The most copy entries that a leader makes in one step. Each takes about half a ms, in which the leader sends no heartbeat. */
 export const COPIES_A_STEP_MAX = 32;
 
 /** For a copy, a leader reads at most this many times COPY_BYTES_MAX. Most pairs of an older copy may be gone. */
@@ -24,7 +32,7 @@ export const COPY_READ_FACTOR = 4;
 /** A leader makes this many copies for each COPY_BYTES_MAX that users append meanwhile, so that a trim keeps up with them. */
 export const COPY_PACE = 3;
 
-/** While users push too little for that pace, a leader makes one copy in this time, ms. */
+/** While users push too little for COPY_PACE to trigger a copy, a leader makes one copy in this time, ms. */
 export const COPY_PAUSE_MS = 8;
 
 /** After this time without a push, ms, a leader copies at full speed. Before, it makes small steps, which delay a push little. */
@@ -36,7 +44,10 @@ export const COPY_QUIET_MS = 250;
  */
 export const COPY_SPACE_WAIT_MS = 3000;
 
-/** For this time after such a failure, ms, a request for a trim fails without a wait. Nodes repeat their requests far more often. */
+/**
+ * For this time after a trim has failed for lack of space for its copies, ms, further trim requests fail at
+ * once. Nodes repeat their requests far more often.
+ */
 export const COPY_FAILURE_KEPT_MS = 2000;
 
 /** A store without room takes deletes until its log has this many logs. They take about a MiB at most. */
@@ -45,8 +56,10 @@ export const DELETES_AFTER_TRIM = 1024;
 /** Retention copies at most this many bytes for each byte that the trim frees. So it cannot copy the same pairs for ever. */
 export const COPIED_PER_FREED_MAX = 8;
 
-/** Entries or pairs that a node indexes in one step, and bytes of such entries: a few ms of work. */
+/** Entries or pairs that a node adds to its index of pairs in one step: a few ms of work. */
 export const PAIR_STEP_ENTRIES = 1024;
+
+/** Bytes of entries that a node reads for its index of pairs in one step: a few ms of work. */
 export const PAIR_STEP_BYTES = 128 * KiB;
 
 /**
@@ -60,6 +73,8 @@ export const PAIR_WAIT_ENTRIES_MAX = 262_144;
  * checkpoint if that is more. So a start reads little of the log, and checkpoints are a small part of all writes.
  */
 export const CHECKPOINT_AFTER_BYTES = 4 * MiB;
+
+/** The entries between two checkpoints have at least this many times the bytes of a checkpoint. */
 export const CHECKPOINT_FACTOR = 3;
 
 /** Entries or pairs that a node writes to a checkpoint in one turn of the event loop. An append waits for several turns. */
@@ -69,8 +84,10 @@ export const CHECKPOINT_STEP_LENGTH = 256;
 export const PAIR_TURN_BYTES_MAX = 64 * KiB;
 
 /**
- * Bytes of the pairs that a node keeps in memory after a read, and the estimate for each beside its key and value. Some thousand
- * settings fit, which are read again and again, and may be in as many files.
+ * Bytes of the pairs that a node caches after reading them. Some thousand settings fit, which are read again
+ * and again, and may be in as many files.
  */
 export const CACHED_PAIR_BYTES_MAX = MiB;
+
+/** The estimated memory of a cached pair beside its key and value, bytes. */
 export const CACHED_PAIR_BYTES_OWN = 128;

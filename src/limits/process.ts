@@ -11,7 +11,10 @@ export const STOP_MS_MAX = 4500;
 /** The part of a clean stop, ms, in which running commands may still be answered. Then the node leaves its peers. */
 export const STOP_ANSWERS_MS_MAX = 1500;
 
-/** How long a start waits until another process has left a default port, ms. Leaving takes a few ms. */
+/**
+ * How long a start waits for another process to release a port that it uses only by default, ms. That takes a
+ * few ms.
+ */
 export const PORT_LEFT_MS_MAX = 1000;
 
 /**
@@ -20,7 +23,10 @@ export const PORT_LEFT_MS_MAX = 1000;
  */
 export const STATUS_POLL_MS = 250;
 
-/** A node that does not answer that for this time, ms, is shown as silent. Longer than a slow sync. */
+/**
+ * `npm start` shows a node as silent when it has not answered a status poll for this time, ms. Longer than a
+ * slow sync.
+ */
 export const STATUS_SILENT_MS = 1500;
 
 /**
@@ -36,8 +42,10 @@ export const CATCH_UP_SHOWN_ENTRIES = 10_000;
 export const NODE_START_MS_MAX = 60_000;
 
 /**
- * `startNode` waits for a timer for this time, ms, and for this many turns of the event loop. Fake timers that advance fire within
- * 20 ms. The turns are for a process that was blocked meanwhile.
+ * How long `startNode` waits for a timer to fire, to detect fake timers, ms. Fake timers that advance fire
+ * within 20 ms.
  */
 export const TIMERS_CHECK_MS = 250;
+
+/** Turns of the event loop that `startNode` also waits for a timer, in case the process was blocked during TIMERS_CHECK_MS. */
 export const TIMERS_CHECK_TURNS = 100;

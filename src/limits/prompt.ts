@@ -40,8 +40,10 @@ export const ANSWER_PIECE_LENGTH = 16 * KiB;
  */
 export const COMMANDS_TURN_MS = 5;
 
-/** Lines that the prompt remembers between runs, and the longest line that it remembers, in characters. */
+/** Lines that the prompt keeps in its saved history. */
 export const HISTORY_LINES_MAX = 1000;
+
+/** The longest line that the prompt keeps in its history, characters. */
 export const HISTORY_LINE_LENGTH_MAX = 4096;
 
 /** Recent keys that completion offers. */
@@ -73,7 +75,10 @@ export const SOCKET_IDLE_MS_MAX = 60_000;
 /** How long `npm run cli` waits for an answer, ms: longer than a node retries a push. */
 export const CLIENT_ANSWER_MS_MAX = 20_000;
 
-/** The same for a trim, also with --url. The leader may first copy PAIR_BYTES_MAX, which takes minutes on a busy cluster. */
+/**
+ * How long a shell command waits for the answer to a trim, ms, also with --url. The leader may first copy
+ * PAIR_BYTES_MAX, which takes minutes on a busy cluster.
+ */
 export const TRIM_ANSWER_MS_MAX = 600_000;
 
 /**
@@ -82,13 +87,19 @@ export const TRIM_ANSWER_MS_MAX = 600_000;
  */
 export const CLIENT_SILENT_MS = 1500;
 
-/** How long that check waits for an answer, ms. Both times together are below the promised 5 s. */
+/**
+ * The timeout of a shell command's check whether a silent node answers at all, ms. With CLIENT_SILENT_MS it
+ * is below the promised 5 s.
+ */
 export const CLIENT_PROBE_MS_MAX = 3000;
 
-/** The number of steps in which that check waits: see answersAnything. */
+/** The number of timer ticks into which CLIENT_PROBE_MS_MAX is divided: see answersAnything. */
 export const CLIENT_PROBE_STEPS = 12;
 
-/** On Windows, how long each end of a named pipe waits for the other's secret, ms: as long as that check waits. */
+/**
+ * On Windows, how long each end of a named pipe waits for the other's secret, ms: as long as a shell command
+ * probes a silent node.
+ */
 export const PIPE_SECRET_MS_MAX = CLIENT_PROBE_MS_MAX;
 
 /**
@@ -98,8 +109,8 @@ export const PIPE_SECRET_MS_MAX = CLIENT_PROBE_MS_MAX;
 export const REMOTE_PROBE_MS_MAX = 5000;
 
 /**
- * When a node is ready, the addresses before it in --url get this much more time, ms. So the same node answers each command,
- * and a machine that is off delays none by more.
+ * When a node is ready, the addresses before it in --url get this much more time to answer, ms. So the same
+ * node answers each command, and a machine that is off delays a command by at most this time.
  */
 export const REMOTE_ORDER_MS = 250;
 
@@ -112,7 +123,10 @@ export const REMOTE_LOOKUP_THREADS = 32;
  */
 export const REMOTE_RETRY_MS_MAX = 8000;
 
-/** The deadline of each request of such a command, ms: 20 s at a node that falls silent, and 10 s at the next one. */
+/**
+ * The deadline of each request of a command with --url, ms: 20 s at a node that falls silent, and 10 s at the
+ * next one.
+ */
 export const REMOTE_DEADLINE_MS = 35_000;
 
 /** After Ctrl-C, `kv delete --prefix` waits this long for the deletes that it has sent, ms. A working cluster answers them sooner. */

@@ -10,8 +10,8 @@ import { KiB, MiB } from './bytes';
 export const FORWARD_BYTES_MAX = 256 * KiB;
 
 /**
- * Pushes in one message from a follower to the leader, and answers in one message back. These messages must be made
- * and read in a short step too.
+ * Pushes in one message from a follower to the leader, and answers in one message back. These messages must
+ * be made and read in a short step.
  */
 export const FORWARD_PUSHES_MAX = 512;
 
@@ -27,7 +27,7 @@ export const PUSH_RETRY_MS = 1_000;
 /** Time between two checks of the pushes' deadlines, ms. Shorter deadlines are rounded up to this. */
 export const PUSH_CHECK_MS = 50;
 
-/** Pushes that one such check may end or send again. The others follow at the next tick. */
+/** Pushes that one check of deadlines may time out or send again. The others follow at the next tick. */
 export const PUSH_CHECK_STEP = 1024;
 
 /**
@@ -44,23 +44,26 @@ export const PUSHES_WAITING_BYTES_MAX = 256 * MiB;
 export const PUSH_BYTES_OWN = KiB;
 
 /**
- * Pushes in flight from a node to its leader's log, and from a follower also their bytes. Other pushes wait on the
- * node where they were made. This is enough for full speed. The leader must hold these pushes, and they must stay
- * below the limits of a link.
+ * Pushes in flight from a node to its leader's log. Other pushes wait on the node where they were made. This
+ * is enough for full speed. The leader must hold these pushes, and they must stay below the limits of a link.
  */
 export const FORWARDS_IN_FLIGHT_MAX = 8192;
+
+/** Bytes of the pushes in flight from a follower to its leader. They must stay below the limits of a link. */
 export const FORWARD_BYTES_IN_FLIGHT_MAX = 8 * MiB;
 
 /**
- * Forwarded pushes of one follower that wait at the leader, and their bytes. Twice the number in flight, since the
- * follower sends overdue pushes again. Further pushes are dropped, and the follower retries them.
+ * Forwarded pushes of one follower that wait at the leader. Twice the number in flight, since the follower
+ * sends overdue pushes again. Further pushes are dropped, and the follower retries them.
  */
 export const FORWARDS_WAITING_MAX = 2 * FORWARDS_IN_FLIGHT_MAX;
+
+/** Bytes of one follower's pushes that wait at the leader: twice those in flight, because of retries. */
 export const FORWARD_BYTES_WAITING_MAX = 2 * FORWARD_BYTES_IN_FLIGHT_MAX;
 
 /**
- * A node remembers at least this many pushes that ended without an answer to each try, and at most twice as many. That is all
- * pushes in flight at four changes of the leader, in a few MB.
+ * A node remembers at least this many pushes that ended while an attempt was unanswered, and at most twice as
+ * many. That covers all pushes in flight at four changes of the leader, in a few MB.
  */
 export const UNANSWERED_PUSHES_MAX = 4 * FORWARDS_IN_FLIGHT_MAX;
 
@@ -71,8 +74,8 @@ export const IF_PRESENT_TRIES_MAX = 32;
 export const ANSWER_STEP_ENTRIES = 512;
 
 /**
- * Keys whose last logs a leader watches for conditional pushes. That is many times the number of keys in flight at
- * one place. The keys of further pushes are searched when it is their turn.
+ * Keys whose last logs a leader watches for conditional pushes. That is many times the number of keys that
+ * one source has in flight. The keys of further pushes are searched when it is their turn.
  */
 export const WATCHED_KEYS_MAX = 1024;
 
@@ -88,41 +91,65 @@ export const PUSHES_AFTER_CONFLICT = 16;
 /** Keys whose logs a node searches for old pushes at the same time, as for pages of reads by key. Others wait for their turn. */
 export const PUSH_SEARCHES_MAX = 8;
 
-/** Such a search goes forwards in ranges. This many of them are as long as the window of remembered pushes. */
+/**
+ * A search for an old push goes through the log forwards, in ranges. Its first range has
+ * REMEMBERED_PUSHES_MAX entries divided by this number.
+ */
 export const SEARCH_RANGES_A_WINDOW = 8;
 
-/** Where a key has no logs, a range grows up to this factor. It then spans several files, and each takes one step. */
+/**
+ * While a search for an old push finds no logs of its key, its range grows up to this factor. A range then
+ * spans several files, and each file takes one step.
+ */
 export const SEARCH_RANGE_GROWTH_MAX = 64;
 
-/** Pushes that ended during their search, and whose repeats continue it. With the longest keys they take 8 MB. */
+/**
+ * Unfinished searches for old pushes that a node remembers, so that a retry of the push continues its search.
+ * With the longest keys they take 8 MB.
+ */
 export const UNFINISHED_SEARCHES_MAX = FORWARDS_IN_FLIGHT_MAX;
 
 /**
- * A node builds an index of ids once it has searched for more pushes with one `since` than this share of the remembered ones:
- * 64. Single late repeats so cost no memory.
+ * A node builds an index of push ids once its searches for pushes with the same `since` exceed this share of
+ * REMEMBERED_PUSHES_MAX, which is 64 searches. So single late retries cost no memory.
  */
 export const INDEX_AFTER_SHARE = 1 / 2048;
 
-/** Values of `since` whose pushes are counted for that. With more of them, the counts begin again. */
+/**
+ * Distinct values of `since` for which a node counts searches, to decide whether to build an index of push
+ * ids. With more values, the counts begin again.
+ */
 export const OLD_SINCES_MAX = 1024;
 
 /**
- * A part of that index covers this many windows of remembered pushes: 786,432 entries in 4 MiB. All parts cover 12 million
- * entries in 64 MiB, which a node with 512 MiB can spare. Later entries are searched by key.
+ * One part of the index of push ids covers this many times REMEMBERED_PUSHES_MAX entries: 786,432 entries in
+ * 4 MiB.
  */
 export const INDEX_PART_WINDOWS = 6;
+
+/** Parts of the index of push ids. They cover 12 million entries in 64 MiB, which a node with 512 MiB can spare. Later entries are searched by key. */
 export const INDEX_PARTS_MAX = 16;
 
-/** A part is freed when it was not used for once to twice this time, ms. A client that tries other nodes is back by then. */
+/**
+ * A part of the index of push ids is freed when it was unused for one to two times this period, ms. A client
+ * that tries other nodes is back by then.
+ */
 export const INDEX_IDLE_MS = 60_000;
 
 /**
- * The work for that index in one turn of the event loop, a few ms: entries that it reads or pushes that it looks up, bytes of
- * these entries, and steps that read a found one. It reads faster than a leader appends.
+ * Entries that the index of push ids reads, or pushes that it looks up, in one turn of the event loop: a few
+ * ms of work. It reads faster than a leader appends.
  */
 export const INDEX_TURN_ENTRIES = 1024;
+
+/** Bytes of entries that are read to build the index of push ids in one turn of the event loop. */
 export const INDEX_TURN_BYTES = MiB;
+
+/** Steps that look-ups in the index of push ids may spend on reading found entries, in one turn of the event loop. */
 export const INDEX_TURN_STEPS = 128;
 
-/** Conditions that a leader checks in one flush. One may take 20 µs, and refused transactions fill no flush. */
+/**
+ * Conditions that a leader checks in one flush. Each may take 20 µs. Refused transactions make no entries, so
+ * FLUSH_ENTRIES_MAX does not bound this work.
+ */
 export const FLUSH_CONDITIONS_MAX = 2 * TRANSACTION_CONDITIONS_MAX;

@@ -3,10 +3,13 @@
 import { KiB } from './bytes';
 import { VALUE_BYTES_MAX } from './log';
 
-/** How long a read that missed waits for the leader's confirmation, ms. */
+/** How long a read that found nothing locally waits for the leader's confirmation, ms. */
 export const READ_DEADLINE_MS = 10_000;
 
-/** If a confirmation does not come within this time, ms, it is requested again. A late answer still counts. */
+/**
+ * If the leader's confirmation of a read does not come within this time, ms, it is requested again. A late
+ * answer still counts.
+ */
 export const READ_CONFIRM_RETRY_MS = 300;
 
 /**
@@ -21,35 +24,52 @@ export const OWN_LOG_MS_MAX = 1_000;
  */
 export const READS_WAITING_MAX = 16_384;
 
-/** Bytes of keys and values in such an answer; at least one log. This is no more than the largest `get_log`. */
+/**
+ * Bytes of keys and values in one page of logs or pairs. A page has at least one of them. This is no more
+ * than the largest `get_log`.
+ */
 export const LIST_BYTES_MAX = VALUE_BYTES_MAX;
 
 /** Logs that `list` and `tail` return by default. */
 export const LIST_ENTRIES_DEFAULT = 10;
 
 /**
- * One page for a program that follows the log, bytes of entries and their number. A program that reads no further keeps no more
- * in memory, and there may be thousands of them.
+ * Bytes of entries in one page for a live reader. A stalled reader keeps only one page in memory, and there
+ * may be thousands of readers.
  */
 export const FOLLOW_PAGE_BYTES_MAX = 8 * KiB;
+
+/** Entries in one page for a live reader. This bounds the memory of a stalled reader. */
 export const FOLLOW_PAGE_ENTRIES_MAX = 512;
 
-/** Bytes and pages that all such programs together get in one turn of the event loop: a step of a few ms at most. */
+/** Bytes that all live readers together get in one turn of the event loop: a few ms of work at most. */
 export const FOLLOW_TURN_BYTES_MAX = 256 * KiB;
+
+/** Pages that all live readers together get in one turn of the event loop: a few ms of work at most. */
 export const FOLLOW_TURN_PAGES_MAX = 64;
 
 /**
- * The last pages that are kept for other readers at the same position, and their bytes; at least one page. Live readers are at
- * a few positions only. More pages would live long enough to fill V8's old generation.
+ * Recent pages that are cached for other live readers at the same position. Live readers are at a few
+ * positions only. More pages would live long enough to fill V8's old generation.
  */
 export const FOLLOW_SHARED_PAGES_MAX = 16;
+
+/** Bytes of the pages that are cached for live readers. At least one page is kept. */
 export const FOLLOW_SHARED_BYTES_MAX = 128 * KiB;
 
-/** Logs that one step looks up among the keys and prefixes of readers, and their bytes: about a ms of work, also from the disk. */
+/**
+ * Logs that one step matches against the keys and prefixes of live readers: about a ms of work, even from
+ * disk.
+ */
 export const LOOKUP_STEP_ENTRIES_MAX = 4096;
+
+/** Bytes of the logs that one step matches against the keys and prefixes of live readers. */
 export const LOOKUP_STEP_BYTES_MAX = 1024 * KiB;
 
-/** Each time this many logs were looked up, one waiting reader gets its position. Sending it takes as long as a few batched puts. */
+/**
+ * Each time this many logs were matched against the filters of live readers, one waiting reader is sent its
+ * new position. Sending it takes as long as a few batched puts.
+ */
 export const LOOKUPS_A_POSITION = 100;
 
 /**
@@ -59,20 +79,24 @@ export const LOOKUPS_A_POSITION = 100;
 export const MATCHED_RANGES_MAX = 32;
 
 /**
- * Steps that a search for a key makes in one turn of the event loop, so that heartbeats are sent in between. A step
- * looks into one part of the log and takes some 20 µs. Reading a long log counts as one step for each KEY_STEP_BYTES.
+ * Steps that a search for a key makes in one turn of the event loop, so that heartbeats are sent in between.
+ * A step searches one part of the log and takes some 20 µs.
  */
 export const KEY_STEPS_A_TURN = 16;
+
+/** In a search for a key, reading this many bytes counts as one step. So a long log counts as several. */
 export const KEY_STEP_BYTES = 16 * KiB;
 
-/** Entries that such a step reads in a store without an index by key. */
+/** Entries that one step of a search for a key reads in a store without an index by key. */
 export const KEY_STEP_ENTRIES = 16;
 
 /**
- * Entries that a page with a `keyPrefix` scans in one turn of the event loop, and their bytes: a tenth of a ms of work.
- * An add takes several turns, and waits for a step in each.
+ * Entries that a page with a `keyPrefix` scans in one turn of the event loop: a tenth of a ms of work. A
+ * concurrent write takes several turns, and the scan delays each.
  */
 export const SCAN_TURN_ENTRIES_MAX = 48;
+
+/** Bytes of entries that a page with a `keyPrefix` scans in one turn of the event loop. */
 export const SCAN_TURN_BYTES_MAX = 16 * KiB;
 
 /**
@@ -93,10 +117,12 @@ export const KEY_PAGES_MAX = 8;
 export const READERS_MAX = 10_000;
 
 /**
- * One page for a backup, bytes of entries and their number. It is made between two heartbeats, so that a backup
- * disturbs nobody.
+ * Bytes of entries in one page for a backup. A page is made between two heartbeats, so that a backup disturbs
+ * nobody.
  */
 export const BACKUP_PAGE_BYTES_MAX = 256 * KiB;
+
+/** Entries in one page for a backup: few enough to read between two heartbeats. */
 export const BACKUP_PAGE_ENTRIES_MAX = 4096;
 
 /** How long `info` uses the report of a member, ms. Members report again every few election timeouts. */

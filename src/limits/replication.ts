@@ -21,10 +21,12 @@ export const APPEND_BYTES_IN_FLIGHT_MAX = 4 * MiB;
 export const LATE_SEND_MS = 50;
 
 /**
- * Entries, and their bytes, that the leader may hold back from such a follower. This is more than a fast cluster makes
- * in a tick, and less than the leader keeps in memory.
+ * Entries that the leader may hold back from a follower that no commit and no user needs. This is more than a
+ * fast cluster makes in a tick, and less than the leader keeps in memory.
  */
 export const LATE_ENTRIES_MAX = 1000;
+
+/** Bytes of entries that the leader may hold back from a follower that no commit and no user needs. */
 export const LATE_BYTES_MAX = MiB;
 
 /**
@@ -34,8 +36,8 @@ export const LATE_BYTES_MAX = MiB;
 export const BUSY_TICK_ENTRIES = 64;
 
 /**
- * At each tick, a busy leader sends such a follower one append at least. It sends more if these are fewer entries than were
- * made since the last tick, times this factor. So the follower catches up, however many entries are added.
+ * At each tick, a busy leader sends a lagging follower this many times the entries that it made since the
+ * last tick, and at least one append. So the follower catches up, however many entries are added.
  */
 export const CATCH_UP_FACTOR = 1.5;
 
@@ -56,8 +58,9 @@ export const ANSWER_HEARTBEATS = 4;
 export const NO_ROOM_PAUSE_MS = 1000;
 
 /**
- * A follower reports a change of its disk's space by itself only after this time without an answer, ms. If the report crosses an
- * append to a disk without room, the leader takes it for a refusal, and pauses.
+ * A follower reports a change of its disk's space unprompted only when it has sent the leader no response for
+ * this time, ms. If the report of a full disk crosses an append in flight, the leader mistakes it for a
+ * refusal, and pauses.
  */
 export const SPACE_REPORT_MS = 200;
 
@@ -73,11 +76,10 @@ export const PROCESS_MET_MS_MIN = 500;
  */
 export const DIVERGENCE_PROBE_MS = 1_000;
 
-/**
- * A follower with live readers reports them this often, ms, and a report counts for the second time. One may be lost, and a
- * follower whose readers have left soon costs no more than others.
- */
+/** How often a follower with live readers reports them to the leader, ms. */
 export const READERS_REPORT_MS = 400;
+
+/** How long a follower's report of live readers is valid, ms. One report may be lost, and a follower whose readers have left soon costs no more than others. */
 export const READERS_REPORT_VALID_MS = 1_000;
 
 /** A new key or prefix of readers is reported this long after the last report, ms. With 10,000 of them, a report has 40 KB. */
@@ -86,14 +88,23 @@ export const NEW_FILTERS_REPORT_MS = 50;
 /** A flush waits for a group of at most this many pushes. More gain nothing: while one part is synced, the other is sent. */
 export const GROUP_PUSHES_MAX = 16;
 
-/** It waits as long after a commit as this many flushes take. A user that comes later would gain less than the others lose. */
+/**
+ * After a commit, a group commit waits for more pushes as long as this many flushes take. A user that comes
+ * later would gain less than the others lose.
+ */
 export const GROUP_WAIT_FLUSHES = 3;
 
-/** The longest such wait, ms. A user in the same data centre is back sooner. */
+/** The longest wait of a group commit for more pushes, ms. A user in the same data centre is back sooner. */
 export const GROUP_WAIT_MS_MAX = 3;
 
-/** Flushes without a wait, after many waits in vain. So these stay out of the 99th percentile. */
+/**
+ * The longest back-off of the group commit, in flushes that do not wait. It is reached after many waits have
+ * timed out, and keeps those waits out of the 99th percentile.
+ */
 export const GROUP_REST_FLUSHES_MAX = 512;
 
-/** That number doubles with a wait in vain, and shrinks by this factor with a good one. Waits go on while 7 of 8 are good. */
+/**
+ * The back-off of the group commit shrinks by this factor after a successful wait, and doubles after a
+ * timeout. So waits go on while 7 of 8 succeed.
+ */
 export const GROUP_REST_SHRINK = 0.9;

@@ -8,7 +8,10 @@ export const IMPORT_LINE_BYTES_MAX = 8 * MiB;
 /** Bytes that a log's line in a request has beside its key and value: field names, a nonce and a since, rounded up. */
 export const IMPORT_REQUEST_BYTES_OWN = 128;
 
-/** The first bytes of the input, from which an error names its format. They hold the first lines of most files. */
+/**
+ * How many of its input's first bytes an import keeps, so that an error can name the input's format. They
+ * hold the first lines of most files.
+ */
 export const IMPORT_HEAD_BYTES = 4 * KiB;
 
 /**
@@ -18,22 +21,29 @@ export const IMPORT_HEAD_BYTES = 4 * KiB;
 export const IMPORT_BLOCK_BYTES = 256 * KiB;
 
 /**
- * An import saves its progress after this many logs, or characters of keys and values; at least one log. A save takes a few ms,
- * and these logs some hundred. They are the only ones that a node must search for when the import continues.
+ * An import saves its progress after this many logs. A save takes a few ms, and importing these logs some
+ * hundred ms. When an import continues, a node must search only for the logs since the last save.
  */
 export const IMPORT_PART_LOGS_MAX = 16_384;
+
+/** An import saves its progress after this many characters of keys and values, with at least one log between two saves. */
 export const IMPORT_PART_LENGTH_MAX = 2 * MiB;
 
 /** Logs that a continued import sends at a time while they may be stored already. Few enough to arrive together and share a search. */
 export const IMPORT_REPEAT_LOGS_MAX = 512;
 
-/** How long those are retried, ms. A node may have to read every later log of their keys, a million in some seconds. */
+/**
+ * How long a continued import retries the logs that may be stored already, ms. A node may have to read every
+ * later log of their keys, and a million take some seconds.
+ */
 export const IMPORT_REPEAT_DEADLINE_MS = 1_800_000;
 
 /** How long the first request of an import or export is retried, ms: enough for an election, and soon reported at a terminal. */
 export const TRANSFER_FIRST_DEADLINE_MS = 10_000;
 
-/** How long each later request is retried, ms: enough for a restart of all nodes. */
+/**
+ * How long an import or export retries each request after its first, ms: enough for a restart of all nodes.
+ */
 export const TRANSFER_DEADLINE_MS = 60_000;
 
 /** The heap is collected when it has grown by this percentage of its live data. V8 would wait for up to 300. */
@@ -42,11 +52,17 @@ export const TRANSFER_HEAP_GROWTH_PERCENT = 100;
 /** V8's young generation grows no further once it has this many bytes. With 2 MiB an import needs 40 % more CPU. */
 export const TRANSFER_YOUNG_BYTES = 12 * MiB;
 
-/** Its size is checked this often, ms. It takes longer to fill and double. */
+/**
+ * How often an import or export checks the size of V8's young generation, ms. The generation takes longer to
+ * fill and double.
+ */
 export const TRANSFER_HEAP_CHECK_MS = 10;
 
 /** Bytes of pairs that `export --pairs` keeps in memory before it needs a temporary file. The settings of most clusters fit. */
 export const EXPORT_MEMORY_BYTES_MAX = 8 * MiB;
 
-/** How often it reads all pairs while trims remove the logs between two pages. Only frequent trims of the newest logs do that. */
+/**
+ * How many times `export --pairs` tries to read all pairs, if trims remove the logs between two pages. Only
+ * frequent trims of the newest logs do that.
+ */
 export const EXPORT_PAIRS_TRIES_MAX = 10;

@@ -14,17 +14,22 @@ export const CLOCK_APART_MS = 600_000;
  */
 export const CLOCK_JUMP_REST_MS = 3_600_000;
 
-/** How many such pauses a node recognises when they are reported again. Each member reports only one at a time. */
+/**
+ * How many pauses after clock jumps (CLOCK_JUMP_REST_MS) a node remembers, to recognise one that is reported
+ * again. Each member reports only one at a time.
+ */
 export const CLOCK_PAUSES_KNOWN_MAX = 64;
 
-/** Pauses that end within this time, ms, are of one jump, which several members saw. The clocks are read once for them. */
+/**
+ * Pauses of trimming whose ends are at most this far apart, ms, come from one clock jump that several members
+ * saw. The clocks are read only once for them.
+ */
 export const CLOCK_SAME_JUMP_MS = 1000;
 
-/**
- * How often a leader checks whether its log has more than the settings retain, ms, and how many files of its store it
- * reads at each poll.
- */
+/** How often a leader checks whether its log has more than the settings retain, ms. */
 export const RETAIN_POLL_MS = 60_000;
+
+/** The most files of its store that a leader examines in one check of `settings.retain`. */
 export const RETAIN_PARTS_A_POLL = 64;
 
 /** For each uncommitted byte, disks must have this many to spare: one in the journal, one in a segment, and one as a margin. */
@@ -36,7 +41,10 @@ export const SPARE_PER_UNCOMMITTED = 3;
  */
 export const AMPLE_SPACE_BYTES = 256 * MiB;
 
-/** Trims that may wait for a node's leader. A person or a supervisor asks for one now and then. */
+/**
+ * Trim requests that may wait for the leader on one node. A person or a supervisor sends one only now and
+ * then.
+ */
 export const TRIMS_WAITING_MAX = 16;
 
 /**
@@ -46,8 +54,8 @@ export const TRIMS_WAITING_MAX = 16;
 export const RETAIN_FULL_POLL_MS = 1000;
 
 /**
- * The same while the leader's store takes almost all that the settings allow, ms: often enough that it does not fill
- * up at 100 MiB a second.
+ * How often a leader checks for a trim while its store is near the limit in its settings, ms: often enough
+ * that the store does not fill up at 100 MiB a second.
  */
 export const RETAIN_EXCESS_POLL_MS = 100;
 
