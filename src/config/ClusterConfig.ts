@@ -24,12 +24,17 @@ export interface NodeConfig {
   readonly listenAddress?: string;
   /** The whole cluster, this node included, in the same order on every node. */
   readonly members: readonly Member[];
-  /** null or left out: the members founded the cluster, and a member’s number is its position in `members`. */
+  /**
+   * The founders and the members' numbers, once the members have changed. If null or left out, `members`
+   * founded the cluster, and a member's number is its position there.
+   */
   readonly changed?: ChangedCluster | null;
   readonly keys: NodeKeys;
   /** This node's own directory: `node-INDEX` in DATA_DIR. */
   readonly dataDirectory: string;
-  /** undefined: LOG_LEVEL is not set. The default is then warn in a terminal and info elsewhere. */
+  /**
+   * The logger's level, from LOG_LEVEL. If undefined, the default is warn in a terminal and info elsewhere.
+   */
   readonly logLevel: LogLevel | undefined;
   /** Whether a member has a demo key, whose secret is public. If so, the node must warn about it. */
   readonly demo: boolean;

@@ -1,13 +1,16 @@
 /** Where a node serves HTTP, and who may use it. */
 export interface HttpSettings {
   readonly port: number;
-  /** true: no user chose the port. Then the node gives the port up to a process whose user did choose it. */
+  /**
+   * Whether the port is a default that no user chose. Then the node gives the port up to a process whose user
+   * did choose it.
+   */
   readonly isDefaultPort?: boolean;
   /** Address or name to listen on; 127.0.0.1 by default. */
   readonly host?: string;
   /**
-   * Paths of the key and the certificate, PEM. The certificate file also has the certificates that lead to its
-   * issuer. Without them there is no TLS.
+   * Paths of the key and the certificate, PEM. The certificate file also has the certificates that lead to
+   * its issuer. If null or left out, there is no TLS.
    */
   readonly tls?: { readonly cert: string; readonly key: string } | null;
   /**

@@ -21,23 +21,28 @@ import { parseJson, readTextFile } from './input/textFile';
 
 /** The cluster's timing, ms. It is the same on every node. */
 export interface ClusterSettings {
-  /** Time between two heartbeats of a leader. */
+  /** Time between two heartbeats of a leader, ms. */
   readonly heartbeat: number;
-  /** A follower that hears nothing from the leader for this time starts an election. */
+  /** A follower that hears nothing from the leader for this time, ms, starts an election. */
   readonly electionTimeout: number;
 }
 
 /** The content of a cluster.json. */
 export interface ClusterFile {
   readonly members: readonly Member[];
-  /** null: the members founded the cluster. */
+  /**
+   * The founders and the members' numbers, once the members have changed; null if `members` founded the
+   * cluster.
+   */
   readonly changed: ChangedCluster | null;
   readonly settings: ClusterSettings;
-  /** null: the file has no `settings.http`. */
+  /** The file's `settings.http`; null if it has none. */
   readonly http: HttpFileSettings | null;
-  /** null: the file has no `settings.retain`, so every log is kept. */
+  /** The file's `settings.retain`; null if it has none, so that every log is kept. */
   readonly retain: Retain | null;
-  /** The path as written in the file. null: the file has no `settings.archive`, so trimmed files are removed. */
+  /**
+   * The path in `settings.archive`, as written; null if the file has none, so that trimmed files are removed.
+   */
   readonly archive: string | null;
   /** How much of its disk each node's store may use for logs, bytes; null: all that is free. */
   readonly storeBytesMax: number | null;
@@ -118,7 +123,10 @@ const electionTimeoutSchema = wholeMilliseconds(
   ELECTION_TIMEOUT_MS_MAX,
 );
 
-/** The smallest allowed `bytes` and `storeBytesMax`: the growing file, the one before it, and the same again. */
+/**
+ * The smallest allowed `retain.bytes` and `storeBytesMax`: four segments, which is twice the growing one and
+ * the one before it.
+ */
 const RETAIN_BYTES_MIN = 64 * 1024 * 1024;
 
 /** `settings.retain` of a cluster.json. */
@@ -285,7 +293,10 @@ function orderFaults(numbers: readonly (number | null)[]): Fault[] {
   });
 }
 
-/** Two nodes with one address cannot both listen. Two nodes with one key are one voter that votes twice. */
+/**
+ * The faults of members that share an address or a key. Two nodes with one address cannot both listen. Two
+ * nodes with one key are one voter that votes twice.
+ */
 function duplicateFaults(members: ReadableMembers): Fault[] {
   return members.flatMap(({ address, publicKey }, at) => {
     const before = members.slice(0, at);
@@ -309,8 +320,8 @@ function differ(field: string, other: number): string {
 }
 
 /**
- * Everybody knows the secret of a demo key and can pose as that member. So other machines must not reach any address
- * of the cluster.
+ * The faults of addresses that other machines can reach, if any member has a demo key. Everybody knows the
+ * secret of a demo key and can pose as that member.
  */
 function demoKeyFaults(members: ReadableMembers): Fault[] {
   const demo = members.findIndex(({ publicKey }) => publicKey !== null && isDemoKey(publicKey));

@@ -10,16 +10,17 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 /** A node's environment variables, with defaults for most that are not set. */
 export interface Environment {
   readonly index: number;
-  /** undefined: not set. */
+  /** START_PORT; undefined if it is not set. */
   readonly startPort: number | undefined;
   readonly dataDirectory: string;
   readonly logLevel: LogLevel | undefined;
   readonly clusterFile: string | undefined;
   readonly keyFile: string | undefined;
-  /** MOKKA_LISTEN_ADDRESS and LISTEN_ADDRESS. Not checked yet: what is allowed depends on the members. */
+  /** MOKKA_LISTEN_ADDRESS. It is not checked yet, because the allowed values depend on the members. */
   readonly listenAddress: string | undefined;
+  /** LISTEN_ADDRESS, the earlier name of MOKKA_LISTEN_ADDRESS. It is not checked yet. */
   readonly earlierListenAddress: string | undefined;
-  /** undefined: not set. */
+  /** HTTP_PORT; undefined if it is not set. */
   readonly httpPort: number | 'off' | undefined;
 }
 

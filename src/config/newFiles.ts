@@ -46,7 +46,7 @@ export function writeNewFiles(directory: string, files: readonly NewFile[]): voi
   }
 }
 
-/** True also for a symbolic link whose target is missing. */
+/** Whether anything exists at a path, even a symbolic link whose target is missing. */
 function isPresent(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }

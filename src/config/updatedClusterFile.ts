@@ -43,9 +43,9 @@ export function updatedClusterFile(
 
 /** The fields that a new cluster.json copies from the present one. */
 interface Kept {
-  /** As they are written there, without defaults; undefined: the file has none. */
+  /** The `settings` as written in the present file, without defaults; undefined if it has none. */
   readonly settings?: unknown;
-  /** By the member's public key. */
+  /** The members' own HTTP ports, by public key. */
   readonly httpPorts: ReadonlyMap<string, number>;
 }
 

@@ -19,8 +19,9 @@ const SAMPLE_S = EVENT_LOOP_SAMPLE_MS / 1000;
 export class EventLoopDelay {
   private readonly monitor: IntervalHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });
   private windowSince = performance.now();
-  /** Sum and count of earlier windows. */
+  /** The sum of all delays in earlier windows, s. */
   private pastSum = 0;
+  /** The number of samples in earlier windows. */
   private pastCount = 0;
 
   constructor() {
@@ -59,7 +60,10 @@ export class EventLoopDelay {
   }
 }
 
-/** Node measures the time between two timer ticks, ns. The delay is the excess over the configured interval. */
+/**
+ * Converts the time between two timer ticks, which Node measures in ns, to a delay in s: the excess over the
+ * configured interval.
+ */
 function delayOf(ns: number): number {
   return Math.max(0, ns / NS_PER_S - SAMPLE_S);
 }

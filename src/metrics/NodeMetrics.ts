@@ -12,7 +12,11 @@ import { type Labelled, SnapshotMetrics } from './SnapshotMetrics';
 
 /** A node whose metrics can be read, such as a TCPMokka. */
 export interface MeasuredNode {
-  /** @throws RequestError NODE_UNREACHABLE when it has stopped */
+  /**
+   * Returns the node's current state and counters.
+   *
+   * @throws RequestError NODE_UNREACHABLE when the node has stopped
+   */
   vitals(): NodeVitals;
 }
 
@@ -56,7 +60,10 @@ const MS_PER_S = 1000;
 
 /** The disk space that a store uses, and the free space, bytes; null for a store without a directory. */
 interface DiskUse {
-  /** Also null while the process has no free file descriptor. The other metrics are needed most then. */
+  /**
+   * The size of the store's files. null without a directory, and while the process has no free file
+   * descriptor. The scrape must not fail then, because the other metrics are needed most.
+   */
   readonly storeBytes: number | null;
   readonly freeBytes: number | null;
 }

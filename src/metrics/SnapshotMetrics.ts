@@ -44,7 +44,10 @@ export class SnapshotMetrics<Snapshot> {
     this.registry.clear();
   }
 
-  /** `read` returns null for an unknown value. Then the text has no line for the metric. */
+  /**
+   * Adds a gauge without labels. `read` returns null for an unknown value. Then the text has no line for the
+   * metric.
+   */
   gauge(named: Named, read: (snapshot: Snapshot) => number | boolean | null): void {
     this.gauges({ ...named, labelNames: [] }, (snapshot) => {
       const value = read(snapshot);

@@ -66,7 +66,10 @@ export class NamedPipes implements SocketKind {
     socket.destroy();
   }
 
-  /** A crash of the machine may have left the file empty. */
+  /**
+   * Whether a file can be one that `listen` wrote. An empty one counts too, because a crash of the machine
+   * may have left it so.
+   */
   isSocket(stats: Stats): boolean {
     return stats.isFile() && (stats.size === FILE_BYTES || stats.size === 0);
   }

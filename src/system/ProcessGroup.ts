@@ -39,7 +39,10 @@ export class ProcessGroup {
     return pid !== undefined && (IS_WINDOWS ? (exitCode ?? signalCode) === null : isRunning(-pid));
   }
 
-  /** On Windows, SIGTERM kills as SIGKILL does. Other signals do nothing there, since the console sends them to the command itself. */
+  /**
+   * Sends a signal to all processes of the group. On Windows, SIGTERM kills as SIGKILL does. Other signals do
+   * nothing there, since the console sends them to the command itself.
+   */
   send(signal: NodeJS.Signals): void {
     const { pid } = this.command;
     if (pid === undefined || !this.isRunning) return;
@@ -68,7 +71,10 @@ export class ProcessGroup {
   }
 }
 
-/** It has a group of its own, so no signal for this process reaches it. Without /bin/sh there is no guard. */
+/**
+ * Starts the guard: a shell that kills the command's group if this process dies. The guard has a group of its
+ * own, so no signal for this process reaches it. Without /bin/sh there is no guard.
+ */
 function startGuard(): ChildProcess {
   const guard = spawn('/bin/sh', ['-c', GUARD_SCRIPT], {
     stdio: ['pipe', 'ignore', 'ignore'],

@@ -9,7 +9,12 @@ export interface SocketKind {
   /** Makes the file, and lets the server listen. `serve` gets the connection of each client that is admitted. */
   listen(server: Server, directory: string, name: string, serve: (client: Socket) => void): Promise<void>;
 
-  /** @throws the system's error. Its code is ETIMEDOUT when the server is there, and does not admit in time. */
+  /**
+   * Connects to the server of a socket file.
+   *
+   * @throws the system's error. Its code is ETIMEDOUT when the server exists, but does not admit the client
+   * in time.
+   */
   connect(directory: string, name: string): Promise<Socket>;
 
   /**

@@ -2,13 +2,19 @@ import { closeSync, fsync, fsyncSync, openSync, type Stats } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { IS_WINDOWS } from './platform';
 
-/** Windows has no documented way to sync a directory. NTFS writes names to its own journal. */
+/**
+ * Whether directories can be synced. Windows has no documented way to do so. NTFS writes names to its own
+ * journal.
+ */
 const SYNCS_DIRECTORIES = !IS_WINDOWS;
 
-/** Windows syncs only a file that is open for writing. */
+/** The flags with which a file is opened for a sync. Windows syncs only a file that is open for writing. */
 const FLAGS_TO_SYNC = IS_WINDOWS ? 'r+' : 'r';
 
-/** Windows has access lists. There the owner and the mode that Node.js reports for a file mean nothing. */
+/**
+ * Whether the owner and the mode that Node.js reports for a file mean anything. Windows has access lists
+ * instead.
+ */
 export const HAS_FILE_MODES = !IS_WINDOWS;
 
 /** The bits of a mode that give access to users other than the owner. */
@@ -30,13 +36,13 @@ export function syncDirectory(path: string): void {
   }
 }
 
-/** As {@link syncDirectory}, in the background, for a directory that is open. */
+/** Writes an open directory's names to disk, in the background. */
 export function syncOpenDirectory(descriptor: number, done: (error: Error | null) => void): void {
   if (SYNCS_DIRECTORIES) fsync(descriptor, done);
   else setImmediate(done, null);
 }
 
-/** As {@link syncDirectory}, in the background. */
+/** Writes a directory's names to disk, in the background. */
 export async function syncDirectoryLater(path: string): Promise<void> {
   if (SYNCS_DIRECTORIES) await syncFileLater(path);
 }

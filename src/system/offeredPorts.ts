@@ -16,7 +16,10 @@ import { isPrivate } from './files';
 import { errorOf } from './systemErrors';
 import { unshared } from './unshared';
 
-/** A process that can enter the folder can claim ports. So only the owner may enter. */
+/**
+ * The mode of the folder with the sockets of offered ports. Only its owner may enter, because any process
+ * that enters can claim ports.
+ */
 const FOLDER_MODE = 0o700;
 
 /**
@@ -30,7 +33,7 @@ export async function offerPort(port: number, leave: () => Promise<void>): Promi
   let leaving: Promise<void> | null = null;
   const server = createServer((socket) => {
     socket.on('error', () => undefined).resume();
-    // If it fails, the port stays taken, and the other process reports that.
+    // If `leave` fails, the port stays taken, and the other process reports that.
     leaving ??= leave()
       .catch(() => undefined)
       .finally(end);
@@ -82,7 +85,7 @@ async function endOffer(path: string): Promise<boolean> {
   }
 }
 
-/** A process that is killed by SIGKILL leaves its sockets. */
+/** Removes the sockets of dead processes. A process that is killed by SIGKILL leaves them behind. */
 function removeOffersOfTheDead(folder: string): void {
   for (const name of readdirSync(folder)) {
     const [, pid] = name.split('-');
@@ -94,7 +97,10 @@ function removeOffersOfTheDead(folder: string): void {
   }
 }
 
-/** The folder, which is made if it is missing. Null if it cannot be made, or if other users can enter it. */
+/**
+ * This user's folder for the sockets of offered ports, which is made if it is missing. Null if it cannot be
+ * made, or if other users can enter it.
+ */
 function sharedFolder(): string | null {
   const user = process.geteuid?.();
   // Windows has no Unix sockets, and no numbers for users.

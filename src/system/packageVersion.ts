@@ -8,7 +8,10 @@ interface Manifest {
   readonly version: string;
 }
 
-/** It is read once. Later the file may be that of an upgrade, or the process may have no free file descriptor. */
+/**
+ * The cached package.json. It is read only once, because later the file may be that of an upgrade, or the
+ * process may have no free file descriptor.
+ */
 let manifest: Manifest | undefined;
 
 /** The version of this package, as in package.json; `unknown` in a bundle. */

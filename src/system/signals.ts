@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
 import { IS_WINDOWS } from './platform';
 
-/** Windows has no SIGTERM: there Node.js kills the process at once. This IPC message replaces it. */
+/** The IPC message that replaces SIGTERM on Windows, where Node.js would kill the process at once. */
 const STOP_MESSAGE = 'stop';
 
 /** Requests a clean stop from a child with an IPC channel. */
@@ -21,7 +21,10 @@ export function onStopSignal(listener: () => void): void {
     });
 }
 
-/** If Ctrl-C comes, an exit with its status becomes an end by SIGINT. Otherwise a shell would go on with its loop or script. */
+/**
+ * After Ctrl-C, turns an exit with status 130 into termination by SIGINT. Otherwise a calling shell would go
+ * on with its loop or script.
+ */
 export function mirrorInterrupt(): void {
   if (IS_WINDOWS) return;
   process.once('SIGINT', () =>

@@ -1,4 +1,7 @@
-/** Texts of this length together are written at once, and not only at the end of the turn. */
+/**
+ * The number of buffered characters at which they are written at once, without waiting for the scheduled
+ * write.
+ */
 const JOINED_LENGTH_MAX = 65_536;
 
 /** Joins short texts, so that they are written together. */
@@ -6,7 +9,10 @@ export class JoinedTexts {
   private joined = '';
   private scheduled = false;
 
-  /** @param soon calls the function that writes them. `setImmediate` joins all texts of a turn of the event loop. */
+  /**
+   * @param soon schedules the write of the buffered texts. `setImmediate` joins all texts of a turn of the
+   * event loop.
+   */
   constructor(
     private readonly write: (text: string) => void,
     private readonly soon: (write: () => void) => void = setImmediate,

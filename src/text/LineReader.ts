@@ -30,8 +30,9 @@ export type InputLine = string | RefusedLine;
 export class LineReader {
   private chunk: Buffer = Buffer.alloc(0);
   private offset = 0;
-  /** The unfinished line's bytes from earlier chunks, at most `keptMax` of them, and its full length. */
+  /** The unfinished line's bytes from earlier chunks, at most `keptMax` of them. */
   private partial: Buffer = Buffer.alloc(0);
+  /** The full length of the unfinished line, including bytes that were not kept. */
   private partialBytes = 0;
   private ended = false;
   private fed = false;

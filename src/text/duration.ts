@@ -1,6 +1,6 @@
 /** Lengths of time as people write them: a whole number with a unit. */
 
-/** The longest first. */
+/** The units of a duration with their ms, the longest first. */
 const UNITS = [
   ['d', 86_400_000],
   ['h', 3_600_000],
@@ -9,7 +9,7 @@ const UNITS = [
   ['ms', 1],
 ] as const;
 
-/** For help and errors. */
+/** Examples of valid durations, for help and errors. */
 export const DURATION_FORMS = '1500ms, 30s, 5m, 2h or 7d';
 
 /** The ms of a text such as `30s`; NaN for any other text. */

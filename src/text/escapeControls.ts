@@ -10,7 +10,10 @@
  */
 const UNSEEN = /(?![\ufe0e\ufe0f])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
 
-/** Returns the text on one line, with nothing hidden: each such character becomes \xNN, \uNNNN or \u{NNNNN}. */
+/**
+ * Returns the text on one line, with nothing hidden: each control or invisible character becomes \xNN, \uNNNN
+ * or \u{NNNNN}.
+ */
 export function escapeControls(text: string): string {
   return text.replace(UNSEEN, (character) => {
     const code = character.codePointAt(0) ?? 0;
@@ -20,7 +23,10 @@ export function escapeControls(text: string): string {
   });
 }
 
-/** Returns lines of JSON with the same values, and nothing hidden: each such character in a string becomes \uNNNN. */
+/**
+ * Returns lines of JSON with the same values, and nothing hidden: each control or invisible character in a
+ * string becomes \uNNNN.
+ */
 export function escapeControlsInJson(lines: string): string {
   const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return lines.replace(UNSEEN, (character) =>

@@ -5,7 +5,10 @@ const META_BYTES = 1;
 const LENGTH_BYTES = 4;
 const NOTHING = Buffer.alloc(0);
 
-/** Room for the id that follows a packet. Without it, a long packet would be copied once more when the id arrives. */
+/**
+ * Extra buffer space for the id that follows a packet, bytes. Without it, a long packet would be copied once
+ * more when the id arrives.
+ */
 const ID_SPARE_BYTES = 32;
 
 /**

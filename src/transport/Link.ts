@@ -35,7 +35,7 @@ export interface LinkState {
 /** This node's identity for the peer. */
 export interface LinkIdentity {
   readonly secureContext: SecureContext;
-  /** Called for each connection, since members may join at any time. */
+  /** Returns this node's hello. Called for each connection, since members may join at any time. */
   readonly hello: () => Hello;
 }
 
@@ -62,7 +62,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
   private connection: TlsConnection | null = null;
   private reason = 'it is not connected yet';
   private isForeign = false;
-  /** Whether the last 'link' event said so. */
+  /** Whether the last 'link' event reported the link as connected. */
   private isUp = false;
   /** Whether the peer has sent its hello on this connection, and no answer yet. */
   private awaitsFirstAnswer = false;
@@ -94,7 +94,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     // Disables axon's queue: queued packets would arrive too late to be true (docs/consensus.md, axon 2).
     this.set('hwm', 0);
     this.on('socket error', (error: NodeJS.ErrnoException) => this.noteConnectError(error));
-    // 'socket error' has reported it already. Without this listener it would end the process.
+    // 'socket error' has reported the error already. Without this listener the event would end the process.
     this.on('error', () => undefined);
     this.on('socket close', () => this.scheduleRetry());
     this.on('reconnect attempt', () => (this.isRetryDue = false));
@@ -111,7 +111,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     return { connected: false, reason, ...foreign };
   }
 
-  /** See {@link TlsConnection.protocolVersion}; null while the link is down. */
+  /** The protocol version that both ends speak; null while the link is down. */
   get protocolVersion(): number | null {
     return this.connection?.protocolVersion ?? null;
   }
@@ -264,15 +264,16 @@ export class Link extends ReqSocket implements ConnectionOwner {
     super.send(packet, (packets: Buffer[]) => {
       this.answered++;
       this.unansweredBytes -= bytes;
-      // A packet may close the connection, and the next one still has its version.
+      // Read before the loop: handling one packet may close the connection, and the next packet still needs
+      // the version.
       const { protocolVersion } = this;
       for (const answer of packets) this.emit('packet', answer, protocolVersion);
     });
   }
 
   /**
-   * After a long synchronous step, the connection may already exist, but not be processed yet. So that gets its turn
-   * first.
+   * Handles the connect timeout. It first lets the event loop process I/O, because after a long synchronous
+   * step the connection may exist already.
    */
   private checkConnected(raw: Socket): void {
     setImmediate(() => {
@@ -283,7 +284,10 @@ export class Link extends ReqSocket implements ConnectionOwner {
     });
   }
 
-  /** Only for errors before TCP has connected. Afterwards the connection reports a better reason. */
+  /**
+   * Records why TCP could not connect. Later errors are ignored here, because the connection reports a better
+   * reason.
+   */
   private noteConnectError(error: NodeJS.ErrnoException): void {
     if (this.connectDeadline === null) return;
     this.endedUnanswered = 0;
@@ -310,7 +314,10 @@ export class Link extends ReqSocket implements ConnectionOwner {
     );
   }
 
-  /** axon reads `retry` right after this event. Its own value would start again before the handshake. */
+  /**
+   * Sets the pause before the next attempt to connect. axon reads `retry` right after 'socket close'. Its own
+   * back-off would be reset before the handshake has succeeded.
+   */
   private scheduleRetry(): void {
     this.raw = null;
     this.clearTimers();
@@ -329,7 +336,10 @@ export class Link extends ReqSocket implements ConnectionOwner {
     this.answerDeadline.refresh();
   }
 
-  /** After a long synchronous step, the answers may already be in the kernel. So they are read first. */
+  /**
+   * Handles the response timeout, and closes the connection of a silent peer. It first lets the event loop
+   * process I/O, because after a long synchronous step the answers may be in the kernel already.
+   */
   private checkAnswers(): void {
     const { answered, connection } = this;
     if (this.unanswered === 0) return;

@@ -34,7 +34,10 @@ interface PendingReply {
  * key that names this node's founders and an identity.
  */
 export class Listener extends RepSocket implements ConnectionOwner {
-  /** Where it listens, if that has another host or port than the members dial. Only this class sets it. */
+  /**
+   * The listening address, if its host or port differs from the one that members dial; else null. Only this
+   * class sets it.
+   */
   elsewhere: string | null = null;
   readonly wrongKey = 'its key is not that of a member';
   /** The number of ended connections by kind of ending, for tests and for debugging. */
@@ -80,8 +83,8 @@ export class Listener extends RepSocket implements ConnectionOwner {
   }
 
   /**
-   * Listens as {@link bind} does, but not at the address that the members dial. That only gives the default port.
-   * Returns the address that it listens on.
+   * Listens at another address than the one that members dial. `dialled` only supplies the default port.
+   * Returns the listening address.
    */
   bindInstead(dialled: string, { host, port }: ListenAddress): string {
     const wanted = hostAndPort(dialled);
@@ -93,7 +96,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
     return address;
   }
 
-  /** The port on which it listens; null when it does not. */
+  /** The listening port; null while no server listens. */
   get port(): number | null {
     const address = this.servers.find(({ listening }) => listening)?.address();
     return typeof address === 'object' && address !== null ? address.port : null;

@@ -29,7 +29,10 @@ export class PeerAddresses {
     if (!this.isName) this.known = [host];
   }
 
-  /** Whether the host is a name. Only then messages should name the address. */
+  /**
+   * Whether the host is a name rather than an IP address. Messages mention the resolved address only for a
+   * name.
+   */
   get isName(): boolean {
     return isIP(this.host) === 0;
   }
@@ -53,7 +56,7 @@ export class PeerAddresses {
     return this.pendingLookup ?? Promise.resolve();
   }
 
-  /** A connection to this address has succeeded. */
+  /** Notes that a connection to this address has succeeded, so that it is tried first from now on. */
   worked(address: string): void {
     this.good = address;
     this.known = [address, ...this.known.filter((other) => other !== address)];
@@ -61,8 +64,8 @@ export class PeerAddresses {
   }
 
   /**
-   * That the name does not resolve, and for how long, as the end of a sentence. null while it resolves, or its
-   * look-up is only short.
+   * A message that the name does not resolve, and for how long, as the end of a sentence. null while it
+   * resolves, or its look-up has only just begun.
    */
   get problem(): string | null {
     if (this.unresolved === null) return null;

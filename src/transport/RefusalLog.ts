@@ -1,6 +1,6 @@
 import { REFUSAL_LOG_MS } from '../limits/connections';
 
-/** All strangers share one key. So the memory is bounded by the number of members. */
+/** The map key that all non-members share. So the memory is bounded by the number of members. */
 const STRANGER = 'strangers';
 
 /** Logs each refused peer once a minute, not at each try, with the number of tries since the last line. */

@@ -41,7 +41,10 @@ export interface ConnectionOwner {
   memberOf(signingKey: string): string | null;
   /** The reason to report for a key that `memberOf` does not know. */
   readonly wrongKey: string;
-  /** A peer with such a key has named this node's founders. The connection is refused. */
+  /**
+   * Called when a peer with an unknown key has named this node's founders in its hello. The connection is
+   * refused.
+   */
   metStranger?(theirs: Hello): void;
   /** The peer has proven its key, and its hello agrees. `socket` is for axon's `socks`. */
   opened(connection: TlsConnection, socket: TLSSocket): void;
@@ -51,7 +54,9 @@ export interface ConnectionOwner {
    * @throws ProtocolError to close the connection as malformed.
    */
   frame(connection: TlsConnection, args: Buffer[]): void;
-  /** `peer` is the member's public key, or a description of a stranger. */
+  /**
+   * Called when the connection has ended. `peer` is the member's public key, or a description of a stranger.
+   */
   closed(connection: TlsConnection, ending: ConnectionEnding, reason: string, peer: string): void;
 }
 
@@ -68,7 +73,7 @@ export class TlsConnection {
   peer: string | null = null;
   /** The protocol version that both ends speak; null before the peer's hello. */
   protocolVersion: number | null = null;
-  /** null until its handshake is done. */
+  /** The TLS socket; null until the handshake is done. */
   private tls: TLSSocket | null = null;
   private readonly parser = new FrameParser(HELLO_FRAME_BYTES_MAX, (args) => this.takeFrame(args));
   private state: 'handshake' | 'hello' | 'open' | 'refusing' | 'closed' = 'handshake';
@@ -261,7 +266,10 @@ function isOfTls(error: Error & { code?: string }): boolean {
   return error.code?.startsWith('ERR_SSL_') === true;
 }
 
-/** OpenSSL's messages contain file names and thread numbers. Their `reason` is the readable part. */
+/**
+ * A readable text for an error. It prefers OpenSSL's `reason`, because OpenSSL's messages contain file names
+ * and thread numbers.
+ */
 function describe(error: Error & { code?: string; reason?: string }): string {
   return error.reason ?? error.code ?? error.message;
 }
@@ -282,7 +290,10 @@ export class PlaintextWatch {
     private readonly tls: () => Pick<Socket, 'bytesRead'> | null,
   ) {}
 
-  /** Compares both counts. Returns false when too many bytes came in for the data that came out. */
+  /**
+   * Compares the bytes received with the bytes decrypted. Returns false when too many came in for the data
+   * that came out.
+   */
   check(): boolean {
     const rawBytes = this.raw.bytesRead;
     const plainBytes = this.tls()?.bytesRead ?? 0;

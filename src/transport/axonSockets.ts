@@ -18,7 +18,7 @@ interface Socket extends EventEmitter {
   handleErrors(raw: NetSocket): void;
   connect(address: string): this;
   connect(port: number, host: string): this;
-  /** axon passes anything but a text on to `listen`. */
+  /** Starts listening. axon passes any argument but a string on to the server's `listen`. */
   bind(address: string | ListenOptions): this;
   close(): unknown;
 }

@@ -3,19 +3,24 @@ import { isUnknownIdentity, mayBeSameCluster } from '../entry/RestoredEnd';
 import { ProtocolError } from '../errors';
 
 /**
- * The versions of the protocol between nodes that this release supports. A link uses the highest version that both
- * ends support. So releases with a common version can run in one cluster.
+ * The highest version of the protocol between nodes that this release supports. A link uses the highest
+ * version that both ends support. So releases with a common version can run in one cluster.
  */
 export const PROTOCOL_VERSION = 11;
+
+/** The lowest version of the protocol between nodes that this release supports. */
 export const PROTOCOL_VERSION_LOWEST = 7;
 
 /** The first frame in each direction of a link. It identifies the sender's cluster. */
 export interface Hello {
-  /** {@link PROTOCOL_VERSION} */
+  /** The highest protocol version that the sender supports: its {@link PROTOCOL_VERSION}. */
   readonly protocolVersion: number;
-  /** {@link PROTOCOL_VERSION_LOWEST}, or a higher one that the cluster's level needs. */
+  /**
+   * The lowest protocol version that the sender accepts: its {@link PROTOCOL_VERSION_LOWEST}, or a higher one
+   * that the cluster's level needs.
+   */
   readonly lowestVersion: number;
-  /** The number of founders. */
+  /** The number of members that founded the cluster. */
   readonly clusterSize: number;
   /** The fingerprint of the founders' keys: see ClusterName. */
   readonly fingerprint: string;

@@ -26,7 +26,10 @@ export function readTextFile(path: string, refuse: Refuse, check?: (stats: Stats
   );
 }
 
-/** As {@link readTextFile}, but also reads a pipe, such as the shell's `<(…)`. It blocks the process, so no node may use it. */
+/**
+ * Reads a small text file like {@link readTextFile}, or a pipe such as the shell's `<(…)`. A pipe blocks the
+ * process, so no node may use this.
+ */
 export function readTextFileOrPipe(path: string, refuse: Refuse): string {
   if (!attempt(() => statSync(path), refuse).isFIFO()) return readTextFile(path, refuse);
   const pipe = attempt(() => openSync(path, constants.O_RDONLY | constants.O_NONBLOCK), refuse);
@@ -186,7 +189,10 @@ function firstFault(text: string): number {
   return good;
 }
 
-/** Later versions of Node.js add line and column. Messages that quote the text end otherwise. */
+/**
+ * Matches the position at the end of an error message of JSON.parse. Later versions of Node.js add line and
+ * column. Messages that quote the text do not match.
+ */
 const POSITION = / JSON at position (\d+)(?: \(line \d+ column \d+\))?$/;
 
 /** Whether some JSON begins with this text. */

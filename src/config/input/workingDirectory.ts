@@ -2,7 +2,7 @@ import { isAbsolute } from 'node:path';
 import { StartError } from '../../errors';
 
 /**
- * Call this before using a path that a user gave.
+ * Checks that a relative path can be resolved. Call this before using a path that a user gave.
  *
  * @throws StartError BAD_CONFIG when the path is relative and the working directory no longer exists.
  */

@@ -86,7 +86,10 @@ function canonicalIPv6(text: string): string | null {
 /** The members of a configuration or a cluster.json. */
 interface ListedMembers {
   readonly members: readonly unknown[];
-  /** null: the members founded the cluster. */
+  /**
+   * The founders and the members' numbers, once the members have changed; null if `members` founded the
+   * cluster.
+   */
   readonly changed?: ChangedCluster | null;
 }
 
@@ -95,7 +98,10 @@ export function memberNumbers({ members, changed = null }: ListedMembers): reado
   return changed?.numbers ?? members.map((_, position) => position);
 }
 
-/** Makes a list by number of one by position. Numbers without a member get `missing`. */
+/**
+ * Converts a list in the order of the members to one that is indexed by member number. Numbers without a
+ * member get `missing`.
+ */
 export function listByNumber<T>(numbers: readonly number[], values: readonly T[], missing: T): T[] {
   const list = new Array<T>(Math.max(-1, ...numbers) + 1).fill(missing);
   values.forEach((value, position) => {

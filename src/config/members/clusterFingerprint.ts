@@ -12,7 +12,7 @@ export function clusterFingerprint(publicKeys: readonly string[]): string {
     .digest('hex');
 }
 
-/** The name of a cluster that these members found. */
+/** The size and fingerprint that identify a cluster with these founders. */
 export function clusterNameOf(publicKeys: readonly string[]): ClusterName {
   return { size: publicKeys.length, fingerprint: clusterFingerprint(publicKeys) };
 }

@@ -9,7 +9,10 @@ const TUTORIAL_SECRETS = [
   '7144046b5c55f38cf9b3b7ec53e3263ebb01ed7caf46fe8758d6337c87686077009d53a3733c81375c2b5dfd4e7c51c14be84919d6e118198d35afd80965a52c',
 ] as const;
 
-/** The publicKeys of those secrets. Each start compares its members with them, and deriving them would delay it. */
+/**
+ * The publicKeys of {@link TUTORIAL_SECRETS}. They are precomputed, because each start compares its members
+ * with them, and deriving them would delay the start.
+ */
 const DEMO_PUBLIC_KEYS = [
   '021943336fbe8ac7e41ea5d3eb4d26ab924cd3d3e213933e44741bbe336d6b1446d6c922bc69a0cc059565a80996188d11d29e78ded4115b1d24039ba25e655afb',
   '0205d728aa5a32a85be48d12e79c4335b19382a794af5e7fac864f5d579fdd65a1a757d4dbbeb8564e1a3575ba89a12fccaacf2940d86c453da8b3f881d1fcfdba',

@@ -7,7 +7,7 @@ import { parseJson, readTextFile, type Refuse } from '../input/textFile';
 import { GROUP_AND_OTHERS, HAS_FILE_MODES } from '../../system/files';
 import { shellQuote } from '../../system/shell';
 
-/** Only the owner may read and write. */
+/** The mode of a key file: only its owner may read and write. */
 export const KEY_FILE_MODE = 0o600;
 
 const GROUP_READS = 0o040;
@@ -45,11 +45,12 @@ export function readKeyFile(path: string): NodeKeys {
 }
 
 /**
- * The group may read a file of root, as with PostgreSQL's keys. Only root can have chosen that group, and a Kubernetes
- * Secret reaches a user other than root in no other way.
+ * Checks that only its owner has access to a file. As an exception, the group may read a file of root, as
+ * with PostgreSQL's keys. Only root can have chosen that group, and a Kubernetes Secret reaches a user other
+ * than root in no other way.
  *
- * @throws the error that `refuse` makes, when other users may read or write the file. Windows has no such modes:
- * there it never throws.
+ * @throws the error that `refuse` makes, when other users may read or write the file. Windows has no such
+ * modes: there it never throws.
  */
 export function requireOwnersAlone(
   path: string,

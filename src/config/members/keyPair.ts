@@ -111,8 +111,8 @@ function fromSigningPair(pair: nacl.SignKeyPair): NodeKeys {
 }
 
 /**
- * The derivation cannot be reversed, since votes reveal the voting key. The domain prefix keeps the digest different
- * from any other hash of the seed.
+ * Derives the voting key from the Ed25519 seed. The derivation must be one-way, since votes reveal the voting
+ * key. The domain prefix keeps the digest different from any other hash of the seed.
  */
 function deriveVotingKey(seed: Uint8Array): string {
   const digest = createHash('sha512').update(VOTING_KEY_DOMAIN).update(seed).digest('hex');

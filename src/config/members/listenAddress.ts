@@ -6,13 +6,16 @@ import { isLoopback, keyOf, parseHost, PORT_MAX } from './Member';
 
 /** Where a node listens for members, if not at the address that they dial. */
 export interface ListenAddress {
-  /** As the host of a Member; or 0.0.0.0 or :: for all addresses of the machine. */
+  /** A host name or an IP address without brackets; 0.0.0.0 or :: for all addresses of the machine. */
   readonly host: string;
-  /** null: the port that the members dial. */
+  /** The port to listen on; null for the port that the members dial. */
   readonly port: number | null;
 }
 
-/** For messages. A node gets only the value, and does not know which variable had it. */
+/**
+ * Names both variables of the listen address, for messages. A node gets only the value, and does not know
+ * which variable had it.
+ */
 export const LISTEN_VARIABLES = 'MOKKA_LISTEN_ADDRESS or LISTEN_ADDRESS';
 
 const HOST_AND_PORT = /^(?<host>\[[^\]]*\]|[^:]+)(?::(?<port>[1-9]\d{0,4}))?$/;
@@ -21,7 +24,10 @@ const ALLOWED =
   'must be HOST or HOST:PORT, like 0.0.0.0 or [::]:2000: HOST a name, an IPv4 address or an IPv6 address in brackets, ' +
   `PORT 1 to ${PORT_MAX}`;
 
-/** Everybody knows the secret of a demo key and can pose as that member. */
+/**
+ * The message for a listen address that would expose a cluster with a demo key. Everybody knows that key's
+ * secret, and can pose as its member.
+ */
 const DEMO_KEY_REFUSED =
   'must be 127.0.0.1, [::1] or localhost while a member has a demo key, whose secret is public: unset it, or make ' +
   'keys with npx mokka-cluster gen-keys';

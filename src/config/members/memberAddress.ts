@@ -9,7 +9,10 @@ const ALLOWED =
   'must be tcp://HOST:PORT/KEY: HOST a name, an IPv4 address or an IPv6 address in brackets (not 0.0.0.0 or ::), ' +
   `PORT 1 to 65535, KEY ${KEY_WANTED}`;
 
-/** Everybody knows the secret of a demo key and can pose as that member. */
+/**
+ * The message for a demo key at an address that other machines can reach. Everybody knows its secret, and can
+ * pose as that member.
+ */
 const DEMO_KEY_REFUSED =
   'has a demo key, whose secret is public, and other machines can reach it: make keys with npx mokka-cluster gen-keys';
 

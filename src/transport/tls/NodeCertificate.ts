@@ -6,7 +6,7 @@ import { StartError } from '../../errors';
 export interface NodeCertificate {
   /** Options for TLS 1.3 with this node's key and certificate. They contain the secret: never show them. */
   readonly tlsOptions: SecureContextOptions;
-  /** A secure context made from these options. */
+  /** A secure context made from {@link tlsOptions}. */
   readonly secureContext: SecureContext;
   /** The Ed25519 public key, 64 hex digits. */
   readonly signingKey: string;
@@ -67,7 +67,7 @@ export function signingPart(publicKey: string): string {
   return publicKey.slice(VOTING_KEY_DIGITS).toLowerCase();
 }
 
-/** DER tags (X.690). */
+// DER tags (X.690).
 const SEQUENCE = 0x30;
 const SET = 0x31;
 const BIT_STRING = 0x03;
@@ -75,9 +75,11 @@ const UTF8_STRING = 0x0c;
 const UTC_TIME = 0x17;
 const GENERALIZED_TIME = 0x18;
 
-/** Version 3, serial number 1, and the object identifiers of Ed25519 and commonName. */
+/** A certificate's version 3 and serial number 1, in DER. */
 const VERSION_AND_SERIAL = Buffer.from('a003020102020101', 'hex');
+/** The object identifier of Ed25519, in DER. */
 const ED25519 = Buffer.from('06032b6570', 'hex');
+/** The object identifier of commonName, in DER. */
 const COMMON_NAME = Buffer.from('0603550403', 'hex');
 
 /** A certificate with an Ed25519 key and signature, in DER (RFC 5280, 4.1; RFC 8410). */
@@ -96,8 +98,8 @@ function selfSign(privateKey: KeyObject): Buffer {
 }
 
 /**
- * Encodes one DER element, with its length in as few bytes as possible. No length in such a certificate reaches 64
- * KiB.
+ * Encodes one DER element, with its length in as few bytes as possible. No length in a node's certificate
+ * reaches 64 KiB.
  */
 function der(tag: number, ...contents: Buffer[]): Buffer {
   const content = Buffer.concat(contents);
