@@ -191,7 +191,7 @@ function checkRuns({ level = 0 }: LogStore, entries: readonly Entry[]): void {
   invariant(endsRun(last), () => `entries end at ${last.index}, inside a run`);
   invariant(
     level >= TRANSACTIONS_LEVEL || !entries.some(isRunOrTtl),
-    () => `a run or a time at level ${level}`,
+    () => `a run or a TTL at level ${level}`,
   );
 }
 

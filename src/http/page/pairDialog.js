@@ -119,9 +119,9 @@ async function submit(task) {
   task.push = push;
   task.isBusy = true;
   lockFields(true);
-  tell(task, deletes ? 'Deleting…' : 'Saving…');
+  showStatus(task, deletes ? 'Deleting…' : 'Saving…');
   try {
-    const { index } = await push.store((why) => tell(task, `Trying again: ${why}.`, 'bad'));
+    const { index } = await push.store((why) => showStatus(task, `Trying again: ${why}.`, 'bad'));
     if (task === current) closePair();
     // The button that opened the dialog is about to go with its row.
     if (deletes && current === null) part('pairs-title').focus({ preventScroll: true });
@@ -144,7 +144,7 @@ async function fail(task, push, thrown) {
   if (task !== current || !['CONDITION_FAILED', 'POSITION_FOREIGN'].includes(code)) {
     const last = push.mayBeStored ? '. The last try failed' : '';
     const advice = push.isPending && task === current ? ' Try again: it is stored once.' : '';
-    tell(task, `${outcome}${last}: ${api.reason(thrown)}.${advice}`, 'bad');
+    showStatus(task, `${outcome}${last}: ${api.reason(thrown)}.${advice}`, 'bad');
     return;
   }
   try {
@@ -159,12 +159,12 @@ async function fail(task, push, thrown) {
     // A second press of Enter must not overwrite what the person has not read yet.
     part('pair-conflict').focus();
   } catch (unread) {
-    tell(task, `${outcome}. The pair has changed, and is not shown: ${api.reason(unread)}.`, 'bad');
+    showStatus(task, `${outcome}. The pair has changed, and is not shown: ${api.reason(unread)}.`, 'bad');
   }
 }
 
 /** Reports in the dialog, or in the view if the person has closed it. @param {Task} task @param {string} text */
-function tell(task, text, className = '') {
+function showStatus(task, text, className = '') {
   if (task === current) say('pair-result', text, className);
   else say('pairs-result', `${shortKey(task.key)}: ${text}`, className);
 }

@@ -104,9 +104,9 @@ export class KeptReceipts implements StoredReceipts {
    * `done` gets any other error, and the segments must then not be removed.
    */
   save(done: (error: Error | null) => void): void {
-    const run = this.takeCollected();
-    if (run === null) done(null);
-    else this.write(run, done);
+    const batch = this.takeCollected();
+    if (batch === null) done(null);
+    else this.write(batch, done);
   }
 
   /**
@@ -114,16 +114,16 @@ export class KeptReceipts implements StoredReceipts {
    * Throws other errors.
    */
   saveNow(): void {
-    const run = this.takeCollected();
-    if (run !== null) this.writeNow(run);
+    const batch = this.takeCollected();
+    if (batch !== null) this.writeNow(batch);
   }
 
   /** Writes the receipts for which there was no space before. `done` as for {@link save}. */
   writeAgain(done: (error: Error | null) => void): void {
-    const run = this.unwritten;
-    if (run === null || !this.fits(run)) return;
+    const batch = this.unwritten;
+    if (batch === null || !this.fits(batch)) return;
     this.unwritten = null;
-    this.write(run, done);
+    this.write(batch, done);
   }
 
   /**
@@ -157,38 +157,38 @@ export class KeptReceipts implements StoredReceipts {
     const [first, ...rest] = this.collected;
     if (first === undefined) return null;
     this.collected = [];
-    const run = Receipts.join([first, ...rest]);
-    this.written = this.lastWith(this.written, run);
-    return run;
+    const batch = Receipts.join([first, ...rest]);
+    this.written = this.lastWith(this.written, batch);
+    return batch;
   }
 
-  private writeNow(run: Receipts): void {
+  private writeNow(batch: Receipts): void {
     try {
-      if (this.fits(run)) {
-        this.files.writeNow(run, this.first);
+      if (this.fits(batch)) {
+        this.files.writeNow(batch, this.first);
         return;
       }
     } catch (error) {
       // The disk may be full, which was not known yet.
       if (!isDiskFull(error)) throw error;
     }
-    this.unwritten = run;
+    this.unwritten = batch;
   }
 
   /**
    * Writes receipts in the background. If disk space is short, they stay in memory, because the remaining
    * space is needed for trims, which free some.
    */
-  private write(run: Receipts, done: (error: Error | null) => void): void {
-    if (!this.fits(run)) {
-      this.unwritten = this.lastWith(this.unwritten, run);
+  private write(batch: Receipts, done: (error: Error | null) => void): void {
+    if (!this.fits(batch)) {
+      this.unwritten = this.lastWith(this.unwritten, batch);
       done(null);
       return;
     }
     this.writing++;
-    this.files.write(run, this.first, (error) => {
+    this.files.write(batch, this.first, (error) => {
       this.writing--;
-      if (error !== null) this.unwritten = this.lastWith(this.unwritten, run);
+      if (error !== null) this.unwritten = this.lastWith(this.unwritten, batch);
       done(isDiskFull(error) ? null : error);
     });
   }
@@ -197,10 +197,10 @@ export class KeptReceipts implements StoredReceipts {
     return this.hasRoomFor((last - first + 1) * RECEIPT_BYTES);
   }
 
-  /** Prepends to `run` those earlier receipts that precede it without a gap and are still needed. */
-  private lastWith(earlier: Receipts | null, run: Receipts): Receipts {
-    const all = following(earlier, run);
-    return all.slice(Math.min((this.log.last?.index ?? 0) - RECEIPTS_MAX + 1, run.first), run.last);
+  /** Prepends to `batch` those earlier receipts that precede it without a gap and are still needed. */
+  private lastWith(earlier: Receipts | null, batch: Receipts): Receipts {
+    const all = following(earlier, batch);
+    return all.slice(Math.min((this.log.last?.index ?? 0) - RECEIPTS_MAX + 1, batch.first), batch.last);
   }
 
   private ofHeld(from: number, to: number, maxBytes = Infinity): Receipts {
@@ -226,12 +226,12 @@ function following(first: Receipts | null, second: Receipts): Receipts {
 /**
  * Joins those of the sorted ranges of receipts that lead to the index `last` without a gap; null: none does.
  */
-function lastOf(runs: readonly Receipts[], last: number): Receipts | null {
+function lastOf(batches: readonly Receipts[], last: number): Receipts | null {
   let joined: Receipts | null = null;
-  for (const run of [...runs].reverse()) {
+  for (const batch of [...batches].reverse()) {
     const end = joined === null ? last : joined.first - 1;
-    if (run.first > end || run.last < end) continue;
-    const piece = run.slice(run.first, end);
+    if (batch.first > end || batch.last < end) continue;
+    const piece = batch.slice(batch.first, end);
     if (joined !== null && !joined.previousHash.equals(piece.lastHash)) continue;
     joined = joined === null ? piece : Receipts.join([piece, joined]);
   }

@@ -38,12 +38,12 @@ export class ReceiptFiles {
   readAll(): Receipts[] {
     const names = this.disk.names(RECEIPTS_FOLDER);
     for (const name of names) if (UNFINISHED_NAME.test(name)) this.disk.remove(pathOf(name));
-    const runs = names
+    const batches = names
       .filter((name) => NAME.test(name))
       .sort()
       .map((name) => this.read(pathOf(name)));
-    for (const run of runs) this.addRange(run);
-    return runs;
+    for (const batch of batches) this.addRange(batch);
+    return batches;
   }
 
   /**

@@ -96,12 +96,12 @@ function watchCalls(
  * longer time.
  *
  * An append's `onDurable` needs the main thread. So the append's time counts only while that thread is in a
- * call of the store, or responds to the ping that `ask` sends. Otherwise a terminal that blocks the node's
+ * call of the store, or responds to the ping that `sendPing` sends. Otherwise a terminal that blocks the node's
  * output would be mistaken for a disk that hangs.
  */
 export function waitTimer(
   { calls, lateAppends, reported, answers }: WriteCounts,
-  ask: () => void,
+  sendPing: () => void,
 ): WaitTimer {
   let last = { calls: 0, reported: 0, answers: 0, isLate: false };
   let callMs = 0;
@@ -119,7 +119,7 @@ export function waitTimer(
     callMs = isInCall && now.calls === last.calls ? callMs + passedMs : 0;
     if (!isLate || !last.isLate || now.reported !== last.reported) lateMs = 0;
     else if (isInCall || now.answers !== last.answers) lateMs += passedMs;
-    if (isLate) ask();
+    if (isLate) sendPing();
     last = now;
     return Math.max(callMs, lateMs);
   };

@@ -60,7 +60,7 @@ describe.each([
     ['a put with a TTL', buildLog(logs(1).map((spec) => ({ ...spec, kv: 'put' as const, ttlMs: 1000 })))],
   ])('refuses %s below the level of transactions', (_, entries) => {
     const store = ready(open(), TRANSACTIONS_LEVEL - 1);
-    expect(() => store.append(entries, 0)).toThrow('a run or a time at level 2');
+    expect(() => store.append(entries, 0)).toThrow('a run or a TTL at level 2');
   });
 
   test.each([
