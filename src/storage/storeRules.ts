@@ -1,3 +1,4 @@
+import { IDENTITY } from '../client/arguments/checkArguments';
 import { invariant } from '../errors';
 import { EntryKind, entryHash, followsHash, isRunOrTtl, type Entry } from '../entry/Entry';
 import { GENESIS, type LogPoint } from '../entry/LogPoint';
@@ -22,7 +23,7 @@ export function checkMembership(
 export function checkIdentity(store: LogStore, next: string): void {
   checkMarked(store);
   invariant(
-    /^[0-9a-f]{32}$/.test(next) && (store.identity === null || store.identity === next),
+    IDENTITY.test(next) && (store.identity === null || store.identity === next),
     () => `identity from ${String(store.identity)} to ${next}`,
   );
 }

@@ -1,4 +1,5 @@
 /** The syntax of the `kv` commands, in a line and in the words of a shell. */
+import { IDENTITY } from '../../client/arguments/checkArguments';
 import { RequestError } from '../../errors';
 import { PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
 import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
@@ -189,7 +190,7 @@ function parseIndex(word: string): number {
 
 /** The value of --identity. @throws RequestError BAD_ARGUMENT */
 export function parseIdentity(word: string): string {
-  if (/^[0-9a-f]{32}$/.test(word)) return word;
+  if (IDENTITY.test(word)) return word;
   throw bad('--identity must be 32 hex digits: copy it from the output of info');
 }
 

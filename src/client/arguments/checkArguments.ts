@@ -149,8 +149,11 @@ export function idempotencyKeyOf(given: unknown): string {
   return given;
 }
 
+/** The form of a cluster's identity. */
+export const IDENTITY = /^[0-9a-f]{32}$/;
+
 export function isIdentity(given: unknown): given is string {
-  return typeof given === 'string' && /^[0-9a-f]{32}$/.test(given);
+  return typeof given === 'string' && IDENTITY.test(given);
 }
 
 /** @throws RequestError BAD_ARGUMENT */

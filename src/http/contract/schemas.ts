@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { conversionAdvice } from '../../client/arguments/checkArguments';
+import { IDENTITY, conversionAdvice } from '../../client/arguments/checkArguments';
 import { PAGE_LOGS_DEFAULT, PAGE_WAIT_S_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../client/sharedLimits';
 import { memberAddressSchema } from '../../config/members/memberAddress';
 import { KEY_BYTES_MAX, PAGE_LOGS_MAX, VALUE_BYTES_MAX, MEMBER_NUMBER_MAX } from '../../limits';
@@ -61,7 +61,7 @@ export const minimalEntrySchema = entrySchema
  */
 export const heldEntrySchema = entrySchema.partial().required({ index: true });
 
-export const identitySchema = z.string().regex(/^[0-9a-f]{32}$/, 'must be 32 hex digits, as in /v1/info');
+export const identitySchema = z.string().regex(IDENTITY, 'must be 32 hex digits, as in /v1/info');
 
 export const pageSchema = z
   .object({

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { IDENTITY } from '../../client/arguments/checkArguments';
 import { invariant, StartError } from '../../errors';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import { isDemoCluster } from '../../config/members/demoCluster';
@@ -54,10 +55,7 @@ const fields = {
   clusterId: z.string(),
   publicKey: z.string(),
   membership: z.enum(['rejoining', 'voter']),
-  identity: z
-    .string()
-    .regex(/^[0-9a-f]{32}$/)
-    .nullable(),
+  identity: z.string().regex(IDENTITY).nullable(),
 };
 const marker = z.discriminatedUnion('format', [
   z.strictObject({ format: z.literal(STORE_FORMAT), ...fields, checksum: z.string() }),

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { IDENTITY } from '../../client/arguments/checkArguments';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
 
 const common = {
@@ -12,10 +13,7 @@ const marker = z.discriminatedUnion('format', [
   z.strictObject({
     format: z.literal(4),
     ...common,
-    identity: z
-      .string()
-      .regex(/^[0-9a-f]{32}$/)
-      .nullable(),
+    identity: z.string().regex(IDENTITY).nullable(),
   }),
 ]);
 
