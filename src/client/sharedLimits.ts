@@ -44,3 +44,8 @@ export const RENEWABLE_MS_MAX = 300_000;
 
 /** Pairs of one renewal. A leader restarts their timers in one step, which takes about 2 ms. */
 export const RENEWED_PAIRS_MAX = 1000;
+
+/** Whether a value is a valid TTL: a whole number of ms, from {@link TTL_MS_MIN} to `max`. */
+export function isTtl(ms: unknown, max = TTL_MS_MAX): boolean {
+  return typeof ms === 'number' && Number.isInteger(ms) && ms >= TTL_MS_MIN && ms <= max;
+}

@@ -1,4 +1,4 @@
-import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../client/sharedLimits';
+import { isTtl, KEY_BYTES_MAX } from '../client/sharedLimits';
 import { MalformedEntryError } from '../errors';
 import { VALUE_BYTES_MAX } from '../limits/log';
 import { NUMBER_BYTES } from './LogPoint';
@@ -30,7 +30,7 @@ export const TTL_BYTES = NUMBER_BYTES;
 
 /** @throws MalformedEntryError when the TTL is out of range. */
 export function checkTtl(ttlMs: number | null): void {
-  if (ttlMs !== null && (ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX))
+  if (ttlMs !== null && !isTtl(ttlMs))
     throw new MalformedEntryError(`a pair's TTL of ${ttlMs} ms is out of range`);
 }
 

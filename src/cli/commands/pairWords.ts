@@ -1,7 +1,7 @@
 /** The syntax of the `kv` commands, in a line and in the words of a shell. */
 import { IDENTITY } from '../../client/arguments/checkArguments';
 import { RequestError } from '../../errors';
-import { PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
+import { isTtl, PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
 import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
 import { fromBase64, readKey, toBase64 } from './addWords';
 import { wholeNumber } from './wholeNumber';
@@ -197,7 +197,7 @@ export function parseIdentity(word: string): string {
 /** The value of --ttl, ms. @throws RequestError BAD_ARGUMENT */
 export function parseTtl(word: string, max = TTL_MS_MAX): number {
   const ms = durationMs(word);
-  if (ms >= TTL_MS_MIN && ms <= max) return ms;
+  if (isTtl(ms, max)) return ms;
   throw bad(
     Number.isNaN(ms)
       ? `--ttl needs a whole number with a unit, such as ${DURATION_FORMS}`

@@ -1,6 +1,6 @@
 /** Reads the log in one line of an import. It refuses all that a node would refuse. */
 import type { NewLog } from '../../client';
-import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../client/sharedLimits';
+import { isTtl, KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../client/sharedLimits';
 import type { PairWrite } from '../../entry/payload';
 import { RequestError, toError } from '../../errors';
 import { HTTP_BODY_BYTES_MAX } from '../../limits/http';
@@ -112,7 +112,7 @@ function ttlOf(source: string | undefined, kv: PairWrite | undefined): number | 
   if (source === undefined) return undefined;
   if (kv !== 'put') throw bad('only a put takes "ttlMs": write "kv":"put", or remove it');
   const ms = Number(source);
-  if (Number.isInteger(ms) && ms >= TTL_MS_MIN && ms <= TTL_MS_MAX) return ms;
+  if (isTtl(ms)) return ms;
   throw bad(
     `"ttlMs" must be a whole number of ms, from ${TTL_MS_MIN} to ${TTL_MS_MAX} (ten years): correct it, or remove it`,
   );

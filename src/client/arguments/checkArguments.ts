@@ -1,5 +1,5 @@
 import { badArgument, type RequestError } from '../clientErrors';
-import { IDEMPOTENCY_KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
+import { isTtl, IDEMPOTENCY_KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
 import { isAscii } from './sessions';
 
 /** Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result is refused. */
@@ -50,7 +50,7 @@ export function lockMsOf(given: unknown): number {
 
 function timeUpTo(max: number, name: string, maxInWords: string, given: unknown): number {
   const ms = wholeNumberIn(given);
-  if (ms !== null && ms >= TTL_MS_MIN && ms <= max) return ms;
+  if (ms !== null && isTtl(ms, max)) return ms;
   throw wrongType(`${name} must be a whole number of ms from ${TTL_MS_MIN} to ${max} (${maxInWords})`, given);
 }
 

@@ -1,6 +1,6 @@
 /** Checks and parses the arguments of `push`. */
 import { conversionAdvice } from '../../client/arguments/checkArguments';
-import { TTL_MS_MAX, TTL_MS_MIN } from '../../client/sharedLimits';
+import { isTtl, TTL_MS_MIN } from '../../client/sharedLimits';
 import { SESSION } from '../../entry/payload';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
 import { RequestError } from '../../errors';
@@ -68,7 +68,7 @@ function checkPairWrite(
     throw badArgument('ifIndex must be the index of a pair, 0 for none', ifIndex);
   if (ttlMs === undefined) return;
   if (kv === 'delete') throw new RequestError('BAD_ARGUMENT', 'a delete takes no ttlMs: leave it out');
-  if (!isEntryNumber(ttlMs) || ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX)
+  if (!isTtl(ttlMs))
     throw badArgument(`ttlMs must be a whole number of ms from ${TTL_MS_MIN} to ten years`, ttlMs);
 }
 
