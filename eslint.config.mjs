@@ -151,6 +151,13 @@ export default tseslint.config(
     },
   },
   {
+    // Prettier wraps code, but no comments. Rows of tables, types and directives must stay on one line.
+    files: ['src/**/*.{ts,js}'],
+    rules: {
+      'max-len': ['error', { comments: 110, code: 1000, ignorePattern: '\\* \\||@type|eslint-disable' }],
+    },
+  },
+  {
     files: ['src/**/*.ts'],
     ignores: ['src/system/*.ts'],
     rules: {

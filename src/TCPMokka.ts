@@ -17,13 +17,13 @@ import { RefusalLog } from './transport/RefusalLog';
 
 interface LinkSettings {
   /**
-   * tweetnacl's Ed25519 secret key for the public key in `address`, 128 hex digits. With it, this node proves on its
-   * links who it is.
+   * tweetnacl's Ed25519 secret key for the public key in `address`, 128 hex digits. With it, this node proves
+   * on its links who it is.
    */
   readonly secretKey: string;
   /**
-   * `HOST[:PORT]`, where this node listens if not at `address`: behind NAT, or in a container. HOST may be 0.0.0.0 or
-   * [::]. PORT is that of `address` by default.
+   * `HOST[:PORT]`, where this node listens if not at `address`: behind NAT, or in a container. HOST may be
+   * 0.0.0.0 or [::]. PORT is that of `address` by default.
    */
   readonly listenAddress?: string | undefined;
 }
@@ -47,17 +47,18 @@ function listenAddressOf(
 }
 
 /**
- * The tutorial's TCPMokka. It sends and receives Mokka's packets over axon's req and rep sockets. Each connection is
- * TLS 1.3 between members that have proven their keys.
+ * The tutorial's TCPMokka. It sends and receives Mokka's packets over axon's req and rep sockets. Each
+ * connection is TLS 1.3 between members that have proven their keys.
  *
- * Emits 'data' (packet, publicKey of the member that sent it), 'link' (publicKey, connected), and 'listening' or, when it
- * cannot listen, 'fatal' (StartError PORT_TAKEN or CANNOT_LISTEN).
+ * Emits 'data' (packet, publicKey of the member that sent it), 'link' (publicKey, connected), and 'listening'
+ * or, when it cannot listen, 'fatal' (StartError PORT_TAKEN or CANNOT_LISTEN).
  */
 export class TCPMokka extends ReplicatedMokka {
   /** The req socket to each peer, by address. */
   readonly sockets = new Map<string, Link>();
   /**
-   * For each member, the link whose answer brought its last packet; null if the packet came in a request of the member.
+   * For each member, the link whose answer brought its last packet; null if the packet came in a request of
+   * the member.
    */
   private readonly cameBy = new Map<string, Link | null>();
   private listener: Listener | null = null;
@@ -100,7 +101,9 @@ export class TCPMokka extends ReplicatedMokka {
     this.on('leave', (node) => this.leave(node));
   }
 
-  /** Starts to listen, and to connect to the peers that have joined. Other peers are connected when they join. */
+  /**
+   * Starts to listen, and to connect to the peers that have joined. Other peers are connected when they join.
+   */
   initialize(): void {
     this.loggerOf('initializing').info(`initializing reply socket on port ${this.address}`);
     this.listener = new Listener(this.identity.tlsOptions, this.identity.hello, (signingKey) =>
@@ -132,7 +135,8 @@ export class TCPMokka extends ReplicatedMokka {
     if (link === undefined) return;
     const { publicKey } = link.peer;
     const version = this.protocolVersionOf(publicKey);
-    // If a request of this peer is being handled, its answer takes the packet along. That halves the number of frames.
+    // If a request of this peer is being handled, its answer takes the packet along. That halves the number
+    // of frames.
     if (this.listener?.reply(publicKey, packet) === true) return;
     // A packet that did not fit into the answer is encoded for the answer's protocol version. A link with
     // another version leads to a process that has ended, so the packet is dropped.
@@ -260,8 +264,8 @@ export class TCPMokka extends ReplicatedMokka {
   }
 
   /**
-   * A logger whose records have this `event`. For earlier releases: the text stays the only argument of a call, because a
-   * program's own logger may take nothing else, as in Mokka's interface.
+   * A logger whose records have this `event`. For earlier releases: the text stays the only argument of a
+   * call, because a program's own logger may take nothing else, as in Mokka's interface.
    */
   private loggerOf(event: string): TextLogger {
     const logger: TextLogger = this.logger;

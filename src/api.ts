@@ -42,8 +42,8 @@ export interface MemberStatus extends MemberProgram {
   /** How many entries the member lacks of the leader's log; null while no leader answers. */
   readonly behind: number | null;
   /**
-   * The member's wall clock minus this node's, ms, as exact as one packet's travel time. null while the member is not
-   * reachable, or has sent nothing yet.
+   * The member's wall clock minus this node's, ms, as exact as one packet's travel time. null while the
+   * member is not reachable, or has sent nothing yet.
    */
   readonly clockOffset: number | null;
 }
@@ -57,29 +57,31 @@ export interface PushOptions {
    */
   readonly session?: string;
   /**
-   * How long the node retries the push, ms from now. `Infinity`: for ever. 0: a single try, which may take a second.
+   * How long the node retries the push, ms from now. `Infinity`: for ever. 0: a single try, which may take a
+   * second.
    *
-   * By default a push fails after 10,000 ms, but only if no other push of this node was answered in the last 10,000
-   * ms. So a program may push a whole table at once: each row waits for its turn, however slow the disks are.
+   * By default a push fails after 10,000 ms, but only if no other push of this node was answered in the last
+   * 10,000 ms. So a program may push a whole table at once: each row waits for its turn, however slow the
+   * disks are.
    */
   readonly deadline?: number;
   /**
-   * The value that `logApi.since` had, on any node, before the push was first made. It needs a `session`. With it a
-   * retried push is never appended twice, however late the retry comes. If the push is not found, and the log is
-   * trimmed past this `since` or is another cluster's, the push fails with STALE_NONCE.
+   * The value that `logApi.since` had, on any node, before the push was first made. It needs a `session`.
+   * With it a retried push is never appended twice, however late the retry comes. If the push is not found,
+   * and the log is trimmed past this `since` or is another cluster's, the push fails with STALE_NONCE.
    */
   readonly since?: string;
   /**
-   * Appends only if the last log has this index; 0: only if there is no log yet. Otherwise the push fails with
-   * CONDITION_FAILED.
+   * Appends only if the last log has this index; 0: only if there is no log yet. Otherwise the push fails
+   * with CONDITION_FAILED.
    */
   readonly ifLast?: number;
   /**
-   * Appends only if the last log of the same key has this index; 0: only if the key has no log yet. Otherwise the
-   * push fails with CONDITION_FAILED and the index of the key's last log.
+   * Appends only if the last log of the same key has this index; 0: only if the key has no log yet. Otherwise
+   * the push fails with CONDITION_FAILED and the index of the key's last log.
    *
-   * In a trimmed log the last log of the key may be gone. Then the push fails with TRIMMED (a TrimmedError); pass
-   * that error's `floor` here to append nevertheless. Cannot be combined with `ifLast`.
+   * In a trimmed log the last log of the key may be gone. Then the push fails with TRIMMED (a TrimmedError);
+   * pass that error's `floor` here to append nevertheless. Cannot be combined with `ifLast`.
    */
   readonly ifKeyLast?: number;
   /**
@@ -114,15 +116,16 @@ export interface PushOptions {
 /** Appends logs. This is the type of a node's `logApi`, as in mokka's tutorial. */
 export interface PushApi {
   /**
-   * Appends a log, on any node, and resolves with the committed entry. Before `connect` it waits for `connect`.
+   * Appends a log, on any node, and resolves with the committed entry. Before `connect` it waits for
+   * `connect`.
    *
-   * The node retries until the deadline, with the same session and nonce, so the log is never stored twice. Without a
-   * nonce the node picks one, in a session of its own. The answer contains that nonce, but it cannot be used for a
-   * retry.
+   * The node retries until the deadline, with the same session and nonce, so the log is never stored twice.
+   * Without a nonce the node picks one, in a session of its own. The answer contains that nonce, but it
+   * cannot be used for a retry.
    *
    * @throws RequestError
-   * - Nothing was stored: NO_LEADER; BUSY (too many pushes wait on this node or its leader); STORE_FULL (no quorum has
-   *   room on its disk); NODE_UNREACHABLE (this node has stopped, or was not connected in time).
+   * - Nothing was stored: NO_LEADER; BUSY (too many pushes wait on this node or its leader); STORE_FULL (no
+   *   quorum has room on its disk); NODE_UNREACHABLE (this node has stopped, or was not connected in time).
    * - It may be stored: UNKNOWN_OUTCOME.
    * - The push was refused: TOO_LARGE, BAD_ARGUMENT, STALE_NONCE, NONCE_REUSED, CONDITION_FAILED (a
    *   ConditionFailedError with the index of the last log), TRIMMED (see {@link PushOptions.ifKeyLast}).
@@ -235,20 +238,20 @@ export interface Db {
   /** The methods that read committed logs. */
   getEntry(): {
     /**
-     * The committed log with this index, or null when there is none. Never stale: the leader confirms a miss with a
-     * quorum. Before `connect` a miss waits for `connect`.
+     * The committed log with this index, or null when there is none. Never stale: the leader confirms a miss
+     * with a quorum. Before `connect` a miss waits for `connect`.
      *
-     * @throws RequestError NO_LEADER when a miss cannot be confirmed in time; BUSY when too many reads wait for that;
-     * NODE_UNREACHABLE when this node has stopped, or was not connected in time; TRIMMED (a TrimmedError) when the
-     * log is trimmed; BAD_ARGUMENT when the index is not a number.
+     * @throws RequestError NO_LEADER when a miss cannot be confirmed in time; BUSY when too many reads wait
+     * for that; NODE_UNREACHABLE when this node has stopped, or was not connected in time; TRIMMED (a
+     * TrimmedError) when the log is trimmed; BAD_ARGUMENT when the index is not a number.
      */
     get(index: number): Promise<LogEntry | null>;
     /**
-     * The last committed log of a key, or null when there is none. Never stale: the leader first confirms with a
-     * quorum what is committed, then this node searches its own log.
+     * The last committed log of a key, or null when there is none. Never stale: the leader first confirms
+     * with a quorum what is committed, then this node searches its own log.
      *
-     * @throws RequestError as `get`, and TOO_LARGE. TRIMMED: the log was trimmed, and has no log of this key any more.
-     * Before `connect` it fails at once with NODE_UNREACHABLE.
+     * @throws RequestError as `get`, and TOO_LARGE. TRIMMED: the log was trimmed, and has no log of this key
+     * any more. Before `connect` it fails at once with NODE_UNREACHABLE.
      */
     latest(key: string): Promise<LogEntry | null>;
     /** The last committed logs of a key, the latest first; never stale. @throws RequestError as `latest` */
@@ -262,7 +265,10 @@ export interface Db {
      * says that the node has stopped.
      */
     getInfo(): Promise<NodeInfo>;
-    /** All members, in the order of their numbers. Waits as `getInfo` does. On a stopped node: the last status. */
+    /**
+     * All members, in the order of their numbers. Waits as `getInfo` does. On a stopped node: the last
+     * status.
+     */
     getStatus(): Promise<readonly MemberStatus[]>;
   };
 }
@@ -297,19 +303,21 @@ export type LogPage = Omit<ClientPage, 'identity'>;
 /** Reads committed logs in order. A committed log never changes. */
 export interface LogReader {
   /**
-   * Yields the selected logs from an index on, each once and in order, then new logs as they are committed. It ends when
-   * `signal` is aborted. Logs are read in pages, on demand: a reader that pauses costs one page of memory.
+   * Yields the selected logs from an index on, each once and in order, then new logs as they are committed.
+   * It ends when `signal` is aborted. Logs are read in pages, on demand: a reader that pauses costs one page
+   * of memory.
    *
    * @throws RequestError for the first log: BAD_ARGUMENT, BUSY (too many readers follow); for any log:
-   * NODE_UNREACHABLE (this node has stopped, or is not connected yet), TRIMMED (a TrimmedError), HISTORIES_DIFFER.
+   * NODE_UNREACHABLE (this node has stopped, or is not connected yet), TRIMMED (a TrimmedError),
+   * HISTORIES_DIFFER.
    */
   follow(options?: FollowOptions): AsyncGenerator<LogEntry, void, undefined>;
 
   /**
    * Returns one page of logs. It lacks no log that was committed before the call.
    *
-   * @throws RequestError NO_LEADER when the end of the log cannot be confirmed in time; TRIMMED (a TrimmedError),
-   * BAD_ARGUMENT, BUSY, NODE_UNREACHABLE, HISTORIES_DIFFER.
+   * @throws RequestError NO_LEADER when the end of the log cannot be confirmed in time; TRIMMED (a
+   * TrimmedError), BAD_ARGUMENT, BUSY, NODE_UNREACHABLE, HISTORIES_DIFFER.
    */
   entries(options?: PageOptions): Promise<LogPage>;
 }
@@ -326,7 +334,10 @@ export interface StoredHistory extends Omit<LogHistory, 'logs'> {
 
 /** How pages of stored logs are followed. */
 export interface PageFollowOptions extends FollowOptions {
-  /** The caller has already called {@link StoredLogs.takePlace}. Otherwise a slot is taken while the generator runs. */
+  /**
+   * The caller has already called {@link StoredLogs.takePlace}. Otherwise a slot is taken while the generator
+   * runs.
+   */
   readonly hasPlace?: boolean;
   /**
    * Called when logs of other keys were skipped: all selected logs before `next` have been yielded. While the
@@ -344,8 +355,8 @@ export interface StoredPages extends AsyncGenerator<readonly Entry[], void, unde
 }
 
 /**
- * Committed logs in their stored form, for code that sends them on: a long log is not decoded to text. Limits and
- * errors are those of {@link LogReader} and {@link Db}.
+ * Committed logs in their stored form, for code that sends them on: a long log is not decoded to text. Limits
+ * and errors are those of {@link LogReader} and {@link Db}.
  */
 export interface StoredLogs {
   get(index: number): Promise<Entry | null>;
@@ -354,8 +365,8 @@ export interface StoredLogs {
   history(key: string, options?: HistoryOptions): Promise<StoredHistory>;
   follow(options?: PageFollowOptions): StoredPages;
   /**
-   * Reserves one of the slots for readers that follow, for a caller that ends one `follow` and begins the next.
-   * Returns a function that releases the slot; call it once.
+   * Reserves one of the slots for readers that follow, for a caller that ends one `follow` and begins the
+   * next. Returns a function that releases the slot; call it once.
    *
    * @throws RequestError BUSY when all slots are taken.
    */
@@ -386,7 +397,8 @@ export interface RenewalApi {
   /**
    * Resolves with a result for each pair, once a quorum has confirmed the leader.
    *
-   * @throws RequestError BAD_ARGUMENT, TOO_LARGE, POSITION_FOREIGN, CHANGE_REFUSED, NO_LEADER, BUSY, NODE_UNREACHABLE
+   * @throws RequestError BAD_ARGUMENT, TOO_LARGE, POSITION_FOREIGN, CHANGE_REFUSED, NO_LEADER, BUSY,
+   * NODE_UNREACHABLE
    */
   renew(renewal: Renewal): Promise<RenewalResult[]>;
 }
@@ -422,8 +434,8 @@ export interface NodePairs extends PairReader {
 }
 
 /**
- * Linearizable reads of pairs. They fail with BAD_ARGUMENT, TOO_LARGE, NO_LEADER, BUSY, NODE_UNREACHABLE or HISTORIES_DIFFER, and
- * never with TRIMMED.
+ * Linearizable reads of pairs. They fail with BAD_ARGUMENT, TOO_LARGE, NO_LEADER, BUSY, NODE_UNREACHABLE or
+ * HISTORIES_DIFFER, and never with TRIMMED.
  */
 export interface PairReader {
   get(key: string): Promise<Pair | null>;
@@ -446,15 +458,15 @@ export interface CommittedRange {
 /** The committed log in its stored form, with the leaders' empty entries. Backups copy it. */
 export interface CommittedLog {
   /**
-   * The committed entries that this node holds; null when there are none. `confirmed`: the leader first confirms with
-   * a quorum, so that no entry is missing that was committed before the call.
+   * The committed entries that this node holds; null when there are none. `confirmed`: the leader first
+   * confirms with a quorum, so that no entry is missing that was committed before the call.
    *
    * @throws RequestError NO_LEADER when the leader cannot confirm in time.
    */
   head(confirmed: boolean): Promise<CommittedRange | null>;
   /**
-   * Committed entries from an index on. This is Raft's index, which counts empty entries too. Returns as many entries
-   * as the limits of a backup's page allow, but at least one if there is one.
+   * Committed entries from an index on. This is Raft's index, which counts empty entries too. Returns as many
+   * entries as the limits of a backup's page allow, but at least one if there is one.
    *
    * @throws TrimmedError when the entries are trimmed.
    */
@@ -472,8 +484,8 @@ export interface CommittedLog {
 }
 
 /**
- * How much of its log a cluster keeps. A log is trimmed when one of these settings no longer keeps it. Trimming
- * removes whole files.
+ * How much of its log a cluster keeps. A log is trimmed when one of these settings no longer keeps it.
+ * Trimming removes whole files.
  */
 export interface Retain {
   /** Keeps this number of logs, the latest. */
@@ -487,11 +499,11 @@ export interface Retain {
 /** Trims the log. */
 export interface TrimApi {
   /**
-   * Removes the logs up to and including this index, on every node and for ever. Resolves when this node has done it.
-   * Later requests for these logs fail with TRIMMED. Trimming them again does nothing.
+   * Removes the logs up to and including this index, on every node and for ever. Resolves when this node has
+   * done it. Later requests for these logs fail with TRIMMED. Trimming them again does nothing.
    *
-   * @throws RequestError Nothing was trimmed: BAD_ARGUMENT, NOT_FOUND (there is no such log yet), NO_LEADER, BUSY,
-   * NODE_UNREACHABLE. It may be trimmed: UNKNOWN_OUTCOME.
+   * @throws RequestError Nothing was trimmed: BAD_ARGUMENT, NOT_FOUND (there is no such log yet), NO_LEADER,
+   * BUSY, NODE_UNREACHABLE. It may be trimmed: UNKNOWN_OUTCOME.
    */
   trim(index: number): Promise<Trimmed>;
 }
@@ -502,7 +514,10 @@ export interface ClusterNode extends TrimApi {
   getDb(): Db;
 }
 
-/** A change of the cluster's members. An address is `tcp://host:port/publicKey`, and `node` is a member's number. */
+/**
+ * A change of the cluster's members. An address is `tcp://host:port/publicKey`, and `node` is a member's
+ * number.
+ */
 export type MemberChange =
   | { readonly type: 'add'; readonly address: string }
   | { readonly type: 'remove'; readonly node: number }
@@ -535,8 +550,8 @@ export interface ClusterMembers {
   /** Counts the changes since the cluster was founded. */
   readonly version: number;
   /**
-   * A sentence that names the event that a running change waits for; null: no change is running. While the answering node knows no leader,
-   * it says that the list may be old.
+   * A sentence that names the event that a running change waits for; null: no change is running. While the
+   * answering node knows no leader, it says that the list may be old.
    */
   readonly waitsFor: string | null;
   /** The cluster's first members. They identify it for ever, whichever members it has later. */

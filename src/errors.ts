@@ -14,9 +14,9 @@ export type { RequestErrorCode };
 /**
  * A failed request. The message says what happened and what to do.
  *
- * These codes promise that nothing was committed or will be: NO_LEADER (there was none), BUSY (too many requests at
- * once), STORE_FULL (no quorum has room on its disk) and NODE_UNREACHABLE (the node does not run). UNKNOWN_OUTCOME
- * says that it may have been committed.
+ * These codes promise that nothing was committed or will be: NO_LEADER (there was none), BUSY (too many
+ * requests at once), STORE_FULL (no quorum has room on its disk) and NODE_UNREACHABLE (the node does not
+ * run). UNKNOWN_OUTCOME says that it may have been committed.
  */
 export class RequestError extends Error {
   override readonly name = 'RequestError';
@@ -29,7 +29,10 @@ export class RequestError extends Error {
   }
 }
 
-/** CONDITION_FAILED: the last log, or the key's last log, is not the one that the push requires. Nothing was stored. */
+/**
+ * CONDITION_FAILED: the last log, or the key's last log, is not the one that the push requires. Nothing was
+ * stored.
+ */
 export class ConditionFailedError extends RequestError {
   /**
    * @param lastIndex index of the last log, of the key's last log, or of the pair, when the condition was
@@ -48,7 +51,9 @@ export interface UnmetCondition {
   /** The position of the failed condition among the transaction's conditions, from 0. */
   readonly condition: number;
   readonly key: string;
-  /** Whether the log has reached the index of each condition. Then no try of the transaction is ever stored. */
+  /**
+   * Whether the log has reached the index of each condition. Then no try of the transaction is ever stored.
+   */
   readonly final: boolean;
 }
 
@@ -70,7 +75,10 @@ export class TransactionRefusedError extends ConditionFailedError implements Unm
   }
 }
 
-/** UNKNOWN_OUTCOME of a put or delete: its `ifIndex` failed, but another try is in flight. A retry cannot find out more. */
+/**
+ * UNKNOWN_OUTCOME of a put or delete: its `ifIndex` failed, but another try is in flight. A retry cannot find
+ * out more.
+ */
 export class PairInDoubtError extends RequestError {
   /** @param lastIndex index of the pair when the condition was checked, 0 when there was none */
   constructor(
@@ -82,9 +90,11 @@ export class PairInDoubtError extends RequestError {
 }
 
 /**
- * Whether a push failed because a committed log is past the one that it requires. No try of it is ever stored then.
+ * Whether a push failed because a committed log is past the one that it requires. No try of it is ever stored
+ * then.
  *
- * For earlier releases: TRIMMED does not count, because a leader of 0.4.0 or before may still store such a push.
+ * For earlier releases: TRIMMED does not count, because a leader of 0.4.0 or before may still store such a
+ * push.
  */
 export function isConflict(failure: unknown, wanted: number | undefined): boolean {
   if (failure instanceof TransactionRefusedError) return failure.final;
@@ -112,7 +122,9 @@ matchEachOther(TrimmedError, client.TrimmedError);
 
 type ErrorClass<Fields = object> = new (...given: never[]) => Fields;
 
-/** Makes `instanceof` of either class true for the errors of both. The types require the same fields in both. */
+/**
+ * Makes `instanceof` of either class true for the errors of both. The types require the same fields in both.
+ */
 function matchEachOther<Own extends Omit<Other, 'name'>, Other>(
   own: ErrorClass<Own>,
   other: ErrorClass<Other> & ErrorClass<Omit<NoInfer<Own>, 'name'>>,
@@ -205,7 +217,10 @@ const FILE_EXIT_STATUS = {
   FILE_FAILED: 11,
 } as const satisfies Record<FileErrorCode, number>;
 
-/** A program could not read or write a file or stdout. Each code has its own exit status; 1 to 6 are those of other commands. */
+/**
+ * A program could not read or write a file or stdout. Each code has its own exit status; 1 to 6 are those of
+ * other commands.
+ */
 export class FileError extends Error {
   // For earlier releases, in which this error had the name BackupError.
   override readonly name = 'BackupError';
@@ -244,8 +259,8 @@ export function invariant(holds: boolean, describe: () => string): asserts holds
 }
 
 /**
- * Converts an unknown thrown value to an Error, for `cause` and for logs. Accepts errors of another realm: jest's
- * tests run in one.
+ * Converts an unknown thrown value to an Error, for `cause` and for logs. Accepts errors of another realm:
+ * jest's tests run in one.
  */
 export function toError(thrown: unknown): Error {
   return isNativeError(thrown) ? thrown : new Error(String(thrown));

@@ -55,7 +55,8 @@ export type { Conversion, ConversionListener, ConversionProgress } from './stora
 export { watchedStore, type WatchedStoreOptions } from './storage/watch/watchedStore';
 export { TCPMokka } from './TCPMokka';
 
-// For earlier releases: the names of 0.1.0, and types that must also fit its programs. The node itself uses the exact types.
+// For earlier releases: the names of 0.1.0, and types that must also fit its programs. The node itself uses
+// the exact types.
 
 export type { PushApi as LogApiFace } from './api';
 export { DurableLogStore as LmdbLogStore } from './storage/durable/DurableLogStore';
@@ -71,7 +72,9 @@ type ExactSettings = import('./TCPMokka').TCPMokkaSettings;
 type MayLeaveOut<Fields> = Partial<Boxed<Fields>> extends Boxed<infer Inferred> ? Inferred : never;
 type Boxed<Fields> = { [Name in keyof Fields]: [Fields[Name]] };
 
-/** The result of `info`. A node always returns `floor`. An object of your own may leave it out, as in 0.1.0. */
+/**
+ * The result of `info`. A node always returns `floor`. An object of your own may leave it out, as in 0.1.0.
+ */
 export type NodeInfo = Omit<ExactInfo, 'floor'> & MayLeaveOut<Pick<ExactInfo, 'floor'>>;
 
 /** The settings of a node that uses TCP. Give `members`. Programs of 0.1.0 give `index` instead. */

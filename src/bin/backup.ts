@@ -1,4 +1,7 @@
-/** `mokka-cluster backup OUT`: copies the log of a running node to a file, through the socket in its data directory. */
+/**
+ * `mokka-cluster backup OUT`: copies the log of a running node to a file, through the socket in its data
+ * directory.
+ */
 import { resolve } from 'node:path';
 import { z } from 'zod';
 import { backupSourceOf } from '../cli/local/backupSource';

@@ -1,4 +1,7 @@
-/** `mokka-cluster gen-keys`: prints key pairs, as the tutorial does, or writes the files of a cluster or a new member. */
+/**
+ * `mokka-cluster gen-keys`: prints key pairs, as the tutorial does, or writes the files of a cluster or a new
+ * member.
+ */
 import { dirname, join, resolve } from 'node:path';
 import { isIPv6 } from 'node:net';
 import type { Values } from '../cli/shell/parseOptions';

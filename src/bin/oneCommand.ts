@@ -1,4 +1,7 @@
-/** `mokka-cluster COMMAND…`: runs one command on a node, through the socket in its data directory or over HTTP. */
+/**
+ * `mokka-cluster COMMAND…`: runs one command on a node, through the socket in its data directory or over
+ * HTTP.
+ */
 import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../cli/commands/CommandTable';
 import { isPairCommand, KV, PAIR_OPTIONS } from '../cli/commands/pairWords';
 import { runOneShot } from '../cli/shell/oneShot';

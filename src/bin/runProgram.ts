@@ -10,7 +10,10 @@ import { splitCall, type Call } from '../cli/shell/shellWords';
 import { escapeControls } from '../text/escapeControls';
 import { findProgram, type ListedProgram } from './programs';
 
-/** Runs the program or command that these arguments name, and prints its help, result or error. Returns the exit status. */
+/**
+ * Runs the program or command that these arguments name, and prints its help, result or error. Returns the
+ * exit status.
+ */
 export async function runProgram(given: readonly string[], shell: Shell): Promise<number> {
   const call = splitCall(given);
   const { name = '', args } = call;

@@ -1,11 +1,11 @@
 /**
  * `mokka-cluster start`: runs three nodes with the demo keys in three processes, and one prompt.
  *
- * In a terminal this process has the prompt. It sends commands to the current node, through that node's socket.
- * `use`, `kill` and `start` choose, kill and start nodes. Without a terminal, node 0 has the prompt.
+ * In a terminal this process has the prompt. It sends commands to the current node, through that node's
+ * socket. `use`, `kill` and `start` choose, kill and start nodes. Without a terminal, node 0 has the prompt.
  *
- * This process starts, watches and stops the nodes. `exit`, the end of the input, SIGTERM and SIGINT stop all three,
- * with status 0. If this process is killed, its nodes notice it and stop.
+ * This process starts, watches and stops the nodes. `exit`, the end of the input, SIGTERM and SIGINT stop all
+ * three, with status 0. If this process is killed, its nodes notice it and stop.
  */
 import { join, resolve } from 'node:path';
 import { ClusterPrompt } from '../cli/cluster/ClusterPrompt';
@@ -179,7 +179,8 @@ class StartedCluster {
     }
     const how = signalCode === null ? `ended with status ${exitCode ?? 1}` : `was killed by ${signalCode}`;
     const words = node.lastErrors.map((line) => `\n  ${line}`).join('');
-    // All nodes are stopped if the node had the prompt, or if the cluster had not formed yet and cannot without it.
+    // All nodes are stopped if the node had the prompt, or if the cluster had not formed yet and cannot
+    // without it.
     if (hasPrompt || !this.formed) void this.giveUp(`node ${node.index} ${how}${words}`, exitCode ?? 1);
     else {
       const others = this.hasMajority() ? 'the others go on' : 'too few are left for a majority';

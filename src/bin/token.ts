@@ -177,8 +177,8 @@ function scopesOf(text: string | undefined): readonly Scope[] {
 }
 
 /**
- * The file of tokens of the configured cluster. Key files are not read, since a machine that only makes tokens may
- * have none.
+ * The file of tokens of the configured cluster. Key files are not read, since a machine that only makes
+ * tokens may have none.
  */
 async function fileOfCluster(env: NodeJS.ProcessEnv): Promise<string> {
   const clusterFile = env['CLUSTER_CONFIG'];

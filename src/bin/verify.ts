@@ -1,7 +1,7 @@
 /**
- * `mokka-cluster verify DATA_DIR/node-0`: checks the whole log of a stopped node. With archives it also checks the
- * trimmed logs. Status 0: the log is whole; 1: it is damaged, the node runs, or there is no log; 2: wrong usage.
- * `mokka-cluster verify BACKUP` checks a backup, with the exit statuses of `restore`.
+ * `mokka-cluster verify DATA_DIR/node-0`: checks the whole log of a stopped node. With archives it also
+ * checks the trimmed logs. Status 0: the log is whole; 1: it is damaged, the node runs, or there is no log;
+ * 2: wrong usage. `mokka-cluster verify BACKUP` checks a backup, with the exit statuses of `restore`.
  */
 import { statSync } from 'node:fs';
 import { badArgument } from '../cli/shell/parseOptions';
@@ -73,7 +73,9 @@ function archivedInWords(first: number, { files, lastLog }: NonNullable<Verified
   return `archived: ${logs}, in ${grouped(files)} ${files === 1 ? 'file' : 'files'}`;
 }
 
-/** Describes the amount and the speed of the reading. Less than a megabyte is too little to measure a speed. */
+/**
+ * Describes the amount and the speed of the reading. Less than a megabyte is too little to measure a speed.
+ */
 function describeRead(bytes: number, seconds: number): string {
   return bytes < MEGABYTE
     ? `${grouped(bytes)} bytes`

@@ -84,9 +84,9 @@ const TRIM = {
 const busyNodes = new BusyNodes();
 
 /**
- * The log of a cluster over HTTP, from any node that answers. Each call is retried until it succeeds, its deadline
- * passes or its signal ends it. An append is stored once, however often it is retried. The appends that succeed are in the log
- * in the order of their calls.
+ * The log of a cluster over HTTP, from any node that answers. Each call is retried until it succeeds, its
+ * deadline passes or its signal ends it. An append is stored once, however often it is retried. The appends
+ * that succeed are in the log in the order of their calls.
  */
 export class LogClient {
   /** @internal */
@@ -134,21 +134,23 @@ export class LogClient {
   }
 
   /**
-   * Appends a log. Resolves with the log when it is on the disks of a majority. Calls that come while a request is in flight
-   * share the next one.
+   * Appends a log. Resolves with the log when it is on the disks of a majority. Calls that come while a
+   * request is in flight share the next one.
    *
-   * @throws ConditionFailedError when `ifLast` or `ifKeyLast` does not hold; RequestError; the signal's reason, after
-   * which the log may have been stored.
+   * @throws ConditionFailedError when `ifLast` or `ifKeyLast` does not hold; RequestError; the signal's
+   * reason, after which the log may have been stored.
    */
   append(key: string, value: string, options: AppendOptions = {}): Promise<LogEntry> {
     return this[CALLS].append(key, value, options);
   }
 
   /**
-   * Appends any number of logs, in their order. It takes them from their source only as fast as they are stored. It is not atomic:
-   * it stops at the first failure, and the logs before that stay. Logs of other programs may come between them.
+   * Appends any number of logs, in their order. It takes them from their source only as fast as they are
+   * stored. It is not atomic: it stops at the first failure, and the logs before that stay. Logs of other
+   * programs may come between them.
    *
-   * @throws AppendManyError, which says how many logs are stored; RequestError BAD_ARGUMENT before the first log.
+   * @throws AppendManyError, which says how many logs are stored; RequestError BAD_ARGUMENT before the first
+   * log.
    */
   async appendMany(
     logs: Iterable<OrOwnIdentity<NewLog>> | AsyncIterable<OrOwnIdentity<NewLog>>,
@@ -190,7 +192,8 @@ export class LogClient {
   /**
    * The last log of a key; null when a quorum confirmed that there is none.
    *
-   * @throws TrimmedError if the log is trimmed and the key has no later log; RequestError; the signal's reason.
+   * @throws TrimmedError if the log is trimmed and the key has no later log; RequestError; the signal's
+   * reason.
    */
   async latest(key: string, options: RequestOptions = {}): Promise<LogEntry | null> {
     this[CALLS].check('latest', options);
@@ -198,7 +201,9 @@ export class LogClient {
   }
 
   /**
-   * Some logs of a key, the latest first. Pass `before: next` to get more. @throws RequestError; the signal's reason.
+   * Some logs of a key, the latest first. Pass `before: next` to get more.
+   *
+   * @throws RequestError; the signal's reason.
    */
   async history(key: string, options: HistoryOptions = {}): Promise<LogHistory> {
     this[CALLS].check('history', options);
@@ -219,8 +224,9 @@ export class LogClient {
   }
 
   /**
-   * Yields the selected logs in order from `from` on, up to `to` or the end of the log. That end is fixed before the first
-   * log is yielded. No log is missing that was committed before the call. The deadline counts for each request.
+   * Yields the selected logs in order from `from` on, up to `to` or the end of the log. That end is fixed
+   * before the first log is yielded. No log is missing that was committed before the call. The deadline
+   * counts for each request.
    *
    * @throws TrimmedError when the next log is trimmed; RequestError; the signal's reason.
    */
@@ -275,13 +281,13 @@ export class LogClient {
   }
 
   /**
-   * Yields each selected log once and in order from `from` on, then new logs. It reconnects when nodes or connections fail. It
-   * reads no more logs than the loop takes, and ends with its signal, with `return`, or with `close`. From `'end'` it yields
-   * all appends that this client makes after the call.
+   * Yields each selected log once and in order from `from` on, then new logs. It reconnects when nodes or
+   * connections fail. It reads no more logs than the loop takes, and ends with its signal, with `return`, or
+   * with `close`. From `'end'` it yields all appends that this client makes after the call.
    *
-   * @throws TrimmedError when the next log is trimmed; RequestError when no node sends anything for `deadline` ms, or
-   * a node refuses; POSITION_FOREIGN when the cluster's data were restored or removed, so that the logs before the
-   * next one may differ.
+   * @throws TrimmedError when the next log is trimmed; RequestError when no node sends anything for
+   * `deadline` ms, or a node refuses; POSITION_FOREIGN when the cluster's data were restored or removed, so
+   * that the logs before the next one may differ.
    */
   follow(options: FollowOptions | StreamOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
     return followLogs(this[CALLS], options);

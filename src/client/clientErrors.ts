@@ -24,8 +24,8 @@ const CODES = [
 ] as const;
 
 /**
- * The codes of a failed request, which docs/errors.md lists. They are the same over HTTP, at the prompt and in
- * the library, and never change meaning.
+ * The codes of a failed request, which docs/errors.md lists. They are the same over HTTP, at the prompt and
+ * in the library, and never change meaning.
  */
 export type RequestErrorCode = (typeof CODES)[number];
 
@@ -35,8 +35,9 @@ export function isCode(text: unknown): text is RequestErrorCode {
 }
 
 /**
- * A failed request. With UNKNOWN_OUTCOME and INTERNAL, and for an append with STALE_NONCE, it may have been done.
- * A trim with STORE_FULL may be partly done. With any other code it was not done. The message says what happened and what to do.
+ * A failed request. With UNKNOWN_OUTCOME and INTERNAL, and for an append with STALE_NONCE, it may have been
+ * done. A trim with STORE_FULL may be partly done. With any other code it was not done. The message says what
+ * happened and what to do.
  */
 export class RequestError extends Error {
   override readonly name: string = 'RequestError';
@@ -50,7 +51,8 @@ export class RequestError extends Error {
 }
 
 /**
- * CONDITION_FAILED: the last log, the key's last log or the pair is not the one that the append requires. Nothing was stored.
+ * CONDITION_FAILED: the last log, the key's last log or the pair is not the one that the append requires.
+ * Nothing was stored.
  */
 export class ConditionFailedError extends RequestError {
   override readonly name = 'ConditionFailedError';
@@ -168,7 +170,10 @@ export class AppendManyError extends RequestError {
   }
 }
 
-/** Removes "nothing was stored" from the message of one log's error. It would be wrong in a message about many logs. */
+/**
+ * Removes "nothing was stored" from the message of one log's error. It would be wrong in a message about many
+ * logs.
+ */
 export function withoutOutcome(message: string): string {
   return message.replace(/(?:[;:]|, and) nothing was (?:stored(?: or read)?|sent)/g, '');
 }

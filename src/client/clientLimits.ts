@@ -1,14 +1,14 @@
 /** Every limit of the client, with its unit and its reason. */
 
 /**
- * How long a request is retried, over all nodes, unless its caller sets a deadline, ms: enough for a restart, or
- * several elections.
+ * How long a request is retried, over all nodes, unless its caller sets a deadline, ms: enough for a restart,
+ * or several elections.
  */
 export const CLIENT_DEADLINE_MS = 60_000;
 
 /**
- * A connection on which nothing comes for this time, ms, is closed. A node answers a push within 10 s, and sends a
- * reader a sign of life at least every 15 s.
+ * A connection on which nothing comes for this time, ms, is closed. A node answers a push within 10 s, and
+ * sends a reader a sign of life at least every 15 s.
  */
 export const CLIENT_IDLE_MS = 20_000;
 
@@ -18,13 +18,22 @@ export const CLIENT_IDLE_MS = 20_000;
  */
 export const CLIENT_WAKE_MS_MAX = 1_000;
 
-/** The pause before the next try is random. Its maximum starts with this time, ms, and doubles with each failure. */
+/**
+ * The pause before the next try is random. Its maximum starts with this time, ms, and doubles with each
+ * failure.
+ */
 export const CLIENT_PAUSE_MS = 50;
 
-/** The longest pause before a try or a probe, ms. So a client sends a few a second during an outage, and soon sees its end. */
+/**
+ * The longest pause before a try or a probe, ms. So a client sends a few a second during an outage, and soon
+ * sees its end.
+ */
 export const CLIENT_PAUSE_MS_MAX = 500;
 
-/** The longest pause for a Retry-After, ms. Proxies count requests by the minute at most, and a wrong date must not stop a client. */
+/**
+ * The longest pause for a Retry-After, ms. Proxies count requests by the minute at most, and a wrong date
+ * must not stop a client.
+ */
 export const CLIENT_RETRY_AFTER_MS_MAX = 60_000;
 
 /**
@@ -39,10 +48,16 @@ export const CLIENT_LATE_MS = 150;
  */
 export const CLIENT_BUSY_MS = 500;
 
-/** A late request waits at most this long for a busy node, ms, because its connection may be lost. A thousand clients start in this time. */
+/**
+ * A late request waits at most this long for a busy node, ms, because its connection may be lost. A thousand
+ * clients start in this time.
+ */
 export const CLIENT_BUSY_WAIT_MS_MAX = 3_000;
 
-/** An answer that is overdue by this time, ms, counts as lost, even if its node seems healthy. A node's search for keys takes less. */
+/**
+ * An answer that is overdue by this time, ms, counts as lost, even if its node seems healthy. A node's search
+ * for keys takes less.
+ */
 export const CLIENT_LOST_MS = 1_000;
 
 /** Tries of one request that are open at once: the first, one that may only be slow too, and the newest. */
@@ -54,7 +69,10 @@ export const CLIENT_SEARCH_PAUSE_GROWTH = 1.25;
 /** The time limit of a probe, ms: 1.5 s at the node, and a new connection over a long distance. */
 export const CLIENT_PROBE_MS = 4_000;
 
-/** Characters that the slowest link carries in a ms: 128 kbit/s. A body gets that much time before it is sent again. */
+/**
+ * Characters that the slowest link carries in a ms: 128 kbit/s. A body gets that much time before it is sent
+ * again.
+ */
 export const CLIENT_SLOWEST_LENGTH_PER_MS = 16;
 
 /**
@@ -64,8 +82,8 @@ export const CLIENT_SLOWEST_LENGTH_PER_MS = 16;
 export const CLIENT_KEEP_ALIVE_MS_MAX = 15_000;
 
 /**
- * Requests other than appends that are in flight at once, unless `connect` gets another number. Further requests wait. A
- * quarter of what one node accepts.
+ * Requests other than appends that are in flight at once, unless `connect` gets another number. Further
+ * requests wait. A quarter of what one node accepts.
  */
 export const CLIENT_IN_FLIGHT_MAX = 64;
 
@@ -88,19 +106,24 @@ export const CLIENT_WAITING_MAX = 16_384;
 export const CLIENT_SINCE_MS = 1_000;
 
 /**
- * Characters of one answer, or of one of its lines: enough for a page of 1 MiB in which JSON escapes each character.
+ * Characters of one answer, or of one of its lines: enough for a page of 1 MiB in which JSON escapes each
+ * character.
  */
 export const CLIENT_ANSWER_LENGTH_MAX = 8 * 1024 * 1024;
 
 /** Appends in one request. That is enough for full speed. */
 export const CLIENT_BATCH_LOGS_MAX = 4096;
 
-/** Characters of the lines in one batch of appends; at least one append is sent. That is enough for full speed. With its escapes the request mostly stays below the 1 MiB that proxies allow by default. */
+/**
+ * Characters of the lines in one batch of appends; at least one append is sent. That is enough for full
+ * speed. With its escapes the request mostly stays below the 1 MiB that proxies allow by default.
+ */
 export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
 
 /**
- * Requests for gets that are in flight at once, at a node that lets gets share one. Further gets wait, and share the next. With four,
- * that wait is a small part of a round trip, and one slow answer holds up no other get.
+ * Requests for gets that are in flight at once, at a node that lets gets share one. Further gets wait, and
+ * share the next. With four, that wait is a small part of a round trip, and one slow answer holds up no other
+ * get.
  */
 export const CLIENT_GET_REQUESTS_MAX = 4;
 
@@ -152,10 +175,16 @@ export const CLIENT_GATHER_STEPS = 16;
 /** While requests go to a follower, the other endpoints are probed for the leader this often, ms. */
 export const CLIENT_FIND_LEADER_MS = 2_000;
 
-/** Idle connections of a process to one node: as many as the node keeps. With Node's 256, a thousand clients would keep reconnecting. */
+/**
+ * Idle connections of a process to one node: as many as the node keeps. With Node's 256, a thousand clients
+ * would keep reconnecting.
+ */
 export const CLIENT_IDLE_CONNECTIONS_MAX = 1100;
 
-/** A stream of appends ends when the log has grown by this many logs. After twice as many, a node must search for each push. */
+/**
+ * A stream of appends ends when the log has grown by this many logs. After twice as many, a node must search
+ * for each push.
+ */
 export const CLIENT_STREAM_LOG_GROWTH_MAX = 65_536;
 
 /** Characters of an answer that are received before the caller reads them. Then the node must wait. */
@@ -187,7 +216,10 @@ export const CLIENT_TURN_MS_MAX = 1_000;
  */
 export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;
 
-/** Characters of the keys in one renewal. With their escapes they stay below the 1 MiB that proxies allow by default. */
+/**
+ * Characters of the keys in one renewal. With their escapes they stay below the 1 MiB that proxies allow by
+ * default.
+ */
 export const CLIENT_RENEWAL_KEYS_LENGTH_MAX = 128 * 1024;
 
 /**

@@ -57,8 +57,8 @@ export interface LogHistory {
 /** Some logs in order: all selected ones from `from` to `next`. */
 export interface LogPage {
   /**
-   * At most `limit` logs and 1 MiB of entries, but at least one log if there is one. With `key` or `keyPrefix`,
-   * a long search may return fewer, or none: continue until `upToDate`.
+   * At most `limit` logs and 1 MiB of entries, but at least one log if there is one. With `key` or
+   * `keyPrefix`, a long search may return fewer, or none: continue until `upToDate`.
    */
   readonly logs: readonly LogEntry[];
   /** Pass this as `from` to get the next logs. It moves on over logs of other keys. */
@@ -91,7 +91,10 @@ export interface PairPage {
   readonly pairs: readonly NodePair[];
   /** Pass this as `after` to get the next pairs; null: there are no more. */
   readonly next: string | null;
-  /** The page shows the pairs as they were after the log with this index. No log that was committed before the call is later. */
+  /**
+   * The page shows the pairs as they were after the log with this index. No log that was committed before the
+   * call is later.
+   */
   readonly index: number;
 }
 
@@ -114,7 +117,9 @@ export type Membership = 'none' | 'rejoining' | 'voter';
  * are missing in responses of release 0.2.0.
  */
 export interface MemberProgram {
-  /** The release of mokka-cluster. null: not known, since this node has not heard the member since its start. */
+  /**
+   * The release of mokka-cluster. null: not known, since this node has not heard the member since its start.
+   */
   readonly version?: string | null;
 }
 
@@ -126,8 +131,8 @@ export interface NodeInfo extends MemberProgram {
   /** Index of the last log; 0 when there is none. */
   readonly index: number;
   /**
-   * Hash of the last log; zeros when there is none. If that log is trimmed, this is the hash of the last trimmed
-   * entry.
+   * Hash of the last log; zeros when there is none. If that log is trimmed, this is the hash of the last
+   * trimmed entry.
    */
   readonly hash: string;
   /** Term of the last log; 0 when there is none. */
@@ -146,7 +151,10 @@ export interface NodeInfo extends MemberProgram {
   readonly leader: number | null;
   /** The term of the election, which may be higher than that of the last log. */
   readonly currentTerm: number;
-  /** `voter`: a full member; `rejoining`: it lost its data and is catching up; `none`: it waits for its cluster. */
+  /**
+   * `voter`: a full member; `rejoining`: it lost its data and is catching up; `none`: it waits for its
+   * cluster.
+   */
   readonly membership: Membership;
   /**
    * Identifies the cluster, 32 hex digits. A cluster gets a new identity when it forms without data, and
@@ -165,7 +173,8 @@ export interface NodeInfo extends MemberProgram {
   /** The other members, as this node sees them. */
   readonly peers: readonly PeerInfo[];
   /**
-   * One short text: why nothing can be committed now, or what this node lacks, and what to do. null when all is well.
+   * One short text: why nothing can be committed now, or what this node lacks, and what to do. null when all
+   * is well.
    */
   readonly problem: string | null;
   /**
@@ -195,8 +204,8 @@ export interface PeerInfo extends MemberProgram {
 /** How to reach a cluster. */
 export interface ConnectOptions {
   /**
-   * The nodes' addresses, like `http://127.0.0.1:2100`. One is enough. With all of them, the client can use any node
-   * that works.
+   * The nodes' addresses, like `http://127.0.0.1:2100`. One is enough. With all of them, the client can use
+   * any node that works.
    */
   readonly endpoints: readonly string[];
   /** The bearer token for the nodes' HTTP interface: see docs/tokens.md. */
@@ -216,11 +225,17 @@ export interface ConnectOptions {
    * polls do not count.
    */
   readonly underWay?: number;
-  /** Sends all requests, for instance in a test, or to trust your own certificates. By default Node.js uses `node:http`. */
+  /**
+   * Sends all requests, for instance in a test, or to trust your own certificates. By default Node.js uses
+   * `node:http`.
+   */
   readonly fetch?: typeof fetch;
 }
 
-/** {@link ConnectOptions} whose `endpoints` may also be one text: an address, or several with commas between them. */
+/**
+ * {@link ConnectOptions} whose `endpoints` may also be one text: an address, or several with commas between
+ * them.
+ */
 export type ConnectArguments = Omit<ConnectOptions, 'endpoints'> & {
   readonly endpoints: readonly string[] | string;
 };
@@ -228,7 +243,8 @@ export type ConnectArguments = Omit<ConnectOptions, 'endpoints'> & {
 /** The deadline and the abort signal of a call. */
 export interface RequestOptions {
   /**
-   * Ends the request: it rejects with the signal's reason. An append may still have been stored, or a log trimmed.
+   * Ends the request: it rejects with the signal's reason. An append may still have been stored, or a log
+   * trimmed.
    */
   readonly signal?: AbortSignal;
   /** How long this call is retried, ms. By default, the `deadline` that `connect` was given. */
@@ -243,9 +259,10 @@ export interface AppendOptions extends RequestOptions {
    */
   readonly ifLast?: number;
   /**
-   * Appends only if the last log of the same key has this index; 0: only if the key has no log yet. Otherwise it
-   * fails with a ConditionFailedError, which has the index of the key's last log. If the log was trimmed and the key
-   * has no log left, it fails with a TrimmedError. Pass that error's `floor` here to append nevertheless.
+   * Appends only if the last log of the same key has this index; 0: only if the key has no log yet. Otherwise
+   * it fails with a ConditionFailedError, which has the index of the key's last log. If the log was trimmed
+   * and the key has no log left, it fails with a TrimmedError. Pass that error's `floor` here to append
+   * nevertheless.
    */
   readonly ifKeyLast?: number;
   /**
@@ -259,8 +276,8 @@ export interface AppendOptions extends RequestOptions {
    */
   readonly nonce?: number;
   /**
-   * With `idempotencyKey` or `nonce`: the result of `since()` from before the first try, the same for each try. Without it an
-   * idempotency key is remembered for 131,072 logs.
+   * With `idempotencyKey` or `nonce`: the result of `since()` from before the first try, the same for each
+   * try. Without it an idempotency key is remembered for 131,072 logs.
    */
   readonly since?: string;
 }
@@ -321,9 +338,9 @@ export interface FollowOptions extends RequestOptions, KeyOptions {
   /** Index of the first log; 1 by default. That log need not exist yet. */
   readonly from?: number;
   /**
-   * The cluster's identity when the logs before `from` were read, as `info()` returned it. If the identity has
-   * changed, following ends with POSITION_FOREIGN: the data were restored or removed, so the logs before `from` may
-   * differ.
+   * The cluster's identity when the logs before `from` were read, as `info()` returned it. If the identity
+   * has changed, following ends with POSITION_FOREIGN: the data were restored or removed, so the logs before
+   * `from` may differ.
    */
   readonly identity?: string | null | undefined;
 }
@@ -348,20 +365,20 @@ export interface EntriesOptions extends RequestOptions, KeyOptions {
   /** The most logs to return, up to 1000; 100 by default. */
   readonly limit?: number;
   /**
-   * If there is no selected log yet, waits this long for one, ms, rounded up to whole seconds. Then the page may be empty.
-   * The time is added to the deadline.
+   * If there is no selected log yet, waits this long for one, ms, rounded up to whole seconds. Then the page
+   * may be empty. The time is added to the deadline.
    */
   readonly wait?: number;
 }
 
 /**
- * Where reading begins: at an index, after the present end of the log, or with the first log whose `createdAt` is not before
- * a Date.
+ * Where reading begins: at an index, after the present end of the log, or with the first log whose
+ * `createdAt` is not before a Date.
  */
 export type LogStart = number | 'end' | Date;
 
-// For earlier releases: programs read `from` of FollowOptions and EntriesOptions as a number, and may extend them by a `to` of
-// their own. So those two types stay as they are.
+// For earlier releases: programs read `from` of FollowOptions and EntriesOptions as a number, and may extend
+// them by a `to` of their own. So those two types stay as they are.
 
 /** All options of {@link LogClient.follow}. */
 export interface StreamOptions extends Omit<FollowOptions, 'from'> {

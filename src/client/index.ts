@@ -52,8 +52,8 @@ export type {
 } from './transactionContract';
 
 /**
- * Returns a client for the cluster at these endpoints. It sends nothing yet, so a node that is down causes no error
- * here.
+ * Returns a client for the cluster at these endpoints. It sends nothing yet, so a node that is down causes no
+ * error here.
  *
  * @throws RequestError BAD_ARGUMENT
  */

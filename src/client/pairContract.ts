@@ -20,7 +20,10 @@ export interface Pair<Value = string> {
   readonly index: number;
   /** The pair's TTL, ms. Missing if the pair does not expire. */
   readonly ttlMs?: number;
-  /** Only if the pair expires: when it was put, by the leader's clock, ms since 1970. A renewal does not change it. */
+  /**
+   * Only if the pair expires: when it was put, by the leader's clock, ms since 1970. A renewal does not
+   * change it.
+   */
   readonly createdAt?: number;
 }
 
@@ -70,7 +73,10 @@ export interface HoldOptions {
   readonly ttlMs: number;
   /** Ends the wait for the lock. It has no effect once `hold` has returned the lock. */
   readonly signal?: AbortSignal | undefined;
-  /** How long to wait, ms. By default there is no limit, whatever `connect` was given. 0 takes the lock only if it is free. */
+  /**
+   * How long to wait, ms. By default there is no limit, whatever `connect` was given. 0 takes the lock only
+   * if it is free.
+   */
   readonly deadline?: number | undefined;
 }
 
@@ -87,7 +93,10 @@ export interface Lock {
    * changed. The reason has the code LOCK_LOST.
    */
   readonly signal: AbortSignal;
-  /** Aborts the signal, and deletes the pair. It sends nothing for a lost lock. It never rejects: the pair expires in any case. */
+  /**
+   * Aborts the signal, and deletes the pair. It sends nothing for a lost lock. It never rejects: the pair
+   * expires in any case.
+   */
   release(): Promise<void>;
   /** Releases the lock at the end of an `await using`. */
   [Symbol.asyncDispose](): Promise<void>;
@@ -96,8 +105,9 @@ export interface Lock {
 /** The options that `list` and `watch` share. */
 interface ManyPairsOptions extends RequestOptions {
   /**
-   * Is called for each value that the codec refuses, with its key without the prefix. The call then goes on without that value, so a
-   * watcher keeps the last valid one. A returned promise is awaited. If the function fails, the call fails with that error.
+   * Is called for each value that the codec refuses, with its key without the prefix. The call then goes on
+   * without that value, so a watcher keeps the last valid one. A returned promise is awaited. If the function
+   * fails, the call fails with that error.
    */
   readonly onInvalid?: ((key: string, error: RequestError) => unknown) | undefined;
 }
@@ -117,8 +127,9 @@ export interface WatchOptions extends ManyPairsOptions {
 }
 
 /**
- * The pairs under one prefix. A pair stays until it is put again, is deleted or expires, whatever is trimmed. Calls fail with a RequestError,
- * or with their signal's reason. If the codec fails, the code is BAD_ARGUMENT.
+ * The pairs under one prefix. A pair stays until it is put again, is deleted or expires, whatever is trimmed.
+ * Calls fail with a RequestError, or with their signal's reason. If the codec fails, the code is
+ * BAD_ARGUMENT.
  */
 export interface Pairs<Value = string> {
   /**
@@ -142,11 +153,11 @@ export interface Pairs<Value = string> {
    */
   hold(key: string, value: Value, options: HoldOptions): Promise<Lock>;
   /**
-   * Yields the pairs, sorted by the UTF-8 bytes of their keys. Each page of up to 1000 pairs and 1 MiB is as of its own moment. So
-   * a pair that changes during the loop comes in its old or its new state.
+   * Yields the pairs, sorted by the UTF-8 bytes of their keys. Each page of up to 1000 pairs and 1 MiB is as
+   * of its own moment. So a pair that changes during the loop comes in its old or its new state.
    *
-   * Later pages also have the pairs that the loop itself has put. A loop that puts new keys under the listed prefix must skip them,
-   * or collect the pairs before it writes. Otherwise it may never end.
+   * Later pages also have the pairs that the loop itself has put. A loop that puts new keys under the listed
+   * prefix must skip them, or collect the pairs before it writes. Otherwise it may never end.
    */
   list(options?: RequestOptions | ListOptions): AsyncGenerator<Pair<Value>, void, undefined>;
   /**

@@ -1,4 +1,7 @@
-/** The limits that nodes enforce and the client must know. They are here because the client imports nothing of a node. */
+/**
+ * The limits that nodes enforce and the client must know. They are here because the client imports nothing of
+ * a node.
+ */
 
 /** A log's key, in bytes of UTF-8. */
 export const KEY_BYTES_MAX = 1024;
@@ -9,13 +12,18 @@ export const IDEMPOTENCY_KEY_BYTES_MAX = 255;
 /** Logs on one page if the request names no limit. */
 export const PAGE_LOGS_DEFAULT = 100;
 
-/** Logs in one page, and in the answer to one `list` or `tail`: many screenfuls, made in a fraction of a second. */
+/**
+ * Logs in one page, and in the answer to one `list` or `tail`: many screenfuls, made in a fraction of a
+ * second.
+ */
 export const PAGE_LOGS_MAX = 1000;
 
 /** The longest long poll, s. Proxies give up on an answer after a minute. */
 export const PAGE_WAIT_S_MAX = 50;
 
-/** Logs of one transaction. They fit into one append message, and a log's position among them into one byte. */
+/**
+ * Logs of one transaction. They fit into one append message, and a log's position among them into one byte.
+ */
 export const TRANSACTION_LOGS_MAX = 256;
 
 /** Conditions of one transaction. A leader checks all of them in one step. */
@@ -37,8 +45,8 @@ export const TTL_MS_MIN = 1000;
 export const TTL_MS_MAX = 3653 * 86_400_000;
 
 /**
- * The longest TTL of a renewable pair, ms. Each new leader gives such a pair its whole TTL again. A longer one might never expire
- * in a cluster that is restarted often.
+ * The longest TTL of a renewable pair, ms. Each new leader gives such a pair its whole TTL again. A longer
+ * one might never expire in a cluster that is restarted often.
  */
 export const RENEWABLE_MS_MAX = 300_000;
 

@@ -34,7 +34,10 @@ export interface TransactionPairs<Value = string> {
 
 /** Options of `log.transaction`. `signal` and `deadline` cover all attempts together. */
 export interface TransactionOptions extends RequestOptions {
-  /** The transaction succeeds only while this lock is held. Otherwise it fails with LOCK_LOST, and is not run again. */
+  /**
+   * The transaction succeeds only while this lock is held. Otherwise it fails with LOCK_LOST, and is not run
+   * again.
+   */
   readonly holding?: Lock | undefined;
 }
 

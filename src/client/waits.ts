@@ -14,7 +14,10 @@ export const ENDED = 'ended';
 
 const listeners = new WeakMap<AbortSignal, { readonly all: Set<() => void>; readonly callAll: () => void }>();
 
-/** Calls `listener` when the signal is aborted. All waits share one listener of a signal: Node.js warns of more than ten. */
+/**
+ * Calls `listener` when the signal is aborted. All waits share one listener of a signal: Node.js warns of
+ * more than ten.
+ */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): Cancel {
   if (signal == null) return NOTHING;
   let known = listeners.get(signal);
@@ -31,8 +34,8 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
 }
 
 /**
- * Calls `giveUp` after this time. If the timer comes late, the process was blocked or stopped, and an answer may have arrived
- * meanwhile. So the wait then goes on for a moment.
+ * Calls `giveUp` after this time. If the timer comes late, the process was blocked or stopped, and an answer
+ * may have arrived meanwhile. So the wait then goes on for a moment.
  */
 export function onTimeout(ms: number, giveUp: () => void): Cancel {
   if (!(ms <= TIMER_MS_MAX)) return NOTHING;

@@ -1,4 +1,7 @@
-/** The first bucket's upper bound, ms, and the number of buckets. Each bound is twice the one before, up to 8 s. */
+/**
+ * The first bucket's upper bound, ms, and the number of buckets. Each bound is twice the one before, up to 8
+ * s.
+ */
 const FIRST_MS = 0.25;
 const BOUNDED = 16;
 
@@ -9,7 +12,8 @@ export const DURATION_BOUNDS_MS: readonly number[] = Array.from(
 );
 
 /**
- * Counts durations in buckets. This is called tens of thousands of times a second, so it only keeps plain numbers.
+ * Counts durations in buckets. This is called tens of thousands of times a second, so it only keeps plain
+ * numbers.
  */
 export class DurationCounts {
   /** The sum of all durations, ms. */

@@ -1,6 +1,8 @@
 import { Deque } from './Deque';
 
-/** The maximum number of values in a piece. To insert or remove a value, other values of its piece are moved. */
+/**
+ * The maximum number of values in a piece. To insert or remove a value, other values of its piece are moved.
+ */
 const PIECE_MAX = 512;
 
 /**
@@ -105,7 +107,10 @@ export class SortedList<Value> {
     else this.pieces.push(new Deque([value]));
   }
 
-  /** Returns the first piece that ends with this number or a higher one. If none does, returns the number of pieces. */
+  /**
+   * Returns the first piece that ends with this number or a higher one. If none does, returns the number of
+   * pieces.
+   */
   private pieceOf(number: number): number {
     const { pieces } = this;
     let from = 0;

@@ -10,7 +10,10 @@ export class WaitList<Request extends { readonly deadlineAt: number }> {
     this.requests.push(request);
   }
 
-  /** Removes and returns the requests that fulfil a condition. A loop over the list that is running still visits them. */
+  /**
+   * Removes and returns the requests that fulfil a condition. A loop over the list that is running still
+   * visits them.
+   */
   take(isOver: (request: Request) => boolean): Request[] {
     const over = this.requests.filter(isOver);
     if (over.length > 0) this.requests = this.requests.filter((request) => !isOver(request));

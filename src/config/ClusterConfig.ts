@@ -58,10 +58,11 @@ export interface NodeConfig {
 export const DEFAULT_START_PORT = 2000;
 
 /**
- * Reads the configuration from a process environment: INDEX, and START_PORT or CLUSTER_CONFIG with NODE_KEY_FILE,
- * DATA_DIR, LOG_LEVEL, HTTP_PORT, MOKKA_LISTEN_ADDRESS or LISTEN_ADDRESS.
+ * Reads the configuration from a process environment: INDEX, and START_PORT or CLUSTER_CONFIG with
+ * NODE_KEY_FILE, DATA_DIR, LOG_LEVEL, HTTP_PORT, MOKKA_LISTEN_ADDRESS or LISTEN_ADDRESS.
  *
- * @throws StartError BAD_CONFIG or BAD_KEY, with one line that says what is wrong, where, and what is allowed.
+ * @throws StartError BAD_CONFIG or BAD_KEY, with one line that says what is wrong, where, and what is
+ * allowed.
  */
 export function readConfig(env: NodeJS.ProcessEnv): NodeConfig {
   const environment = readEnvironment(env);

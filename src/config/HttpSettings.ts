@@ -22,7 +22,10 @@ export interface HttpSettings {
   readonly origins?: readonly string[];
   /** Path of the file in which `mokka-cluster token create` keeps tokens. The file may be missing. */
   readonly tokensFile?: string | null;
-  /** Path of a file with one token for all scopes. Only the demo cluster has it, and its first node creates it. */
+  /**
+   * Path of a file with one token for all scopes. Only the demo cluster has it, and its first node creates
+   * it.
+   */
   readonly sharedTokenFile?: string | null;
   /** Addresses of the members' HTTP servers, by member number; null: not known. */
   readonly doors?: readonly (string | null)[];

@@ -25,8 +25,9 @@ export interface Environment {
 }
 
 /**
- * A whole number as people write it: no sign, no leading zeros, no other base. Spaces around numbers and fixed words
- * are removed first, because `set INDEX=0 && …` on Windows gives "0 ". Those around a path may be part of it.
+ * A whole number as people write it: no sign, no leading zeros, no other base. Spaces around numbers and
+ * fixed words are removed first, because `set INDEX=0 && …` on Windows gives "0 ". Those around a path may be
+ * part of it.
  */
 const WHOLE_NUMBER = /^(0|[1-9]\d*)$/;
 
@@ -85,7 +86,8 @@ const environmentSchema = z
   });
 
 /**
- * Reads a node's environment variables. A variable that is set but empty is a fault; it does not get the default.
+ * Reads a node's environment variables. A variable that is set but empty is a fault; it does not get the
+ * default.
  *
  * @throws StartError BAD_CONFIG with all faults.
  */

@@ -103,7 +103,10 @@ export function demoHttp(
   return { http };
 }
 
-/** HTTP settings of a node whose cluster.json is in `directory`; null unless the file or HTTP_PORT turns HTTP on. */
+/**
+ * HTTP settings of a node whose cluster.json is in `directory`; null unless the file or HTTP_PORT turns HTTP
+ * on.
+ */
 export function fileHttp(
   { index, httpPort }: Environment,
   file: HttpOfFile,

@@ -19,8 +19,8 @@ export interface NewFile {
 const DIRECTORY_MODE = 0o700;
 
 /**
- * Writes files into a directory, which is created (mode 0700) if it is missing. Its parent must exist. Either all files
- * are written or none. Existing files are never changed.
+ * Writes files into a directory, which is created (mode 0700) if it is missing. Its parent must exist. Either
+ * all files are written or none. Existing files are never changed.
  *
  * @throws Error when a file exists already or cannot be written.
  */

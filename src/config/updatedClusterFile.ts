@@ -7,10 +7,11 @@ import { foundersOf } from './members/clusterFingerprint';
 const SOURCE = 'the cluster.json in use';
 
 /**
- * Returns the text of a cluster.json with the present members. While the members have never changed, it has the form that
- * release 0.2.0 reads too, and a new cluster can form with it.
+ * Returns the text of a cluster.json with the present members. While the members have never changed, it has
+ * the form that release 0.2.0 reads too, and a new cluster can form with it.
  *
- * @param previous the text of the cluster.json in use, whose `settings` and `httpPort` are kept; null: there is none
+ * @param previous the text of the cluster.json in use, whose `settings` and `httpPort` are kept; null: there
+ * is none
  * @throws StartError BAD_CONFIG when `previous` has faults, or is of another cluster.
  */
 export function updatedClusterFile(

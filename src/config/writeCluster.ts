@@ -20,8 +20,8 @@ export interface MemberWithKeys {
 }
 
 /**
- * Writes a key file for each node, and cluster.json. The directory is created (mode 0700) if it is missing, but its
- * parent must exist. Either all files are written or none. Existing files are never changed.
+ * Writes a key file for each node, and cluster.json. The directory is created (mode 0700) if it is missing,
+ * but its parent must exist. Either all files are written or none. Existing files are never changed.
  *
  * @returns the paths: key files in the order of the nodes, then cluster.json
  * @throws StartError BAD_CONFIG when the parent is missing, or a file exists already or cannot be written.

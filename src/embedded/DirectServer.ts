@@ -10,8 +10,9 @@ import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 import { DirectTransfer } from './DirectTransfer';
 
 /**
- * Serves the routes of HTTP to the node's own program, with all scopes. So its calls have the results and errors of any client's.
- * It uses neither a socket nor `node:http`, which the tests of a program often replace.
+ * Serves the routes of HTTP to the node's own program, with all scopes. So its calls have the results and
+ * errors of any client's. It uses neither a socket nor `node:http`, which the tests of a program often
+ * replace.
  */
 export class DirectServer {
   private readonly table = new RouteTable(allRoutes(false));
@@ -54,7 +55,10 @@ export class DirectServer {
     return transfer;
   }
 
-  /** Resolves when the client has handled all answers, and has sent no further request. Only the latest call resolves. */
+  /**
+   * Resolves when the client has handled all answers, and has sent no further request. Only the latest call
+   * resolves.
+   */
   idle(): Promise<void> {
     return new Promise((resolve) => {
       this.onIdle = () =>
@@ -89,7 +93,8 @@ export class DirectServer {
 
   private admitReader(exchange: HttpExchange): void {
     const refusal = this.mokka.pushRefusal;
-    // A removed member gets no more logs. Other clients go on at another node, but this one would wait for ever.
+    // A removed member gets no more logs. Other clients go on at another node, but this one would wait for
+    // ever.
     if (refusal?.code === 'NODE_UNREACHABLE') throw refusal;
     exchange.holdUntilClosed(this.context.node.storedLogs.takePlace());
   }

@@ -21,7 +21,10 @@ const NO_CONNECTION: Connection = {
   destroySoon: NOTHING,
 };
 
-/** One request from a client to a route of the same process. The route reads `incoming`, and writes to `outgoing`. */
+/**
+ * One request from a client to a route of the same process. The route reads `incoming`, and writes to
+ * `outgoing`.
+ */
 export class DirectTransfer implements Transfer {
   readonly incoming: DirectRequest;
   readonly outgoing = new DirectAnswer();
@@ -124,7 +127,10 @@ class DirectAnswer extends Writable implements Outgoing {
     this.wake();
   }
 
-  /** An answer takes a turn of the event loop, as over a socket. A loop of calls would otherwise hold up the node's timers. */
+  /**
+   * An answer takes a turn of the event loop, as over a socket. A loop of calls would otherwise hold up the
+   * node's timers.
+   */
   override _final(done: () => void): void {
     setImmediate(done);
   }

@@ -1,7 +1,10 @@
 import { RequestError, StartError, toError } from '../errors';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 
-/** Ends a node without ending its process, as ProcessLife does for a process. A failure leads to a whole stop too. */
+/**
+ * Ends a node without ending its process, as ProcessLife does for a process. A failure leads to a whole stop
+ * too.
+ */
 export class NodeLife {
   /** Settles when all steps of the stop have run. It rejects with the first failure. */
   readonly closed: Promise<void>;

@@ -13,8 +13,8 @@ export function guestLogger(own: Logger | undefined, options: Logging.LoggerOpti
 }
 
 /**
- * The logger of `cluster_node`, which writes to stderr. Bundlers must not see its module: they fail at a native dependency of
- * bunyan, also in programs that never call `startNode`.
+ * The logger of `cluster_node`, which writes to stderr. Bundlers must not see its module: they fail at a
+ * native dependency of bunyan, also in programs that never call `startNode`.
  *
  * @throws StartError BAD_CONFIG in a bundle
  */
@@ -31,7 +31,9 @@ function defaultLogger(options: Logging.LoggerOptions): ElectionLogger {
   }
 }
 
-/** Drops each record at which a logger throws. The error would otherwise fail the node, or end the process. */
+/**
+ * Drops each record at which a logger throws. The error would otherwise fail the node, or end the process.
+ */
 function safeLogger(logger: Logger): Logger {
   const at =
     (level: keyof ElectionLogger) =>

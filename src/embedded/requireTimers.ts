@@ -3,8 +3,8 @@ import { StartError } from '../errors';
 import { TIMERS_CHECK_MS, TIMERS_CHECK_TURNS } from '../limits';
 
 /**
- * Checks that timers fire. Under the fake timers of a test, a node would hang in silence. Test runners replace neither
- * `process.uptime` nor the callbacks of the thread pool, so the check waits by those.
+ * Checks that timers fire. Under the fake timers of a test, a node would hang in silence. Test runners
+ * replace neither `process.uptime` nor the callbacks of the thread pool, so the check waits by those.
  *
  * @throws StartError BAD_CONFIG
  */

@@ -27,7 +27,10 @@ export interface EmbeddedNode {
   /** The cluster's log, with all calls of `mokka-cluster/client`. They go through this node. */
   readonly log: LogClient;
   readonly mokka: TCPMokka;
-  /** Resolves after {@link stop}, or rejects with the error that ended the node. In both cases its ports and files are free. */
+  /**
+   * Resolves after {@link stop}, or rejects with the error that ended the node. In both cases its ports and
+   * files are free.
+   */
   readonly closed: Promise<void>;
   /**
    * Settles each pending call with its outcome, disconnects from the cluster, and frees the node's ports and
@@ -39,8 +42,9 @@ export interface EmbeddedNode {
 }
 
 /**
- * Starts a node in this process, with its store, its command socket, and HTTP if that is configured. It does not wait for other
- * members. The node changes no setting of the process, and never ends it: see docs/library.md.
+ * Starts a node in this process, with its store, its command socket, and HTTP if that is configured. It does
+ * not wait for other members. The node changes no setting of the process, and never ends it: see
+ * docs/library.md.
  *
  * @throws StartError with the code that `cluster_node` would print. Nothing stays open then.
  */

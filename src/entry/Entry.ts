@@ -23,8 +23,8 @@ import { sha256 } from './sha256';
 import { decodeTrim, type Trim } from './trim';
 
 /**
- * An entry of the replicated log and its canonical bytes. The same bytes are hashed, stored and sent. An entry is
- * encoded once, on the leader, and never again.
+ * An entry of the replicated log and its canonical bytes. The same bytes are hashed, stored and sent. An
+ * entry is encoded once, on the leader, and never again.
  *
  * | offset | bytes | field |
  * | --- | --- | --- |
@@ -103,7 +103,9 @@ export function buildEntry(
   return { kind, index, term, logNumber, createdAt, bytes };
 }
 
-/** Makes the first entry of a new cluster: an empty one that contains the cluster's identity, 32 hex digits. */
+/**
+ * Makes the first entry of a new cluster: an empty one that contains the cluster's identity, 32 hex digits.
+ */
 export function buildFirstEntry(
   { term, createdAt }: Pick<Entry, 'term' | 'createdAt'>,
   identity: string,
@@ -187,7 +189,10 @@ export function isPairEntry(entry: Entry): boolean {
   return entry.kind === EntryKind.Copy || entryPairWrite(entry) !== null;
 }
 
-/** Whether an entry is of a transaction, is an expiry, or holds a pair with a TTL. Releases before 0.6.0 cannot read these. */
+/**
+ * Whether an entry is of a transaction, is an expiry, or holds a pair with a TTL. Releases before 0.6.0
+ * cannot read these.
+ */
 export function isRunOrTtl({ kind, bytes }: Entry): boolean {
   if (kind === EntryKind.Copy) return hasPairWithTtl(contentOf(bytes));
   return kind === EntryKind.Log && isRunOrTtlAt(bytes, HEADER_BYTES);

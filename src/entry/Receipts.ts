@@ -4,8 +4,8 @@ import { HASH_BYTES, NUMBER_BYTES, type PushedEntry } from './LogPoint';
 import { MalformedEntryError } from '../errors';
 
 /**
- * The data that are kept of a trimmed entry. With them the leader recognises a retry of the push that made the entry,
- * and answers it.
+ * The data that are kept of a trimmed entry. With them the leader recognises a retry of the push that made
+ * the entry, and answers it.
  */
 export interface Receipt extends PushedEntry {
   /** The id of the push that made the entry; null if the entry has none (see `entryPushId`). */
@@ -28,7 +28,8 @@ export const RECEIPT_BYTES = HASH_AT + HASH_BYTES;
 const NO_PUSH = -1;
 
 /**
- * Receipts of consecutive entries, in the form in which they are stored, sent between nodes and kept in a backup.
+ * Receipts of consecutive entries, in the form in which they are stored, sent between nodes and kept in a
+ * backup.
  *
  * | bytes | field |
  * | --- | --- |
@@ -39,7 +40,9 @@ const NO_PUSH = -1;
 export class Receipts {
   private constructor(readonly bytes: Buffer) {}
 
-  /** Makes receipts of consecutive entries, at least one. `previousHash`: the hash of the entry before them. */
+  /**
+   * Makes receipts of consecutive entries, at least one. `previousHash`: the hash of the entry before them.
+   */
   static of(entries: readonly Entry[], previousHash: Buffer): Receipts {
     const bytes = Buffer.alloc(HEADER_BYTES + entries.length * RECEIPT_BYTES);
     bytes.writeUIntBE(entries[0]?.index ?? 0, 0, NUMBER_BYTES);

@@ -5,8 +5,8 @@ import { MalformedEntryError } from '../errors';
 export const LENGTH_BYTES = 4;
 
 /**
- * Encodes entries one after the other, each with its length before it. The journal, backups, append messages and the
- * answers to a backup use this form.
+ * Encodes entries one after the other, each with its length before it. The journal, backups, append messages
+ * and the answers to a backup use this form.
  */
 export function encodeEntries(entries: readonly Entry[]): Buffer {
   const bytes = Buffer.allocUnsafe(framedBytes(entries));
@@ -22,8 +22,8 @@ export function framedBytes(entries: readonly Entry[]): number {
 }
 
 /**
- * Writes the same bytes as {@link encodeEntries} into a buffer, which must be large enough, from `start` on. Returns
- * the end.
+ * Writes the same bytes as {@link encodeEntries} into a buffer, which must be large enough, from `start` on.
+ * Returns the end.
  */
 export function writeEntries(entries: readonly Entry[], into: Buffer, start: number): number {
   let at = start;

@@ -1,4 +1,7 @@
-/** The payload of a log: the bytes of one push. They are the same in a message to the leader, and in the entry. */
+/**
+ * The payload of a log: the bytes of one push. They are the same in a message to the leader, and in the
+ * entry.
+ */
 import type { PairWrite } from '../client/contract';
 import { KEY_BYTES_MAX } from '../client/sharedLimits';
 import { RequestError, MalformedEntryError } from '../errors';
@@ -139,7 +142,10 @@ export function encodePayload(
   return payload;
 }
 
-/** The payload of the delete that a leader makes when a pair's TTL has passed. It is no push, so its session and nonce are 0. */
+/**
+ * The payload of the delete that a leader makes when a pair's TTL has passed. It is no push, so its session
+ * and nonce are 0.
+ */
 export function encodeExpiry(key: Buffer): Buffer {
   const payload = Buffer.allocUnsafe(PAYLOAD_HEADER_BYTES + key.length).fill(0);
   payload.writeUInt16BE(key.length, 16);
@@ -255,8 +261,8 @@ export const SESSION_BYTES = 8;
 export const SESSION = /^[0-9a-f]{16}$/;
 
 /**
- * Caches the last session. Most pushes have the same session as the one before, and converting hex digits costs more
- * than this check.
+ * Caches the last session. Most pushes have the same session as the one before, and converting hex digits
+ * costs more than this check.
  */
 let lastSession = { name: '0'.repeat(2 * SESSION_BYTES), high: 0, low: 0 };
 

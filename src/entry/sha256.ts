@@ -1,13 +1,15 @@
 import { createHash, hash } from 'node:crypto';
 
-/** Inputs up to this length, bytes, are hashed in one call. Copying longer ones would cost more than it saves. */
+/**
+ * Inputs up to this length, bytes, are hashed in one call. Copying longer ones would cost more than it saves.
+ */
 const ONE_CALL_BYTES_MAX = 4096;
 
 const oneCallBytes = Buffer.alloc(ONE_CALL_BYTES_MAX);
 
 /**
- * Caches views of the beginning of `oneCallBytes`, by their length. Making a view takes a third of the time of
- * hashing an entry.
+ * Caches views of the beginning of `oneCallBytes`, by their length. Making a view takes a third of the time
+ * of hashing an entry.
  */
 const views: (Buffer | undefined)[] = [];
 
@@ -17,8 +19,8 @@ const views: (Buffer | undefined)[] = [];
 const hashInOneCall = hash as typeof hash | undefined;
 
 /**
- * SHA-256 over the bytes of `first` from `from` on, then those of `second` up to `to`. Returns 32 characters of
- * latin1, which node:crypto calls binary. Making a Buffer would take twice as long as hashing an entry.
+ * SHA-256 over the bytes of `first` from `from` on, then those of `second` up to `to`. Returns 32 characters
+ * of latin1, which node:crypto calls binary. Making a Buffer would take twice as long as hashing an entry.
  */
 export function sha256(first: Buffer, from: number, second: Buffer, to: number): string {
   const firstBytes = first.length - from;

@@ -33,9 +33,9 @@ export const TLS_VERSION_MIN = 'TLSv1.2';
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 /**
- * The certificate of the HTTP server. It is read again when its files change, so a renewed certificate is served
- * without a restart. If the new files cannot be used, the previous certificate stays: perhaps only one of the two files
- * is written yet.
+ * The certificate of the HTTP server. It is read again when its files change, so a renewed certificate is
+ * served without a restart. If the new files cannot be used, the previous certificate stays: perhaps only one
+ * of the two files is written yet.
  */
 export class Certificate {
   private pair: TlsPair;
@@ -115,7 +115,8 @@ function readPair({ cert, key }: TlsFiles): TlsPair {
   try {
     pair = { cert: readFileSync(cert), key: readFileSync(key) };
     createSecureContext(pair);
-    // OpenSSL compares only keys of one kind: a certificate for EC with a key of RSA would fail at each handshake.
+    // OpenSSL compares only keys of one kind: a certificate for EC with a key of RSA would fail at each
+    // handshake.
     if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
       throw new Error('key values mismatch');
     return pair;

@@ -9,15 +9,15 @@ interface Use {
   /** Requests of the client that are not answered yet, in order. */
   readonly unanswered: HttpExchange[];
   /**
-   * Grows with each new connection and request, over all connections. The lowest value marks the connection that was
-   * used longest ago.
+   * Grows with each new connection and request, over all connections. The lowest value marks the connection
+   * that was used longest ago.
    */
   last: number;
 }
 
 /**
- * The connections of a server, up to a maximum. One more closes the connection that has been without a request for
- * longest, so that idle connections keep no client out.
+ * The connections of a server, up to a maximum. One more closes the connection that has been without a
+ * request for longest, so that idle connections keep no client out.
  */
 export class Connections {
   /** Called when the last request is answered. */
@@ -51,8 +51,8 @@ export class Connections {
   }
 
   /**
-   * Notes that a request has begun. Its connection then counts as the most recently used one. A connection with too
-   * many unanswered requests is closed. Returns whether the request is to be answered.
+   * Notes that a request has begun. Its connection then counts as the most recently used one. A connection
+   * with too many unanswered requests is closed. Returns whether the request is to be answered.
    */
   begin(socket: Socket, exchange: HttpExchange): boolean {
     const use = this.open.get(socket);
@@ -114,8 +114,8 @@ function watchReader(socket: Socket, { unanswered }: Use): void {
 }
 
 /**
- * Node reports a closed connection only to its first answer. The other answers are closed here, because they would keep
- * their slots for ever.
+ * Node reports a closed connection only to its first answer. The other answers are closed here, because they
+ * would keep their slots for ever.
  */
 function closePipelined({ unanswered }: Use): void {
   for (const { outgoing } of [...unanswered])

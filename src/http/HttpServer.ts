@@ -123,8 +123,8 @@ export class HttpServer {
       server.once('error', onError);
       server.listen(unshared({ host, port, backlog: HTTP_BACKLOG }), () => {
         server.off('error', onError);
-        // From now on an error means that a connection could not be accepted, because too many files are open. The
-        // other connections continue.
+        // From now on an error means that a connection could not be accepted, because too many files are
+        // open. The other connections continue.
         server.on('error', this.options.unexpected);
         resolve();
       });
@@ -132,9 +132,9 @@ export class HttpServer {
   }
 
   /**
-   * Accepts no more requests, ends those that wait or follow, and resolves when the others are answered, or after
-   * `deadline` ms. Requests that are left then may still be answered. A second call waits for them, and then closes all
-   * connections.
+   * Accepts no more requests, ends those that wait or follow, and resolves when the others are answered, or
+   * after `deadline` ms. Requests that are left then may still be answered. A second call waits for them, and
+   * then closes all connections.
    */
   async stop(deadline: number): Promise<void> {
     const again = this.stopping;
@@ -174,8 +174,8 @@ export class HttpServer {
       noDelay: true,
       // Origins checks the Host header, and refuses a request without one like any other bad request.
       requireHostHeader: false,
-      // If a header such as Authorization comes twice, Node would otherwise keep only the first value. A proxy may have
-      // checked the last one.
+      // If a header such as Authorization comes twice, Node would otherwise keep only the first value. A
+      // proxy may have checked the last one.
       joinDuplicateHeaders: true,
       // Only a TLS server needs `allowHalfOpen`. For a plain server, Node sets it itself.
       allowHalfOpen: true,
@@ -248,7 +248,11 @@ export class HttpServer {
     return scope !== 'read' ? changes : hasLines(incoming) ? openReads : reads;
   }
 
-  /** Counts a request until its answer is sent, or its client is gone. @throws RequestError BUSY, NODE_UNREACHABLE */
+  /**
+   * Counts a request until its answer is sent, or its client is gone.
+   *
+   * @throws RequestError BUSY, NODE_UNREACHABLE
+   */
   private begin(request: AdmittedRequest, active: ActiveRequests): void {
     const { incoming, outgoing } = request.exchange;
     if (this.stopping) {
@@ -270,9 +274,9 @@ export class HttpServer {
 }
 
 /**
- * The requests in progress. Each has a slot in an array. A Set would keep finished requests in memory: after a number
- * of removals V8 gives the Set a new table, and links the old table to it. Once one of these tables is in the old
- * generation, each finished request lives on, and is copied, until V8 collects the whole heap.
+ * The requests in progress. Each has a slot in an array. A Set would keep finished requests in memory: after
+ * a number of removals V8 gives the Set a new table, and links the old table to it. Once one of these tables
+ * is in the old generation, each finished request lives on, and is copied, until V8 collects the whole heap.
  */
 class ActiveRequests {
   private readonly slots: (AdmittedRequest | null)[] = [];
@@ -352,7 +356,8 @@ function createTlsServer(
     { ...serverOptions, ...certificate.options, handshakeTimeout: HTTP_HEAD_MS, minVersion: TLS_VERSION_MIN },
     listener,
   );
-  // The client speaks no TLS, or does not trust the certificate. Its connection is closed, and nothing is logged.
+  // The client speaks no TLS, or does not trust the certificate. Its connection is closed, and nothing is
+  // logged.
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   certificate.watch(server);
   return server;
@@ -389,9 +394,9 @@ export class TlsHandshakes {
 }
 
 /**
- * Answers input that Node does not report as a request: CONNECT, and heads that are malformed, too long or too slow.
- * The client gets a problem, as with every refusal. Then the connection is closed, since nobody knows where the next
- * request would begin.
+ * Answers input that Node does not report as a request: CONNECT, and heads that are malformed, too long or
+ * too slow. The client gets a problem, as with every refusal. Then the connection is closed, since nobody
+ * knows where the next request would begin.
  */
 function refuseMalformed(server: Server, connections: Connections): void {
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {

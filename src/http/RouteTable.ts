@@ -151,7 +151,10 @@ function refusing(makeError: () => RequestError): RouteMatch['route'] {
 /** Headers that are allowed with every route. */
 const ALWAYS = ['Authorization', 'Content-Type'];
 
-/** The methods that are served if routes have these methods. HEAD is served with GET: Node sends no body for it. */
+/**
+ * The methods that are served if routes have these methods. HEAD is served with GET: Node sends no body for
+ * it.
+ */
 function servedMethods(methods: Iterable<string>): string {
   return [...methods].flatMap((method) => (method === 'GET' ? [method, 'HEAD'] : [method])).join(', ');
 }

@@ -44,8 +44,9 @@ export interface OpenHttp {
 /**
  * Serves HTTP for a node in this process, until it is stopped: see docs/http.md.
  *
- * @throws StartError PORT_TAKEN, CANNOT_LISTEN, BAD_CONFIG (an address that other machines reach, without TLS or
- * `plain`; a certificate that cannot be used), BAD_KEY (a token file that is malformed or open to other users).
+ * @throws StartError PORT_TAKEN, CANNOT_LISTEN, BAD_CONFIG (an address that other machines reach, without TLS
+ * or `plain`; a certificate that cannot be used), BAD_KEY (a token file that is malformed or open to other
+ * users).
  */
 export async function openHttp(
   node: HttpNode,
@@ -129,9 +130,9 @@ function warnOf(node: HttpNode, warnings: readonly (() => string | null)[]): () 
 }
 
 /**
- * Makes the HTTP server listen on its port. A port that a user chose is claimed from a process that has it only by
- * default. A default port is offered: when another process claims it, this server closes. The returned function ends
- * the offer.
+ * Makes the HTTP server listen on its port. A port that a user chose is claimed from a process that has it
+ * only by default. A default port is offered: when another process claims it, this server closes. The
+ * returned function ends the offer.
  *
  * @throws StartError PORT_TAKEN or CANNOT_LISTEN
  */
@@ -159,7 +160,8 @@ async function takeOffered(server: HttpServer, port: number, portLeft: () => voi
   // The offer comes first, so that a process which finds the port taken also finds the offer.
   const endOffer = await offerPort(port, async () => {
     await listening;
-    // The first call frees the port before it returns. The second one ends requests that were not answered in time.
+    // The first call frees the port before it returns. The second one ends requests that were not answered in
+    // time.
     void server.stop(STOP_ANSWERS_MS_MAX).then(() => server.stop(0));
     portLeft();
   });

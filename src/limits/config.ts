@@ -2,25 +2,30 @@
 
 import { KiB } from './bytes';
 
-/** Members of a cluster. Mokka tries every combination of a quorum's keys: 180 ms at seven, 3 s at eleven (docs/consensus.md, mokka 11). */
+/**
+ * Members of a cluster. Mokka tries every combination of a quorum's keys: 180 ms at seven, 3 s at eleven
+ * (docs/consensus.md, mokka 11).
+ */
 export const MEMBERS_MAX = 7;
 
 /** Members that a cluster.json may list after a change: each member, and a learner that replaces it. */
 export const MEMBERS_LISTED_MAX = 2 * MEMBERS_MAX;
 
 /**
- * The highest number of a member. A number is never used again, so this is also how many members a cluster may have had.
- * Nodes keep small lists by number, which a mistyped number must not make large.
+ * The highest number of a member. A number is never used again, so this is also how many members a cluster
+ * may have had. Nodes keep small lists by number, which a mistyped number must not make large.
  */
 export const MEMBER_NUMBER_MAX = 99_999;
 
 /**
- * The size of cluster.json or a key file, bytes. It is many times what seven members need. So a large file at a wrong
- * path is not read whole.
+ * The size of cluster.json or a key file, bytes. It is many times what seven members need. So a large file at
+ * a wrong path is not read whole.
  */
 export const CONFIG_FILE_BYTES_MAX = 64 * KiB;
 
-/** The wait for a pipe given as --token-file or --ca, ms. Its writer may ask a person for a passphrase first. */
+/**
+ * The wait for a pipe given as --token-file or --ca, ms. Its writer may ask a person for a passphrase first.
+ */
 export const PIPE_WAIT_MS_MAX = 60_000;
 
 /** The pause between two reads of a pipe given as --token-file or --ca, ms. Nobody notices it. */
@@ -39,14 +44,15 @@ export const HEARTBEAT_MS_MAX = 10_000;
 export const ELECTION_TIMEOUT_MS_MAX = 60_000;
 
 /**
- * An election timeout has at least this number of heartbeats, so that one late heartbeat does not depose a healthy
- * leader (Raft, 5.6).
+ * An election timeout has at least this number of heartbeats, so that one late heartbeat does not depose a
+ * healthy leader (Raft, 5.6).
  */
 export const ELECTION_TIMEOUT_HEARTBEATS_MIN = 3;
 
 /**
- * How long a process may hold the lock of the token file before another one takes it, ms. A change takes one sync. A
- * process that was only slow loses nothing, so this can be as short as a person likes to wait after a killed one.
+ * How long a process may hold the lock of the token file before another one takes it, ms. A change takes one
+ * sync. A process that was only slow loses nothing, so this can be as short as a person likes to wait after a
+ * killed one.
  */
 export const FILE_LOCK_HELD_MS = 2000;
 

@@ -3,8 +3,8 @@
 import { KiB, MiB } from './bytes';
 
 /**
- * One frame between nodes, bytes. The largest message fits with its framing: an append with one entry of the largest
- * size.
+ * One frame between nodes, bytes. The largest message fits with its framing: an append with one entry of the
+ * largest size.
  */
 export const FRAME_BYTES_MAX = 4 * MiB;
 
@@ -15,16 +15,20 @@ export const FRAME_BYTES_MAX = 4 * MiB;
 export const HELLO_FRAME_BYTES_MAX = 64;
 
 /**
- * Packets in one answer. An axon frame has at most 15 arguments, of which axon itself uses two: an error and an id.
+ * Packets in one answer. An axon frame has at most 15 arguments, of which axon itself uses two: an error and
+ * an id.
  */
 export const ANSWER_PACKETS_MAX = 13;
 
-/** One packet, bytes: a frame without its framing (a meta byte, three lengths, error, id and the kind of packet). */
+/**
+ * One packet, bytes: a frame without its framing (a meta byte, three lengths, error, id and the kind of
+ * packet).
+ */
 export const PACKET_BYTES_MAX = FRAME_BYTES_MAX - 64;
 
 /**
- * Unanswered bytes sent to one peer. Above this the link is dropped, and the log catches up later. TLS keeps up to
- * three copies of the data for a frozen peer, so a link costs less than 64 MiB.
+ * Unanswered bytes sent to one peer. Above this the link is dropped, and the log catches up later. TLS keeps
+ * up to three copies of the data for a frozen peer, so a link costs less than 64 MiB.
  */
 export const LINK_BYTES_UNANSWERED_MAX = 16 * MiB;
 
@@ -41,26 +45,27 @@ export const ANSWER_BYTES_WAITING_MAX = 16 * MiB;
 export const ANSWERS_WAITING_MAX = LINK_REQUESTS_UNANSWERED_MAX;
 
 /**
- * A link is dropped when its peer owes answers and sends none for this time, ms: the peer is frozen or gone. Longer
- * than a slow sync.
+ * A link is dropped when its peer owes answers and sends none for this time, ms: the peer is frozen or gone.
+ * Longer than a slow sync.
  */
 export const ANSWER_MS_MAX = 3000;
 
 /**
- * When nothing was sent on a link for this time, ms, the node sends a request that only needs an answer. Followers
- * have nothing to say to each other, and a connection that is cut silently looks intact until then. One small frame a
- * second costs nothing.
+ * When nothing was sent on a link for this time, ms, the node sends a request that only needs an answer.
+ * Followers have nothing to say to each other, and a connection that is cut silently looks intact until then.
+ * One small frame a second costs nothing.
  */
 export const KEEP_ALIVE_MS = 1000;
 
 /**
- * How long connecting may take until TCP's answer, ms. After a healed partition, TCP alone would wait for up to a
- * minute.
+ * How long connecting may take until TCP's answer, ms. After a healed partition, TCP alone would wait for up
+ * to a minute.
  */
 export const CONNECT_MS_MAX = 2000;
 
 /**
- * Pause between two look-ups of a peer's name, ms: short, since a name may move, and long enough to spare its server.
+ * Pause between two look-ups of a peer's name, ms: short, since a name may move, and long enough to spare its
+ * server.
  */
 export const NAME_LOOKUP_PAUSE_MS = 1000;
 
@@ -71,8 +76,8 @@ export const NAME_LOOKUP_PAUSE_MS = 1000;
 export const NAME_UNRESOLVED_REPORT_MS = 1000;
 
 /**
- * How long TLS handshake and hello may take, ms. A connection that never ends them occupies one of the HANDSHAKES_MAX
- * slots.
+ * How long TLS handshake and hello may take, ms. A connection that never ends them occupies one of the
+ * HANDSHAKES_MAX slots.
  */
 export const HANDSHAKE_MS_MAX = 5000;
 
@@ -86,7 +91,10 @@ export const FRAME_MS_MAX = 5000;
  */
 export const UNDECRYPTED_BYTES_MAX = 256 * KiB;
 
-/** Bytes that a connection may receive for each byte that TLS returns. The record of a small frame adds 22 bytes. */
+/**
+ * Bytes that a connection may receive for each byte that TLS returns. The record of a small frame adds 22
+ * bytes.
+ */
 export const UNDECRYPTED_RATIO_MAX = 4;
 
 /**
@@ -96,8 +104,8 @@ export const UNDECRYPTED_RATIO_MAX = 4;
 export const UNDECRYPTED_POLL_MS = { stranger: 50, member: 1000 };
 
 /**
- * Accepted connections that have not yet proven to be a member's. One more closes the oldest, so that strangers
- * cannot keep members out.
+ * Accepted connections that have not yet proven to be a member's. One more closes the oldest, so that
+ * strangers cannot keep members out.
  */
 export const HANDSHAKES_MAX = 64;
 

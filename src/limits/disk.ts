@@ -3,8 +3,8 @@
 import { KiB, MiB } from './bytes';
 
 /**
- * Tries to lock a data directory before the start fails. Two processes that start at once both step back and try
- * again.
+ * Tries to lock a data directory before the start fails. Two processes that start at once both step back and
+ * try again.
  */
 export const LOCK_TRIES_MAX = 5;
 
@@ -18,26 +18,28 @@ export const LOCK_RETRY_MS_MAX = 100;
 export const VERIFY_STEP_BYTES = 4 * MiB;
 
 /**
- * Bytes that must be free where a backup is written. They are checked before the first request to a node, so that
- * a full disk is reported at once.
+ * Bytes that must be free where a backup is written. They are checked before the first request to a node, so
+ * that a full disk is reported at once.
  */
 export const BACKUP_ROOM_BYTES_MIN = 64 * KiB;
 
 /** Bytes of entries that a restore holds and stores at once: few syncs, and little memory. */
 export const RESTORE_STEP_BYTES = 4 * MiB;
 
-/** How often a node that converts its data logs its progress, ms: often enough that nobody thinks it hangs. */
+/**
+ * How often a node that converts its data logs its progress, ms: often enough that nobody thinks it hangs.
+ */
 export const CONVERSION_LOG_MS = 5000;
 
 /**
- * A sync that takes this long, ms, is slow. The way to another thread and back adds up to a tenth of that. A local disk on a busy machine
- * often needs 1 ms, and a disk behind a network several.
+ * A sync that takes this long, ms, is slow. The way to another thread and back adds up to a tenth of that. A
+ * local disk on a busy machine often needs 1 ms, and a disk behind a network several.
  */
 export const SLOW_SYNC_MS = 2;
 
 /**
- * Syncs move to another thread when this many more of them were slow than quick, and back in the same way. With half as many, a fast
- * disk under full load started the thread.
+ * Syncs move to another thread when this many more of them were slow than quick, and back in the same way.
+ * With half as many, a fast disk under full load started the thread.
  */
 export const SLOW_SYNCS_LEAD = 16;
 
@@ -48,14 +50,14 @@ export const SLOW_SYNCS_LEAD = 16;
 export const THREAD_RETRY_SYNCS = 100;
 
 /**
- * A write to disk that takes longer than this, ms, counts as hanging. Elections wait no longer for it, and the
- * watcher of the disk reports it.
+ * A write to disk that takes longer than this, ms, counts as hanging. Elections wait no longer for it, and
+ * the watcher of the disk reports it.
  */
 export const SLOW_WRITE_MS_MAX = 2000;
 
 /**
- * A write that hangs for this time, ms, ends the node. It is longer than disks that recover need, and as long as a
- * person's patience.
+ * A write that hangs for this time, ms, ends the node. It is longer than disks that recover need, and as long
+ * as a person's patience.
  */
 export const HUNG_WRITE_MS_MAX = 20_000;
 
@@ -74,7 +76,10 @@ export const WRITE_TIME_REMEMBERED_MS = 60_000;
 /** A slow disk is logged once in this time, ms, not at each write. */
 export const SLOW_DISK_LOG_MS = 60_000;
 
-/** The largest `bsize` of a disk that is taken for its block size, bytes. ext4, XFS and Btrfs have no larger blocks. */
+/**
+ * The largest `bsize` of a disk that is taken for its block size, bytes. ext4, XFS and Btrfs have no larger
+ * blocks.
+ */
 export const BLOCK_BYTES_TRUSTED_MAX = 64 * KiB;
 
 /** The block size of a shared folder that does not report its own, bytes. It is that of APFS and NTFS. */

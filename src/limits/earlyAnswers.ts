@@ -20,7 +20,10 @@ export const ARRIVAL_POLL_MS = 50;
  */
 export const ARRIVAL_RATE_POLLS = 10;
 
-/** A sender below this rate is slow, bytes per ms: 2 Mbit/s. Nodes, and the links from proxies to them, are faster. */
+/**
+ * A sender below this rate is slow, bytes per ms: 2 Mbit/s. Nodes, and the links from proxies to them, are
+ * faster.
+ */
 export const SLOW_BYTES_PER_MS = 250;
 
 /**

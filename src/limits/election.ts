@@ -2,19 +2,28 @@
 
 import { KiB } from './bytes';
 
-/** One packet of the election, bytes. The longest has the addresses of all members, up to 8 KiB. Longer JSON is not parsed. */
+/**
+ * One packet of the election, bytes. The longest has the addresses of all members, up to 8 KiB. Longer JSON
+ * is not parsed.
+ */
 export const ELECTION_PACKET_BYTES_MAX = 12 * KiB;
 
 /**
- * How far a packet's term may raise a node's own term at once. A member cannot miss that many elections. So one false
- * packet cannot take the cluster to the last term that an entry can hold, after which no election is possible.
+ * How far a packet's term may raise a node's own term at once. A member cannot miss that many elections. So
+ * one false packet cannot take the cluster to the last term that an entry can hold, after which no election
+ * is possible.
  */
 export const TERMS_AHEAD_MAX = 1_000_000;
 
-/** The longest sleep between two ticks of an idle node, ms. So a deadline, a trim or a failed disk is noticed soon enough for a person. */
+/**
+ * The longest sleep between two ticks of an idle node, ms. So a deadline, a trim or a failed disk is noticed
+ * soon enough for a person.
+ */
 export const SLEEP_MS_MAX = 100;
 
-/** A leader is idle when its log has not grown for this time, ms. Its followers have saved everything by then. */
+/**
+ * A leader is idle when its log has not grown for this time, ms. Its followers have saved everything by then.
+ */
 export const IDLE_AFTER_MS = 1000;
 
 /**
@@ -24,8 +33,8 @@ export const IDLE_AFTER_MS = 1000;
 export const HANDOVER_MS_MAX = 1000;
 
 /**
- * A leader whose disk is full asks another node to lead after this time, ms, and then again at this interval. The
- * first pause lets the others report whether their disks are full too.
+ * A leader whose disk is full asks another node to lead after this time, ms, and then again at this interval.
+ * The first pause lets the others report whether their disks are full too.
  */
 export const FULL_LEADER_HANDOVER_MS = 2000;
 
@@ -47,7 +56,9 @@ export const LEARNER_BEHIND_MAX = 1000;
  */
 export const FORM_LISTEN_MS = 1000;
 
-/** Heartbeats that are added to FORM_LISTEN_MS, because a member's connection takes up to three round trips. */
+/**
+ * Heartbeats that are added to FORM_LISTEN_MS, because a member's connection takes up to three round trips.
+ */
 export const FORM_LISTEN_HEARTBEATS = 3;
 
 /**

@@ -11,7 +11,9 @@ export const HOLD_TTL_MS_DEFAULT = 10_000;
  */
 export const HOLD_KILL_PART = 1 / 20;
 
-/** How long processes that outlive the command may take to end after SIGTERM, ms. The lock is held meanwhile. */
+/**
+ * How long processes that outlive the command may take to end after SIGTERM, ms. The lock is held meanwhile.
+ */
 export const HOLD_LEFT_MS_MAX = 2000;
 
 /**

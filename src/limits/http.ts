@@ -31,7 +31,10 @@ export const HTTP_RENEWALS_MAX = 2048;
  */
 export const HTTP_KEEP_OPEN_MS = 10_000;
 
-/** With more changes in progress than this, the node stops offering to keep their requests open. An open request takes a slot even between two appends. */
+/**
+ * With more changes in progress than this, the node stops offering to keep their requests open. An open
+ * request takes a slot even between two appends.
+ */
 export const HTTP_KEEP_OPEN_CHANGES_MAX = 1536;
 
 /**
@@ -44,12 +47,15 @@ export const HTTP_OPEN_READS_MAX = 512;
 export const HTTP_KEEP_OPEN_READS_MAX = 384;
 
 /**
- * Unanswered requests of one connection; their answers must be sent in order. One more closes the connection. Otherwise
- * one client that reads nothing could take all slots.
+ * Unanswered requests of one connection; their answers must be sent in order. One more closes the connection.
+ * Otherwise one client that reads nothing could take all slots.
  */
 export const HTTP_PIPELINED_MAX = 32;
 
-/** One body of JSON, or one line of NDJSON, bytes: the largest log, with a margin for the characters that JSON escapes. */
+/**
+ * One body of JSON, or one line of NDJSON, bytes: the largest log, with a margin for the characters that JSON
+ * escapes.
+ */
 export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 
 /**
@@ -59,17 +65,20 @@ export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 export const HTTP_TRANSACTION_BYTES_MAX = 6 * TRANSACTION_BYTES_MAX + 256 * KiB;
 
 /**
- * Fields, items and brackets in one body or line. The largest transaction has 1,800, and a read a thousand. Parsed, each takes up to a
- * hundred times its length in memory.
+ * Fields, items and brackets in one body or line. The largest transaction has 1,800, and a read a thousand.
+ * Parsed, each takes up to a hundred times its length in memory.
  */
 export const JSON_PARTS_MAX = 4096;
 
-/** Characters of an error's message. It may quote the request, and the longest advice has a quarter of this. */
+/**
+ * Characters of an error's message. It may quote the request, and the longest advice has a quarter of this.
+ */
 export const HTTP_DETAIL_LENGTH_MAX = 4096;
 
 /**
- * Bytes of one NDJSON request's lines that may be unanswered at once. No more lines are read until some are answered. That is
- * about as many short lines as a node may have in flight, so a distant leader does not slow them down.
+ * Bytes of one NDJSON request's lines that may be unanswered at once. No more lines are read until some are
+ * answered. That is about as many short lines as a node may have in flight, so a distant leader does not slow
+ * them down.
  */
 export const NDJSON_WINDOW_BYTES_MAX = 4 * MiB;
 
@@ -80,8 +89,9 @@ export const NDJSON_WINDOW_STEP_BYTES = 128 * KiB;
 export const NDJSON_LINE_BYTES_OWN = 384;
 
 /**
- * Bytes of request bodies that all connections together may hold. Answers and followed logs may hold as many again. A request
- * that finds none free waits, and fails with BUSY after HTTP_MEMORY_WAIT_MS_MAX. NDJSON requests and readers wait for as long as it takes.
+ * Bytes of request bodies that all connections together may hold. Answers and followed logs may hold as many
+ * again. A request that finds none free waits, and fails with BUSY after HTTP_MEMORY_WAIT_MS_MAX. NDJSON
+ * requests and readers wait for as long as it takes.
  */
 export const HTTP_BYTES_MAX = 12 * MiB;
 
@@ -92,20 +102,24 @@ export const HTTP_BYTES_MAX = 12 * MiB;
 export const HTTP_RENEWAL_BYTES_MAX = 2 * HTTP_BODY_BYTES_MAX;
 
 /**
- * Bytes of answers to NDJSON lines that clients have not read yet, over all requests together. Some clients, such as
- * Python's urllib, send a whole request before they read: 100,000 lines of 200 bytes have 40 MB of answers.
+ * Bytes of answers to NDJSON lines that clients have not read yet, over all requests together. Some clients,
+ * such as Python's urllib, send a whole request before they read: 100,000 lines of 200 bytes have 40 MB of
+ * answers.
  */
 export const HTTP_UNREAD_BYTES_MAX = 64 * MiB;
 
-/** Answers to lines up to this length, characters, go straight to the socket. Even in UTF-8 they cannot fill its buffer of 16 KiB. */
+/**
+ * Answers to lines up to this length, characters, go straight to the socket. Even in UTF-8 they cannot fill
+ * its buffer of 16 KiB.
+ */
 export const HTTP_DIRECT_CHUNK_LENGTH_MAX = 4 * KiB;
 
 /** A request reserves memory for its unread answers in steps of this size, bytes. */
 export const HTTP_UNREAD_STEP_BYTES = MiB;
 
 /**
- * Bytes that each request may hold in addition to the shared ones. So small requests run at full speed, whatever others
- * hold.
+ * Bytes that each request may hold in addition to the shared ones. So small requests run at full speed,
+ * whatever others hold.
  */
 export const HTTP_BYTES_OWN = 64 * KiB;
 
@@ -113,8 +127,8 @@ export const HTTP_BYTES_OWN = 64 * KiB;
 export const HTTP_MEMORY_WAIT_MS_MAX = 10_000;
 
 /**
- * How often a reader without new logs is sent a comment or an empty line, ms. It shows that the connection works.
- * Proxies close a silent connection much later than this.
+ * How often a reader without new logs is sent a comment or an empty line, ms. It shows that the connection
+ * works. Proxies close a silent connection much later than this.
  */
 export const FOLLOW_COMMENT_MS = 10_000;
 
@@ -131,7 +145,10 @@ export const FOLLOW_CHECKS_WITHOUT_LEADER_MAX = 2;
  */
 export const KEEP_ALIVE_MS_MIN = 250;
 
-/** A new reader's interval of fast keep-alives is this many ms for each reader that gets them. So 10,000 readers cost about 4,000 writes a second. */
+/**
+ * A new reader's interval of fast keep-alives is this many ms for each reader that gets them. So 10,000
+ * readers cost about 4,000 writes a second.
+ */
 export const KEEP_ALIVE_MS_PER_READER = 1;
 
 /**
@@ -140,33 +157,40 @@ export const KEEP_ALIVE_MS_PER_READER = 1;
  */
 export const UNCONFIRMED_TICKS_MIN = 2;
 
-/** Ticks without a quorum's confirmation after which streams with fast keep-alives are ended, if the node reports no problem. The cluster may only be slow, so this allows four syncs of 500 ms. */
+/**
+ * Ticks without a quorum's confirmation after which streams with fast keep-alives are ended, if the node
+ * reports no problem. The cluster may only be slow, so this allows four syncs of 500 ms.
+ */
 export const UNCONFIRMED_TICKS_MAX = 8;
 
 /**
- * The head of an answer to a reader waits until a leader confirms the reader's position, but at most this long, ms.
+ * The head of an answer to a reader waits until a leader confirms the reader's position, but at most this
+ * long, ms.
  */
 export const FOLLOW_POSITION_MS = 1000;
 
 /**
- * A stream with a filter sends its position when it has skipped this many logs, and otherwise instead of its comments. So a
- * reader that continues elsewhere repeats a few ms of scanning, and thousands of idle readers cost few writes.
+ * A stream with a filter sends its position when it has skipped this many logs, and otherwise instead of its
+ * comments. So a reader that continues elsewhere repeats a few ms of scanning, and thousands of idle readers
+ * cost few writes.
  */
 export const FOLLOW_SKIPPED_MAX = 10_000;
 
-/** A connection on which nothing is sent or received for this time, ms, is closed, since it occupies a slot. */
+/**
+ * A connection on which nothing is sent or received for this time, ms, is closed, since it occupies a slot.
+ */
 export const HTTP_IDLE_MS = 60_000;
 
 /**
- * After a refusal in the middle of a body, the connection is closed after this time, ms. Closed at once, it would be reset, and the
- * client might lose the answer.
+ * After a refusal in the middle of a body, the connection is closed after this time, ms. Closed at once, it
+ * would be reset, and the client might lose the answer.
  */
 export const HTTP_LINGER_MS = 2000;
 
 /**
- * A client that closes its half of the connection while it waits or follows may be gone. The node tests that by sending
- * something. This is the pause before the first test, ms; each next pause is twice as long. A client that is gone gives
- * up its slot by the second test. A client that still reads gets little extra data.
+ * A client that closes its half of the connection while it waits or follows may be gone. The node tests that
+ * by sending something. This is the pause before the first test, ms; each next pause is twice as long. A
+ * client that is gone gives up its slot by the second test. A client that still reads gets little extra data.
  */
 export const HTTP_HALF_CLOSED_PROBE_MS = 500;
 
@@ -176,22 +200,34 @@ export const HTTP_HEAD_MS = 10_000;
 /** How often connections are checked against the header timeout, HTTP_HEAD_MS, in ms. */
 export const HTTP_POLL_MS = 2000;
 
-/** Size of a request's head, bytes: many times what a token, an Idempotency-Key and a browser's headers take. */
+/**
+ * Size of a request's head, bytes: many times what a token, an Idempotency-Key and a browser's headers take.
+ */
 export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
 
-/** The longest entry whose JSON is made as text, bytes. The JSON of a longer one is made as bytes, when it is sent. */
+/**
+ * The longest entry whose JSON is made as text, bytes. The JSON of a longer one is made as bytes, when it is
+ * sent.
+ */
 export const LOG_TEXT_LENGTH_MAX = 4096;
 
 /**
- * Connections at once, without those of changes, renewals, open reads, streams and long polls. One more closes the connection that has been idle for
- * longest. A thousand idle ones take about 20 MB, and over TLS three times as much.
+ * Connections at once, without those of changes, renewals, open reads, streams and long polls. One more
+ * closes the connection that has been idle for longest. A thousand idle ones take about 20 MB, and over TLS
+ * three times as much.
  */
 export const HTTP_CONNECTIONS_MAX = 1100;
 
-/** Connections that the system keeps until the node accepts them. The readers of a node that has died all come at once. */
+/**
+ * Connections that the system keeps until the node accepts them. The readers of a node that has died all come
+ * at once.
+ */
 export const HTTP_BACKLOG = 4096;
 
-/** For how long a turn of the event loop begins requests, ms. Their commits and answers take as long again. A heartbeat is due every 50 ms. */
+/**
+ * For how long a turn of the event loop begins requests, ms. Their commits and answers take as long again. A
+ * heartbeat is due every 50 ms.
+ */
 export const HTTP_TURN_MS = 15;
 
 /**
@@ -213,35 +249,38 @@ export const HTTP_ACCEPT_MS_MAX = 100;
 export const HTTP_ACCEPT_TURN_MS = 1.5;
 
 /**
- * Connections in their TLS handshake, which need no token. One more closes the oldest. When a node has died, a thousand of its
- * readers may come at once.
+ * Connections in their TLS handshake, which need no token. One more closes the oldest. When a node has died,
+ * a thousand of its readers may come at once.
  */
 export const HTTPS_HANDSHAKES_MAX = 1100;
 
 /** How long a client should wait before it tries a refused request again, s. */
 export const RETRY_AFTER_S = 1;
 
-/** A node that lacks this number of its cluster's entries, or more, is not ready. Fewer take a fraction of a second. */
+/**
+ * A node that lacks this number of its cluster's entries, or more, is not ready. Fewer take a fraction of a
+ * second.
+ */
 export const READY_BEHIND_ENTRIES = 10_000;
 
 /** How long a probe waits for the node, ms. A supervisor should wait longer. */
 export const PROBE_MS_MAX = 1500;
 
 /**
- * An Authorization header up to this length, characters, is remembered for the connection's next request. The tokens of
- * this package fit, and many others.
+ * An Authorization header up to this length, characters, is remembered for the connection's next request. The
+ * tokens of this package fit, and many others.
  */
 export const AUTHORIZATION_KEPT_LENGTH_MAX = 256;
 
 /**
- * How often the files of tokens and certificates are checked for changes, ms. To a person, a new or removed token takes
- * effect at once.
+ * How often the files of tokens and certificates are checked for changes, ms. To a person, a new or removed
+ * token takes effect at once.
  */
 export const TOKENS_POLL_MS = 1000;
 
 /**
- * A certificate that expires within this time, ms, is reported. Programs that renew certificates 30 days before their
- * end have failed by then.
+ * A certificate that expires within this time, ms, is reported. Programs that renew certificates 30 days
+ * before their end have failed by then.
  */
 export const CERTIFICATE_SOON_MS = 14 * 24 * 60 * 60 * 1000;
 
@@ -249,8 +288,8 @@ export const CERTIFICATE_SOON_MS = 14 * 24 * 60 * 60 * 1000;
 export const TOKENS_MAX = 256;
 
 /**
- * The prefixes of one token, as bytes of JSON. Each refusal lists them, also for each of many lines. This is enough for a hundred
- * usual prefixes, or for one as long as a key.
+ * The prefixes of one token, as bytes of JSON. Each refusal lists them, also for each of many lines. This is
+ * enough for a hundred usual prefixes, or for one as long as a key.
  */
 export const TOKEN_PREFIXES_BYTES_MAX = 2 * KiB;
 
@@ -258,8 +297,8 @@ export const TOKEN_PREFIXES_BYTES_MAX = 2 * KiB;
 export const CORS_MAX_AGE_S = 600;
 
 /**
- * How long `mokka-cluster health` waits for its node, ms: longer than the node's own check, and less than supervisors
- * allow.
+ * How long `mokka-cluster health` waits for its node, ms: longer than the node's own check, and less than
+ * supervisors allow.
  */
 export const HEALTH_MS_MAX = 3000;
 

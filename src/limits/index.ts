@@ -1,7 +1,9 @@
 /**
- * Every limit of the product, with its unit and its reason, by topic. The HTTP server imports its own from `./http`.
+ * Every limit of the product, with its unit and its reason, by topic. The HTTP server imports its own from
+ * `./http`.
  *
- * Code that runs for each entry or packet imports the topic's file. A re-export compiles to a getter, which V8 does not optimise.
+ * Code that runs for each entry or packet imports the topic's file. A re-export compiles to a getter, which
+ * V8 does not optimise.
  */
 export * from '../client/sharedLimits';
 export * from './config';

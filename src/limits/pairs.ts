@@ -23,24 +23,35 @@ export const COPY_PAIRS_MAX = 64;
 /** Copy entries that a leader makes in one step while nobody pushes. */
 export const COPIES_A_QUIET_STEP = 8;
 
-/** The most copy entries that a leader makes in one step. Each takes about half a ms, in which the leader sends no heartbeat. */
+/**
+ * The most copy entries that a leader makes in one step. Each takes about half a ms, in which the leader
+ * sends no heartbeat.
+ */
 export const COPIES_A_STEP_MAX = 32;
 
-/** For a copy, a leader reads at most this many times COPY_BYTES_MAX. Most pairs of an older copy may be gone. */
+/**
+ * For a copy, a leader reads at most this many times COPY_BYTES_MAX. Most pairs of an older copy may be gone.
+ */
 export const COPY_READ_FACTOR = 4;
 
-/** A leader makes this many copies for each COPY_BYTES_MAX that users append meanwhile, so that a trim keeps up with them. */
+/**
+ * A leader makes this many copies for each COPY_BYTES_MAX that users append meanwhile, so that a trim keeps
+ * up with them.
+ */
 export const COPY_PACE = 3;
 
 /** While users push too little for COPY_PACE to trigger a copy, a leader makes one copy in this time, ms. */
 export const COPY_PAUSE_MS = 8;
 
-/** After this time without a push, ms, a leader copies at full speed. Before, it makes small steps, which delay a push little. */
+/**
+ * After this time without a push, ms, a leader copies at full speed. Before, it makes small steps, which
+ * delay a push little.
+ */
 export const COPY_QUIET_MS = 250;
 
 /**
- * How long a trim waits for the space for its next copies before it fails, ms. Each node checks its disk only once a second, and a
- * leader whose disk is the short one hands over after FULL_LEADER_HANDOVER_MS.
+ * How long a trim waits for the space for its next copies before it fails, ms. Each node checks its disk only
+ * once a second, and a leader whose disk is the short one hands over after FULL_LEADER_HANDOVER_MS.
  */
 export const COPY_SPACE_WAIT_MS = 3000;
 
@@ -53,7 +64,10 @@ export const COPY_FAILURE_KEPT_MS = 2000;
 /** A store without room takes deletes until its log has this many logs. They take about a MiB at most. */
 export const DELETES_AFTER_TRIM = 1024;
 
-/** Retention copies at most this many bytes for each byte that the trim frees. So it cannot copy the same pairs for ever. */
+/**
+ * Retention copies at most this many bytes for each byte that the trim frees. So it cannot copy the same
+ * pairs for ever.
+ */
 export const COPIED_PER_FREED_MAX = 8;
 
 /** Entries or pairs that a node adds to its index of pairs in one step: a few ms of work. */
@@ -63,21 +77,25 @@ export const PAIR_STEP_ENTRIES = 1024;
 export const PAIR_STEP_BYTES = 128 * KiB;
 
 /**
- * A put waits at a new leader, and other pushes with it, if the leader has at most this many entries to index: about a second of
- * work. With more, the put's node sends it again later.
+ * A put waits at a new leader, and other pushes with it, if the leader has at most this many entries to
+ * index: about a second of work. With more, the put's node sends it again later.
  */
 export const PAIR_WAIT_ENTRIES_MAX = 262_144;
 
 /**
- * A node saves a checkpoint of its index after this many bytes of entries, or after CHECKPOINT_FACTOR times the size of that
- * checkpoint if that is more. So a start reads little of the log, and checkpoints are a small part of all writes.
+ * A node saves a checkpoint of its index after this many bytes of entries, or after CHECKPOINT_FACTOR times
+ * the size of that checkpoint if that is more. So a start reads little of the log, and checkpoints are a
+ * small part of all writes.
  */
 export const CHECKPOINT_AFTER_BYTES = 4 * MiB;
 
 /** The entries between two checkpoints have at least this many times the bytes of a checkpoint. */
 export const CHECKPOINT_FACTOR = 3;
 
-/** Entries or pairs that a node writes to a checkpoint in one turn of the event loop. An append waits for several turns. */
+/**
+ * Entries or pairs that a node writes to a checkpoint in one turn of the event loop. An append waits for
+ * several turns.
+ */
 export const CHECKPOINT_STEP_LENGTH = 256;
 
 /** Bytes that a page of pairs reads from the log in one turn of the event loop: about a ms of work. */

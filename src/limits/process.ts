@@ -5,10 +5,16 @@ import { MiB } from './bytes';
 /** Bytes of log records that wait for a reader of stderr. Above this, records are dropped and counted. */
 export const LOG_BYTES_WAITING_MAX = MiB;
 
-/** The longest clean stop, ms. It is below the 5 s that are promised after SIGTERM. A longer stop is cut short. */
+/**
+ * The longest clean stop, ms. It is below the 5 s that are promised after SIGTERM. A longer stop is cut
+ * short.
+ */
 export const STOP_MS_MAX = 4500;
 
-/** The part of a clean stop, ms, in which running commands may still be answered. Then the node leaves its peers. */
+/**
+ * The part of a clean stop, ms, in which running commands may still be answered. Then the node leaves its
+ * peers.
+ */
 export const STOP_ANSWERS_MS_MAX = 1500;
 
 /**
@@ -18,8 +24,8 @@ export const STOP_ANSWERS_MS_MAX = 1500;
 export const PORT_LEFT_MS_MAX = 1000;
 
 /**
- * How often `npm start` in a terminal polls its nodes' states, ms: soon for a person, and next to no work for the
- * nodes.
+ * How often `npm start` in a terminal polls its nodes' states, ms: soon for a person, and next to no work for
+ * the nodes.
  */
 export const STATUS_POLL_MS = 250;
 
@@ -36,8 +42,8 @@ export const STATUS_SILENT_MS = 1500;
 export const CATCH_UP_SHOWN_ENTRIES = 10_000;
 
 /**
- * How long a command typed in `npm start` waits for its node to start, ms. A start takes one second, and twenty on a
- * very busy machine.
+ * How long a command typed in `npm start` waits for its node to start, ms. A start takes one second, and
+ * twenty on a very busy machine.
  */
 export const NODE_START_MS_MAX = 60_000;
 
@@ -47,5 +53,8 @@ export const NODE_START_MS_MAX = 60_000;
  */
 export const TIMERS_CHECK_MS = 250;
 
-/** Turns of the event loop that `startNode` also waits for a timer, in case the process was blocked during TIMERS_CHECK_MS. */
+/**
+ * Turns of the event loop that `startNode` also waits for a timer, in case the process was blocked during
+ * TIMERS_CHECK_MS.
+ */
 export const TIMERS_CHECK_TURNS = 100;

@@ -4,39 +4,45 @@ import { KiB, MiB } from './bytes';
 import { VALUE_BYTES_MAX } from './log';
 
 /**
- * One line of input, bytes. The largest command (value, key, words) fits, and some more, so that a value that is too
- * long is reported as TOO_LARGE.
+ * One line of input, bytes. The largest command (value, key, words) fits, and some more, so that a value that
+ * is too long is reported as TOO_LARGE.
  */
 export const LINE_BYTES_MAX = 2 * MiB;
 
-/** Commands of one prompt or pipe that may be unanswered at once. No more input is read until some are answered. */
+/**
+ * Commands of one prompt or pipe that may be unanswered at once. No more input is read until some are
+ * answered.
+ */
 export const COMMANDS_IN_FLIGHT_MAX = 256;
 
 /**
- * Bytes that the commands of all prompts of a process, on stdin and on the socket, may hold together: values of adds,
- * and answers. When they are used up, each prompt still has COMMAND_BYTES_OWN and may run one command. Other commands
- * wait until answers are read.
+ * Bytes that the commands of all prompts of a process, on stdin and on the socket, may hold together: values
+ * of adds, and answers. When they are used up, each prompt still has COMMAND_BYTES_OWN and may run one
+ * command. Other commands wait until answers are read.
  */
 export const COMMAND_BYTES_IN_FLIGHT_MAX = 16 * MiB;
 
 /**
- * Bytes that each prompt may hold in addition to the shared ones. So small commands run at full speed, whatever other
- * prompts hold.
+ * Bytes that each prompt may hold in addition to the shared ones. So small commands run at full speed,
+ * whatever other prompts hold.
  */
 export const COMMAND_BYTES_OWN = 256 * KiB;
 
-/** Bytes that a reading command reserves until its answer is known: the largest value at two bytes a character. */
+/**
+ * Bytes that a reading command reserves until its answer is known: the largest value at two bytes a
+ * character.
+ */
 export const READ_BYTES_RESERVED = 2 * VALUE_BYTES_MAX;
 
 /**
- * Longer answers are made in pieces of this many characters. The next piece is made when the previous ones are read,
- * since JSON may be six times as long as the value.
+ * Longer answers are made in pieces of this many characters. The next piece is made when the previous ones
+ * are read, since JSON may be six times as long as the value.
  */
 export const ANSWER_PIECE_LENGTH = 16 * KiB;
 
 /**
- * How long all prompts together may work in one turn of the event loop, ms. The rest of the time is for heartbeats
- * and the log.
+ * How long all prompts together may work in one turn of the event loop, ms. The rest of the time is for
+ * heartbeats and the log.
  */
 export const COMMANDS_TURN_MS = 5;
 
@@ -50,7 +56,8 @@ export const HISTORY_LINE_LENGTH_MAX = 4096;
 export const RECENT_KEYS_MAX = 100;
 
 /**
- * How often a `tail` that follows polls for new logs, ms: immediate for a person, and next to no work for the node.
+ * How often a `tail` that follows polls for new logs, ms: immediate for a person, and next to no work for the
+ * node.
  */
 export const FOLLOW_POLL_MS = 100;
 
@@ -58,8 +65,8 @@ export const FOLLOW_POLL_MS = 100;
 export const ADD_WAIT_NOTICE_MS = 1000;
 
 /**
- * How often a `tail` that follows tries to reach a lost node, ms: soon for a person, and next to no work while the
- * node is down.
+ * How often a `tail` that follows tries to reach a lost node, ms: soon for a person, and next to no work
+ * while the node is down.
  */
 export const FOLLOW_RETRY_MS = 250;
 
@@ -82,8 +89,8 @@ export const CLIENT_ANSWER_MS_MAX = 20_000;
 export const TRIM_ANSWER_MS_MAX = 600_000;
 
 /**
- * When a node leaves a line of `npm run cli` unanswered for this time, ms, the client checks whether the node answers
- * at all.
+ * When a node leaves a line of `npm run cli` unanswered for this time, ms, the client checks whether the node
+ * answers at all.
  */
 export const CLIENT_SILENT_MS = 1500;
 
@@ -103,8 +110,8 @@ export const CLIENT_PROBE_STEPS = 12;
 export const PIPE_SECRET_MS_MAX = CLIENT_PROBE_MS_MAX;
 
 /**
- * How long the shell waits for an address of --url to answer whether its node is ready, ms: as long as it takes to notice a
- * silent node of this machine, and a little more for the way.
+ * How long the shell waits for an address of --url to answer whether its node is ready, ms: as long as it
+ * takes to notice a silent node of this machine, and a little more for the way.
  */
 export const REMOTE_PROBE_MS_MAX = 5000;
 
@@ -114,12 +121,16 @@ export const REMOTE_PROBE_MS_MAX = 5000;
  */
 export const REMOTE_ORDER_MS = 250;
 
-/** The threads that look up the host names of --url. Node.js uses half of them, so 15 names can hang without delaying another. */
+/**
+ * The threads that look up the host names of --url. Node.js uses half of them, so 15 names can hang without
+ * delaying another.
+ */
 export const REMOTE_LOOKUP_THREADS = 32;
 
 /**
- * After this time, ms, a command with --url that fails is only repeated if some node is ready. That is several elections. It
- * is less than the 10 s that a node waits for a leader, so that the command ends with that node's first refusal.
+ * After this time, ms, a command with --url that fails is only repeated if some node is ready. That is
+ * several elections. It is less than the 10 s that a node waits for a leader, so that the command ends with
+ * that node's first refusal.
  */
 export const REMOTE_RETRY_MS_MAX = 8000;
 
@@ -129,5 +140,8 @@ export const REMOTE_RETRY_MS_MAX = 8000;
  */
 export const REMOTE_DEADLINE_MS = 35_000;
 
-/** After Ctrl-C, `kv delete --prefix` waits this long for the deletes that it has sent, ms. A working cluster answers them sooner. */
+/**
+ * After Ctrl-C, `kv delete --prefix` waits this long for the deletes that it has sent, ms. A working cluster
+ * answers them sooner.
+ */
 export const DELETE_LAST_ANSWERS_MS = 2000;

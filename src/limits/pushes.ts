@@ -4,8 +4,8 @@ import { TRANSACTION_CONDITIONS_MAX } from '../client/sharedLimits';
 import { KiB, MiB } from './bytes';
 
 /**
- * Bytes of pushes in one message from a follower to the leader; at least one push. The message must be made and read
- * in a short step.
+ * Bytes of pushes in one message from a follower to the leader; at least one push. The message must be made
+ * and read in a short step.
  */
 export const FORWARD_BYTES_MAX = 256 * KiB;
 
@@ -16,8 +16,8 @@ export const FORWARD_BYTES_MAX = 256 * KiB;
 export const FORWARD_PUSHES_MAX = 512;
 
 /**
- * How long a push is retried unless its caller gives a deadline, ms: the time of several elections. While other
- * pushes of its node are answered, the time does not count.
+ * How long a push is retried unless its caller gives a deadline, ms: the time of several elections. While
+ * other pushes of its node are answered, the time does not count.
  */
 export const PUSH_DEADLINE_MS = 10_000;
 
@@ -31,15 +31,16 @@ export const PUSH_CHECK_MS = 50;
 export const PUSH_CHECK_STEP = 1024;
 
 /**
- * Memory for the unanswered pushes of one node, bytes. Further pushes are refused (BUSY). A program that imports a
- * table pushes all rows at once: 200,000 rows of 100 bytes fit, and a node with 512 MiB survives that.
+ * Memory for the unanswered pushes of one node, bytes. Further pushes are refused (BUSY). A program that
+ * imports a table pushes all rows at once: 200,000 rows of 100 bytes fit, and a node with 512 MiB survives
+ * that.
  */
 export const PUSHES_WAITING_BYTES_MAX = 256 * MiB;
 
 /**
- * Memory that an unanswered push takes in addition to its key and value, bytes: its promise, the node's notes on it,
- * its slots in lists. This is an estimate. It is counted for each push, so that tiny pushes cannot use unlimited
- * memory.
+ * Memory that an unanswered push takes in addition to its key and value, bytes: its promise, the node's notes
+ * on it, its slots in lists. This is an estimate. It is counted for each push, so that tiny pushes cannot use
+ * unlimited memory.
  */
 export const PUSH_BYTES_OWN = KiB;
 
@@ -67,10 +68,16 @@ export const FORWARD_BYTES_WAITING_MAX = 2 * FORWARD_BYTES_IN_FLIGHT_MAX;
  */
 export const UNANSWERED_PUSHES_MAX = 4 * FORWARDS_IN_FLIGHT_MAX;
 
-/** Tries of a put with `If-Match: *` at a leader of 0.5.0. Each costs a round trip, and fails if another put of the key came first. */
+/**
+ * Tries of a put with `If-Match: *` at a leader of 0.5.0. Each costs a round trip, and fails if another put
+ * of the key came first.
+ */
 export const IF_PRESENT_TRIES_MAX = 32;
 
-/** Committed entries that a follower searches for its own pushes in one step. They may have to be read from disk. */
+/**
+ * Committed entries that a follower searches for its own pushes in one step. They may have to be read from
+ * disk.
+ */
 export const ANSWER_STEP_ENTRIES = 512;
 
 /**
@@ -80,15 +87,21 @@ export const ANSWER_STEP_ENTRIES = 512;
 export const WATCHED_KEYS_MAX = 1024;
 
 /**
- * A leader remembers its position in at least this many sequences of pushes, and at most twice as many. That is one for each
- * push that a node may have in flight.
+ * A leader remembers its position in at least this many sequences of pushes, and at most twice as many. That
+ * is one for each push that a node may have in flight.
  */
 export const SEQUENCES_MAX = FORWARDS_IN_FLIGHT_MAX;
 
-/** Pushes of a sequence that are tried at once after a conflict. Another conflict makes the tries after it useless. */
+/**
+ * Pushes of a sequence that are tried at once after a conflict. Another conflict makes the tries after it
+ * useless.
+ */
 export const PUSHES_AFTER_CONFLICT = 16;
 
-/** Keys whose logs a node searches for old pushes at the same time, as for pages of reads by key. Others wait for their turn. */
+/**
+ * Keys whose logs a node searches for old pushes at the same time, as for pages of reads by key. Others wait
+ * for their turn.
+ */
 export const PUSH_SEARCHES_MAX = 8;
 
 /**
@@ -127,7 +140,10 @@ export const OLD_SINCES_MAX = 1024;
  */
 export const INDEX_PART_WINDOWS = 6;
 
-/** Parts of the index of push ids. They cover 12 million entries in 64 MiB, which a node with 512 MiB can spare. Later entries are searched by key. */
+/**
+ * Parts of the index of push ids. They cover 12 million entries in 64 MiB, which a node with 512 MiB can
+ * spare. Later entries are searched by key.
+ */
 export const INDEX_PARTS_MAX = 16;
 
 /**
@@ -145,7 +161,10 @@ export const INDEX_TURN_ENTRIES = 1024;
 /** Bytes of entries that are read to build the index of push ids in one turn of the event loop. */
 export const INDEX_TURN_BYTES = MiB;
 
-/** Steps that look-ups in the index of push ids may spend on reading found entries, in one turn of the event loop. */
+/**
+ * Steps that look-ups in the index of push ids may spend on reading found entries, in one turn of the event
+ * loop.
+ */
 export const INDEX_TURN_STEPS = 128;
 
 /**

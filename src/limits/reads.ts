@@ -19,8 +19,8 @@ export const READ_CONFIRM_RETRY_MS = 300;
 export const OWN_LOG_MS_MAX = 1_000;
 
 /**
- * Reads that may wait for a confirmation on one node; further reads are refused (BUSY). Ten thousand simultaneous
- * reads fit, and lists of them are made within a millisecond.
+ * Reads that may wait for a confirmation on one node; further reads are refused (BUSY). Ten thousand
+ * simultaneous reads fit, and lists of them are made within a millisecond.
  */
 export const READS_WAITING_MAX = 16_384;
 
@@ -73,8 +73,8 @@ export const LOOKUP_STEP_BYTES_MAX = 1024 * KiB;
 export const LOOKUPS_A_POSITION = 100;
 
 /**
- * Ranges of matching logs that are kept for one key or prefix, of 50 bytes each. A reader that is further behind also reads the logs
- * between the older ones.
+ * Ranges of matching logs that are kept for one key or prefix, of 50 bytes each. A reader that is further
+ * behind also reads the logs between the older ones.
  */
 export const MATCHED_RANGES_MAX = 32;
 
@@ -100,8 +100,8 @@ export const SCAN_TURN_ENTRIES_MAX = 48;
 export const SCAN_TURN_BYTES_MAX = 16 * KiB;
 
 /**
- * How long a page with a filter is searched, ms. Then it is returned with the logs found so far, long before a client or a
- * proxy gives up.
+ * How long a page with a filter is searched, ms. Then it is returned with the logs found so far, long before
+ * a client or a proxy gives up.
  */
 export const FILTERED_PAGE_MS_MAX = 1000;
 
@@ -109,11 +109,15 @@ export const FILTERED_PAGE_MS_MAX = 1000;
 export const KEY_READS_MAX = 1024;
 
 /**
- * Reads by key that may collect several logs at the same time, each up to LIST_BYTES_MAX. Others wait for their turn.
+ * Reads by key that may collect several logs at the same time, each up to LIST_BYTES_MAX. Others wait for
+ * their turn.
  */
 export const KEY_PAGES_MAX = 8;
 
-/** Readers that follow the log of one node, each with a page and a connection. Further ones are refused (BUSY). */
+/**
+ * Readers that follow the log of one node, each with a page and a connection. Further ones are refused
+ * (BUSY).
+ */
 export const READERS_MAX = 10_000;
 
 /**
@@ -129,12 +133,13 @@ export const BACKUP_PAGE_ENTRIES_MAX = 4096;
 export const MEMBER_REPORT_MS = 5000;
 
 /**
- * How long `status` and `members` at a follower wait for the leader's part of the answer, ms: many round trips, and a slow
- * sync.
+ * How long `status` and `members` at a follower wait for the leader's part of the answer, ms: many round
+ * trips, and a slow sync.
  */
 export const LAGS_DEADLINE_MS = 1000;
 
 /**
- * Calls of `status` that may wait for the leader at one node. Further ones are answered without the leader's part.
+ * Calls of `status` that may wait for the leader at one node. Further ones are answered without the leader's
+ * part.
  */
 export const LAGS_WAITING_MAX = 1024;

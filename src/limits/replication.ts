@@ -2,21 +2,29 @@
 
 import { KiB, MiB } from './bytes';
 
-/** Bytes of entries in one append message: enough to make a sync worthwhile, few enough to store in a few ms. */
+/**
+ * Bytes of entries in one append message: enough to make a sync worthwhile, few enough to store in a few ms.
+ */
 export const APPEND_BYTES_MAX = 256 * KiB;
 
 /** Entries in one append message. Many tiny entries must not block the follower's event loop. */
 export const APPEND_ENTRIES_MAX = 512;
 
-/** Unanswered append messages to one follower: enough to keep the link busy during one round trip and one sync. */
+/**
+ * Unanswered append messages to one follower: enough to keep the link busy during one round trip and one
+ * sync.
+ */
 export const APPENDS_IN_FLIGHT_MAX = 8;
 
-/** Unanswered bytes of entries to one follower. This bounds the memory that a frozen follower costs the leader. */
+/**
+ * Unanswered bytes of entries to one follower. This bounds the memory that a frozen follower costs the
+ * leader.
+ */
 export const APPEND_BYTES_IN_FLIGHT_MAX = 4 * MiB;
 
 /**
- * While logs keep coming, a follower that no commit and no user needs gets them this often, ms. So it wakes and syncs once for many
- * of them. A person does not notice this time.
+ * While logs keep coming, a follower that no commit and no user needs gets them this often, ms. So it wakes
+ * and syncs once for many of them. A person does not notice this time.
  */
 export const LATE_SEND_MS = 50;
 
@@ -30,8 +38,8 @@ export const LATE_ENTRIES_MAX = 1000;
 export const LATE_BYTES_MAX = MiB;
 
 /**
- * A leader is busy if it makes this many entries between two ticks. It then reads old entries from disk only at its ticks,
- * unless a commit needs the follower that lacks them. So adds keep most of their rate.
+ * A leader is busy if it makes this many entries between two ticks. It then reads old entries from disk only
+ * at its ticks, unless a commit needs the follower that lacks them. So adds keep most of their rate.
  */
 export const BUSY_TICK_ENTRIES = 64;
 
@@ -41,19 +49,22 @@ export const BUSY_TICK_ENTRIES = 64;
  */
 export const CATCH_UP_FACTOR = 1.5;
 
-/** Unanswered appends are sent again after this time, ms: longer than a slow sync, shorter than a user's patience. */
+/**
+ * Unanswered appends are sent again after this time, ms: longer than a slow sync, shorter than a user's
+ * patience.
+ */
 export const APPEND_RESEND_MS = 500;
 
 /**
- * APPEND_RESEND_MS and PUSH_RETRY_MS grow to this many heartbeats, up to ANSWER_MS_MAX. A heartbeat is longer than a round trip. The
- * slowest answer, a failed condition at a follower, takes four round trips.
+ * APPEND_RESEND_MS and PUSH_RETRY_MS grow to this many heartbeats, up to ANSWER_MS_MAX. A heartbeat is longer
+ * than a round trip. The slowest answer, a failed condition at a follower, takes four round trips.
  */
 export const ANSWER_HEARTBEATS = 4;
 
 /**
- * A follower whose disk is full may still get entries if the cluster needs it for a quorum. The leader first waits
- * this long, ms, after the follower reported that it is full or refused entries. In this time the other followers
- * report whether they have room. A follower that keeps refusing costs one append a second.
+ * A follower whose disk is full may still get entries if the cluster needs it for a quorum. The leader first
+ * waits this long, ms, after the follower reported that it is full or refused entries. In this time the other
+ * followers report whether they have room. A follower that keeps refusing costs one append a second.
  */
 export const NO_ROOM_PAUSE_MS = 1000;
 
@@ -65,27 +76,36 @@ export const NO_ROOM_PAUSE_MS = 1000;
 export const SPACE_REPORT_MS = 200;
 
 /**
- * The least time between two probes of new processes of one follower, ms. No real process starts faster, and each one
- * that has lost its disk costs the log an empty entry.
+ * The least time between two probes of new processes of one follower, ms. No real process starts faster, and
+ * each one that has lost its disk costs the log an empty entry.
  */
 export const PROCESS_MET_MS_MIN = 500;
 
 /**
- * Time between two probes of a follower whose committed entries differ from its leader's, ms. Short enough to notice
- * soon that a person has removed one of the histories, and next to no work until then.
+ * Time between two probes of a follower whose committed entries differ from its leader's, ms. Short enough to
+ * notice soon that a person has removed one of the histories, and next to no work until then.
  */
 export const DIVERGENCE_PROBE_MS = 1_000;
 
 /** How often a follower with live readers reports them to the leader, ms. */
 export const READERS_REPORT_MS = 400;
 
-/** How long a follower's report of live readers is valid, ms. One report may be lost, and a follower whose readers have left soon costs no more than others. */
+/**
+ * How long a follower's report of live readers is valid, ms. One report may be lost, and a follower whose
+ * readers have left soon costs no more than others.
+ */
 export const READERS_REPORT_VALID_MS = 1_000;
 
-/** A new key or prefix of readers is reported this long after the last report, ms. With 10,000 of them, a report has 40 KB. */
+/**
+ * A new key or prefix of readers is reported this long after the last report, ms. With 10,000 of them, a
+ * report has 40 KB.
+ */
 export const NEW_FILTERS_REPORT_MS = 50;
 
-/** A flush waits for a group of at most this many pushes. More gain nothing: while one part is synced, the other is sent. */
+/**
+ * A flush waits for a group of at most this many pushes. More gain nothing: while one part is synced, the
+ * other is sent.
+ */
 export const GROUP_PUSHES_MAX = 16;
 
 /**

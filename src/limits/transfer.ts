@@ -2,10 +2,16 @@
 
 import { KiB, MiB } from './bytes';
 
-/** One line of an import, bytes: the largest key and value with each character escaped, and the other fields of an export. */
+/**
+ * One line of an import, bytes: the largest key and value with each character escaped, and the other fields
+ * of an export.
+ */
 export const IMPORT_LINE_BYTES_MAX = 8 * MiB;
 
-/** Bytes that a log's line in a request has beside its key and value: field names, a nonce and a since, rounded up. */
+/**
+ * Bytes that a log's line in a request has beside its key and value: field names, a nonce and a since,
+ * rounded up.
+ */
 export const IMPORT_REQUEST_BYTES_OWN = 128;
 
 /**
@@ -15,8 +21,8 @@ export const IMPORT_REQUEST_BYTES_OWN = 128;
 export const IMPORT_HEAD_BYTES = 4 * KiB;
 
 /**
- * A file is read and hashed in blocks of this many bytes. The hashes of a file of 10 GB take 3 MB. A saved fingerprint depends on
- * this number, so another one would make an unfinished import refuse its file.
+ * A file is read and hashed in blocks of this many bytes. The hashes of a file of 10 GB take 3 MB. A saved
+ * fingerprint depends on this number, so another one would make an unfinished import refuse its file.
  */
 export const IMPORT_BLOCK_BYTES = 256 * KiB;
 
@@ -26,10 +32,16 @@ export const IMPORT_BLOCK_BYTES = 256 * KiB;
  */
 export const IMPORT_PART_LOGS_MAX = 16_384;
 
-/** An import saves its progress after this many characters of keys and values, with at least one log between two saves. */
+/**
+ * An import saves its progress after this many characters of keys and values, with at least one log between
+ * two saves.
+ */
 export const IMPORT_PART_LENGTH_MAX = 2 * MiB;
 
-/** Logs that a continued import sends at a time while they may be stored already. Few enough to arrive together and share a search. */
+/**
+ * Logs that a continued import sends at a time while they may be stored already. Few enough to arrive
+ * together and share a search.
+ */
 export const IMPORT_REPEAT_LOGS_MAX = 512;
 
 /**
@@ -38,7 +50,10 @@ export const IMPORT_REPEAT_LOGS_MAX = 512;
  */
 export const IMPORT_REPEAT_DEADLINE_MS = 1_800_000;
 
-/** How long the first request of an import or export is retried, ms: enough for an election, and soon reported at a terminal. */
+/**
+ * How long the first request of an import or export is retried, ms: enough for an election, and soon reported
+ * at a terminal.
+ */
 export const TRANSFER_FIRST_DEADLINE_MS = 10_000;
 
 /**
@@ -46,10 +61,15 @@ export const TRANSFER_FIRST_DEADLINE_MS = 10_000;
  */
 export const TRANSFER_DEADLINE_MS = 60_000;
 
-/** The heap is collected when it has grown by this percentage of its live data. V8 would wait for up to 300. */
+/**
+ * The heap is collected when it has grown by this percentage of its live data. V8 would wait for up to 300.
+ */
 export const TRANSFER_HEAP_GROWTH_PERCENT = 100;
 
-/** V8's young generation grows no further once it has this many bytes. With 2 MiB an import needs 40 % more CPU. */
+/**
+ * V8's young generation grows no further once it has this many bytes. With 2 MiB an import needs 40 % more
+ * CPU.
+ */
 export const TRANSFER_YOUNG_BYTES = 12 * MiB;
 
 /**
@@ -58,7 +78,10 @@ export const TRANSFER_YOUNG_BYTES = 12 * MiB;
  */
 export const TRANSFER_HEAP_CHECK_MS = 10;
 
-/** Bytes of pairs that `export --pairs` keeps in memory before it needs a temporary file. The settings of most clusters fit. */
+/**
+ * Bytes of pairs that `export --pairs` keeps in memory before it needs a temporary file. The settings of most
+ * clusters fit.
+ */
 export const EXPORT_MEMORY_BYTES_MAX = 8 * MiB;
 
 /**

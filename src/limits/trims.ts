@@ -3,8 +3,8 @@
 import { MiB } from './bytes';
 
 /**
- * When clocks differ by more than this, ms, one of them is wrong: a machine drifts less in a month. Time zones that
- * are mixed up differ by half an hour at least.
+ * When clocks differ by more than this, ms, one of them is wrong: a machine drifts less in a month. Time
+ * zones that are mixed up differ by half an hour at least.
  */
 export const CLOCK_APART_MS = 600_000;
 
@@ -32,12 +32,15 @@ export const RETAIN_POLL_MS = 60_000;
 /** The most files of its store that a leader examines in one check of `settings.retain`. */
 export const RETAIN_PARTS_A_POLL = 64;
 
-/** For each uncommitted byte, disks must have this many to spare: one in the journal, one in a segment, and one as a margin. */
+/**
+ * For each uncommitted byte, disks must have this many to spare: one in the journal, one in a segment, and
+ * one as a margin.
+ */
 export const SPARE_PER_UNCOMMITTED = 3;
 
 /**
- * A follower reports the space on its disk only below this, bytes. It is enough for the copies of one file, and for
- * UNCOMMITTED_BYTES_MAX.
+ * A follower reports the space on its disk only below this, bytes. It is enough for the copies of one file,
+ * and for UNCOMMITTED_BYTES_MAX.
  */
 export const AMPLE_SPACE_BYTES = 256 * MiB;
 
@@ -48,8 +51,8 @@ export const AMPLE_SPACE_BYTES = 256 * MiB;
 export const TRIMS_WAITING_MAX = 16;
 
 /**
- * How often a leader trims by `settings.retain` while disks are full, or by `retain.bytes` while the log grows, ms. Each
- * check is a walk over file names and the index of pairs in memory.
+ * How often a leader trims by `settings.retain` while disks are full, or by `retain.bytes` while the log
+ * grows, ms. Each check is a walk over file names and the index of pairs in memory.
  */
 export const RETAIN_FULL_POLL_MS = 1000;
 
@@ -59,5 +62,8 @@ export const RETAIN_FULL_POLL_MS = 1000;
  */
 export const RETAIN_EXCESS_POLL_MS = 100;
 
-/** Entries that a leader reads in one step of its search for trims from before its start. Each may be a read from disk. */
+/**
+ * Entries that a leader reads in one step of its search for trims from before its start. Each may be a read
+ * from disk.
+ */
 export const TRIM_SEARCH_STEP_ENTRIES = 16;

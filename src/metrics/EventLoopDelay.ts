@@ -1,7 +1,10 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Sample } from './SnapshotMetrics';
 
-/** How often the delay of the event loop is measured, ms: half an election timeout. Each sample wakes the node. */
+/**
+ * How often the delay of the event loop is measured, ms: half an election timeout. Each sample wakes the
+ * node.
+ */
 export const EVENT_LOOP_SAMPLE_MS = 100;
 
 /** The shortest time that quantiles cover, ms, even if they are read more often. */
@@ -12,9 +15,9 @@ const NS_PER_S = 1e9;
 const SAMPLE_S = EVENT_LOOP_SAMPLE_MS / 1000;
 
 /**
- * Measures how late the event loop is. While it is late, no heartbeat is sent or received. Quantiles cover the time
- * since the previous reading, but at least EVENT_LOOP_WINDOW_MS. So two readers at about the same time get the same
- * values. Sum and count cover all the time.
+ * Measures how late the event loop is. While it is late, no heartbeat is sent or received. Quantiles cover
+ * the time since the previous reading, but at least EVENT_LOOP_WINDOW_MS. So two readers at about the same
+ * time get the same values. Sum and count cover all the time.
  */
 export class EventLoopDelay {
   private readonly monitor: IntervalHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });

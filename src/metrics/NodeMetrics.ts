@@ -23,13 +23,15 @@ export interface MeasuredNode {
 export interface NodeMetricsOptions {
   /** The node's data directory, as in NodeConfig; null for a node whose store is in memory. */
   readonly dataDirectory: string | null;
-  /** When the certificate of HTTP expires, ms since 1970. null, or leaving this out, means that there is none. */
+  /**
+   * When the certificate of HTTP expires, ms since 1970. null, or leaving this out, means that there is none.
+   */
   readonly certificateExpiresAt?: () => number | null;
 }
 
 /**
- * For each error code, whether an add can end with it. These are reported from the start, with the value 0: Prometheus
- * sees no increase in a counter that begins at 1. A new code does not compile until it is listed.
+ * For each error code, whether an add can end with it. These are reported from the start, with the value 0:
+ * Prometheus sees no increase in a counter that begins at 1. A new code does not compile until it is listed.
  */
 const ENDS_ADDS: Readonly<Record<RequestErrorCode, boolean>> = {
   NO_LEADER: true,
@@ -71,9 +73,9 @@ interface DiskUse {
 type Snapshot = NodeVitals & DiskUse;
 
 /**
- * The metrics of one node, for Prometheus (docs/metrics.md). Between two readings only the event loop is measured.
- * Adds and writes are counted by the node itself. Reading the metrics needs no other node, so it works in any state of
- * the cluster.
+ * The metrics of one node, for Prometheus (docs/metrics.md). Between two readings only the event loop is
+ * measured. Adds and writes are counted by the node itself. Reading the metrics needs no other node, so it
+ * works in any state of the cluster.
  */
 export class NodeMetrics {
   private readonly metrics = new SnapshotMetrics<Snapshot>();
@@ -306,8 +308,9 @@ export async function diskUse(directory: string | null): Promise<DiskUse> {
 }
 
 /**
- * The length of a file, or of all files in a directory. An unreadable one counts as 0, such as root's `lost+found`,
- * or a file that was removed in the meantime. `seen` has the directories so far, because links may form a circle.
+ * The length of a file, or of all files in a directory. An unreadable one counts as 0, such as root's
+ * `lost+found`, or a file that was removed in the meantime. `seen` has the directories so far, because links
+ * may form a circle.
  *
  * @throws Error only when there is no free file descriptor.
  */

@@ -20,8 +20,8 @@ interface NamedWithLabels extends Named {
 }
 
 /**
- * Metrics whose values are all read from one object, a `Snapshot`, when they are requested. So they cost nothing in
- * between, and all show the same moment.
+ * Metrics whose values are all read from one object, a `Snapshot`, when they are requested. So they cost
+ * nothing in between, and all show the same moment.
  */
 export class SnapshotMetrics<Snapshot> {
   private readonly registry = new Registry();
@@ -126,9 +126,9 @@ interface ReadMetricOptions {
 }
 
 /**
- * A histogram or summary that is counted elsewhere, and only read on request. prom-client's own classes must be
- * called for each value, which takes many times as long as counting it. This class extends Gauge, because that adds
- * nothing to the values.
+ * A histogram or summary that is counted elsewhere, and only read on request. prom-client's own classes must
+ * be called for each value, which takes many times as long as counting it. This class extends Gauge, because
+ * that adds nothing to the values.
  */
 class ReadMetric extends Gauge {
   /** The type that prom-client writes after `# TYPE`. */

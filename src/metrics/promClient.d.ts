@@ -1,6 +1,6 @@
 /**
- * Declares the used modules of prom-client one by one. Importing the whole package would take 6 MB more memory in
- * each node.
+ * Declares the used modules of prom-client one by one. Importing the whole package would take 6 MB more
+ * memory in each node.
  */
 declare module 'prom-client/lib/registry' {
   import { Registry } from 'prom-client';

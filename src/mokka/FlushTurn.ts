@@ -26,8 +26,8 @@ interface WaitingRequests {
 }
 
 /**
- * Ticks for requests that a program makes before `connect`, so that their deadlines are met. The node's own ticks begin at
- * `connect`. These ticks keep the process alive only while a request waits.
+ * Ticks for requests that a program makes before `connect`, so that their deadlines are met. The node's own
+ * ticks begin at `connect`. These ticks keep the process alive only while a request waits.
  */
 export class EarlyTicks {
   private timer: NodeJS.Timeout | null = null;

@@ -81,8 +81,8 @@ export class Flusher {
   }
 
   /**
-   * A follower forwards new pushes to the leader. The leader proposes the waiting pushes, sends their entries to the
-   * followers, and writes them to disk.
+   * A follower forwards new pushes to the leader. The leader proposes the waiting pushes, sends their entries
+   * to the followers, and writes them to disk.
    */
   private readonly flush = (): void => {
     const { gate, earlyTicks, log, leaderAnswers, logApi, intake, readerReports, clock } = this.parts;

@@ -26,7 +26,10 @@ interface MessageReceiverParts extends NodeContext {
   readonly view: NodeView;
 }
 
-/** Passes each message of the log to the part that handles it. Packets of the election go to {@link Election.receive}. */
+/**
+ * Passes each message of the log to the part that handles it. Packets of the election go to
+ * {@link Election.receive}.
+ */
 export class MessageReceiver {
   constructor(private readonly parts: MessageReceiverParts) {}
 

@@ -66,7 +66,8 @@ export class MokkaNode implements ElectionNode {
     }
     mokka.electionTimeout = votesWithinMs;
     this.countBy(members.voters);
-    // Mokka's `promote` runs a candidacy, and has nothing to do with learners. It reads the voters before its first await.
+    // Mokka's `promote` runs a candidacy, and has nothing to do with learners. It reads the voters before its
+    // first await.
     this.begin(() => mokka.nodeApi.promote());
     this.countByElectors();
   }
@@ -157,8 +158,8 @@ const ROUNDS = 6;
 const ROUND_EVERY_MS = 250;
 
 /**
- * Runs Mokka's arithmetic of votes and proofs until V8 has compiled it. Elections are rare, so each one would run slow code
- * without this (docs/consensus.md, mokka 11). Returns a function that ends it.
+ * Runs Mokka's arithmetic of votes and proofs until V8 has compiled it. Elections are rare, so each one would
+ * run slow code without this (docs/consensus.md, mokka 11). Returns a function that ends it.
  */
 export function warmUpVoting(privateKey: string, publicKey: string): () => void {
   let rounds = 0;

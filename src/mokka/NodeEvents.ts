@@ -4,7 +4,9 @@ import type { NodeModel } from 'mokka/dist/consensus/models/NodeModel';
 export interface NodeEvents {
   /** The node's state or term, or the leader that it knows, has changed. */
   state: [];
-  /** The index of the last log that this node knows to be committed; emitted at each rise, not for each log. */
+  /**
+   * The index of the last log that this node knows to be committed; emitted at each rise, not for each log.
+   */
   commit: [index: number];
   /** Something failed, for instance a peer broke the protocol. The node keeps running. */
   error: [error: Error];
@@ -25,8 +27,8 @@ export interface NodeEvents {
 }
 
 /**
- * Calls listeners. An error that a listener throws is an error of its program, not of this node. So it is thrown again as
- * an uncaught error, and the node continues its work.
+ * Calls listeners. An error that a listener throws is an error of its program, not of this node. So it is
+ * thrown again as an uncaught error, and the node continues its work.
  */
 export function leaveUncaught(emit: () => void): void {
   try {

@@ -54,8 +54,8 @@ import { NodeView, type LinkState, type NodeVitals } from './status/NodeView';
 
 export interface ReplicatedMokkaSettings extends ElectionSettings {
   /**
-   * Addresses of all members, this node's included, in the same order on every node: a member's INDEX is its position
-   * here. Only these can join.
+   * Addresses of all members, this node's included, in the same order on every node: a member's INDEX is its
+   * position here. Only these can join.
    */
   readonly members: readonly string[];
   /** Which logs are kept. It must be the same on every node. Without it all logs are kept. */
@@ -76,15 +76,15 @@ export interface JoiningSettings extends Omit<ReplicatedMokkaSettings, 'members'
 }
 
 /**
- * npm's Mokka with the interface of the tutorial: `logApi`, `getDb()` and the 'data' event. It connects election, log,
- * pushes and reads, and has no rule of consensus of its own.
+ * npm's Mokka with the interface of the tutorial: `logApi`, `getDb()` and the 'data' event. It connects
+ * election, log, pushes and reads, and has no rule of consensus of its own.
  *
- * Every packet, tick and callback is handled in a step (see {@link SafeElection.step}). {@link Flusher} does the work that
- * steps leave.
+ * Every packet, tick and callback is handled in a step (see {@link SafeElection.step}). {@link Flusher} does
+ * the work that steps leave.
  *
- * A subclass provides the links. It implements `write(address, packet)`, and emits 'data' (packet, publicKey of the member
- * that sent it) and 'link' (publicKey, connected). `identityLearned` is called when this node has learned which cluster it
- * belongs to.
+ * A subclass provides the links. It implements `write(address, packet)`, and emits 'data' (packet, publicKey
+ * of the member that sent it) and 'link' (publicKey, connected). `identityLearned` is called when this node
+ * has learned which cluster it belongs to.
  */
 export abstract class ReplicatedMokka extends SafeElection implements ClusterNode, LogReader {
   readonly logApi: LogApi;
@@ -277,7 +277,11 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.warnings.push(warning);
   }
 
-  /** The state of this node, without a request to another. @throws RequestError NODE_UNREACHABLE when it has stopped */
+  /**
+   * The state of this node, without a request to another.
+   *
+   * @throws RequestError NODE_UNREACHABLE when it has stopped
+   */
   vitals(): NodeVitals {
     const { leaderChanges, adds, writes, logApi, nodeReads } = this;
     return {

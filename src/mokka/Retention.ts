@@ -127,7 +127,10 @@ export class Retention {
     return hasLogs ? (parts[0]?.last ?? 0) : 0;
   }
 
-  /** Bytes to remove so that the store does not become full. Only a cluster with `retain.bytes` trims for them. */
+  /**
+   * Bytes to remove so that the store does not become full. Only a cluster with `retain.bytes` trims for
+   * them.
+   */
   private get excess(): number {
     return this.retain.bytes === undefined ? 0 : (this.store.excess ?? 0);
   }

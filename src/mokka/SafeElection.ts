@@ -43,8 +43,8 @@ export interface ElectionSettings extends ElectionTiming {
   readonly store: LogStore;
   readonly logger: ElectionLogger;
   /**
-   * Set if the listed members are no longer the cluster's founders, as a current cluster.json says. Such a node never forms a
-   * cluster. A store from `openStore` has this value, so it may be left out.
+   * Set if the listed members are no longer the cluster's founders, as a current cluster.json says. Such a
+   * node never forms a cluster. A store from `openStore` has this value, so it may be left out.
    */
   readonly changed?: ChangedCluster | null | undefined;
 }
@@ -221,7 +221,10 @@ export abstract class SafeElection extends Mokka {
     return Promise.resolve();
   }
 
-  /** Mokka emits 'state' in the middle of a step. The node follows at once; its listeners are called after the step. */
+  /**
+   * Mokka emits 'state' in the middle of a step. The node follows at once; its listeners are called after the
+   * step.
+   */
   override emit(event: string | symbol, ...values: unknown[]): boolean {
     if (event !== 'state') return super.emit(event, ...values);
     this.stateChanged();
@@ -235,7 +238,9 @@ export abstract class SafeElection extends Mokka {
     return true;
   }
 
-  /** Handles a packet that came on the link of the member `from`. Never rejects; a bad packet is an 'error'. */
+  /**
+   * Handles a packet that came on the link of the member `from`. Never rejects; a bad packet is an 'error'.
+   */
   override emitPacket(packet: Buffer, from = ''): Promise<void> {
     return this.stepOfMokka(() => this.receivePacket(packet, from), from);
   }
@@ -476,7 +481,10 @@ export abstract class SafeElection extends Mokka {
       this.followerHeard(from, packet.data.incarnation);
   }
 
-  /** Measures a call that writes. The node hears nothing meanwhile, so that time does not count as silence of the other members. */
+  /**
+   * Measures a call that writes. The node hears nothing meanwhile, so that time does not count as silence of
+   * the other members.
+   */
   private [TIME_CALL](kind: WriteKind, write: () => boolean): void {
     const from = performance.now();
     const isLate = write();
@@ -528,7 +536,10 @@ export abstract class SafeElection extends Mokka {
   }
 }
 
-/** A copy of a packet of Mokka's, with the state of its sender. It is a copy because Mokka sends one object to all peers. */
+/**
+ * A copy of a packet of Mokka's, with the state of its sender. It is a copy because Mokka sends one object to
+ * all peers.
+ */
 function withSenderState(packet: PacketModel, senderState: SenderState): PacketModel {
   const { type, state, term, publicKey, proof, timestamp } = packet;
   const data = { ...(packet.data as object | null), ...senderState };

@@ -1,8 +1,8 @@
 import type { Clock } from './context';
 
 /**
- * The timer of a node. It ticks every few ms while something waits, and otherwise sleeps until the next thing is due. A tick that
- * finds nothing to do still costs a wake-up, and these are most of an idle node's CPU.
+ * The timer of a node. It ticks every few ms while something waits, and otherwise sleeps until the next thing
+ * is due. A tick that finds nothing to do still costs a wake-up, and these are most of an idle node's CPU.
  */
 export class Ticks {
   private timer: NodeJS.Timeout | null = null;

@@ -33,7 +33,9 @@ import {
   UNCOMMITTED_ENTRIES_MAX,
 } from '../limits';
 import type { LogMessage } from './messages/LogMessage';
-/** The services that all parts of a node share. It holds no part of the node, so any part may depend on it. */
+/**
+ * The services that all parts of a node share. It holds no part of the node, so any part may depend on it.
+ */
 export interface NodeContext {
   /** A monotonic clock. */
   readonly clock: Clock;
@@ -62,8 +64,8 @@ export interface FlushRequests {
 }
 
 /**
- * The limits of the log and its pushes that can be set at the start of a node. A simulation makes them small, so that
- * it reaches them within seconds.
+ * The limits of the log and its pushes that can be set at the start of a node. A simulation makes them small,
+ * so that it reaches them within seconds.
  */
 export const LOG_LIMITS = {
   ANSWER_STEP_ENTRIES,

@@ -1,7 +1,7 @@
 /**
  * The keys of the private members that TCPMokka's base classes have gained since 0.5.0. A program's subclass
- * may use any name that was free when it was written, so new members have symbols. A member with `#` would fail
- * in a node that is wrapped in a Proxy.
+ * may use any name that was free when it was written, so new members have symbols. A member with `#` would
+ * fail in a node that is wrapped in a Proxy.
  */
 
 // SafeElection

@@ -13,8 +13,8 @@ import type { NodeReads } from './requests/NodeReads';
 import type { TrimRequests } from './requests/TrimRequests';
 
 /**
- * A node for HTTP and the commands. After it has stopped, their requests fail, and do not return the last state. Their pushes
- * wait for PUSH_DEADLINE_MS at most; those of the node's own program have no limit.
+ * A node for HTTP and the commands. After it has stopped, their requests fail, and do not return the last
+ * state. Their pushes wait for PUSH_DEADLINE_MS at most; those of the node's own program have no limit.
  */
 export function servedNode(
   logApi: LogApi,

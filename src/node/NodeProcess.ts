@@ -17,7 +17,9 @@ import { leave } from './leave';
 import { openServers } from './openServers';
 import { tuneByLoad } from './tuneForLoad';
 
-/** The parts around a node that runs in its own process: its logger, its store, and its inputs for commands. */
+/**
+ * The parts around a node that runs in its own process: its logger, its store, and its inputs for commands.
+ */
 export class NodeProcess {
   readonly logger: Logger;
 

@@ -25,8 +25,8 @@ interface OpenHttpServer extends OpenServers {
 }
 
 /**
- * Opens the command socket, and the HTTP server if the configuration has one. If HTTP on a default port cannot be
- * opened, the node runs without HTTP, and its log says so.
+ * Opens the command socket, and the HTTP server if the configuration has one. If HTTP on a default port
+ * cannot be opened, the node runs without HTTP, and its log says so.
  *
  * @throws StartError when the socket, or HTTP that a user configured, cannot be opened.
  */

@@ -7,9 +7,10 @@ interface Switch {
 }
 
 /**
- * How much a function must run before V8 considers optimising it. Most of a node's code runs once for a batch of adds,
- * hundreds of times a second. With the defaults it is not optimised for minutes, and a single add takes a third longer. The V8 of
- * Node.js 20 counts bytes of executed bytecode. Later versions count calls. With lower values, the compiler takes more than it gains.
+ * How much a function must run before V8 considers optimising it. Most of a node's code runs once for a batch
+ * of adds, hundreds of times a second. With the defaults it is not optimised for minutes, and a single add
+ * takes a third longer. The V8 of Node.js 20 counts bytes of executed bytecode. Later versions count calls.
+ * With lower values, the compiler takes more than it gains.
  */
 const OPTIMISE_AFTER_BYTES: Switch = { on: '--interrupt-budget=4000', off: '--interrupt-budget=67584' };
 const OPTIMISE_AFTER_CALLS: Switch = {
@@ -18,8 +19,8 @@ const OPTIMISE_AFTER_CALLS: Switch = {
 };
 
 /**
- * A node is under load while it commits this many logs in this time, ms. Below that, early optimising makes no add faster, and
- * the compiler takes as much CPU as the node.
+ * A node is under load while it commits this many logs in this time, ms. Below that, early optimising makes
+ * no add faster, and the compiler takes as much CPU as the node.
  */
 const LOAD_LOGS_MIN = 50;
 const LOAD_WINDOW_MS = 500;
@@ -31,11 +32,12 @@ const LOAD_WINDOW_MS = 500;
 const NO_YOUNG_GROWTH: Switch = { on: '--semi-space-growth-factor=1', off: '--semi-space-growth-factor=2' };
 
 /**
- * How much the heap grows before V8 collects all of it, percent of the data that survived the last time. V8's default
- * is as low as 50 where collecting is quick.
+ * How much the heap grows before V8 collects all of it, percent of the data that survived the last time. V8's
+ * default is as low as 50 where collecting is quick.
  *
- * A node under load has 20 MB of such data. With the default, V8 collects the whole heap up to three times a second.
- * If three nodes and their client share two cores, each collection keeps both cores busy for milliseconds.
+ * A node under load has 20 MB of such data. With the default, V8 collects the whole heap up to three times a
+ * second. If three nodes and their client share two cores, each collection keeps both cores busy for
+ * milliseconds.
  */
 const HEAP_GROWING = '--heap-growing-percent=300';
 
@@ -47,8 +49,8 @@ const HEAP_GROWING = '--heap-growing-percent=300';
 const NO_PRETENURING = '--no-allocation-site-pretenuring';
 
 /**
- * Bytes of the pool from which Node.js cuts small buffers. With Node.js 20's 8 KiB, a leader allocates a pool for
- * every 60 adds, and each message with more than 20 entries needs memory of its own.
+ * Bytes of the pool from which Node.js cuts small buffers. With Node.js 20's 8 KiB, a leader allocates a pool
+ * for every 60 adds, and each message with more than 20 entries needs memory of its own.
  */
 const BUFFER_POOL_BYTES = 65_536;
 
@@ -60,17 +62,20 @@ interface Commits {
   on(event: 'commit', listener: (logNumber: number) => void): unknown;
 }
 
-/** Keeps this process small and quiet. Call it before a node's modules are loaded, in a process that runs little else. */
+/**
+ * Keeps this process small and quiet. Call it before a node's modules are loaded, in a process that runs
+ * little else.
+ */
 export function tuneForIdle(): void {
   setFlags(flagsOf(process.versions.node).idle);
 }
 
 /**
- * Adapts V8 in this process to the load of a node. Code is optimised within seconds, and the whole heap is collected less often.
- * Sets no flags on an unknown version of Node.js.
+ * Adapts V8 in this process to the load of a node. Code is optimised within seconds, and the whole heap is
+ * collected less often. Sets no flags on an unknown version of Node.js.
  *
- * Call it in a process that runs little else than a node, after its modules are loaded. The code that modules run once,
- * when they load, is not worth optimising.
+ * Call it in a process that runs little else than a node, after its modules are loaded. The code that modules
+ * run once, when they load, is not worth optimising.
  */
 export function tuneForLoad(): void {
   Buffer.poolSize = Math.max(Buffer.poolSize, BUFFER_POOL_BYTES);
@@ -104,8 +109,8 @@ export function tuneByLoad(node: Commits): void {
 }
 
 /**
- * The flags for a version of Node.js. Only tried versions have any: Node.js may change these flags in any version, V8
- * reports unknown ones on this process's stderr, and no program can ask for them beforehand.
+ * The flags for a version of Node.js. Only tried versions have any: Node.js may change these flags in any
+ * version, V8 reports unknown ones on this process's stderr, and no program can ask for them beforehand.
  */
 export function flagsOf(version: string): Record<'idle' | 'load', readonly string[]> {
   const major = Number.parseInt(version, 10);

@@ -3,8 +3,8 @@ import type { LogPoint } from '../entry/LogPoint';
 import { countLeading } from './countLeading';
 
 /**
- * The indexes of a log's entries that are not logs, ascending. There is one per change of leader or trim, so the list
- * is short. It converts a log number, which counts only logs, to an index, which counts all entries
+ * The indexes of a log's entries that are not logs, ascending. There is one per change of leader or trim, so
+ * the list is short. It converts a log number, which counts only logs, to an index, which counts all entries
  * (docs/architecture.md, Words).
  */
 export class EmptyEntries {
@@ -41,7 +41,10 @@ export class EmptyEntries {
     this.before = index - logNumber;
   }
 
-  /** The index of the log with this number. The log must be long enough to contain it, and not trimmed that far. */
+  /**
+   * The index of the log with this number. The log must be long enough to contain it, and not trimmed that
+   * far.
+   */
   indexOfLog(logNumber: number): number {
     const { before, indexes } = this;
     return (

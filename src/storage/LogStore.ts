@@ -131,8 +131,8 @@ export interface LogStore {
    */
   readonly restored?: RestoredEnd | null;
   /**
-   * The cluster's level: a number that shows which features it has used (src/mokka/members/ClusterLevel.ts). 0 at first. If left
-   * out, the node learns it from the other members after each start.
+   * The cluster's level: a number that shows which features it has used (src/mokka/members/ClusterLevel.ts).
+   * 0 at first. If left out, the node learns it from the other members after each start.
    */
   readonly level?: number;
   /** The members of the cluster; null until they first change. If left out, they cannot change. */
@@ -151,7 +151,10 @@ export interface LogStore {
    * this flag only if it never splits these calls.
    */
   readonly keepsRuns?: boolean | undefined;
-  /** @internal The cluster.json with which `openStore` opened the store; null for the demo cluster. It is not saved. */
+  /**
+   * @internal The cluster.json with which `openStore` opened the store; null for the demo cluster. It is not
+   * saved.
+   */
   readonly clusterFile?: ClusterOfFile | null;
   /** The commitIndex saved with the last append, which may be too low. 0 at first. */
   readonly commitIndex: number;
@@ -215,8 +218,8 @@ export interface LogStore {
   append(entries: readonly Entry[], commitIndex: number, onDurable?: OnDurable): void;
 
   /**
-   * Marks the last write as complete. Later damage to it is then reported, and not mistaken for a write that a crash
-   * interrupted. Call this about once a second, since the last write may stay the last for long.
+   * Marks the last write as complete. Later damage to it is then reported, and not mistaken for a write that
+   * a crash interrupted. Call this about once a second, since the last write may stay the last for long.
    */
   seal(): void;
 
@@ -262,8 +265,8 @@ export interface LogStore {
   entryAt(index: number): Entry | null;
 
   /**
-   * Entries from an index on, which must be above the floor. Returns as many as fit into `maxBytes` and `maxCount`,
-   * but at least one if there is one. Their hashes have been checked.
+   * Entries from an index on, which must be above the floor. Returns as many as fit into `maxBytes` and
+   * `maxCount`, but at least one if there is one. Their hashes have been checked.
    *
    * @throws StartError DATA_DAMAGED when data on disk have a wrong hash.
    */
@@ -273,9 +276,9 @@ export interface LogStore {
   indexOfLog(logNumber: number): number | null;
 
   /**
-   * One step of a search for the last log with a key (UTF-8) below an index. Returns the log, with its hash checked,
-   * or the index below which the search must go on. If that is the floor's index + 1, the key has no such log. A step
-   * takes little more work than reading one log from disk.
+   * One step of a search for the last log with a key (UTF-8) below an index. Returns the log, with its hash
+   * checked, or the index below which the search must go on. If that is the floor's index + 1, the key has no
+   * such log. A step takes little more work than reading one log from disk.
    *
    * @throws StartError DATA_DAMAGED when data on disk have a wrong hash.
    */

@@ -22,8 +22,8 @@ const registeredMember = z.strictObject({
 });
 
 /**
- * The members of the cluster since they first changed. Every node saves this register beside its log. Of two registers the
- * one with the higher term is newer, and in one term the one with the higher version.
+ * The members of the cluster since they first changed. Every node saves this register beside its log. Of two
+ * registers the one with the higher term is newer, and in one term the one with the higher version.
  */
 export const memberRegister = z.strictObject({
   /** The term of the leader that last wrote the register. */
@@ -55,7 +55,10 @@ export const REGISTER_LEVEL = 1;
 /** The version of a node that has no register yet. */
 export const NO_REGISTER: RegisterVersion = { term: 0, version: 0 };
 
-/** Compares two versions. Negative: the first one is older; 0: they are the same; positive: the first one is newer. */
+/**
+ * Compares two versions. Negative: the first one is older; 0: they are the same; positive: the first one is
+ * newer.
+ */
 export function compareRegisters(one: RegisterVersion, other: RegisterVersion): number {
   return one.term - other.term || one.version - other.version;
 }

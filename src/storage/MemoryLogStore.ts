@@ -40,7 +40,8 @@ export interface StoreSnapshot {
 }
 
 /**
- * A LogStore for tests and simulation. It behaves like a real one, but its data only survive in a {@link snapshot}.
+ * A LogStore for tests and simulation. It behaves like a real one, but its data only survive in a
+ * {@link snapshot}.
  */
 export class MemoryLogStore implements LogStore {
   readonly place = 'memory';
@@ -273,7 +274,10 @@ export class MemoryLogStore implements LogStore {
   }
 }
 
-/** For earlier releases: a snapshot from 0.1.0, whose logs were never trimmed and whose clusters had no identity. */
+/**
+ * For earlier releases: a snapshot from 0.1.0, whose logs were never trimmed and whose clusters had no
+ * identity.
+ */
 export interface EarlierSnapshot extends Pick<StoreSnapshot, 'hardState' | 'membership' | 'commitIndex'> {
   /**
    * The entries of the log. Only their `bytes` are used, which contain every field. The other fields have
@@ -287,8 +291,8 @@ function isEarlier(snapshot: StoreSnapshot | EarlierSnapshot): snapshot is Earli
 }
 
 /**
- * Converts an earlier snapshot. Its cluster's identity is made of the hash of the first entry, which all members
- * have. Without an identity a log is never trimmed.
+ * Converts an earlier snapshot. Its cluster's identity is made of the hash of the first entry, which all
+ * members have. Without an identity a log is never trimmed.
  */
 function upgraded({ hardState, membership, commitIndex, entries: earlier }: EarlierSnapshot): StoreSnapshot {
   const entries = earlier.map(({ bytes }) => parseEntry(bytes));

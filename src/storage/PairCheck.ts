@@ -13,7 +13,9 @@ export interface CheckedPairs {
 export class PairCheck {
   private trimmedTo = 0;
 
-  /** @param hasPairs whether the log's cluster is known to have the level of pairs. Only this class changes it */
+  /**
+   * @param hasPairs whether the log's cluster is known to have the level of pairs. Only this class changes it
+   */
   constructor(
     private readonly floorIndex: number,
     public hasPairs = false,

@@ -5,16 +5,16 @@ export interface ReadableFile {
   /** Length, bytes. */
   readonly size: number;
   /**
-   * Reads from an offset into a buffer. Returns the number of bytes read, which is smaller than the buffer only at
-   * the file's end.
+   * Reads from an offset into a buffer. Returns the number of bytes read, which is smaller than the buffer
+   * only at the file's end.
    */
   read(into: Buffer, at: number): number;
   close(): void;
 }
 
 /**
- * A file of a store. Calls throw the system's errors. Written data are safe only after a sync. Until then a crash may
- * keep any of the written sectors of 512 bytes and lose others, in any order.
+ * A file of a store. Calls throw the system's errors. Written data are safe only after a sync. Until then a
+ * crash may keep any of the written sectors of 512 bytes and lose others, in any order.
  */
 export interface StoreFile extends ReadableFile {
   /** Writes the first `length` bytes, completely, at an offset. */
@@ -43,8 +43,8 @@ export interface RunningSync {
 }
 
 /**
- * The files of one node's store. Names are relative: `journal-0`, `log/00000000000000000001.seg`. Creating, renaming
- * and removing a file is safe on disk only after {@link syncNames} of its folder.
+ * The files of one node's store. Names are relative: `journal-0`, `log/00000000000000000001.seg`. Creating,
+ * renaming and removing a file is safe on disk only after {@link syncNames} of its folder.
  */
 export interface StoreDisk {
   /** The directory of all files, for messages. */

@@ -23,21 +23,21 @@ export const JOURNAL_FILES_MAX = 8;
 export const UNSYNCED_BYTES_MAX = 16 * MiB;
 
 /**
- * A segment is closed when its entries have this size, bytes. So a long log has few files, and a start reads little
- * of the open segment.
+ * A segment is closed when its entries have this size, bytes. So a long log has few files, and a start reads
+ * little of the open segment.
  */
 export const SEGMENT_BYTES = 16 * MiB;
 
 /**
- * Committed entries in memory are written to a segment when they have this size, bytes. Writing the content of a
- * whole journal file at once would delay other work.
+ * Committed entries in memory are written to a segment when they have this size, bytes. Writing the content
+ * of a whole journal file at once would delay other work.
  */
 export const SEGMENT_WRITE_BYTES = 64 * KiB;
 
 /**
  * Segments are synced after this many written bytes. The journal's own syncs wait for that, each for some
- * milliseconds. Each store draws its own value, from three to five quarters of this one, so that stores on one disk
- * do not sync at the same time.
+ * milliseconds. Each store draws its own value, from three to five quarters of this one, so that stores on
+ * one disk do not sync at the same time.
  */
 export const SEGMENT_SYNC_BYTES = 512 * KiB;
 
@@ -51,14 +51,20 @@ export const CLOSING_PACE = 8;
 export const BLOCK_BYTES = 8 * KiB;
 
 /**
- * Segments that a store keeps open. Most reads concern few segments, and a process may only open some 1,000 files.
+ * Segments that a store keeps open. Most reads concern few segments, and a process may only open some 1,000
+ * files.
  */
 export const SEGMENT_FILES_OPEN_MAX = 16;
 
-/** File descriptors that a node's store sets aside: for its segments, and as many for journal, marker, receipts and syncs. */
+/**
+ * File descriptors that a node's store sets aside: for its segments, and as many for journal, marker,
+ * receipts and syncs.
+ */
 export const SPARE_DESCRIPTORS = 2 * SEGMENT_FILES_OPEN_MAX;
 
-/** How often a node checks the free space on its disk, ms. If the disk fills up faster, the reserve is used. */
+/**
+ * How often a node checks the free space on its disk, ms. If the disk fills up faster, the reserve is used.
+ */
 export const DISK_POLL_MS = 1000;
 
 /**
@@ -74,14 +80,14 @@ export const RESERVE_AFTER_MS = 10_000;
 export const RESERVE_STEP_MS = 500;
 
 /**
- * Pause before archiving a file is tried again, ms: soon after somebody has freed space, and not too often for a disk
- * that takes long to fail.
+ * Pause before archiving a file is tried again, ms: soon after somebody has freed space, and not too often
+ * for a disk that takes long to fail.
  */
 export const ARCHIVE_RETRY_MS = 10_000;
 
 /**
- * Archiving a file of 16 MiB that takes longer than this, ms, is reported as a problem: the disk or the way to it
- * hangs.
+ * Archiving a file of 16 MiB that takes longer than this, ms, is reported as a problem: the disk or the way
+ * to it hangs.
  */
 export const ARCHIVE_SLOW_MS = 60_000;
 
@@ -92,8 +98,8 @@ export const ARCHIVE_SLOW_MS = 60_000;
 export const ARCHIVE_COMPARE_BYTES = MiB;
 
 /**
- * Bytes of entries that a conversion of an earlier format holds and writes at once: few syncs, and signals are
- * handled soon.
+ * Bytes of entries that a conversion of an earlier format holds and writes at once: few syncs, and signals
+ * are handled soon.
  */
 export const CONVERSION_STEP_BYTES = MiB;
 

@@ -6,25 +6,26 @@ import type { ReadableFile } from './StoreDisk';
  * How this version notices that a later one wrote a file.
  *
  * The rule: a correct checksum proves that some version wrote exactly these bytes. If this version does not
- * understand them, a later one wrote them. The error is then DATA_FOREIGN, and its message names the required release
- * if the file does. Only a wrong checksum is damage.
+ * understand them, a later one wrote them. The error is then DATA_FOREIGN, and its message names the required
+ * release if the file does. Only a wrong checksum is damage.
  *
  * Release 0.2.0 wrote the first version of each kind of file. To change one of them:
  *
- * 1. Raise STORE_FORMAT, and write the marker of the new format to disk before any other new data. All versions
- *    from 0.2.0 on read the marker first, and refuse a higher format by its number. The marker stays JSON as
- *    MarkerFile writes it, with the field `format` and, at the end, `checksum`.
- * 2. Give the marker the field `needs`: the first release that reads these data, like "0.3.0". Do the same in other
- *    JSON with new fields.
- * 3. New fields in JSON and new kinds of journal records need nothing more: the rule finds them. Never add content
- *    to an existing kind of record.
- * 4. Give a stamp to a journal file and to a closed segment if their layout is new. The stamp is the first 16 bytes
- *    of a journal file, and the last 16 of a segment. A segment with entries of a new kind needs `needs` in its footer,
- *    since an archive has no marker.
- * 5. Raise BACKUP_FORMAT for a new layout of backups, and for entries of a new kind. BackupHead.ts has the rest.
+ * 1. Raise STORE_FORMAT, and write the marker of the new format to disk before any other new data. All
+ *    versions from 0.2.0 on read the marker first, and refuse a higher format by its number. The marker stays
+ *    JSON as MarkerFile writes it, with the field `format` and, at the end, `checksum`.
+ * 2. Give the marker the field `needs`: the first release that reads these data, like "0.3.0". Do the same in
+ *    other JSON with new fields.
+ * 3. New fields in JSON and new kinds of journal records need nothing more: the rule finds them. Never add
+ *    content to an existing kind of record.
+ * 4. Give a stamp to a journal file and to a closed segment if their layout is new. The stamp is the first 16
+ *    bytes of a journal file, and the last 16 of a segment. A segment with entries of a new kind needs
+ *    `needs` in its footer, since an archive has no marker.
+ * 5. Raise BACKUP_FORMAT for a new layout of backups, and for entries of a new kind. BackupHead.ts has the
+ *    rest.
  *
- * A stamp is {@link STAMP} and the required release, in ASCII, filled up with zeros to {@link RELEASE_BYTES}. A
- * journal file of 0.2.0 begins with 16 random bytes, which look like a stamp in one of 2^64 files.
+ * A stamp is {@link STAMP} and the required release, in ASCII, filled up with zeros to {@link RELEASE_BYTES}.
+ * A journal file of 0.2.0 begins with 16 random bytes, which look like a stamp in one of 2^64 files.
  */
 const STAMP = Buffer.from('mokkaNEW');
 
@@ -44,8 +45,8 @@ const release = z.string().regex(/^\d+\.\d+\.\d+$/);
 const needing = z.looseObject({ needs: release });
 
 /**
- * DATA_FOREIGN for a file that a later version wrote. `needs`: the release that can read it; null: the file does not
- * say.
+ * DATA_FOREIGN for a file that a later version wrote. `needs`: the release that can read it; null: the file
+ * does not say.
  */
 export function laterVersion(path: string, needs: string | null, cause?: unknown): StartError {
   return new StartError('DATA_FOREIGN', `${path} ${writtenLater(needs)}`, { cause });

@@ -2,11 +2,14 @@ import { dirname } from 'node:path';
 import { StartError, FileError, InvariantError, toError } from '../errors';
 import { lacksDescriptors } from '../system/systemErrors';
 
-/** The errors of a store, each with advice: DATA_DAMAGED for damaged files, STORE_FAILED for errors of the system. */
+/**
+ * The errors of a store, each with advice: DATA_DAMAGED for damaged files, STORE_FAILED for errors of the
+ * system.
+ */
 
 /**
- * DATA_DAMAGED for a file of a data directory, or of one of its folders. `reason` continues the file's name: "is
- * empty".
+ * DATA_DAMAGED for a file of a data directory, or of one of its folders. `reason` continues the file's name:
+ * "is empty".
  */
 export function damaged(
   file: string,
@@ -64,8 +67,8 @@ export function isDiskFull(thrown: unknown): boolean {
 }
 
 /**
- * Makes a STORE_FAILED error with advice. Its message continues `what` ("cannot open the store in …"). Errors of this
- * program are returned unchanged.
+ * Makes a STORE_FAILED error with advice. Its message continues `what` ("cannot open the store in …"). Errors
+ * of this program are returned unchanged.
  */
 export function asStoreFailed(thrown: unknown, what: string): Error {
   for (const own of [StartError, FileError, InvariantError]) if (thrown instanceof own) return thrown;
@@ -83,8 +86,8 @@ export function writeFailed(thrown: unknown, place: string): StartError {
 }
 
 /**
- * For earlier releases: DATA_DAMAGED for a file of an earlier format. `reason` continues the file's name: "is empty".
- * The directory may hold the only copy of the log, so the advice is to keep it.
+ * For earlier releases: DATA_DAMAGED for a file of an earlier format. `reason` continues the file's name: "is
+ * empty". The directory may hold the only copy of the log, so the advice is to keep it.
  */
 export function damagedEarlier(file: string, reason: string, cause?: unknown): StartError {
   return new StartError(

@@ -8,7 +8,8 @@ import { TRANSACTIONS_LEVEL, type HardState, type LogStore } from './LogStore';
 import { compareRegisters, NO_REGISTER, REGISTER_LEVEL, type MemberRegister } from './MemberRegister';
 
 /**
- * Checks that every LogStore makes before it writes. A failed check is a bug of the caller, and nothing is written.
+ * Checks that every LogStore makes before it writes. A failed check is a bug of the caller, and nothing is
+ * written.
  */
 
 /** Checks a new membership: a node never returns to 'none'. */
@@ -66,8 +67,8 @@ export function checkHardState(store: LogStore, next: HardState): void {
 }
 
 /**
- * Checks an append: no gaps in indexes and log numbers, terms in order, no committed entry removed (Raft 5.3, 5.4).
- * Neither the entries nor commitIndex end inside a run.
+ * Checks an append: no gaps in indexes and log numbers, terms in order, no committed entry removed (Raft 5.3,
+ * 5.4). Neither the entries nor commitIndex end inside a run.
  */
 export function checkAppend(store: LogStore, entries: readonly Entry[], commitIndex: number): void {
   checkMarked(store);
@@ -118,7 +119,10 @@ export function checkBegin(store: LogStore, floor: LogPoint, entries: readonly E
   checkRuns(store, entries);
 }
 
-/** The commitIndex of a log that begins with these entries. A floor is committed, and so is the rest of its run. */
+/**
+ * The commitIndex of a log that begins with these entries. A floor is committed, and so is the rest of its
+ * run.
+ */
 export function commitIndexAfter(floor: LogPoint, entries: readonly Entry[]): number {
   const [first] = entries;
   return first !== undefined && continuesRun(first) ? runEnd(first) : floor.index;

@@ -7,7 +7,10 @@ import { PIPE_SECRET_MS_MAX } from '../limits';
 import type { SocketKind } from './SocketKind';
 import { unshared } from './unshared';
 
-/** The file of a pipe has three random parts of this length: the pipe's name, the client's secret, the server's. */
+/**
+ * The file of a pipe has three random parts of this length: the pipe's name, the client's secret, the
+ * server's.
+ */
 const PART_BYTES = 16;
 const FILE_BYTES = 3 * PART_BYTES;
 
@@ -18,9 +21,9 @@ interface Pipe {
 }
 
 /**
- * The sockets of Windows. A named pipe is in no directory: every user can list it, and can take its name after its
- * process has died. So the file in the directory holds the pipe's name and two secrets. The client sends the first.
- * The server checks it, and answers with the second.
+ * The sockets of Windows. A named pipe is in no directory: every user can list it, and can take its name
+ * after its process has died. So the file in the directory holds the pipe's name and two secrets. The client
+ * sends the first. The server checks it, and answers with the second.
  */
 export class NamedPipes implements SocketKind {
   /** @param prefix of the path of each pipe */
@@ -89,7 +92,10 @@ export class NamedPipes implements SocketKind {
   }
 }
 
-/** Reads a secret from a connection, and leaves the bytes after it unread. Rejects unless it is the expected one. */
+/**
+ * Reads a secret from a connection, and leaves the bytes after it unread. Rejects unless it is the expected
+ * one.
+ */
 function expectSecret(socket: Socket, expected: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
     const finish = (error?: Error): void => {

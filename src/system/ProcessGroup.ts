@@ -8,10 +8,11 @@ import { statusOfSignal } from './signals';
 const GUARD_SCRIPT = 'read group && { read end; kill -s KILL -- "-$group"; }';
 
 /**
- * A command with the processes that it starts. It shares stdin, stdout and stderr with this process. A guard kills the group if this
- * process dies, even by SIGKILL.
+ * A command with the processes that it starts. It shares stdin, stdout and stderr with this process. A guard
+ * kills the group if this process dies, even by SIGKILL.
  *
- * Windows has no such groups. There the command's descendants are found only while it runs, and Node.js is the guard of the command alone.
+ * Windows has no such groups. There the command's descendants are found only while it runs, and Node.js is
+ * the guard of the command alone.
  */
 export class ProcessGroup {
   /** Resolves with the command's exit status. Rejects if it cannot be started. */

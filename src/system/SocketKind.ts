@@ -2,11 +2,13 @@ import type { Stats } from 'node:fs';
 import type { Server, Socket } from 'node:net';
 
 /**
- * Sockets for processes of one machine. Each is a file in a directory, which can be renamed and removed. Only users
- * who have access to that file can talk to the server.
+ * Sockets for processes of one machine. Each is a file in a directory, which can be renamed and removed. Only
+ * users who have access to that file can talk to the server.
  */
 export interface SocketKind {
-  /** Makes the file, and lets the server listen. `serve` gets the connection of each client that is admitted. */
+  /**
+   * Makes the file, and lets the server listen. `serve` gets the connection of each client that is admitted.
+   */
   listen(server: Server, directory: string, name: string, serve: (client: Socket) => void): Promise<void>;
 
   /**

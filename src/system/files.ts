@@ -20,7 +20,9 @@ export const HAS_FILE_MODES = !IS_WINDOWS;
 /** The bits of a mode that give access to users other than the owner. */
 export const GROUP_AND_OTHERS = 0o077;
 
-/** Whether a file belongs to this process's user, and is closed to all others. True where files have no modes. */
+/**
+ * Whether a file belongs to this process's user, and is closed to all others. True where files have no modes.
+ */
 export function isPrivate({ uid, mode }: Stats): boolean {
   return !HAS_FILE_MODES || (uid === process.geteuid?.() && (mode & GROUP_AND_OTHERS) === 0);
 }

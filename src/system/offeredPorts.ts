@@ -1,8 +1,8 @@
 /**
- * Default ports, which no user chose. The demo cluster serves HTTP on such ports, and a user may give the same ports to
- * another cluster. Then the choice of the user counts. A process that listens on a default port offers the port, on a Unix
- * socket in a folder of this user. A process that finds its own port taken claims the port there. A port that a user chose is
- * never offered.
+ * Default ports, which no user chose. The demo cluster serves HTTP on such ports, and a user may give the
+ * same ports to another cluster. Then the choice of the user counts. A process that listens on a default port
+ * offers the port, on a Unix socket in a folder of this user. A process that finds its own port taken claims
+ * the port there. A port that a user chose is never offered.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -23,8 +23,8 @@ import { unshared } from './unshared';
 const FOLDER_MODE = 0o700;
 
 /**
- * Offers a port until another process claims it, or until the returned function is called. `leave` must stop listening on the
- * port before it resolves. Nothing is offered where the folder cannot be made.
+ * Offers a port until another process claims it, or until the returned function is called. `leave` must stop
+ * listening on the port before it resolves. Nothing is offered where the folder cannot be made.
  */
 export async function offerPort(port: number, leave: () => Promise<void>): Promise<() => void> {
   const folder = sharedFolder();
@@ -55,7 +55,10 @@ export async function offerPort(port: number, leave: () => Promise<void>): Promi
   return end;
 }
 
-/** Claims a port from all processes that offer it. Returns whether an offer has ended: then another try to listen may succeed. */
+/**
+ * Claims a port from all processes that offer it. Returns whether an offer has ended: then another try to
+ * listen may succeed.
+ */
 export async function claimPort(port: number): Promise<boolean> {
   const folder = sharedFolder();
   if (folder === null) return false;
@@ -69,7 +72,10 @@ export async function claimPort(port: number): Promise<boolean> {
   }
 }
 
-/** Claims one offer. Returns true when its process has left the port or is dead, false when it does not answer in time. */
+/**
+ * Claims one offer. Returns true when its process has left the port or is dead, false when it does not answer
+ * in time.
+ */
 async function endOffer(path: string): Promise<boolean> {
   const socket = connect(path);
   try {

@@ -20,8 +20,8 @@ export function packageVersion(): string {
 }
 
 /**
- * The release of mokka-cluster that runs. null if it is not known: a bundler has copied this code into another program,
- * and the package.json there, if any, is that program's.
+ * The release of mokka-cluster that runs. null if it is not known: a bundler has copied this code into
+ * another program, and the package.json there, if any, is that program's.
  */
 export function runningRelease(): string | null {
   try {

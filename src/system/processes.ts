@@ -1,13 +1,13 @@
 /**
- * Reads data of processes from /proc. Other systems than Linux have no such files. There the results are null, and
- * callers do without them.
+ * Reads data of processes from /proc. Other systems than Linux have no such files. There the results are
+ * null, and callers do without them.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { IS_WINDOWS } from './platform';
 
 /**
- * The content of a process's file, such as `status`, with one Latin-1 character for each byte; null when it cannot be
- * read.
+ * The content of a process's file, such as `status`, with one Latin-1 character for each byte; null when it
+ * cannot be read.
  */
 export function processFile(pid: number | 'self', name: string): string | null {
   return readOr(pid, name, () => null);
@@ -25,8 +25,8 @@ export function ownCommandLine(): Buffer | null {
 }
 
 /**
- * The parent of a process; 0 when the process has ended. null when it cannot be read, for instance without free file
- * descriptors.
+ * The parent of a process; 0 when the process has ended. null when it cannot be read, for instance without
+ * free file descriptors.
  */
 export function parentOf(pid: number): number | null {
   // Windows keeps the number of a parent that has ended.

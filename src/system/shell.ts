@@ -6,7 +6,9 @@ export function shellQuote(path: string): string {
   return IS_WINDOWS ? `"${path}"` : `'${path.replaceAll("'", String.raw`'\''`)}'`;
 }
 
-/** A line for this system's shell that runs a command with these variables. `quote` is for the values in sh. */
+/**
+ * A line for this system's shell that runs a command with these variables. `quote` is for the values in sh.
+ */
 export function withVariables(
   command: string,
   variables: Readonly<Record<string, string | number>>,

@@ -33,8 +33,8 @@ export const unixSockets: SocketKind = {
 };
 
 /**
- * Passes `use` a path to a socket in a directory that is short enough for the system. If the direct path is too long,
- * this is a path through a temporary link to the directory, which is removed when `use` has ended.
+ * Passes `use` a path to a socket in a directory that is short enough for the system. If the direct path is
+ * too long, this is a path through a temporary link to the directory, which is removed when `use` has ended.
  */
 async function withShortPath<T>(
   directory: string,

@@ -20,12 +20,13 @@ export class RefusedLine {
 export type InputLine = string | RefusedLine;
 
 /**
- * Splits bytes into lines. Only LF ends a line: a lone CR or U+2028 does not (docs/consensus.md, readline 2). One CR
- * before the LF is dropped. The last line needs no LF. A line is decoded as a whole, so that no character is cut, and
- * must be UTF-8. A line over the limit is read to its end in bounded memory, and refused.
+ * Splits bytes into lines. Only LF ends a line: a lone CR or U+2028 does not (docs/consensus.md, readline 2).
+ * One CR before the LF is dropped. The last line needs no LF. A line is decoded as a whole, so that no
+ * character is cut, and must be UTF-8. A line over the limit is read to its end in bounded memory, and
+ * refused.
  *
- * The caller must push a chunk, and then take lines until there are none before it pushes the next one. So at most
- * one chunk and one unfinished line are in memory.
+ * The caller must push a chunk, and then take lines until there are none before it pushes the next one. So at
+ * most one chunk and one unfinished line are in memory.
  */
 export class LineReader {
   private chunk: Buffer = Buffer.alloc(0);
@@ -37,14 +38,14 @@ export class LineReader {
   private ended = false;
   private fed = false;
   /**
-   * Bytes of an unfinished line that are kept. That is one more than the limit, because the last byte may be the CR
-   * of a line of exactly the limit.
+   * Bytes of an unfinished line that are kept. That is one more than the limit, because the last byte may be
+   * the CR of a line of exactly the limit.
    */
   private readonly keptMax: number;
 
   /**
-   * `lineMax`: the limit, bytes. Infinity is for input from a trusted program, such as one of this project's own
-   * nodes.
+   * `lineMax`: the limit, bytes. Infinity is for input from a trusted program, such as one of this project's
+   * own nodes.
    */
   constructor(private readonly lineMax = LINE_BYTES_MAX) {
     this.keptMax = lineMax + 1;

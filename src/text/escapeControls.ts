@@ -2,8 +2,8 @@
  * Characters that must not reach a line that a person reads:
  *
  * - Controls (C0, DEL, C1) and the ends of lines and paragraphs break the line, or steer the terminal.
- * - Characters that Unicode lets a terminal ignore turn the text's direction (U+061C, U+202A), join characters, or hide
- *   text (zero-width and tag characters, fillers).
+ * - Characters that Unicode lets a terminal ignore turn the text's direction (U+061C, U+202A), join
+ *   characters, or hide text (zero-width and tag characters, fillers).
  * - The marks of annotations hide text too.
  *
  * The two selectors between text and emoji are allowed, since they only choose a character's picture.

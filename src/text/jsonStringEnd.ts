@@ -1,8 +1,8 @@
 const BACKSLASH = 0x5c;
 
 /**
- * The position after the string that begins at `start`, in a text that JSON.parse has accepted. A regular expression would
- * overflow its stack at a few million characters.
+ * The position after the string that begins at `start`, in a text that JSON.parse has accepted. A regular
+ * expression would overflow its stack at a few million characters.
  */
 export function jsonStringEnd(text: string, start: number): number {
   for (let quote = text.indexOf('"', start + 1); ; quote = text.indexOf('"', quote + 1)) {

@@ -12,14 +12,15 @@ const NOTHING = Buffer.alloc(0);
 const ID_SPARE_BYTES = 32;
 
 /**
- * Cuts a stream of bytes into axon's frames (AMP: one byte with version and argument count, then each argument after
- * its length, 32 bits). It is stricter than axon's own parser (docs/consensus.md, axon 6): it checks version, count
- * and each length as soon as they arrive. So a frame uses at most `bytesMax` bytes of memory.
+ * Cuts a stream of bytes into axon's frames (AMP: one byte with version and argument count, then each
+ * argument after its length, 32 bits). It is stricter than axon's own parser (docs/consensus.md, axon 6): it
+ * checks version, count and each length as soon as they arrive. So a frame uses at most `bytesMax` bytes of
+ * memory.
  */
 export class FrameParser {
   /**
-   * The bytes of an incomplete frame. They are copied together as they come, because a peer may send each byte in a
-   * chunk of its own.
+   * The bytes of an incomplete frame. They are copied together as they come, because a peer may send each
+   * byte in a chunk of its own.
    */
   private held = NOTHING;
   private heldBytes = 0;

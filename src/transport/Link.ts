@@ -47,14 +47,16 @@ export interface LinkPeer {
 }
 
 /**
- * This node's connection to one peer: an axon req socket with a single encrypted connection. It reconnects until it
- * is closed. Each packet is a request, and the peer's answer may contain packets too. While there is no connection,
- * packets are dropped.
+ * This node's connection to one peer: an axon req socket with a single encrypted connection. It reconnects
+ * until it is closed. Each packet is a request, and the peer's answer may contain packets too. While there is
+ * no connection, packets are dropped.
  *
- * A peer that does not know this node's key sends its hello, and then closes the connection without a reason. So after such an
- * end, the next connection counts only once the peer has answered a request. If that one ends too, the peer refuses this node.
+ * A peer that does not know this node's key sends its hello, and then closes the connection without a reason.
+ * So after such an end, the next connection counts only once the peer has answered a request. If that one
+ * ends too, the peer refuses this node.
  *
- * Emits 'link' (connected: boolean), 'packet' (packet: Buffer, protocolVersion: number) and 'refused' (reason: string).
+ * Emits 'link' (connected: boolean), 'packet' (packet: Buffer, protocolVersion: number) and 'refused'
+ * (reason: string).
  */
 export class Link extends ReqSocket implements ConnectionOwner {
   readonly wrongKey = 'its key does not match the member with this address';
@@ -121,7 +123,10 @@ export class Link extends ReqSocket implements ConnectionOwner {
     this.tryNext();
   }
 
-  /** Sends a packet as a request. Returns at once and never throws. Without a connection the packet is dropped. */
+  /**
+   * Sends a packet as a request. Returns at once and never throws. Without a connection the packet is
+   * dropped.
+   */
   override send(packet: Buffer): void {
     const connection = this.connection;
     if (connection?.isOpen !== true || packet.length > PACKET_BYTES_MAX) return;
@@ -154,7 +159,8 @@ export class Link extends ReqSocket implements ConnectionOwner {
     this.clearTimers();
     const { raw } = this;
     if (raw !== null) await new Promise((resolve) => raw.once('close', resolve).destroy());
-    // axon's timer cannot be stopped (docs/consensus.md, axon 4). But it is short, and does nothing after this.
+    // axon's timer cannot be stopped (docs/consensus.md, axon 4). But it is short, and does nothing after
+    // this.
     if (this.isRetryDue) await new Promise((resolve) => this.once('reconnect attempt', resolve));
   }
 

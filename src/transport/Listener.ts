@@ -24,14 +24,14 @@ interface PendingReply {
 }
 
 /**
- * Accepts the members' connections to this node: an axon rep socket with encrypted connections, and only the latest
- * one of each member. Strangers get a few slots for a short time, and cannot take a member's slot. Each request is
- * answered (docs/consensus.md, axon 1) when its handlers return.
+ * Accepts the members' connections to this node: an axon rep socket with encrypted connections, and only the
+ * latest one of each member. Strangers get a few slots for a short time, and cannot take a member's slot.
+ * Each request is answered (docs/consensus.md, axon 1) when its handlers return.
  *
- * Emits 'message' (packet: Buffer, publicKey: string, protocolVersion: number), 'refused' (peer: string, reason:
- * string), 'bound' (the host's addresses that this machine lacks: string[]) and, when it cannot listen, 'unbound'
- * (error: StartError PORT_TAKEN or CANNOT_LISTEN). Emits 'stranger' (isForeign: boolean) for a caller with an unknown
- * key that names this node's founders and an identity.
+ * Emits 'message' (packet: Buffer, publicKey: string, protocolVersion: number), 'refused' (peer: string,
+ * reason: string), 'bound' (the host's addresses that this machine lacks: string[]) and, when it cannot
+ * listen, 'unbound' (error: StartError PORT_TAKEN or CANNOT_LISTEN). Emits 'stranger' (isForeign: boolean)
+ * for a caller with an unknown key that names this node's founders and an identity.
  */
 export class Listener extends RepSocket implements ConnectionOwner {
   /**
@@ -67,8 +67,8 @@ export class Listener extends RepSocket implements ConnectionOwner {
   ) {
     super();
     this.acceptor = new TlsAcceptor(tlsOptions);
-    // axon emits this for a broken connection, which `closed` reports anyway. Without this listener it would end the
-    // process.
+    // axon emits this for a broken connection, which `closed` reports anyway. Without this listener it would
+    // end the process.
     this.on('error', () => undefined);
   }
 
@@ -117,14 +117,16 @@ export class Listener extends RepSocket implements ConnectionOwner {
     return this.members.get(publicKey)?.protocolVersion ?? null;
   }
 
-  /** The protocol version of packets for {@link reply}; null when no request of this member is being handled. */
+  /**
+   * The protocol version of packets for {@link reply}; null when no request of this member is being handled.
+   */
   replyVersion(publicKey: string): number | null {
     return this.answer?.publicKey === publicKey ? this.answer.protocolVersion : null;
   }
 
   /**
-   * Puts a packet into the answer to this member's request, if one is being handled during this call. Returns false
-   * when none is, or the answer is full.
+   * Puts a packet into the answer to this member's request, if one is being handled during this call. Returns
+   * false when none is, or the answer is full.
    */
   reply(publicKey: string, packet: Buffer): boolean {
     const { answer } = this;
@@ -286,8 +288,8 @@ function isNotOfThisMachine({ code }: NodeJS.ErrnoException): boolean {
 }
 
 /**
- * Checks before a node's start that it can listen on an address. A process that uses the port only by default gives
- * it up.
+ * Checks before a node's start that it can listen on an address. A process that uses the port only by default
+ * gives it up.
  *
  * @param isListenAddress whether `listenAddress` has chosen the host
  * @throws StartError PORT_TAKEN or CANNOT_LISTEN, as the node would.

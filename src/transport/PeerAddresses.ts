@@ -4,10 +4,10 @@ import { toError } from '../errors';
 import type { NameLookup } from './nameLookup';
 
 /**
- * The addresses of a peer's host, in the order in which to try them; the one that worked last comes first. A name is
- * looked up when no address is known. When all addresses have been tried, it is looked up again, while the tries go
- * on. The old addresses are used until the new answer comes. So a broken link can be restored without the name
- * server.
+ * The addresses of a peer's host, in the order in which to try them; the one that worked last comes first. A
+ * name is looked up when no address is known. When all addresses have been tried, it is looked up again,
+ * while the tries go on. The old addresses are used until the new answer comes. So a broken link can be
+ * restored without the name server.
  */
 export class PeerAddresses {
   /** The addresses, in the order of the tries. */
@@ -94,8 +94,8 @@ export class PeerAddresses {
   private resolved(addresses: readonly string[]): void {
     this.unresolved = null;
     const { good } = this;
-    // An address that worked, but is not in the answer, is tried last. The answer may lack an address family whose
-    // query was lost.
+    // An address that worked, but is not in the answer, is tried last. The answer may lack an address family
+    // whose query was lost.
     if (good === null) this.known = addresses;
     else if (!addresses.includes(good)) this.known = [...addresses, good];
     else this.known = [good, ...addresses.filter((address) => address !== good)];

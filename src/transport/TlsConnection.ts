@@ -29,15 +29,18 @@ import {
 import { signingKeyOf } from './tls/NodeCertificate';
 
 /**
- * How a connection ended. `refused`: the configurations differ. `foreign`: the data belong to different clusters.
- * `malformed`: the peer broke the protocol.
+ * How a connection ended. `refused`: the configurations differ. `foreign`: the data belong to different
+ * clusters. `malformed`: the peer broke the protocol.
  */
 export type ConnectionEnding =
   'lost' | 'refused' | 'foreign' | 'malformed' | 'timeout' | 'overload' | 'replaced' | 'closed';
 
 /** The owner of a connection. After `closed` nothing else is called. */
 export interface ConnectionOwner {
-  /** The public key of the member with this Ed25519 key; null when it belongs to no member that may connect here. */
+  /**
+   * The public key of the member with this Ed25519 key; null when it belongs to no member that may connect
+   * here.
+   */
   memberOf(signingKey: string): string | null;
   /** The reason to report for a key that `memberOf` does not know. */
   readonly wrongKey: string;
@@ -61,12 +64,13 @@ export interface ConnectionOwner {
 }
 
 /**
- * One connection between nodes: TLS 1.3, in which both sides prove their keys, then a hello in each direction, then
- * frames. It closes at the first fault, and has all the deadlines for that.
+ * One connection between nodes: TLS 1.3, in which both sides prove their keys, then a hello in each
+ * direction, then frames. It closes at the first fault, and has all the deadlines for that.
  *
- * {@link write} passes its bytes to the kernel before it returns. The exception is when an earlier write of the same
- * turn of the event loop has not ended: Node ends a TLS write in the turn's check phase, just before callbacks of
- * setImmediate. So before a long synchronous step, such as a sync to disk, send urgent data from setImmediate.
+ * {@link write} passes its bytes to the kernel before it returns. The exception is when an earlier write of
+ * the same turn of the event loop has not ended: Node ends a TLS write in the turn's check phase, just before
+ * callbacks of setImmediate. So before a long synchronous step, such as a sync to disk, send urgent data from
+ * setImmediate.
  */
 export class TlsConnection {
   /** The peer's public key, once the peer has proven it; null before, and for a stranger. */
@@ -147,8 +151,8 @@ export class TlsConnection {
     }
     this.tls = tls;
     tls.on('data', (chunk: Buffer) => this.receive(chunk));
-    // After the peer has ended its side, an answer is useless to it. TLS would still hold its later data in memory,
-    // unread.
+    // After the peer has ended its side, an answer is useless to it. TLS would still hold its later data in
+    // memory, unread.
     tls.once('end', () => this.close('lost', this.isOpen ? BROKE : CLOSED_EARLY));
     tls.on('error', (error: Error) => this.close(isOfTls(error) ? 'malformed' : 'lost', describe(error)));
     this.authenticate(tls);
@@ -204,8 +208,9 @@ export class TlsConnection {
   }
 
   /**
-   * Handles a later hello. It may only add the identity that the peer has just learned, and only once, since each
-   * hello costs work. The cluster's level, and with it the lowest version, may have changed since the first hello.
+   * Handles a later hello. It may only add the identity that the peer has just learned, and only once, since
+   * each hello costs work. The cluster's level, and with it the lowest version, may have changed since the
+   * first hello.
    */
   private greetAgain(theirs: Hello): void {
     const { identity, lowestVersion } = theirs;
@@ -275,9 +280,9 @@ function describe(error: Error & { code?: string; reason?: string }): string {
 }
 
 /**
- * Checks that the incoming bytes of a connection also come out of TLS as data. Other bytes are held in memory by TLS,
- * or are messages of TLS itself, which cost this node work and answers (key updates, tickets, empty records). TLS
- * reports real errors itself; this class finds the rest.
+ * Checks that the incoming bytes of a connection also come out of TLS as data. Other bytes are held in memory
+ * by TLS, or are messages of TLS itself, which cost this node work and answers (key updates, tickets, empty
+ * records). TLS reports real errors itself; this class finds the rest.
  */
 export class PlaintextWatch {
   private rawBytes = 0;

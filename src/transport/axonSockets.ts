@@ -14,7 +14,10 @@ interface Socket extends EventEmitter {
   pack(args: unknown[]): Buffer;
   /** Takes over an accepted or new connection. */
   addSocket(raw: NetSocket): void;
-  /** Called once for each connection. For an accepted one it comes after `addSocket`, for a connecting one before. */
+  /**
+   * Called once for each connection. For an accepted one it comes after `addSocket`, for a connecting one
+   * before.
+   */
   handleErrors(raw: NetSocket): void;
   connect(address: string): this;
   connect(port: number, host: string): this;

@@ -2,9 +2,9 @@ import { ProtocolError } from '../errors';
 import { ANSWER_PACKETS_MAX } from '../limits/connections';
 
 /**
- * Encodes requests and answers as axon's req and rep sockets do. A request is [packet, id] or only [id]. An answer is
- * [error, packet…, id], and its error is always null. Each packet has an extra byte before it, so that it never looks
- * like axon's strings or JSON (docs/consensus.md, axon 7).
+ * Encodes requests and answers as axon's req and rep sockets do. A request is [packet, id] or only [id]. An
+ * answer is [error, packet…, id], and its error is always null. Each packet has an extra byte before it, so
+ * that it never looks like axon's strings or JSON (docs/consensus.md, axon 7).
  */
 const VERSION_BITS = 1 << 4;
 const META_BYTES = 1;
@@ -68,8 +68,8 @@ function decode(args: readonly Buffer[], first: number): ReceivedFrame {
 }
 
 /**
- * Encodes a frame as axon's own encoder does, with a single allocation. Each packet gets its extra byte here, and is
- * copied only once.
+ * Encodes a frame as axon's own encoder does, with a single allocation. Each packet gets its extra byte here,
+ * and is copied only once.
  */
 export function encodeFrame(
   head: readonly Buffer[],

@@ -25,8 +25,8 @@ export interface Hello {
   /** The fingerprint of the founders' keys: see ClusterName. */
   readonly fingerprint: string;
   /**
-   * Identifies the cluster, among all that had the same members: 32 hex digits. null: the sender does not know it
-   * yet. If its log was restored, it sends an {@link unknownIdentity} then.
+   * Identifies the cluster, among all that had the same members: 32 hex digits. null: the sender does not
+   * know it yet. If its log was restored, it sends an {@link unknownIdentity} then.
    */
   readonly identity: string | null;
 }
@@ -35,7 +35,10 @@ const MAGIC = Buffer.from('\x02mokka');
 const VERSION_AT = MAGIC.length;
 const SIZE_AT = VERSION_AT + 2;
 const FINGERPRINT_AT = SIZE_AT + 1;
-/** For earlier releases: the hello of protocol versions up to 3 ends here. They support only the version in it. */
+/**
+ * For earlier releases: the hello of protocol versions up to 3 ends here. They support only the version in
+ * it.
+ */
 const LOWEST_AT = FINGERPRINT_AT + 32;
 const IDENTITY_AT = LOWEST_AT + 2;
 const HELLO_BYTES = IDENTITY_AT + 16;
@@ -74,8 +77,8 @@ export function isHello(args: readonly Buffer[]): boolean {
 }
 
 /**
- * Reads a hello. That of a later version may be longer, and that of an earlier one shorter, so that the message of a
- * refusal can name the version.
+ * Reads a hello. That of a later version may be longer, and that of an earlier one shorter, so that the
+ * message of a refusal can name the version.
  *
  * @throws ProtocolError when the frame is not a hello.
  */
@@ -105,7 +108,9 @@ export function commonVersion(own: Hello, theirs: Hello): number | null {
   return highest >= Math.max(own.lowestVersion, theirs.lowestVersion) ? highest : null;
 }
 
-/** Why two nodes must refuse each other, with the field that differs; null when their configurations agree. */
+/**
+ * Why two nodes must refuse each other, with the field that differs; null when their configurations agree.
+ */
 export function helloMismatch(own: Hello, theirs: Hello): string | null {
   if (commonVersion(own, theirs) === null)
     return `protocol version ${theirs.protocolVersion} there, ${own.protocolVersion} here: run releases that know a common one on all nodes`;
@@ -120,8 +125,8 @@ export function helloMismatch(own: Hello, theirs: Hello): string | null {
 }
 
 /**
- * Why a node with the same configuration must still be refused: its data belong to another cluster. null when they do
- * not.
+ * Why a node with the same configuration must still be refused: its data belong to another cluster. null when
+ * they do not.
  */
 export function identityMismatch(own: Hello, theirs: Hello): string | null {
   if (own.identity === null || theirs.identity === null) return null;

@@ -14,13 +14,13 @@ import type { StartError } from '../../errors';
 const SHARED_FILE_MODE = 0o644;
 
 /**
- * Writes a cluster.json with these members. Its settings are those of the file itself, or, if that does not exist yet or is
- * empty, those of the cluster.json in use. Readers see the old or the new file, never a part.
+ * Writes a cluster.json with these members. Its settings are those of the file itself, or, if that does not
+ * exist yet or is empty, those of the cluster.json in use. Readers see the old or the new file, never a part.
  *
  * @param inUse the path of the cluster.json in use; undefined: CLUSTER_CONFIG is not set
  * @returns the absolute path of the written file
- * @throws StartError BAD_CONFIG when there is no cluster.json to take the settings from, or it has faults, or is of another
- * cluster; FileError FILE_FAILED when the file cannot be written.
+ * @throws StartError BAD_CONFIG when there is no cluster.json to take the settings from, or it has faults, or
+ * is of another cluster; FileError FILE_FAILED when the file cannot be written.
  */
 export function writeClusterFile(path: string, members: ClusterMembers, inUse: string | undefined): string {
   requireWorkingDirectory(path);

@@ -14,10 +14,10 @@ export interface WriterEnvironment {
 }
 
 /**
- * Writes answers. Short answers of one turn of the event loop are joined to one write. A long answer is written piece
- * by piece, and each piece is only made when the reader has taken the ones before. While the reader is slow or a long
- * answer is being written, `isWritable` is false; `onDrain` is called afterwards. When the reader is gone (EPIPE),
- * `onClosed` is called, and later answers are dropped.
+ * Writes answers. Short answers of one turn of the event loop are joined to one write. A long answer is
+ * written piece by piece, and each piece is only made when the reader has taken the ones before. While the
+ * reader is slow or a long answer is being written, `isWritable` is false; `onDrain` is called afterwards.
+ * When the reader is gone (EPIPE), `onClosed` is called, and later answers are dropped.
  */
 export class AnswerWriter {
   private readonly texts = new JoinedTexts(

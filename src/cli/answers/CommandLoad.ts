@@ -7,15 +7,18 @@ export class CommandLoad {
 }
 
 /**
- * Limits the bytes that the commands of all prompts of a process hold: values of running adds, and answers that are
- * being made or are unread. Each prompt has COMMAND_BYTES_OWN for itself, and takes more from a shared budget while
- * that lasts. So a program that does not read its answers can slow others down, but not stop them.
+ * Limits the bytes that the commands of all prompts of a process hold: values of running adds, and answers
+ * that are being made or are unread. Each prompt has COMMAND_BYTES_OWN for itself, and takes more from a
+ * shared budget while that lasts. So a program that does not read its answers can slow others down, but not
+ * stop them.
  */
 export class AnswerBudget {
   private shared = 0;
   private readonly waiting = new Set<() => void>();
 
-  /** Makes a prompt's part of the budget. After a refusal, `onDrain` is called once when bytes are released. */
+  /**
+   * Makes a prompt's part of the budget. After a refusal, `onDrain` is called once when bytes are released.
+   */
   open(onDrain: () => void): BudgetPart {
     return new BudgetPart(
       (bytes) => this.take(bytes),
@@ -24,8 +27,8 @@ export class AnswerBudget {
   }
 
   /**
-   * Takes bytes from the shared budget. Returns false and takes nothing if there are too few. A negative number gives
-   * bytes back, which always works.
+   * Takes bytes from the shared budget. Returns false and takes nothing if there are too few. A negative
+   * number gives bytes back, which always works.
    */
   private take(bytes: number): boolean {
     if (bytes > 0 && this.shared + bytes > COMMAND_BYTES_IN_FLIGHT_MAX) return false;
@@ -53,8 +56,8 @@ export class BudgetPart {
   ) {}
 
   /**
-   * Takes bytes from the prompt's own budget, then from the shared one. Returns false and takes nothing if there are
-   * too few.
+   * Takes bytes from the prompt's own budget, then from the shared one. Returns false and takes nothing if
+   * there are too few.
    */
   tryTake(bytes: number): boolean {
     if (this.takeShared(this.sharedAt(this.held + bytes) - this.sharedAt(this.held))) {
@@ -86,16 +89,18 @@ export class BudgetPart {
 }
 
 /**
- * Divides the event loop between the prompts of a process and the rest of the node. In each turn of the loop, all
- * prompts together may work for COMMANDS_TURN_MS. The rest of their work waits for the next turn: first come, first
- * served.
+ * Divides the event loop between the prompts of a process and the rest of the node. In each turn of the loop,
+ * all prompts together may work for COMMANDS_TURN_MS. The rest of their work waits for the next turn: first
+ * come, first served.
  */
 export class PromptTurns {
   private waiting: (() => void)[] = [];
   private scheduled = false;
   private endsAt: number | null = null;
 
-  /** Whether the prompts have used up their time in this turn. Work that cannot be divided may exceed it once. */
+  /**
+   * Whether the prompts have used up their time in this turn. Work that cannot be divided may exceed it once.
+   */
   get over(): boolean {
     this.schedule();
     this.endsAt ??= performance.now() + COMMANDS_TURN_MS;

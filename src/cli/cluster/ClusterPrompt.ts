@@ -21,8 +21,8 @@ interface StartedNodes extends Omit<ClusterControl, 'use'> {
 }
 
 /**
- * The prompt of `npm start` in a terminal. Its commands go to one node at a time. A status line shows the states of
- * all.
+ * The prompt of `npm start` in a terminal. Its commands go to one node at a time. A status line shows the
+ * states of all.
  */
 export class ClusterPrompt {
   readonly ended: Promise<PromptEnd>;

@@ -42,8 +42,8 @@ interface LastStatus {
 }
 
 /**
- * Polls the nodes of a cluster for their states. Each is polled separately, so a node that does not answer delays no
- * other.
+ * Polls the nodes of a cluster for their states. Each is polled separately, so a node that does not answer
+ * delays no other.
  */
 export class ClusterWatch {
   private readonly nodes: readonly WatchedNode[];

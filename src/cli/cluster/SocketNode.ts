@@ -27,8 +27,8 @@ export interface NodeLife {
 /** A node in another process of this machine, reached through the socket in its data directory. */
 export class SocketNode implements WatchedNode {
   /**
-   * Separate connections. On a single one, the answer to `info` would wait for earlier reads, and these for earlier
-   * adds.
+   * Separate connections. On a single one, the answer to `info` would wait for earlier reads, and these for
+   * earlier adds.
    */
   private readonly writes: Connection;
   private readonly reads: Connection;
@@ -52,8 +52,8 @@ export class SocketNode implements WatchedNode {
   /**
    * Sends the line of a command with this effect, and resolves with its result.
    *
-   * @throws RequestError the node's error; NODE_UNREACHABLE; UNKNOWN_OUTCOME if a write or a trim gets no answer;
-   * BAD_ARGUMENT for a line with LF, which the node would run as two commands.
+   * @throws RequestError the node's error; NODE_UNREACHABLE; UNKNOWN_OUTCOME if a write or a trim gets no
+   * answer; BAD_ARGUMENT for a line with LF, which the node would run as two commands.
    */
   async send(line: string, effect: Effect): Promise<unknown> {
     if (line.includes('\n')) throw new RequestError('BAD_ARGUMENT', 'a command must be one line');
@@ -114,8 +114,8 @@ class Connection {
   }
 
   /**
-   * Returns the connection, and reopens it if it was closed. While the node is starting, it retries until the start
-   * should be complete.
+   * Returns the connection, and reopens it if it was closed. While the node is starting, it retries until the
+   * start should be complete.
    */
   private async connected(waits: boolean): Promise<NodeClient> {
     const deadlineAt = performance.now() + this.startMsMax;

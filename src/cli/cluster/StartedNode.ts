@@ -11,7 +11,10 @@ const PROGRAM = join(__dirname, '..', '..', 'cluster_node.js');
 /** The number of stderr lines that are shown when a node has died. */
 const LAST_ERRORS_MAX = 5;
 
-/** A node that has not ended this long after SIGTERM is killed, ms. It should cut its own stop short before that. */
+/**
+ * A node that has not ended this long after SIGTERM is killed, ms. It should cut its own stop short before
+ * that.
+ */
 const KILL_MS = STOP_MS_MAX - 500;
 
 /** bunyan's level of an error. */

@@ -21,8 +21,8 @@ interface Layout {
 }
 
 /**
- * One status line with the states of the nodes, the term and the number of logs. It is shorter than a row of the
- * terminal: parts that do not fit are left out.
+ * One status line with the states of the nodes, the term and the number of logs. It is shorter than a row of
+ * the terminal: parts that do not fit are left out.
  */
 export function renderClusterState(state: ClusterState, style: Style): string {
   // The last column stays free, since writing to it may move the cursor to the next row.

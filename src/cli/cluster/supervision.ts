@@ -1,14 +1,14 @@
 import { z } from 'zod';
 
 /**
- * The IPC messages between `npm start` and its nodes. A node that was started alone has no supervisor, and sends
- * nothing.
+ * The IPC messages between `npm start` and its nodes. A node that was started alone has no supervisor, and
+ * sends nothing.
  */
 
 /**
- * A node's messages. `leads`: the node leads, so the cluster has formed. `input-ended`: the input of its prompt has
- * ended, and all lines are answered. `serves`: it accepts commands; `page` is the line with the address of its page,
- * or null without HTTP.
+ * A node's messages. `leads`: the node leads, so the cluster has formed. `input-ended`: the input of its
+ * prompt has ended, and all lines are answered. `serves`: it accepts commands; `page` is the line with the
+ * address of its page, or null without HTTP.
  */
 const nodeMessage = z.discriminatedUnion('event', [
   z.object({ event: z.enum(['leads', 'input-ended']) }),

@@ -32,15 +32,20 @@ export interface CommandContext {
   readonly commands?: readonly Command[];
   /** Limits shared by all prompts of a process. If left out, the prompt has its own. */
   readonly load?: CommandLoad;
-  /** For a node over HTTP: the logs of `list` and `tail`. If left out, they are read from the node one by one. */
+  /**
+   * For a node over HTTP: the logs of `list` and `tail`. If left out, they are read from the node one by one.
+   */
   readonly logs?: LogSource;
-  /** For a node over HTTP: the result of `status` from one answer. If left out, it takes two calls of the node. */
+  /**
+   * For a node over HTTP: the result of `status` from one answer. If left out, it takes two calls of the
+   * node.
+   */
   readonly status?: () => Promise<ClusterStatus>;
 }
 
 /**
- * How a command waits for the other commands of its input. So commands may overlap, although the answers keep the
- * order of the lines.
+ * How a command waits for the other commands of its input. So commands may overlap, although the answers keep
+ * the order of the lines.
  * - `write`: waits until all earlier writes have started, so that adds overlap.
  * - `read`: waits until all earlier writes are answered, so that it sees their logs.
  * - `lookup`: as `read`, and later writes wait for its answer, since they could replace what it reads.
@@ -75,32 +80,45 @@ export interface Command<Arguments = unknown, Result = unknown> {
    * null.
    */
   variantFor?(given: Arguments): Command | null;
-  /** Checks the arguments as a node would, before a prompt sends the line to another process. @throws RequestError */
+  /**
+   * Checks the arguments as a node would, before a prompt sends the line to another process.
+   *
+   * @throws RequestError
+   */
   checkBeforeSending?(given: Arguments): void;
   /** Runs the command. Resolves with the `result` of the JSON answer. */
   run(context: CommandContext, given: Arguments): Promise<Result>;
   /**
-   * The result as JSON. Only for commands with many or large results, for which JSON.stringify would take too long.
+   * The result as JSON. Only for commands with many or large results, for which JSON.stringify would take too
+   * long.
    */
   json?(result: Result): TextPieces;
   /** Formats the result for people. */
   render(result: Result, style: Style): string;
-  /** Lines about what the result may lack. At a shell they go to stderr, because programs read the rows on stdout. */
+  /**
+   * Lines about what the result may lack. At a shell they go to stderr, because programs read the rows on
+   * stdout.
+   */
   caveats?(result: Result): readonly string[];
   /** An additional notice for people, shown after the result. */
   note?(result: Result): string | null;
   /**
-   * A notice that the line was probably meant otherwise. If the command succeeds, a terminal shows it, and the JSON answer has it
-   * as `warning`.
+   * A notice that the line was probably meant otherwise. If the command succeeds, a terminal shows it, and
+   * the JSON answer has it as `warning`.
    *
    * @param text what {@link parse} has read
    */
   warning?(given: Arguments, text: string): string | null;
-  /** For a command that a terminal continues by showing new logs: the index of the first one, and their key. */
+  /**
+   * For a command that a terminal continues by showing new logs: the index of the first one, and their key.
+   */
   follow?(result: Result): { readonly from: number; readonly key: string | undefined };
 }
 
-/** A command that needs no node, such as `help`. A prompt runs it itself, and never sends it to another process. */
+/**
+ * A command that needs no node, such as `help`. A prompt runs it itself, and never sends it to another
+ * process.
+ */
 export interface PromptCommand<Arguments = unknown, Result = unknown> extends Command<Arguments, Result> {
   readonly runsInPrompt: true;
   run(context: Pick<CommandContext, 'commands'>, given: Arguments): Promise<Result>;

@@ -56,7 +56,8 @@ const addLogIfKey: Command<AddWords, LogEntry> = {
 };
 
 /**
- * Like `add_log`, for keys and values that a line cannot contain, such as an empty value, or one with several lines.
+ * Like `add_log`, for keys and values that a line cannot contain, such as an empty value, or one with several
+ * lines.
  */
 const addBase64: Command<AddWords, LogEntry> = {
   ...addLog,
@@ -235,8 +236,9 @@ export interface SplitLine {
 }
 
 /**
- * Splits a line; null when it has only spaces and tabs, and is skipped. Spaces before the name are ignored, and so is
- * a byte-order mark. A file from an editor may begin with one, and joined files may have them anywhere.
+ * Splits a line; null when it has only spaces and tabs, and is skipped. Spaces before the name are ignored,
+ * and so is a byte-order mark. A file from an editor may begin with one, and joined files may have them
+ * anywhere.
  */
 export function splitLine(line: string): SplitLine | null {
   const first = splitWord(line);

@@ -45,8 +45,9 @@ export class WaitingWrites {
 }
 
 /**
- * Checks every ADD_WAIT_NOTICE_MS whether `info` reports a problem, which is mostly why nothing can be committed.
- * Reports the first problem, once. A failed check is repeated. Returns a function that ends the checks.
+ * Checks every ADD_WAIT_NOTICE_MS whether `info` reports a problem, which is mostly why nothing can be
+ * committed. Reports the first problem, once. A failed check is repeated. Returns a function that ends the
+ * checks.
  */
 export function reportWhyWaiting(
   getInfo: () => Promise<Pick<NodeInfo, 'problem'>>,

@@ -34,9 +34,9 @@ export function isConditionalAdd(name: string | undefined): name is ConditionalA
 const QUOTE = '"';
 
 /**
- * Parses the text after `add_log`: a key, one space, and the value, which is the unchanged rest of the line. The key
- * may be in double quotes (with \" and \\ in it). The value cannot be empty: at a prompt that is most likely a
- * mistake, and a log cannot be taken back.
+ * Parses the text after `add_log`: a key, one space, and the value, which is the unchanged rest of the line.
+ * The key may be in double quotes (with \" and \\ in it). The value cannot be empty: at a prompt that is most
+ * likely a mistake, and a log cannot be taken back.
  *
  * @throws RequestError BAD_ARGUMENT, with advice.
  */
@@ -56,8 +56,9 @@ export function parseAddLine(text: string, name: 'add_log' | ConditionalAdd = 'a
 }
 
 /**
- * Parses the text after `add_log_if` or `add_log_if_key`: an index, then as for `add_log`. @throws RequestError
- * BAD_ARGUMENT
+ * Parses the text after `add_log_if` or `add_log_if_key`: an index, then as for `add_log`.
+ *
+ * @throws RequestError BAD_ARGUMENT
  */
 export function parseConditionalAdd(name: ConditionalAdd, text: string): AddWords {
   const [, word = '', rest = ''] = /^ *([^ ]*) ?(.*)$/s.exec(text) ?? [];
@@ -104,7 +105,8 @@ export function parseExactAdd(text: string): AddWords {
 }
 
 /**
- * Reads the key at the beginning of a text, after any spaces, and returns where it ends. `usage` is for the error.
+ * Reads the key at the beginning of a text, after any spaces, and returns where it ends. `usage` is for the
+ * error.
  * @throws RequestError BAD_ARGUMENT
  */
 export function readKey(text: string, usage: string): { key: string; end: number } {

@@ -42,7 +42,10 @@ export const pageSchema = z.strictObject({ entries: z.string() });
 /** The bytes of {@link Receipts}, in base64; null: none are kept. */
 export const receiptsSchema = z.strictObject({ receipts: z.string().nullable() });
 
-/** Commands that `npm run backup` sends to a node's socket. Prompts do not have them, and help does not show them. */
+/**
+ * Commands that `npm run backup` sends to a node's socket. Prompts do not have them, and help does not show
+ * them.
+ */
 export function backupCommands(log: CommittedLog, clusterId: string): readonly Command[] {
   const committed = commandsOf(
     log,

@@ -3,9 +3,9 @@ import type { LogEntry } from '../../entry/Entry';
 import type { LogList } from '../render/renderTables';
 import { piecesOf, type TextPieces } from '../answers/AnswerWriter';
 /**
- * The same JSON as JSON.stringify makes of a log, in half the time. It knows the fields, and which of them need no
- * escaping. Every line from a program may be answered with a log. A long one is made in pieces, since its JSON may
- * have six times as many bytes and take long.
+ * The same JSON as JSON.stringify makes of a log, in half the time. It knows the fields, and which of them
+ * need no escaping. Every line from a program may be answered with a log. A long one is made in pieces, since
+ * its JSON may have six times as many bytes and take long.
  */
 export function entryJson(entry: LogEntry): TextPieces {
   const { value } = entry.log.value;
@@ -38,8 +38,8 @@ const LAST_DIGITS = Array.from({ length: 1000 }, (_, number) => String(number).p
 /**
  * Formats whole numbers of which each is near the one before, such as the indexes or nonces of logs.
  *
- * V8 caches the text of each number that it formats, and so allocates it in the old generation. Under load that is
- * megabytes a second, which only a full collection frees. Here V8 formats one number in a thousand.
+ * V8 caches the text of each number that it formats, and so allocates it in the old generation. Under load
+ * that is megabytes a second, which only a full collection frees. Here V8 formats one number in a thousand.
  */
 class NumberTexts {
   private thousands = 0;

@@ -2,7 +2,9 @@ import { RequestError, type FileErrorCode, type RequestErrorCode, type StartErro
 import type { ErrorHelp } from '../render/render';
 import { nearestName } from './suggestions';
 
-/** For each code that a user can see: the exit status of a program that ends with it, its meaning, and advice. */
+/**
+ * For each code that a user can see: the exit status of a program that ends with it, its meaning, and advice.
+ */
 type Rows = Readonly<
   Record<
     RequestErrorCode | StartErrorCode | FileErrorCode | 'INVARIANT',
@@ -162,8 +164,8 @@ const ERRORS: readonly ErrorHelp[] = Object.entries(ROWS).map(([code, [status, h
 const CODE_LENGTH_MAX = 32;
 
 /**
- * The exit status of a program that ends with this code. It is 1 for unknown codes, and for those that only the
- * library uses.
+ * The exit status of a program that ends with this code. It is 1 for unknown codes, and for those that only
+ * the library uses.
  */
 export function statusOfCode(code: string): number {
   return ERRORS.find((error) => error.code === code)?.status ?? 1;
@@ -173,7 +175,8 @@ export function statusOfCode(code: string): number {
 const ALL = 'errors';
 
 /**
- * The answer to `help CODE` and `help errors`; null for `help` alone. `names`: other words that may follow `help`.
+ * The answer to `help CODE` and `help errors`; null for `help` alone. `names`: other words that may follow
+ * `help`.
  *
  * @throws RequestError BAD_ARGUMENT when the word is no code.
  */

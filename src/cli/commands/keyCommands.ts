@@ -89,8 +89,9 @@ function parseGet(text: string): string {
 }
 
 /**
- * Parses the text after `history`: a key, an optional count, and an optional `--before` with an index. @throws
- * RequestError BAD_ARGUMENT
+ * Parses the text after `history`: a key, an optional count, and an optional `--before` with an index.
+ *
+ * @throws RequestError BAD_ARGUMENT
  */
 function parseHistory(text: string): HistoryWords {
   const { key, rest } = keyAndRest(text, HISTORY_USAGE);

@@ -1,7 +1,9 @@
 /** Finds what a line stores although its user probably did not mean it. Nothing is changed or refused. */
 import type { JoinedCommands } from './suggestions';
 
-/** Marks at both ends of a key that a person took for quotes, or that a program has put there instead of ". */
+/**
+ * Marks at both ends of a key that a person took for quotes, or that a program has put there instead of ".
+ */
 export const MARKS = "'`´‘’‚‛“”„‟‹›«»";
 export const BEGINS_WITH_MARK = new RegExp(`^[${MARKS}]`);
 
@@ -27,7 +29,8 @@ export interface StoredWords {
 }
 
 /**
- * The warning for a line that writes; null if it looks right. Words in base64, and a key in double quotes, are meant as they are.
+ * The warning for a line that writes; null if it looks right. Words in base64, and a key in double quotes,
+ * are meant as they are.
  *
  * @param text the line after the command's name
  */

@@ -15,18 +15,22 @@ const NO_INDEX = Number.MAX_SAFE_INTEGER;
 export interface LogSource {
   /** Index of a committed log, or 0. No later log was committed before the call. */
   lastIndex(): Promise<number>;
-  /** At most `count` logs from an index on. They end at a trimmed log. @throws TrimmedError if that is the first one */
+  /**
+   * At most `count` logs from an index on. They end at a trimmed log.
+   *
+   * @throws TrimmedError if that is the first one
+   */
   upwards(from: number, count: number): AsyncIterable<LogEntry>;
   /** At most `count` logs from a committed one back. They end at a trimmed log. */
   downwards(from: number, count: number): AsyncIterable<LogEntry>;
 }
 
 /**
- * Committed logs from an index on: at most `count` logs and LIST_BYTES_MAX bytes of keys and values, but at least one
- * log if there is one. As with `get_log`, no log is missing that was committed before the call.
+ * Committed logs from an index on: at most `count` logs and LIST_BYTES_MAX bytes of keys and values, but at
+ * least one log if there is one. As with `get_log`, no log is missing that was committed before the call.
  *
- * @throws RequestError NO_LEADER when the end of the log cannot be confirmed in time; TRIMMED when the first log is
- * trimmed.
+ * @throws RequestError NO_LEADER when the end of the log cannot be confirmed in time; TRIMMED when the first
+ * log is trimmed.
  */
 export async function listLogs(
   node: ClusterNode,
@@ -39,8 +43,8 @@ export async function listLogs(
 }
 
 /**
- * The last committed logs that are not trimmed: at most `count` logs and LIST_BYTES_MAX bytes of keys and values, but
- * at least one log if there is one.
+ * The last committed logs that are not trimmed: at most `count` logs and LIST_BYTES_MAX bytes of keys and
+ * values, but at least one log if there is one.
  *
  * @throws RequestError NO_LEADER when the end of the log cannot be confirmed in time.
  */
@@ -73,7 +77,10 @@ export interface TailedLog {
   list(from: number, count: number): Promise<LogList>;
 }
 
-/** Shows logs from an index on, as they are committed, and waits for `show`. Resolves when `signal` is aborted. */
+/**
+ * Shows logs from an index on, as they are committed, and waits for `show`. Resolves when `signal` is
+ * aborted.
+ */
 export async function followLogs(
   source: TailedLog,
   from: number,

@@ -75,7 +75,8 @@ export function checkPairOptions(name: string | undefined, given: PairOptions): 
 }
 
 /**
- * Parses the text after a command's name. Keys may be in double quotes. The value of a put is the unchanged rest of the line.
+ * Parses the text after a command's name. Keys may be in double quotes. The value of a put is the unchanged
+ * rest of the line.
  *
  * @throws RequestError BAD_ARGUMENT
  */
@@ -115,7 +116,11 @@ function storedOptions(value = ''): Pick<PairWords, 'storesTtl' | 'storesIdentit
   return /(?:^| )--ttl(?![^ =])/.test(value) ? { storesTtl: true } : {};
 }
 
-/** Checks a command's key or prefix, the value of a put, and the options. @throws RequestError BAD_ARGUMENT */
+/**
+ * Checks a command's key or prefix, the value of a put, and the options.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function pairWords(name: PairCommandName, words: readonly string[], options: PairOptions): PairWords {
   checkPairOptions(name, options);
   const decode = (word: string): string => (options.base64 === true ? decoded(word) : word);

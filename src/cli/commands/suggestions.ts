@@ -1,6 +1,6 @@
 /**
- * Guesses what a user meant: a mistyped name, a program of the shell typed at a prompt, or several commands in one line.
- * The guesses only go into messages.
+ * Guesses what a user meant: a mistyped name, a program of the shell typed at a prompt, or several commands
+ * in one line. The guesses only go into messages.
  */
 
 /** The shortest beginning of a name that is completed, in letters. */
@@ -20,8 +20,8 @@ export function nearestName(word: string, names: readonly string[]): string | nu
 }
 
 /**
- * The number of letters that are missing, surplus, wrong, or swapped with the next one (optimal string alignment
- * distance).
+ * The number of letters that are missing, surplus, wrong, or swapped with the next one (optimal string
+ * alignment distance).
  */
 function editDistance(one: string, other: string): number {
   const rows = [Array.from({ length: other.length + 1 }, (_, at) => at)];
@@ -77,7 +77,10 @@ export function isProgram(word: string): boolean {
   return PROGRAM_NAMES.some((name) => name === word);
 }
 
-/** Advice for a word that is meant for a shell, or is similar to a program and to none of `commands`; otherwise null. */
+/**
+ * Advice for a word that is meant for a shell, or is similar to a program and to none of `commands`;
+ * otherwise null.
+ */
 export function shellAdvice(word: string, commands: readonly string[]): string | null {
   if (SHELL_WORDS.includes(word)) return 'type this line at a shell, not at the prompt of a node';
   if (word.length > NAME_LENGTH_MAX) return null;
@@ -93,7 +96,10 @@ export const ONLY_CR = 'CR alone does not end a line: save the commands with LF 
 const SEMICOLON =
   'a semicolon does not separate commands: put each command on its own line, and spaces between words';
 
-/** Finds out why a line has several commands, or none that can be read. It only gives advice, and splits no line. */
+/**
+ * Finds out why a line has several commands, or none that can be read. It only gives advice, and splits no
+ * line.
+ */
 export class JoinedCommands {
   private readonly afterCr: RegExp;
   private readonly afterSemicolon: RegExp;
@@ -110,7 +116,10 @@ export class JoinedCommands {
     return this.afterCr.test(text);
   }
 
-  /** A warning for a stored log that seems to contain further commands, or the end of one; null for any other log. */
+  /**
+   * A warning for a stored log that seems to contain further commands, or the end of one; null for any other
+   * log.
+   */
   warningFor(key: string, value: string): string | null {
     const stored = 'the rest of the line was stored as one value, and no command in it was run';
     if (this.followCr(value)) return `${stored}; ${ONLY_CR}`;
@@ -121,7 +130,10 @@ export class JoinedCommands {
   }
 }
 
-/** The likely cause if this text could not be read as a command or its arguments; null: it has no wrong separator. */
+/**
+ * The likely cause if this text could not be read as a command or its arguments; null: it has no wrong
+ * separator.
+ */
 export function separatorAdvice(text: string): string | null {
   if (text.includes('\r')) return ONLY_CR;
   return text.includes(';') ? SEMICOLON : null;

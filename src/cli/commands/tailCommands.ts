@@ -58,7 +58,11 @@ export function exactTailLine(key: string, words: readonly string[]): string {
   return ['tail_base64', ...words, '--key', key === '' ? '""' : toBase64(key)].join(' ');
 }
 
-/** Parses an optional count, and an optional `--key` with a key, in either order. @throws RequestError BAD_ARGUMENT */
+/**
+ * Parses an optional count, and an optional `--key` with a key, in either order.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 function parseTail(text: string): TailWords {
   const option = /(?:^| )--key(?:[ =]|$)/.exec(text);
   if (option === null) return { count: countIn(text), key: null };

@@ -49,7 +49,11 @@ export function parseTransactionLine(text: string): TransactionWords {
   );
 }
 
-/** A line with exactly this transaction, whatever characters it contains. @throws RequestError as a node would */
+/**
+ * A line with exactly this transaction, whatever characters it contains.
+ *
+ * @throws RequestError as a node would
+ */
 export function exactTransactionLine(transaction: Transaction, options: TransactionOptions = {}): string {
   // The node could not report these faults. Base64 would replace half a surrogate pair, and a transaction
   // that is too large might only be refused as a long line.

@@ -1,6 +1,6 @@
 /**
- * Parses a whole number from 1 to 2^53 - 1. Spaces around it are ignored. Returns null for other notations, such as
- * signs, leading zeros and exponents.
+ * Parses a whole number from 1 to 2^53 - 1. Spaces around it are ignored. Returns null for other notations,
+ * such as signs, leading zeros and exponents.
  */
 export function wholeNumber(text: string): number | null {
   const digits = text.replace(/^ +| +$/g, '');

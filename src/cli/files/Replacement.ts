@@ -27,12 +27,12 @@ const DRAFT_ENDING = /^\.[0-9a-f]{16}\.new$/;
 const PERMISSIONS = 0o777;
 
 /**
- * The next content of a file that people and nodes share: tokens, cluster.json, the prompt's history. It is written to
- * a draft beside the file, which then takes the file's name. So readers see the old or the new content, never a part,
- * also after a crash.
+ * The next content of a file that people and nodes share: tokens, cluster.json, the prompt's history. It is
+ * written to a draft beside the file, which then takes the file's name. So readers see the old or the new
+ * content, never a part, also after a crash.
  *
- * The file keeps its owner, group and mode, so that a node can still read what root has changed. A link stays, and its
- * target is replaced. A new file that root makes belongs to the owner of its directory.
+ * The file keeps its owner, group and mode, so that a node can still read what root has changed. A link
+ * stays, and its target is replaced. A new file that root makes belongs to the owner of its directory.
  */
 export class Replacement {
   /** The path of the draft. No other Replacement ever has it. */
@@ -53,7 +53,9 @@ export class Replacement {
     this.file = openSync(this.draft, 'wx', mode);
   }
 
-  /** Replaces the file by this text, durably. Returns false, and changes nothing, if the draft was removed. */
+  /**
+   * Replaces the file by this text, durably. Returns false, and changes nothing, if the draft was removed.
+   */
   commit(text: string): boolean {
     const { file, target } = this;
     if (file === null) return false;

@@ -22,7 +22,8 @@ export interface QueueEnvironment {
   /** Called with the answers, in the order of the lines. */
   readonly deliver: (answer: CommandAnswer) => void;
   /**
-   * Whether an answer can be delivered now. While it cannot, no reading command starts. If left out, it always can.
+   * Whether an answer can be delivered now. While it cannot, no reading command starts. If left out, it
+   * always can.
    */
   readonly mayDeliver?: () => boolean;
   /** Called when {@link CommandQueue.advance} may have something to do. */
@@ -64,8 +65,8 @@ class Line {
 }
 
 /**
- * Runs the commands of one input, and delivers their answers in the order of the lines. The commands themselves may
- * overlap, as {@link Effect} allows. After `exit` no line is taken.
+ * Runs the commands of one input, and delivers their answers in the order of the lines. The commands
+ * themselves may overlap, as {@link Effect} allows. After `exit` no line is taken.
  */
 export class CommandQueue {
   private readonly load: CommandLoad;
@@ -172,7 +173,10 @@ export class CommandQueue {
     }
   }
 
-  /** Starts a line's command. Returns false and does nothing when neither this line nor a later one can start now. */
+  /**
+   * Starts a line's command. Returns false and does nothing when neither this line nor a later one can start
+   * now.
+   */
   private start(line: Line, first: boolean): boolean {
     const { task } = line;
     if (task === null) return true;

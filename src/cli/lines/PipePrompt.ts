@@ -32,9 +32,9 @@ type State =
   | 'output-closed';
 
 /**
- * The prompt when stdin is not a terminal. Each line gets exactly one line of JSON, in the order of the lines. The
- * input is paused while too many commands run, or while the reader of the output is slow. When nobody reads the
- * output any more, no more lines are taken, and the node goes on as a service.
+ * The prompt when stdin is not a terminal. Each line gets exactly one line of JSON, in the order of the
+ * lines. The input is paused while too many commands run, or while the reader of the output is slow. When
+ * nobody reads the output any more, no more lines are taken, and the node goes on as a service.
  */
 export class PipePrompt implements Prompt {
   readonly ended: Promise<PromptEnd>;
@@ -101,8 +101,9 @@ export class PipePrompt implements Prompt {
   }
 
   /**
-   * Runs `pump` once for all answers that come together. It runs before the node continues, which may mean a sync to disk.
-   * When the prompts have used up their time in this turn of the event loop, it runs in a later one.
+   * Runs `pump` once for all answers that come together. It runs before the node continues, which may mean a
+   * sync to disk. When the prompts have used up their time in this turn of the event loop, it runs in a later
+   * one.
    */
   private pumpSoon(): void {
     if (this.pumpScheduled) return;
@@ -115,7 +116,10 @@ export class PipePrompt implements Prompt {
     else process.nextTick(pump);
   }
 
-  /** Advances the queue, and takes more lines while the queue and the writer accept them. Otherwise the input is paused. */
+  /**
+   * Advances the queue, and takes more lines while the queue and the writer accept them. Otherwise the input
+   * is paused.
+   */
   private pump(): void {
     this.queue.advance();
     const more = this.offerLines();
@@ -149,8 +153,8 @@ export class PipePrompt implements Prompt {
 }
 
 /**
- * Checks an input that has no LF at all. If commands follow its CRs, these are its line ends, and it is refused: an add
- * would store all later commands as its value, for ever. Any other CR is part of a value.
+ * Checks an input that has no LF at all. If commands follow its CRs, these are its line ends, and it is
+ * refused: an add would store all later commands as its value, for ever. Any other CR is part of a value.
  */
 function onlyLine(line: InputLine): InputLine {
   const text = typeof line === 'string' ? line : line.head;

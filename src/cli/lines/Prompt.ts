@@ -1,5 +1,6 @@
 /**
- * Why a prompt has ended: the user typed `exit` or closed the terminal, the input ended, or nobody reads the output.
+ * Why a prompt has ended: the user typed `exit` or closed the terminal, the input ended, or nobody reads the
+ * output.
  */
 export type PromptEnd = 'exit' | 'input-ended' | 'output-closed';
 

@@ -22,8 +22,8 @@ interface Position {
 }
 
 /**
- * Reads the logs of a node in another process, while it starts and over its restarts. When the node does not answer,
- * it tries again until it does.
+ * Reads the logs of a node in another process, while it starts and over its restarts. When the node does not
+ * answer, it tries again until it does.
  */
 export class FollowedNode implements TailedLog {
   private client: NodeClient | null = null;
@@ -34,12 +34,15 @@ export class FollowedNode implements TailedLog {
   private identity: string | null;
   /** Whether the user gave the cluster's identity. */
   private readonly isNamed: boolean;
-  /** Index of the last log that was read or skipped, 0 for none. The hash is null if the log was not read here. */
+  /**
+   * Index of the last log that was read or skipped, 0 for none. The hash is null if the log was not read
+   * here.
+   */
   private last: { readonly index: number; readonly hash: string | null };
 
   /**
-   * `notify` is called once each time the node is lost, and also if it is not running at the start. When `signal` is
-   * aborted, requests reject.
+   * `notify` is called once each time the node is lost, and also if it is not running at the start. When
+   * `signal` is aborted, requests reject.
    */
   constructor(
     private readonly directory: string,
@@ -119,7 +122,8 @@ export class FollowedNode implements TailedLog {
   }
 
   /**
-   * Checks that the node's log continues the logs that were read. Its data may have been restored in the meantime.
+   * Checks that the node's log continues the logs that were read. Its data may have been restored in the
+   * meantime.
    *
    * @throws RequestError POSITION_FOREIGN
    */
@@ -130,8 +134,8 @@ export class FollowedNode implements TailedLog {
       throw new RequestError('NO_LEADER', 'the node has not joined its cluster yet');
     const isOther = before !== null && identity !== before;
     const { index, hash } = this.last;
-    // If the last log was not read here, its hash is unknown. Then only the cluster's identity shows whether it is
-    // the same log.
+    // If the last log was not read here, its hash is unknown. Then only the cluster's identity shows whether
+    // it is the same log.
     const isWrong = isOther && (isNamed || (index > 0 && hash === null));
     const checksLast = index > 0 && (isNamed || hash !== null);
     if (isWrong || (checksLast && !(await this.hasLast(client, isOther)))) throw this.foreign(identity);

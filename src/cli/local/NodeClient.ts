@@ -69,8 +69,9 @@ const ENDED =
   'the node ended the connection without an answer: it stopped, took too long, or has too many clients';
 
 /**
- * Talks to a running node of this machine, through the socket in its data directory. A single answer may take long,
- * for instance that of an add without a leader. A node that answers nothing at all is noticed within 5 s.
+ * Talks to a running node of this machine, through the socket in its data directory. A single answer may take
+ * long, for instance that of an add without a leader. A node that answers nothing at all is noticed within 5
+ * s.
  */
 export class NodeClient {
   /** Lines without an answer, the oldest first. Answers come in this order. */
@@ -162,8 +163,8 @@ export class NodeClient {
   }
 
   /**
-   * Checks the node when it is silent. The waiting commands may only be waiting for a leader or a quorum. So this
-   * tests on a second connection whether the node answers anything.
+   * Checks the node when it is silent. The waiting commands may only be waiting for a leader or a quorum. So
+   * this tests on a second connection whether the node answers anything.
    */
   private async probe(): Promise<void> {
     const [oldest] = this.waiting;
@@ -203,9 +204,9 @@ function whySilent(directory: string): string {
 }
 
 /**
- * Whether a node reacts within CLIENT_PROBE_MS_MAX. A refusal or a closed connection counts too. The time is measured
- * in steps. A pause of this process counts as only one of them, since a machine that was suspended says nothing about
- * the node.
+ * Whether a node reacts within CLIENT_PROBE_MS_MAX. A refusal or a closed connection counts too. The time is
+ * measured in steps. A pause of this process counts as only one of them, since a machine that was suspended
+ * says nothing about the node.
  */
 async function answersAnything(directory: string): Promise<boolean> {
   let socket: Socket | undefined;

@@ -1,7 +1,10 @@
 import type { NodeClient } from './NodeClient';
 import { connectToChosen } from './runningNodes';
 
-/** Sends lines to a node of this machine. Lines that overlap share a connection, since a node accepts only a few. */
+/**
+ * Sends lines to a node of this machine. Lines that overlap share a connection, since a node accepts only a
+ * few.
+ */
 export class SharedConnection {
   private client: Promise<NodeClient> | null = null;
   private waiting = 0;

@@ -19,8 +19,8 @@ export interface Health {
 const answerSchema = z.union([readinessSchema, livenessSchema, problemSchema]);
 
 /**
- * Checks a node of this machine over its HTTP. The certificate is not verified: the address belongs to this machine,
- * and nothing secret is sent.
+ * Checks a node of this machine over its HTTP. The certificate is not verified: the address belongs to this
+ * machine, and nothing secret is sent.
  *
  * @throws NodeUnreachableError when nobody answers in time, or the answer does not come from a node.
  */

@@ -1,4 +1,7 @@
-/** Finds out which nodes a DATA_DIR has, and of which cluster they are. A node that is down or silent is no error here. */
+/**
+ * Finds out which nodes a DATA_DIR has, and of which cluster they are. A node that is down or silent is no
+ * error here.
+ */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';

@@ -21,7 +21,10 @@ export async function connectToChosen(directory: string): Promise<NodeClient> {
   }
 }
 
-/** The end of a message: the other nodes that run in the same DATA_DIR, and the option for one. Empty if none does. */
+/**
+ * The end of a message: the other nodes that run in the same DATA_DIR, and the option for one. Empty if none
+ * does.
+ */
 export async function otherNodesAdvice(directory: string): Promise<string> {
   const numbers = (await runningNodesIn(dirname(directory)))
     .map(numberOfNode)

@@ -7,9 +7,9 @@ import type {
 import { describeProgress, grouped } from './ProgressLine';
 
 /**
- * Logs the conversion of a node's data: its progress from time to time, and at the end the folder of the earlier
- * files. These are warnings, since a node at a terminal shows only those. They explain a long start, and ask the user
- * to remove the files.
+ * Logs the conversion of a node's data: its progress from time to time, and at the end the folder of the
+ * earlier files. These are warnings, since a node at a terminal shows only those. They explain a long start,
+ * and ask the user to remove the files.
  */
 export class ConversionLog implements ConversionListener {
   private step: ConversionProgress['step'] | null = null;

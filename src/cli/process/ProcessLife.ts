@@ -5,7 +5,10 @@ import { onStopSignal } from '../../system/signals';
 import { environmentOf, parentOf } from '../../system/processes';
 import { Stderr } from './Stderr';
 
-/** A second signal within this time is part of the same key press, ms: both the terminal and npm pass on a Ctrl-C. */
+/**
+ * A second signal within this time is part of the same key press, ms: both the terminal and npm pass on a
+ * Ctrl-C.
+ */
 const SAME_SIGNAL_MS = 500;
 
 /** A step that undoes something when the process stops. */
@@ -15,7 +18,8 @@ type StopStep = () => Promise<void> | void;
  * Ends the process, in one of two ways.
  *
  * A clean stop ends with status 0. It begins on SIGTERM or SIGINT, when npm or `npm start` has ended, or with
- * {@link stop}. The steps run in reverse order. A stop that takes longer than STOP_MS_MAX is cut short, with status
+ * {@link stop}. The steps run in reverse order. A stop that takes longer than STOP_MS_MAX is cut short, with
+ * status
  * 1. A second signal ends the process at once, also with status 1.
  *
  * {@link fail} ends the process at once, with the error's status and one line on stderr.
@@ -30,8 +34,8 @@ export class ProcessLife {
     // Nothing that writes to a closed stderr may end this process.
     stderr.stream.on('error', () => undefined);
     onStopSignal(() => this.onSignal());
-    // A service must survive the end of the terminal that started it. A prompt notices the end of its terminal by
-    // itself.
+    // A service must survive the end of the terminal that started it. A prompt notices the end of its
+    // terminal by itself.
     process.on('SIGHUP', () => undefined);
     process.on('uncaughtException', (error) => this.fail(error));
     process.on('unhandledRejection', (reason) => this.fail(toError(reason)));
@@ -90,10 +94,10 @@ export class ProcessLife {
 const NPM_POLL_MS = 500;
 
 /**
- * Calls `onGone` when the npm that runs this process as a script has ended. npm passes a signal only to the shell
- * that it started, and that shell passes it to nobody. kill -9 is never passed on. Without this check, the node would
- * go on and keep its port. A process that npm has not started is not watched: a service under nohup or setsid is
- * meant to outlive its parent.
+ * Calls `onGone` when the npm that runs this process as a script has ended. npm passes a signal only to the
+ * shell that it started, and that shell passes it to nobody. kill -9 is never passed on. Without this check,
+ * the node would go on and keep its port. A process that npm has not started is not watched: a service under
+ * nohup or setsid is meant to outlive its parent.
  */
 export function watchNpm(onGone: () => void): void {
   if (process.env['npm_lifecycle_event'] === undefined) return;
@@ -117,7 +121,8 @@ function chainToNpm(): number[] {
 }
 
 /**
- * Whether each process of the chain still has the next one as its parent. Unreadable processes count as unchanged.
+ * Whether each process of the chain still has the next one as its parent. Unreadable processes count as
+ * unchanged.
  */
 function isUnbroken(chain: readonly number[]): boolean {
   return chain.slice(0, -1).every((pid, at) => {

@@ -8,8 +8,8 @@ const MINUTE_S = 60;
 const HOUR_S = 3600;
 
 /**
- * Shows the progress of long work in one line on stderr, if that is a terminal. Otherwise it writes nothing. Clear
- * the line before writing anything else to the terminal.
+ * Shows the progress of long work in one line on stderr, if that is a terminal. Otherwise it writes nothing.
+ * Clear the line before writing anything else to the terminal.
  */
 export class ProgressLine {
   private startedAt = performance.now();

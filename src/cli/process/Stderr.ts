@@ -1,8 +1,8 @@
 import type { Writable } from 'node:stream';
 
 /**
- * Writes log records and final messages to stderr. If a prompt uses the same terminal, they appear above the line
- * being typed.
+ * Writes log records and final messages to stderr. If a prompt uses the same terminal, they appear above the
+ * line being typed.
  */
 export class Stderr {
   /** Writes above the line being typed. A prompt on the same terminal sets it. */

@@ -1,6 +1,9 @@
 import { createInterface } from 'node:readline';
 
-/** Shows a question on stderr, and resolves with the next line of stdin. That is empty after Ctrl-D, or when the signal is aborted. */
+/**
+ * Shows a question on stderr, and resolves with the next line of stdin. That is empty after Ctrl-D, or when
+ * the signal is aborted.
+ */
 export async function askAtTerminal(question: string, signal: AbortSignal): Promise<string> {
   const { stdin, stderr } = process;
   stderr.write(question);

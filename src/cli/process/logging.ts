@@ -14,9 +14,9 @@ export interface LoggerOptions {
 }
 
 /**
- * The node's bunyan logger. It writes JSON lines to stderr, or short lines for people if stderr is a terminal. If the
- * reader of stderr is slow, records are dropped and counted, so they cannot fill the memory. If the reader is gone,
- * the node is not affected.
+ * The node's bunyan logger. It writes JSON lines to stderr, or short lines for people if stderr is a
+ * terminal. If the reader of stderr is slow, records are dropped and counted, so they cannot fill the memory.
+ * If the reader is gone, the node is not affected.
  */
 export function createNodeLogger({ level, node }: LoggerOptions, stderr: Stderr): Logger {
   const stream = stderr.stream.isTTY
@@ -25,7 +25,10 @@ export function createNodeLogger({ level, node }: LoggerOptions, stderr: Stderr)
   return createLogger({ name: 'mokka.logger', node, streams: [stream] });
 }
 
-/** Writes JSON lines. While too many wait for a slow reader, lines are dropped. A later record reports their number. */
+/**
+ * Writes JSON lines. While too many wait for a slow reader, lines are dropped. A later record reports their
+ * number.
+ */
 export function boundedStream(stderr: Writable): Writable {
   let dropped = 0;
   const write = (line: string): void => {

@@ -25,8 +25,8 @@ import { TransactionsOverHttp } from './TransactionsOverHttp';
 const CHANGE_IN_DOUBT = 'the members may have changed: it is safe to run the command again';
 
 /**
- * A cluster over HTTP, as the node of one command. Its calls fail over to any address, and reject with the errors of the
- * client.
+ * A cluster over HTTP, as the node of one command. Its calls fail over to any address, and reject with the
+ * errors of the client.
  */
 export class ClusterOverHttp implements ClusterNode, MemberApi {
   readonly client: LogClient;

@@ -13,7 +13,10 @@ interface LookupAnswer {
   readonly family?: number;
 }
 
-/** The child's program. It kills itself when its parent has ended, because an exit would wait for the look-ups. */
+/**
+ * The child's program. It kills itself when its parent has ended, because an exit would wait for the
+ * look-ups.
+ */
 const PROGRAM = `
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 process.on('message', ({ id, host, options }) =>
@@ -23,8 +26,9 @@ if (!process.connected) process.kill(process.pid, 'SIGKILL');
 `;
 
 /**
- * Looks names up in a child process, with the system's resolver. Such a look-up cannot be cancelled, and even `process.exit`
- * waits for it. So in this process a name that hangs would delay the end of a command by 10 s or more.
+ * Looks names up in a child process, with the system's resolver. Such a look-up cannot be cancelled, and even
+ * `process.exit` waits for it. So in this process a name that hangs would delay the end of a command by 10 s
+ * or more.
  *
  * The child starts with the first name, and keeps no process alive: the time limit of the request does that.
  */

@@ -4,8 +4,9 @@ import { LIST_BYTES_MAX } from '../../limits';
 import { bytesOf, type LogSource } from '../commands/logLists';
 
 /**
- * Reads the logs of `list` and `tail` in pages. Each request may be answered by another node, after a failure or behind a
- * proxy. So it relies only on answers that are true for the whole cluster: a committed log, or a miss that a quorum confirmed.
+ * Reads the logs of `list` and `tail` in pages. Each request may be answered by another node, after a failure
+ * or behind a proxy. So it relies only on answers that are true for the whole cluster: a committed log, or a
+ * miss that a quorum confirmed.
  */
 export class PagedLogs implements LogSource {
   constructor(

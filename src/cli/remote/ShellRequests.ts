@@ -65,9 +65,9 @@ class ShellEndpoints extends Endpoints {
 }
 
 /**
- * The requests of a program at the shell, for which a person waits. Before the first one, and after each failure, all
- * addresses are checked at once. So no time is lost at a node that is silent or has no leader, and an error names every
- * address. Errors name the options that help.
+ * The requests of a program at the shell, for which a person waits. Before the first one, and after each
+ * failure, all addresses are checked at once. So no time is lost at a node that is silent or has no leader,
+ * and an error names every address. Errors name the options that help.
  */
 export class ShellRequests extends NodeRequests {
   declare readonly endpoints: ShellEndpoints;
@@ -176,8 +176,8 @@ function lackOfScope(scope: string, refusal: Error): RequestError {
 }
 
 /**
- * A client whose errors name the options of the shell. It sends nothing yet. Calls fail at once while no node has ever
- * answered; later they are retried until their deadline.
+ * A client whose errors name the options of the shell. It sends nothing yet. Calls fail at once while no node
+ * has ever answered; later they are retried until their deadline.
  */
 export function connectTo(
   cluster: RemoteCluster,

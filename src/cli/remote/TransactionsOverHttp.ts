@@ -48,7 +48,8 @@ export class TransactionsOverHttp {
     const content = { path: '/v1/transaction', method: 'POST', headers, body, doubt: IN_DOUBT } as const;
     const result = await this.request(content, (answer) => {
       const refusal = refusalIn(answer);
-      // A final refusal holds for all tries. An error that is thrown here would become UNKNOWN_OUTCOME after a lost answer.
+      // A final refusal holds for all tries. An error that is thrown here would become UNKNOWN_OUTCOME after
+      // a lost answer.
       return refusal?.final === true ? refusal : resultIn(answer, logsSchema);
     });
     if (result instanceof TransactionRefusedError) throw result;
@@ -79,7 +80,10 @@ function resultIn<Result>(answer: NodeAnswer, schema: z.ZodType<Result>): Result
   return contentOf(answer, (content): content is Result => schema.safeParse(content).success);
 }
 
-/** The refusal in a response, if any. It gets the node's error class, because --json prints the condition only for that class. */
+/**
+ * The refusal in a response, if any. It gets the node's error class, because --json prints the condition only
+ * for that class.
+ */
 function refusalIn(answer: NodeAnswer): TransactionRefusedError | null {
   const refusal = answer.status === 412 ? refusalOf(answer) : null;
   return refusal instanceof client.TransactionRefusedError

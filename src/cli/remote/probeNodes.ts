@@ -29,8 +29,8 @@ const READINESS = { method: 'GET', headers: {}, body: undefined, staysOpen: fals
 const NOT_TRUSTED = /SELF_SIGNED|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|^CERT_(UNTRUSTED|SIGNATURE_FAILURE)/;
 
 /**
- * Returns a result for each address, in their order. It ends early when a node is ready; the addresses that have not answered
- * by then count as down. No token is sent.
+ * Returns a result for each address, in their order. It ends early when a node is ready; the addresses that
+ * have not answered by then count as down. No token is sent.
  */
 export async function probeNodes(
   urls: readonly string[],

@@ -43,7 +43,11 @@ export function remoteClusterOf(values: RemoteValues, env: NodeJS.ProcessEnv): R
   };
 }
 
-/** The token of --token-file, or else of MOKKA_TOKEN. No error contains it. @throws RequestError BAD_ARGUMENT */
+/**
+ * The token of --token-file, or else of MOKKA_TOKEN. No error contains it.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string | undefined {
   const path = values['token-file'];
   // Errors do not name the path, because the user may have given the token instead of a path.

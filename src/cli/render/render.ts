@@ -243,8 +243,8 @@ export function hostAndPort(address: string): string {
 }
 
 /**
- * Wraps words into lines of at most `columns`, each with `indent`. A longer word is not cut. Existing line ends are
- * kept.
+ * Wraps words into lines of at most `columns`, each with `indent`. A longer word is not cut. Existing line
+ * ends are kept.
  */
 export function wrap(text: string, columns: number, indent = ''): string {
   return text
@@ -281,8 +281,8 @@ function renderFields(fields: readonly (readonly [string, string])[], style: Sty
 }
 
 /**
- * Folds a value into at most `linesMax` lines of `available` columns. If it does not fit, it is cut, and its length is
- * shown at the end.
+ * Folds a value into at most `linesMax` lines of `available` columns. If it does not fit, it is cut, and its
+ * length is shown at the end.
  */
 function foldValue(value: string, available: number, linesMax: number): { lines: string[]; isCut: boolean } {
   const note = `… (${value.length} characters)`;
@@ -337,10 +337,10 @@ export function fitColumns(text: string, columns: number): string {
 }
 
 /**
- * Characters that take two columns of a terminal: emoji, and those that Unicode calls wide or fullwidth (UAX 11, by
- * blocks: Hangul Jamo, CJK, kana, Yi, Hangul, compatibility and vertical forms, fullwidth forms, Tangut, Khitan,
- * Nushu, counting signs, the two planes of CJK extensions). The available libraries only support ESM, or have old
- * Unicode data.
+ * Characters that take two columns of a terminal: emoji, and those that Unicode calls wide or fullwidth (UAX
+ * 11, by blocks: Hangul Jamo, CJK, kana, Yi, Hangul, compatibility and vertical forms, fullwidth forms,
+ * Tangut, Khitan, Nushu, counting signs, the two planes of CJK extensions). The available libraries only
+ * support ESM, or have old Unicode data.
  */
 const WIDE = new RegExp(
   `^(?:${[

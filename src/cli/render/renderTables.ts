@@ -21,8 +21,8 @@ export function renderList({ logs, next }: LogList, style: Style): string {
 }
 
 /**
- * Formats logs, with one line for each: index, time, key and value. Lines that are too long are cut, and end with
- * "…".
+ * Formats logs, with one line for each: index, time, key and value. Lines that are too long are cut, and end
+ * with "…".
  */
 export function renderLogs(logs: readonly LogEntry[], style: Style): string {
   const width = String(Math.max(logs[0]?.index ?? 0, logs.at(-1)?.index ?? 0)).length;
@@ -87,8 +87,8 @@ export function renderStatus(members: readonly MemberStatus[], style: Style, lev
 }
 
 /**
- * Formats rows in columns. If the address, or the reason why a member is unreachable, does not fit, it is in the next
- * line.
+ * Formats rows in columns. If the address, or the reason why a member is unreachable, does not fit, it is in
+ * the next line.
  */
 function renderRows(rows: readonly MemberRow[], style: Style): string {
   const widths = (rows[0]?.cells ?? []).map((_, at) =>

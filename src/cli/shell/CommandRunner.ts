@@ -27,7 +27,10 @@ export interface Following {
 
 /** How the shell reaches a node: its socket, or HTTP. */
 export interface CommandRunner {
-  /** Resolves with a command's result. It need not settle after `signal` is aborted, but keeps no connection. Calls may overlap. */
+  /**
+   * Resolves with a command's result. It need not settle after `signal` is aborted, but keeps no connection.
+   * Calls may overlap.
+   */
   run(parsed: ParsedCommand, signal: AbortSignal): Promise<unknown>;
   /** The node's `info`, while a command waits. */
   info(signal: AbortSignal): Promise<NodeInfo>;

@@ -210,7 +210,10 @@ export class PrefixDeletion {
   }
 }
 
-/** For earlier releases: a node before 0.6.0 refuses a delete with an identity, and a request may move to any member. */
+/**
+ * For earlier releases: a node before 0.6.0 refuses a delete with an identity, and a request may move to any
+ * member.
+ */
 function knowsIdentity({ version }: Pick<NodeInfo, 'version'>): boolean {
   return typeof version === 'string' && !/^0\.[0-5]\./.test(version);
 }

@@ -2,7 +2,8 @@ import { keyBytes } from '../../entry/payload';
 import { badArgument } from './parseOptions';
 
 /**
- * Checks the value of --prefix. An empty one is mostly a variable that is not set, and would select every key.
+ * Checks the value of --prefix. An empty one is mostly a variable that is not set, and would select every
+ * key.
  *
  * @throws RequestError BAD_ARGUMENT or TOO_LARGE
  */

@@ -45,7 +45,11 @@ export function localDirectory(choice: NodeChoice, env: NodeJS.ProcessEnv): stri
   return directory;
 }
 
-/** Parses the number of a node of this machine, with any spaces around it. @throws RequestError BAD_ARGUMENT */
+/**
+ * Parses the number of a node of this machine, with any spaces around it.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function nodeNumber(text: string): number {
   if (/^(0|[1-9]\d*)$/.test(text.trim()) && Number(text) <= MEMBER_NUMBER_MAX) return Number(text);
   throw new RequestError('BAD_ARGUMENT', '--node (or INDEX) must be a node number: 0, 1, …');

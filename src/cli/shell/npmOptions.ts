@@ -1,9 +1,9 @@
 /**
- * Finds the options that npm took for itself, as it does with all that come before `--`. A program must not run without
- * them: it would use another file or node than the user named.
+ * Finds the options that npm took for itself, as it does with all that come before `--`. A program must not
+ * run without them: it would use another file or node than the user named.
  *
- * npm passes them on as variables, npm_config_NAME. It passes on the user's settings in the same way, and those are no
- * mistake. It leaves no trace of --key and --before.
+ * npm passes them on as variables, npm_config_NAME. It passes on the user's settings in the same way, and
+ * those are no mistake. It leaves no trace of --key and --before.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,11 +15,14 @@ import { environmentOf } from '../../system/processes';
  */
 const EXPANDED: Readonly<Record<string, string>> = { node: 'node-options', to: 'token-description' };
 
-/** Values that only npm's own settings have: false or none, a scope of packages, and the PEM of `ca` or `key`. */
+/**
+ * Values that only npm's own settings have: false or none, a scope of packages, and the PEM of `ca` or `key`.
+ */
 const OF_NPM = /^(null|@[\w.-]+)?$|-----BEGIN /;
 
 /**
- * The message for the first of these options that npm took; null if it took none, or does not run this script.
+ * The message for the first of these options that npm took; null if it took none, or does not run this
+ * script.
  *
  * @param words those that the user must type before the option
  */
@@ -48,7 +51,9 @@ function typedValue(name: string, env: NodeJS.ProcessEnv): string | null {
   return OF_NPM.test(value) || isInNpmrc(name, value, env) || isInherited(variable, env) ? null : value;
 }
 
-/** Whether npm itself was started with this variable. Only Linux shows that, and only if npm is the parent. */
+/**
+ * Whether npm itself was started with this variable. Only Linux shows that, and only if npm is the parent.
+ */
 function isInherited(variable: string, env: NodeJS.ProcessEnv): boolean {
   const parent = environmentOf(process.ppid)?.map((line) => Buffer.from(line, 'latin1').toString()) ?? [];
   const has = (name: string): boolean => parent.includes(`${name}=${env[name] ?? ''}`);

@@ -160,7 +160,9 @@ function lineOf([name = '', key, ...rest]: readonly string[]): string {
   return [name, ...(key === undefined ? [] : [key]), ...rest].join(' ');
 }
 
-/** Makes an add of the words from the shell. The first word is the key. The others, or stdin, are the value. */
+/**
+ * Makes an add of the words from the shell. The first word is the key. The others, or stdin, are the value.
+ */
 async function parseAdd(
   { words: [name = '', ...words], choice }: OneShot,
   { err, signal }: OneShotEnvironment,

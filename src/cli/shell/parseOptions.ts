@@ -23,8 +23,8 @@ export type Values<O extends Options> = {
 };
 
 /**
- * Splits arguments into options and other words. Knows -h and --help by itself. An option with a value may only be
- * given once, since nobody knows which of two values is meant. One with `multiple` takes them all.
+ * Splits arguments into options and other words. Knows -h and --help by itself. An option with a value may
+ * only be given once, since nobody knows which of two values is meant. One with `multiple` takes them all.
  *
  * @throws RequestError BAD_ARGUMENT
  */

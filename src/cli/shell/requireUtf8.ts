@@ -3,8 +3,9 @@ import { RequestError } from '../../errors';
 import { ownCommandLine } from '../../system/processes';
 
 /**
- * Refuses arguments that are not UTF-8. Node.js replaces their bytes by U+FFFD. Only the process's own command line
- * shows whether the user gave that character. If the system does not show the command line, the argument is accepted.
+ * Refuses arguments that are not UTF-8. Node.js replaces their bytes by U+FFFD. Only the process's own
+ * command line shows whether the user gave that character. If the system does not show the command line, the
+ * argument is accepted.
  */
 export function requireUtf8(): void {
   if (!process.argv.some((word) => word.includes('\uFFFD'))) return;

@@ -78,7 +78,9 @@ Take that index before you read a missing pair or a key’s last log, and give i
 };
 
 /**
- * The output of `--help`. If the words begin with a command, it describes only that. @throws RequestError BAD_COMMAND
+ * The output of `--help`. If the words begin with a command, it describes only that.
+ *
+ * @throws RequestError BAD_COMMAND
  */
 export function shellHelp(
   [name]: readonly string[],

@@ -24,7 +24,9 @@ export interface OneShot {
   readonly follow: boolean;
   /** Index or time of the first log for a `tail` that follows; null: it begins with the last logs. */
   readonly from: number | Date | null;
-  /** The cluster that the logs before `from` were read from, or that a write of pairs is for; null: not given. */
+  /**
+   * The cluster that the logs before `from` were read from, or that a write of pairs is for; null: not given.
+   */
   readonly identity: string | null;
   /** The value of --key, which limits a `tail` to one key. */
   readonly key: string | undefined;

@@ -57,7 +57,11 @@ export function socketRunner(directory: string): CommandRunner {
   };
 }
 
-/** For earlier releases: their nodes do not know the commands behind `tail --key`. @throws RequestError BAD_COMMAND */
+/**
+ * For earlier releases: their nodes do not know the commands behind `tail --key`.
+ *
+ * @throws RequestError BAD_COMMAND
+ */
 function checkKnowsKeys({ code }: { readonly code: string }): void {
   if (code === 'BAD_COMMAND')
     throw new RequestError(

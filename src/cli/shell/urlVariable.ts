@@ -1,6 +1,6 @@
 /**
- * For earlier releases: up to 0.3.0 commands did not read MOKKA_URL. So a user may have set it for a program, and still mean the
- * node of DATA_DIR and INDEX. MOKKA_URL wins, with the two exceptions in this file.
+ * For earlier releases: up to 0.3.0 commands did not read MOKKA_URL. So a user may have set it for a program,
+ * and still mean the node of DATA_DIR and INDEX. MOKKA_URL wins, with the two exceptions in this file.
  */
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { RequestError } from '../../errors';

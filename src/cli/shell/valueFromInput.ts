@@ -7,8 +7,8 @@ import { VALUE_BYTES_MAX } from '../../limits';
 /**
  * Reads a value from a stream to its end, without changes. It stops reading when the value is too long.
  *
- * @throws RequestError TOO_LARGE; BAD_ARGUMENT when the input is no stream or not UTF-8, or when `signal` is aborted
- * first.
+ * @throws RequestError TOO_LARGE; BAD_ARGUMENT when the input is no stream or not UTF-8, or when `signal` is
+ * aborted first.
  */
 export async function valueFromInput(
   input: Readable & { readonly fd?: number },

@@ -13,13 +13,14 @@ import { listenPrivately, removeSocket } from './privateSocket';
 export const SOCKET_NAME = 'commands.sock';
 
 /**
- * Accepts commands from programs of this machine, on a socket in the data directory. Each connection works like
- * a pipe at stdin: each line is answered with one line of JSON. `exit` ends the connection, not the node.
+ * Accepts commands from programs of this machine, on a socket in the data directory. Each connection works
+ * like a pipe at stdin: each line is answered with one line of JSON. `exit` ends the connection, not the
+ * node.
  */
 export class CommandSocket {
   /**
-   * The paths of this process's sockets. This process has locked their directories, so nobody else can have a socket
-   * there.
+   * The paths of this process's sockets. This process has locked their directories, so nobody else can have a
+   * socket there.
    */
   private static readonly paths = new Set<string>();
   private readonly prompts = new Set<PipePrompt>();
@@ -32,14 +33,14 @@ export class CommandSocket {
     private readonly context: CommandContext,
     private readonly unexpected: (error: Error) => void,
   ) {
-    // When an accept fails, as without free file descriptors, that client gets no answer. Without this listener, the
-    // node would end.
+    // When an accept fails, as without free file descriptors, that client gets no answer. Without this
+    // listener, the node would end.
     server.on('error', () => undefined);
   }
 
   /**
-   * Opens the socket for its owner only. This process must have locked the directory. The socket of a dead process is
-   * replaced.
+   * Opens the socket for its owner only. This process must have locked the directory. The socket of a dead
+   * process is replaced.
    *
    * @throws StartError STORE_FAILED when the socket cannot be made.
    */
@@ -69,8 +70,8 @@ export class CommandSocket {
   }
 
   /**
-   * Takes no more lines. Resolves when all taken lines are answered, or after `deadline` ms. A second call waits for the
-   * rest, and then closes all connections.
+   * Takes no more lines. Resolves when all taken lines are answered, or after `deadline` ms. A second call
+   * waits for the rest, and then closes all connections.
    */
   async stop(deadline = STOP_ANSWERS_MS_MAX): Promise<void> {
     const again = !this.listens;
@@ -91,8 +92,8 @@ export class CommandSocket {
       socket.destroy();
       return;
     }
-    // A separate stream, because a prompt that takes no more input destroys it, and the socket is still needed for
-    // the answers.
+    // A separate stream, because a prompt that takes no more input destroys it, and the socket is still
+    // needed for the answers.
     const input = new PassThrough();
     const { context, unexpected } = this;
     socket.on('error', () => undefined);

@@ -12,7 +12,10 @@ export const httpAddressSchema = z.object({
   tokensFile: z.string().nullish(),
 });
 
-/** Returns where programs of this machine reach the node's HTTP. Prompts do not have this command, and help does not show it. */
+/**
+ * Returns where programs of this machine reach the node's HTTP. Prompts do not have this command, and help
+ * does not show it.
+ */
 export function httpAddressCommand(
   address: () => string | null,
   tokensFile: string | null,

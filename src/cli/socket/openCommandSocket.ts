@@ -9,11 +9,13 @@ import { COMMANDS } from '../commands/CommandTable';
 
 export interface CommandSocketOptions {
   /**
-   * The node's own directory, which its store has locked. `npm run cli` and `npm run backup` expect the socket there.
+   * The node's own directory, which its store has locked. `npm run cli` and `npm run backup` expect the
+   * socket there.
    */
   readonly dataDirectory: string;
   /**
-   * Called for unexpected errors, which are answered as INTERNAL. By default they are emitted as the node's 'error'.
+   * Called for unexpected errors, which are answered as INTERNAL. By default they are emitted as the node's
+   * 'error'.
    */
   readonly unexpected?: (error: Error) => void;
   /** Limits shared with the process's other prompts, if there are any. */

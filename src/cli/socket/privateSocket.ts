@@ -10,10 +10,10 @@ const DIRECTORY_MODE = 0o700;
 const SOCKET_MODE = 0o600;
 
 /**
- * Makes a server listen on a socket, in a directory that this process has locked. As soon as a socket is bound,
- * every user may connect whom the umask allows. So it is bound in a separate directory that only the owner may enter.
- * It is moved to its name after its mode has been set. The socket of a dead process is replaced. Anything else with
- * that name is kept.
+ * Makes a server listen on a socket, in a directory that this process has locked. As soon as a socket is
+ * bound, every user may connect whom the umask allows. So it is bound in a separate directory that only the
+ * owner may enter. It is moved to its name after its mode has been set. The socket of a dead process is
+ * replaced. Anything else with that name is kept.
  *
  * @throws StartError STORE_FAILED when something else has the name, or the system refuses.
  */
@@ -57,8 +57,8 @@ export function removeSocket(path: string): void {
 }
 
 /**
- * Removes the directory that a killed process has left while it made a socket. It must belong to this user, and
- * contain only that socket or nothing.
+ * Removes the directory that a killed process has left while it made a socket. It must belong to this user,
+ * and contain only that socket or nothing.
  */
 function clearLeftover(folder: string, name: string): void {
   const stats = statsOf(folder);

@@ -7,8 +7,8 @@ import { replaceText } from '../files/Replacement';
 const MODE = 0o600;
 
 /**
- * The lines typed at a terminal, kept in a file between runs. If the file cannot be read or written, there is no
- * history, and `failed` is called once.
+ * The lines typed at a terminal, kept in a file between runs. If the file cannot be read or written, there is
+ * no history, and `failed` is called once.
  */
 export class PromptHistory {
   private works = true;
@@ -18,7 +18,10 @@ export class PromptHistory {
     private readonly failed: (error: Error) => void,
   ) {}
 
-  /** The lines of earlier runs, newest first, as node:readline expects them. This also cuts the file to its limit. */
+  /**
+   * The lines of earlier runs, newest first, as node:readline expects them. This also cuts the file to its
+   * limit.
+   */
   load(): string[] {
     let lines: string[] = [];
     this.attempt(() => {

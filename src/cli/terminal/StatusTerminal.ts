@@ -14,9 +14,10 @@ export interface CursorPosition {
 }
 
 /**
- * A terminal with a status line below everything else. The line is erased before each write, and drawn again below
- * the new text. This happens at the end of the same turn of the event loop, since readline writes a line in several
- * parts. The terminal's mode is not changed, so a killed process leaves only this line behind.
+ * A terminal with a status line below everything else. The line is erased before each write, and drawn again
+ * below the new text. This happens at the end of the same turn of the event loop, since readline writes a
+ * line in several parts. The terminal's mode is not changed, so a killed process leaves only this line
+ * behind.
  */
 export class StatusTerminal extends Writable {
   private readonly onResize = (): void => this.resize();
@@ -40,8 +41,8 @@ export class StatusTerminal extends Writable {
   }
 
   /**
-   * Shows the text that `render` returns for the current width. It must be shorter than a row. For '' nothing is
-   * shown.
+   * Shows the text that `render` returns for the current width. It must be shorter than a row. For '' nothing
+   * is shown.
    */
   showStatus(render: (columns: number) => string): void {
     this.render = render;

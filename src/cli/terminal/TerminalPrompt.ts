@@ -41,8 +41,8 @@ export interface TerminalEnvironment {
   /** Called for unexpected errors, which are answered as INTERNAL. */
   readonly unexpected: (error: Error) => void;
   /**
-   * The node's current info, or null when it does not answer. It is used to show the leader. If left out, the node's
-   * `info` is used.
+   * The node's current info, or null when it does not answer. It is used to show the leader. If left out, the
+   * node's `info` is used.
    */
   readonly currentInfo?: () => NodeInfo | null;
   /** Stops the terminal's current job until the shell continues it. If left out, SIGTSTP is sent. */
@@ -62,9 +62,9 @@ type State =
   | { readonly is: 'stopped' };
 
 /**
- * The prompt for people. Answers, notices and log records are written above the line being typed. That line is then
- * drawn again, so it is always the last one; only a status line may be below it. Ctrl-C ends the wait for adds, or
- * clears the line. Ctrl-C twice, or Ctrl-D on an empty line, means `exit`. Ctrl-Z stops the job.
+ * The prompt for people. Answers, notices and log records are written above the line being typed. That line
+ * is then drawn again, so it is always the last one; only a status line may be below it. Ctrl-C ends the wait
+ * for adds, or clears the line. Ctrl-C twice, or Ctrl-D on an empty line, means `exit`. Ctrl-Z stops the job.
  */
 export class TerminalPrompt implements Prompt {
   readonly ended: Promise<PromptEnd>;
@@ -215,8 +215,8 @@ export class TerminalPrompt implements Prompt {
   }
 
   /**
-   * Shows logs as they are committed, until a key is pressed. Does nothing if the user has already begun a line, or
-   * lines are waiting.
+   * Shows logs as they are committed, until a key is pressed. Does nothing if the user has already begun a
+   * line, or lines are waiting.
    */
   private async follow({ from, key }: { from: number; key: string | undefined }): Promise<void> {
     if (!this.open || !this.queue.idle || this.lines.length > 0 || this.interface.line !== '') return;
@@ -257,16 +257,16 @@ export class TerminalPrompt implements Prompt {
   }
 
   /**
-   * Stops all processes of the job, including npm. readline would only stop this one. The shell waits for npm, so it
-   * would not notice, and the user could type nothing.
+   * Stops all processes of the job, including npm. readline would only stop this one. The shell waits for
+   * npm, so it would not notice, and the user could type nothing.
    */
   private suspend(): void {
     const { input, stopJob = stopProcessGroup } = this.environment;
     this.eraseLine();
     input.setRawMode?.(false);
     stopJob();
-    // Runs when the job continues. It runs at once if the signal stopped nothing, because no shell controls jobs
-    // here.
+    // Runs when the job continues. It runs at once if the signal stopped nothing, because no shell controls
+    // jobs here.
     setTimeout(() => {
       if (!this.open) return;
       input.setRawMode?.(true);
@@ -275,8 +275,8 @@ export class TerminalPrompt implements Prompt {
   }
 
   /**
-   * Called once, at the end of the input or by {@link takeNoMore}. The end of the input acts like a last line with
-   * `exit`.
+   * Called once, at the end of the input or by {@link takeNoMore}. The end of the input acts like a last line
+   * with `exit`.
    */
   private onClose(): void {
     if (this.open) this.enter({ is: 'closing' });

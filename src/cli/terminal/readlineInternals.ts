@@ -1,6 +1,6 @@
 /**
- * All used parts of node:readline that are not documented. Tested with Node.js 20.20, 22.23, 24.21 and 26.10. If a
- * member is missing, its function is left out, and the prompt works without it.
+ * All used parts of node:readline that are not documented. Tested with Node.js 20.20, 22.23, 24.21 and 26.10.
+ * If a member is missing, its function is left out, and the prompt works without it.
  */
 import type { Interface } from 'node:readline';
 
@@ -22,9 +22,9 @@ interface Internals {
 }
 
 /**
- * Passes each key to `intercept` before readline handles it, as node:repl does. If `intercept` returns true, readline
- * does not get the key. U+2028 and U+2029 are inserted like any character, since some versions would end the line at
- * them (docs/consensus.md, readline 2).
+ * Passes each key to `intercept` before readline handles it, as node:repl does. If `intercept` returns true,
+ * readline does not get the key. U+2028 and U+2029 are inserted like any character, since some versions would
+ * end the line at them (docs/consensus.md, readline 2).
  */
 export function interceptKeys(readline: Interface, intercept: (key: Key | undefined) => boolean): void {
   const internals: Internals = readline as Interface & Internals;
@@ -41,10 +41,11 @@ export function interceptKeys(readline: Interface, intercept: (key: Key | undefi
 /**
  * Corrects how readline handles pasted text. Call this for each key, before readline handles it.
  *
- * When several keys arrive together, readline treats all but the last as pasted text. This has two faults. First,
- * pasted characters go to the end of the line, not to the cursor: with the cursor between "a" and "c", a pasted "b"
- * comes after the "c". Second, readline does not notice that the line fills more rows, and draws it too low the next
- * time. So keys within the line are treated as typed ones, and the rows are counted again.
+ * When several keys arrive together, readline treats all but the last as pasted text. This has two faults.
+ * First, pasted characters go to the end of the line, not to the cursor: with the cursor between "a" and "c",
+ * a pasted "b" comes after the "c". Second, readline does not notice that the line fills more rows, and draws
+ * it too low the next time. So keys within the line are treated as typed ones, and the rows are counted
+ * again.
  */
 export function repairPaste(readline: Interface, key: Key | undefined): void {
   const internals: Internals & Interface = readline;

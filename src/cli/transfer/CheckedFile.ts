@@ -7,13 +7,19 @@ import { isMissing } from '../../storage/directory/durableFile';
 import type { InputLog } from './logOfLine';
 import { readLogs } from './readLogs';
 
-/** A file whose lines are all good. It is read a second time for its logs, and yields none that the check has not seen. */
+/**
+ * A file whose lines are all good. It is read a second time for its logs, and yields none that the check has
+ * not seen.
+ */
 export class CheckedFile {
   /** The size of the file. Only this class may set it, and the other public fields. */
   bytes = 0;
   /** The SHA-256 of the SHA-256 of each block, in base64. */
   fingerprint = '';
-  /** The SHA-256 of the first log's key and value; null if there is no log. It stays the same in most edits of a file. */
+  /**
+   * The SHA-256 of the first log's key and value; null if there is no log. It stays the same in most edits of
+   * a file.
+   */
   firstLog: string | null = null;
   logCount = 0;
   /** The SHA-256 of each block, in base64. The last block is shorter than the others, and may be empty. */

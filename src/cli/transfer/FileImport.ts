@@ -50,7 +50,10 @@ export interface ImportParts {
  * they store each log once.
  */
 export class FileImport {
-  /** Logs from the beginning of the file that are known to be stored, and those that this run did not have to send. */
+  /**
+   * Logs from the beginning of the file that are known to be stored, and those that this run did not have to
+   * send.
+   */
   private stored = 0;
   private skipped = 0;
 
@@ -60,7 +63,11 @@ export class FileImport {
     private readonly parts: ImportParts,
   ) {}
 
-  /** Resolves with the number of logs that were known to be stored already. @throws RequestError; FileError */
+  /**
+   * Resolves with the number of logs that were known to be stored already.
+   *
+   * @throws RequestError; FileError
+   */
   async run(): Promise<number> {
     const progress = await this.begin().catch((thrown: unknown) => {
       throw withEnding(thrown, 'this run has stored nothing');
@@ -101,7 +108,10 @@ export class FileImport {
     });
   }
 
-  /** Refuses a new import while another one of this file is unfinished, or if it may repeat the logs of a complete one. */
+  /**
+   * Refuses a new import while another one of this file is unfinished, or if it may repeat the logs of a
+   * complete one.
+   */
   private async checkNewImport(earlier: Progress, client: ImportClient, identity: string): Promise<void> {
     const { file } = this;
     // A file without logs, as a failed export leaves it, has nothing that could be repeated.
@@ -241,7 +251,9 @@ function isStale(error: unknown): boolean {
   return error instanceof RequestError && (error.code === 'STALE_NONCE' || isStale(error.cause));
 }
 
-/** Whether a quorum confirms that the cluster never had a log. A token that may only append cannot find out. */
+/**
+ * Whether a quorum confirms that the cluster never had a log. A token that may only append cannot find out.
+ */
 async function isEmpty(client: ImportClient, signal: AbortSignal): Promise<boolean> {
   try {
     return (await client.get(1, { signal })) === null;

@@ -37,7 +37,10 @@ const progressSchema = z
 /** How far the import of one content into one cluster has come. */
 export type Progress = Readonly<z.infer<typeof progressSchema>>;
 
-/** The file in which an import saves its progress. It stays after the import, so that a repeated command stores nothing. */
+/**
+ * The file in which an import saves its progress. It stays after the import, so that a repeated command
+ * stores nothing.
+ */
 export class ProgressFile {
   /** The file's path in quotes, for messages. */
   readonly name: string;

@@ -5,7 +5,9 @@ import { PairPages } from '../../client/pairs/PairPages';
 import { RequestError } from '../../errors';
 import { PAIRS_LEVEL } from '../../storage/LogStore';
 
-/** Reads the selected pairs after a key, or the first ones. `identity` is that of the cluster that answered. */
+/**
+ * Reads the selected pairs after a key, or the first ones. `identity` is that of the cluster that answered.
+ */
 export type ReadPairs = (after: string | null) => Promise<PairPage & { readonly identity: string | null }>;
 
 /** A line of an export. That of a trimmed put lacks term, hash and nonce, which the cluster no longer has. */
@@ -24,10 +26,12 @@ export function pairsOverHttp(client: LogClient, keys: KeyOptions): ReadPairs {
 }
 
 /**
- * Writes the pairs whose puts are at or below a floor. Returns the index up to which the logs after that floor must follow.
+ * Writes the pairs whose puts are at or below a floor. Returns the index up to which the logs after that
+ * floor must follow.
  *
- * Each page is as of its own moment. A pair that does not change is in its page. Every change up to the last page is among these
- * logs, and an import applies it after the pairs. So the import ends with the pairs as of the last log.
+ * Each page is as of its own moment. A pair that does not change is in its page. Every change up to the last
+ * page is among these logs, and an import applies it after the pairs. So the import ends with the pairs as of
+ * the last log.
  */
 export async function exportPairs(
   read: ReadPairs,

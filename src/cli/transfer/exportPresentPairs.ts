@@ -99,7 +99,10 @@ async function* logsBetween(
   }
 }
 
-/** Merges the changes into the pages. Both are sorted by the UTF-8 bytes of their keys, and no change is after the last page. */
+/**
+ * Merges the changes into the pages. Both are sorted by the UTF-8 bytes of their keys, and no change is after
+ * the last page.
+ */
 async function* corrected(pages: AsyncIterable<readonly Pair[]>, changes: Changes): AsyncGenerator<Pair[]> {
   // The lowest key is last.
   const puts = [...changes.values()]

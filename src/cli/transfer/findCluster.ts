@@ -1,4 +1,7 @@
-/** Finds the cluster of `import`, `export` or `hold`: that of --url, or else that of the nodes which run in DATA_DIR. */
+/**
+ * Finds the cluster of `import`, `export` or `hold`: that of --url, or else that of the nodes which run in
+ * DATA_DIR.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';

@@ -8,7 +8,8 @@ import { TRANSFER_HEAP_CHECK_MS, TRANSFER_HEAP_GROWTH_PERCENT, TRANSFER_YOUNG_BY
 const NODE_KNOWN_MAX = 26;
 
 /**
- * Keeps V8's heap of this process small. With the defaults an import takes 200 to 270 MB, though it holds few logs at a time.
+ * Keeps V8's heap of this process small. With the defaults an import takes 200 to 270 MB, though it holds few
+ * logs at a time.
  *
  * A running process cannot set the size of its young generation. It can only stop its growth.
  */

@@ -70,7 +70,9 @@ export function newLogOf({ key, value, kv, ttlMs }: InputLog): NewLog {
   return ttlMs === undefined ? { key, value, kv } : { key, value, kv, ttlMs };
 }
 
-/** Reads the two usual forms of a line in less than half the time. null: the line has another form, or is bad. */
+/**
+ * Reads the two usual forms of a line in less than half the time. null: the line has another form, or is bad.
+ */
 function usualLog(text: string): Content | null {
   const match = USUAL_LOG.exec(text) ?? USUAL_ENTRY.exec(text);
   const [key, source] = [match?.[1], match?.[2]];

@@ -3,7 +3,10 @@
  * the message.
  */
 
-/** The first bytes of a format, in hex. Without a byte-order mark, UTF-16 and UTF-32 show by the NULs of an ASCII character. */
+/**
+ * The first bytes of a format, in hex. Without a byte-order mark, UTF-16 and UTF-32 show by the NULs of an
+ * ASCII character.
+ */
 const ENCODINGS: readonly (readonly [RegExp, string])[] = [
   [/^1f8b/, 'is compressed by gzip: unpack it first, with gunzip'],
   [/^(28b52ffd|fd377a58|425a68|504b0304)/, 'is compressed (zstd, xz, bzip2 or zip): unpack it first'],
@@ -64,7 +67,10 @@ function tableFormat(text: string, first: string): string | null {
   return null;
 }
 
-/** Why a refused line is not JSON, if a known tool has altered it; otherwise null. Earlier lines may have been good. */
+/**
+ * Why a refused line is not JSON, if a known tool has altered it; otherwise null. Earlier lines may have been
+ * good.
+ */
 export function alteredLine(line: string): string | null {
   if (/(\0[ -~]){3}/.test(line))
     return 'it is UTF-16, as >> in Windows PowerShell appends it: write this line and the later ones again in UTF-8, for instance with  Add-Content -Encoding utf8';

@@ -5,7 +5,8 @@ import { logOfLine, type InputLog } from './logOfLine';
 import { alteredLine, otherFormat } from './otherFormats';
 
 /**
- * Reads NDJSON in bounded memory, and yields the logs of each chunk together. The logs before a bad line are yielded too.
+ * Reads NDJSON in bounded memory, and yields the logs of each chunk together. The logs before a bad line are
+ * yielded too.
  *
  * @param name of the input, for errors
  * @throws RequestError BAD_ARGUMENT or TOO_LARGE at the first bad line; the errors of `chunks`

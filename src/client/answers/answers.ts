@@ -61,7 +61,8 @@ export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswe
     );
     throw new Fault(error, false, retryAfterOf(head));
   }
-  // The head of a long poll with keep-alives leaves before its result is known. An error has its true status in its body.
+  // The head of a long poll with keep-alives leaves before its result is known. An error has its true status
+  // in its body.
   const late = head.header('mokka-keep-alive') === null ? null : /^\s*\{"type":.*?"status":(\d+)/.exec(text);
   return {
     status: Number(late?.[1] ?? head.status),
@@ -92,7 +93,9 @@ function retryAfterOf(head: AnswerHead): number {
 }
 
 /**
- * The content of an answer. @throws RequestError or Fault when the answer is an error, or did not come from a node.
+ * The content of an answer.
+ *
+ * @throws RequestError or Fault when the answer is an error, or did not come from a node.
  */
 export function contentOf<T>(answer: NodeAnswer, shape: Shape<T>): T {
   const content = parse(answer.text);
@@ -108,8 +111,8 @@ export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): Req
   if (error !== null && status === TOO_SLOW) return new Fault(unreachable(answer.url, error.message), false);
   if (error !== null && staysInDoubt(content)) return error;
   if (error !== null) return TRIED_AGAIN.includes(status) ? new Fault(error, status === MAY_BE_DONE) : error;
-  // The status of a proxy that lost its node, perhaps after it sent the request. So even 503 does not promise here
-  // that nothing was done.
+  // The status of a proxy that lost its node, perhaps after it sent the request. So even 503 does not promise
+  // here that nothing was done.
   if (status >= SERVER_FAULT || status === TOO_SLOW)
     return new Fault(unreachable(answer.url, `it answered ${status}`), true);
   return new RequestError('BAD_ARGUMENT', `${answer.url} is not a mokka-cluster node: it answered ${status}`);
@@ -143,7 +146,10 @@ export function isTemporary({ code }: RequestError): boolean {
   return TRIED_AGAIN_CODES.includes(code);
 }
 
-/** Whether a node's error says that `ifIndex` has failed while another try is in flight. A retry would find out no more. */
+/**
+ * Whether a node's error says that `ifIndex` has failed while another try is in flight. A retry would find
+ * out no more.
+ */
 export function staysInDoubt(content: object | null): boolean {
   const { code, lastIndex } = (content ?? {}) as Record<string, unknown>;
   return code === 'UNKNOWN_OUTCOME' && whole(lastIndex);

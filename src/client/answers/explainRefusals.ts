@@ -2,7 +2,10 @@ import { RequestError } from '../clientErrors';
 
 const EARLIER = 'the node runs a release before 0.5.0, which has no pairs';
 
-/** For earlier releases: their nodes refuse a call of `kv` as malformed. This names the cause, and returns other errors as they are. */
+/**
+ * For earlier releases: their nodes refuse a call of `kv` as malformed. This names the cause, and returns
+ * other errors as they are.
+ */
 export function explainPairRefusal(cause: RequestError): RequestError {
   const { code, message } = cause;
   if (code === 'BAD_ARGUMENT' && /Unrecognized keys?: .*"kv"|header mokka-if-index/.test(message))

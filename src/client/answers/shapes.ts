@@ -1,10 +1,12 @@
-/** Checks that parsed JSON has a type. The client has no dependency, so it cannot use the schemas of a node. */
+/**
+ * Checks that parsed JSON has a type. The client has no dependency, so it cannot use the schemas of a node.
+ */
 
 /**
  * Whether a value is a T. Unknown fields are allowed, because later releases add some.
  *
- * For earlier releases: a program's mock of `fetch` may leave out the fields that the program does not read. So fields may be
- * missing, unless `isStrict`.
+ * For earlier releases: a program's mock of `fetch` may leave out the fields that the program does not read.
+ * So fields may be missing, unless `isStrict`.
  */
 export type Shape<T> = (value: unknown, isStrict: boolean) => value is T;
 

@@ -9,7 +9,10 @@ export interface AppendState extends WaitingCall {
   /** The position of this write among its client's writes: 1, 2, 3, … */
   readonly sequence: number;
   since: string | undefined;
-  /** Whether the caller gave `since`. Otherwise each try gets a fresh one, until a try may have stored the log. */
+  /**
+   * Whether the caller gave `since`. Otherwise each try gets a fresh one, until a try may have stored the
+   * log.
+   */
   readonly keepsSince: boolean;
   /** Whether a try may have stored this write, or may yet. */
   isInDoubt: boolean;

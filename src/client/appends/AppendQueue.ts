@@ -26,9 +26,10 @@ interface Batch {
 /**
  * Sends the appends of one client, so that those that succeed are in the log in the order of their calls.
  *
- * One batch is in flight at a time. It has the first appends that wait, and the node stores each only after all before it in
- * that request. So whichever try stores an append, each earlier one is in the log already, has failed for its caller, or can
- * never be stored. After a failure the rest is sent again: with the failed append if it may be retried, else without it.
+ * One batch is in flight at a time. It has the first appends that wait, and the node stores each only after
+ * all before it in that request. So whichever try stores an append, each earlier one is in the log already,
+ * has failed for its caller, or can never be stored. After a failure the rest is sent again: with the failed
+ * append if it may be retried, else without it.
  *
  * For earlier releases: a node of 0.3.0 or before keeps no order, and gets one append at a time.
  */
@@ -143,7 +144,10 @@ export class AppendQueue {
     }
   }
 
-  /** Ends the appends that have their result. Returns the fault if the others are to be tried again at another node. */
+  /**
+   * Ends the appends that have their result. Returns the fault if the others are to be tried again at another
+   * node.
+   */
   private settle(
     { node, appends, sendsThem }: Batch,
     { results, failure, mayHaveStoredMore }: Outcome,

@@ -21,8 +21,9 @@ import { AppendStream } from './AppendStream';
 import { BatchLength, lengthOf } from './BatchLength';
 
 /**
- * Sends one batch of appends at a time, in the cheapest way: a single log as JSON, several as lines, and batches that follow
- * each other closely in an AppendStream. Meanwhile it looks for the leader among the endpoints.
+ * Sends one batch of appends at a time, in the cheapest way: a single log as JSON, several as lines, and
+ * batches that follow each other closely in an AppendStream. Meanwhile it looks for the leader among the
+ * endpoints.
  */
 export class AppendSender {
   readonly batchLength: BatchLength;
@@ -44,7 +45,10 @@ export class AppendSender {
     this.batchLength = new BatchLength(requests.idle);
   }
 
-  /** Ends a pause. Returns the `since` for first tries at the current node; null if {@link fetchSince} must get one. */
+  /**
+   * Ends a pause. Returns the `since` for first tries at the current node; null if {@link fetchSince} must
+   * get one.
+   */
   since(): string | null {
     const { endpoints } = this.requests;
     this.isPaused = false;

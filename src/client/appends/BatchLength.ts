@@ -14,7 +14,10 @@ export function lengthOf(write: NamedWrite): number {
   return CLIENT_LINE_LENGTH_OWN + length + (write.idempotencyKey?.length ?? 0);
 }
 
-/** Fits the length of batches to the link. Behind some proxies a batch gets no answer before it has arrived, so it must arrive well within `idle`. */
+/**
+ * Fits the length of batches to the link. Behind some proxies a batch gets no answer before it has arrived,
+ * so it must arrive well within `idle`.
+ */
 export class BatchLength {
   /** The most characters in the next batch. Only this class sets it. */
   max = CLIENT_BATCH_LENGTH_FIRST;

@@ -17,8 +17,9 @@ export type AppendOf = (
 ) => NamedLog & AppendState;
 
 /**
- * One call of `appendMany`. It takes logs from their source while fewer than two batches of them wait: one is in flight, and the
- * next is ready. The first failure cancels all later logs in the same step, so none of them is sent without it.
+ * One call of `appendMany`. It takes logs from their source while fewer than two batches of them wait: one is
+ * in flight, and the next is ready. The first failure cancels all later logs in the same step, so none of
+ * them is sent without it.
  */
 export class ManyAppends {
   private endSource: (late: NewLog | null) => void = () => undefined;

@@ -72,8 +72,8 @@ export interface Outcome {
 }
 
 /**
- * A request of lines was refused as a whole, so no single append is to blame. The node may run an earlier release by now, or a
- * proxy may take no long request. The first append is then tried alone.
+ * A request of lines was refused as a whole, so no single append is to blame. The node may run an earlier
+ * release by now, or a proxy may take no long request. The first append is then tried alone.
  */
 export class LinesRefused extends Fault {}
 
@@ -86,8 +86,8 @@ export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '', 
 /**
  * The request for one log, which nodes of all releases accept.
  *
- * For earlier releases: their nodes do not allow a browser to send Prefer, so it is only sent if `knowsPrefer`. They ignore unknown
- * headers, but refuse unknown fields. So `kv` and `ttlMs` are in the body.
+ * For earlier releases: their nodes do not allow a browser to send Prefer, so it is only sent if
+ * `knowsPrefer`. They ignore unknown headers, but refuse unknown fields. So `kv` and `ttlMs` are in the body.
  */
 export async function requestForOne(
   write: NamedWrite,
@@ -134,8 +134,8 @@ export function isFinal(refusal: RequestError, write: NamedWrite): boolean {
 }
 
 /**
- * The request for lines. A node stores each only after all earlier ones. A node that cannot promise this refuses the whole
- * request, because of its header Mokka-Session.
+ * The request for lines. A node stores each only after all earlier ones. A node that cannot promise this
+ * refuses the whole request, because of its header Mokka-Session.
  */
 export function requestForLines(
   body: string,

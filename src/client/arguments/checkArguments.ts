@@ -2,7 +2,10 @@ import { badArgument, type RequestError } from '../clientErrors';
 import { isTtl, IDEMPOTENCY_KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
 import { isAscii } from './sessions';
 
-/** Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result is refused. */
+/**
+ * Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result
+ * is refused.
+ */
 
 /**
  * Converts a deadline to a number of ms. It may be a string, as from an environment variable.
@@ -18,7 +21,8 @@ export function msOf(deadline: unknown): number {
 }
 
 /**
- * Returns a whole number from 0 on. A text, bigint or object with its digits counts too: databases return ids like that.
+ * Returns a whole number from 0 on. A text, bigint or object with its digits counts too: databases return ids
+ * like that.
  *
  * @throws RequestError BAD_ARGUMENT
  */
@@ -54,7 +58,11 @@ function timeUpTo(max: number, name: string, maxInWords: string, given: unknown)
   throw wrongType(`${name} must be a whole number of ms from ${TTL_MS_MIN} to ${max} (${maxInWords})`, given);
 }
 
-/** Returns the index for `get`. A text that is no number is probably a key. @throws RequestError BAD_ARGUMENT */
+/**
+ * Returns the index for `get`. A text that is no number is probably a key.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function askedIndexOf(given: unknown): number {
   if (typeof given === 'string' && Number.isNaN(Number(given)))
     throw badArgument('index must be a whole number, not a string: to read by key, use latest(key)');
@@ -66,7 +74,11 @@ export function isDate(given: unknown): given is Date {
   return Object.prototype.toString.call(given) === '[object Date]';
 }
 
-/** Returns a key or value. An object whose JSON is a text, such as a Date, counts as that text. @throws RequestError */
+/**
+ * Returns a key or value. An object whose JSON is a text, such as a Date, counts as that text.
+ *
+ * @throws RequestError
+ */
 export function textOf(name: 'key' | 'value', given: unknown): string {
   const text = jsonText(given);
   if (text !== null) return text;
@@ -75,7 +87,10 @@ export function textOf(name: 'key' | 'value', given: unknown): string {
   throw advice === null ? wrongType(rule, given) : badArgument(`${rule}, ${advice}`);
 }
 
-/** Continues "value must be a string, " for an object or binary data; null for anything else. Nodes use it too. */
+/**
+ * Continues "value must be a string, " for an object or binary data; null for anything else. Nodes use it
+ * too.
+ */
 export function conversionAdvice(given: unknown): string | null {
   if (typeof given !== 'object' || given === null) return null;
   const isBinary =
@@ -88,7 +103,11 @@ export function conversionAdvice(given: unknown): string | null {
   return `not ${Array.isArray(given) ? 'an array' : 'an object'}: encode it first, for instance with JSON.stringify(value)`;
 }
 
-/** Returns a key that is read. A number, a Buffer and an object with its own `toString` count too. @throws RequestError */
+/**
+ * Returns a key that is read. A number, a Buffer and an object with its own `toString` count too.
+ *
+ * @throws RequestError
+ */
 export function askedKeyOf(given: unknown): string {
   return jsonText(given) ?? ownText(given) ?? textOf('key', given);
 }
@@ -116,7 +135,10 @@ function jsonText(given: unknown): string | null {
   return typeof json === 'string' ? json : null;
 }
 
-/** The text that a value stands for. A plain object and a list have none: their strings would name a key by accident. */
+/**
+ * The text that a value stands for. A plain object and a list have none: their strings would name a key by
+ * accident.
+ */
 function ownText(given: unknown): string | null {
   if (typeof given === 'string' || typeof given === 'number' || typeof given === 'bigint')
     return String(given);
@@ -127,7 +149,11 @@ function ownText(given: unknown): string | null {
   return text === Object.prototype.toString.call(given) ? null : text;
 }
 
-/** Returns a text that a header can hold, without white space at its ends. @throws RequestError BAD_ARGUMENT */
+/**
+ * Returns a text that a header can hold, without white space at its ends.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function headerText(name: string, given: unknown): string {
   const text = String(given).trim();
   if (!isAscii(text))
@@ -135,7 +161,11 @@ export function headerText(name: string, given: unknown): string {
   return text;
 }
 
-/** Returns an idempotency key. It must name the same append in a header and in a line. @throws RequestError BAD_ARGUMENT */
+/**
+ * Returns an idempotency key. It must name the same append in a header and in a line.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export function idempotencyKeyOf(given: unknown): string {
   if (typeof given !== 'string')
     throw wrongType('idempotencyKey must be a string, such as String(row.id)', given);

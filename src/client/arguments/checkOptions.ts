@@ -1,4 +1,7 @@
-/** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
+/**
+ * Checks the names in an object of options. The object may have other fields too, which are the program's
+ * own.
+ */
 import { badArgument } from '../clientErrors';
 import { isNumber, msOf, wrongType } from './checkArguments';
 import { showsLock } from './misplacedLocks';
@@ -235,7 +238,10 @@ function plainName(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, '');
 }
 
-/** Whether two names differ only by case, by `_` and `-`, and by one letter that is wrong, missing, extra or swapped. */
+/**
+ * Whether two names differ only by case, by `_` and `-`, and by one letter that is wrong, missing, extra or
+ * swapped.
+ */
 function isMisspelt(name: string, known: string): boolean {
   // Too many words differ from these two by one letter, such as `ts` and `top`.
   if (known === 'to' || known === 'kv') return false;

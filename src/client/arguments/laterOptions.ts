@@ -1,4 +1,7 @@
-/** Reads the options that earlier releases ignored. A program may have a field of that name, so a value of another type is not refused. */
+/**
+ * Reads the options that earlier releases ignored. A program may have a field of that name, so a value of
+ * another type is not refused.
+ */
 import type { ListOptions } from '../pairContract';
 import { checkIdentity, isIdentity, isNumber, wholeNumberIn, wrongType } from './checkArguments';
 import { warnOnce } from './warnOnce';

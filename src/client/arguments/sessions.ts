@@ -20,12 +20,17 @@ export async function namedSession(name: string): Promise<string> {
   return hex(new Uint8Array(digest).subarray(0, SESSION_BYTES));
 }
 
-/** Whether every runtime sends this text in a header as it is. Bun and Node.js encode other characters differently. */
+/**
+ * Whether every runtime sends this text in a header as it is. Bun and Node.js encode other characters
+ * differently.
+ */
 export function isAscii(text: string): boolean {
   return /^[\x20-\x7e]*$/.test(text);
 }
 
-/** The session that a node makes of an idempotency key, whose UTF-8 it reads as one character for each byte. */
+/**
+ * The session that a node makes of an idempotency key, whose UTF-8 it reads as one character for each byte.
+ */
 export function sessionOfKey(idempotencyKey: string): Promise<string> {
   const bytes = new TextEncoder().encode(/^"([^]*)"$/.exec(idempotencyKey)?.[1] ?? idempotencyKey);
   return namedSession(`idempotency-key:${String.fromCharCode(...bytes)}`);

@@ -99,13 +99,18 @@ export class ClientCalls {
     return this.closed;
   }
 
-  /** Ends the calls that are left after {@link close}. One that may have taken effect gets UNKNOWN_OUTCOME. */
+  /**
+   * Ends the calls that are left after {@link close}. One that may have taken effect gets UNKNOWN_OUTCOME.
+   */
   giveUp(error: RequestError): void {
     this.appends.failAll(error);
     this.givingUp.abort(error);
   }
 
-  /** Aborted by {@link giveUp}, when the client's only node has ended for good. The reason is the error for calls. */
+  /**
+   * Aborted by {@link giveUp}, when the client's only node has ended for good. The reason is the error for
+   * calls.
+   */
   get gone(): AbortSignal {
     return this.givingUp.signal;
   }
@@ -220,7 +225,10 @@ export class ClientCalls {
     }
   }
 
-  /** Holds later appends back until a search for the end of the log is over. So their logs come after that end. */
+  /**
+   * Holds later appends back until a search for the end of the log is over. So their logs come after that
+   * end.
+   */
   beforeAppends(search: Promise<number>): Promise<number> {
     this.inTurn(Infinity, undefined, () => search).catch(NOTHING);
     return search;
@@ -292,7 +300,8 @@ export class ClientCalls {
     const ms = msOf(given) + waitMs;
     const deadline = new Deadline(ms, signal, this.gone);
     if (spentMs > 0) deadline.restart(spentMs);
-    // A long poll has a slot only for its start, or idle readers would hold up other calls. Nodes limit their number, as that of streams.
+    // A long poll has a slot only for its start, or idle readers would hold up other calls. Nodes limit their
+    // number, as that of streams.
     let slots: RequestSlots | null = waitMs > 0 ? this.pollStarts : this.slots;
     await slots.take(ms - spentMs, signal);
     const release = (): void => {

@@ -33,7 +33,10 @@ interface HoldParts {
 /** After these errors, and after temporary ones, a hold reads the key again. */
 const READ_AGAIN = ['TRIMMED', 'POSITION_FOREIGN', 'STALE_NONCE'];
 
-/** One call of `hold`, until it has a lock. It never judges a pair by its value: only the answer to its own put makes it the holder. */
+/**
+ * One call of `hold`, until it has a lock. It never judges a pair by its value: only the answer to its own
+ * put makes it the holder.
+ */
 export class Hold {
   /** The index of the other holder's pair, whose end this call waits for; 0: none is known. */
   takenAt = 0;

@@ -78,7 +78,8 @@ export class LockWrites {
       const name = { sequence: ++this.lastSequence, since };
       const stored = (entries: Stored): void => resolve([entries].flat()[0]?.index ?? 0);
       const commit = commitOf([log], { conditions: [condition], identity }, name, limit, stored, reject);
-      // No transaction takes `ifIndex: 0`, so that is a plain put. A node of another cluster refuses its `since`.
+      // No transaction takes `ifIndex: 0`, so that is a plain put. A node of another cluster refuses its
+      // `since`.
       const isPlain = 'ifIndex' in condition && condition.ifIndex === 0;
       this.queue.add(isPlain ? { ...commit, ...log, ...IF_ABSENT } : commit);
     });

@@ -18,7 +18,10 @@ class Turns extends RequestSlots {
   ended = 0;
 }
 
-/** The locks of one client. Its holds of one key take turns. A turn lasts from the first request to the end of the lock. */
+/**
+ * The locks of one client. Its holds of one key take turns. A turn lasts from the first request to the end of
+ * the lock.
+ */
 export class Locks {
   /** The queue of each key that a `hold` is using. Idle queues are removed. */
   private readonly turns = new Map<string, Turns>();

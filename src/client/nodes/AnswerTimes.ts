@@ -1,6 +1,9 @@
 import { CLIENT_LATE_MS, CLIENT_LOST_MS, CLIENT_SLOWEST_LENGTH_PER_MS } from '../clientLimits';
 
-/** Learns how long the answers to one kind of request take, so that a slow cluster does not count as a dead one. */
+/**
+ * Learns how long the answers to one kind of request take, so that a slow cluster does not count as a dead
+ * one.
+ */
 export class AnswerTimes {
   private usualMs = 0;
   /** Characters of a body that the link carries before its answer would count as lost. */

@@ -1,8 +1,8 @@
 import { CLIENT_BUSY_MS } from '../clientLimits';
 
 /**
- * The nodes that have just answered a request late. Their other late requests probably wait in the same queue, and probes and
- * further tries would make that longer.
+ * The nodes that have just answered a request late. Their other late requests probably wait in the same
+ * queue, and probes and further tries would make that longer.
  */
 export class BusyNodes {
   /** When each node last responded late, monotonic ms. */

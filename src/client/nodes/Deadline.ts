@@ -51,8 +51,8 @@ export class Deadline {
   /**
    * Pauses after a Fault, until the next try may begin.
    *
-   * @throws the signal's reason, any other error, and the Fault's error at the deadline. An error becomes UNKNOWN_OUTCOME if a try
-   * is in doubt.
+   * @throws the signal's reason, any other error, and the Fault's error at the deadline. An error becomes
+   * UNKNOWN_OUTCOME if a try is in doubt.
    */
   async pause(thrown: unknown, msMin: number, doubtText?: string): Promise<void> {
     this.signal?.throwIfAborted();
@@ -67,7 +67,10 @@ export class Deadline {
   }
 }
 
-/** The pause after this many earlier failures, ms. It is random, so that clients that failed together do not come back together. */
+/**
+ * The pause after this many earlier failures, ms. It is random, so that clients that failed together do not
+ * come back together.
+ */
 export function pauseAfter(faults: number, msMax = CLIENT_PAUSE_MS_MAX): number {
   return Math.random() * Math.min(msMax, CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** faults);
 }

@@ -50,8 +50,8 @@ export class Endpoints {
   }
 
   /**
-   * The since that the current node sent a moment ago, for the next push; null when it is too old. The since of
-   * another node is not used, because that node may have been cut off for long.
+   * The since that the current node sent a moment ago, for the next push; null when it is too old. The since
+   * of another node is not used, because that node may have been cut off for long.
    */
   get recentSince(): string | null {
     const { since, sinceAt } = this.stateOf(this.current);

@@ -33,11 +33,12 @@ export interface Work<T> {
 }
 
 /**
- * The client's one way to leave a bad node. When an answer is late, it searches for a node that can serve, and tries there too. The
- * earlier try stays open, and the first result wins. A refusal is a result too. So a wrong suspicion costs only a request.
+ * The client's one way to leave a bad node. When an answer is late, it searches for a node that can serve,
+ * and tries there too. The earlier try stays open, and the first result wins. A refusal is a result too. So a
+ * wrong suspicion costs only a request.
  *
- * If the late node itself can serve, it is slow, or the connection is lost. Then the next try waits longer. If no node can serve,
- * there is no further try.
+ * If the late node itself can serve, it is slow, or the connection is lost. Then the next try waits longer.
+ * If no node can serve, there is no further try.
  */
 export class Failover<T> {
   /** The tries without a result, the oldest first. */
@@ -75,8 +76,8 @@ export class Failover<T> {
     open.push(request);
     // Drop the second try and keep the first, which has come furthest.
     if (open.length > CLIENT_OPEN_TRIES_MAX) this.giveUp(open.splice(1, 1));
-    // V8 puts a function that is directly assigned to a property into the old generation. There it would keep the whole batch
-    // alive until a full collection, which costs an append half as much CPU again.
+    // V8 puts a function that is directly assigned to a property into the old generation. There it would keep
+    // the whole batch alive until a full collection, which costs an append half as much CPU again.
     const watch = (): void => this.watch(request, request.quietMs);
     request.onProgress = watch;
     this.watch(request, request.quietMs + extraMs);
@@ -140,7 +141,8 @@ export class Failover<T> {
     const node = await this.nextNode(late, signal);
     if (signal.aborted) return;
     this.endpoints.prefer(node);
-    // After a slow search, the whole cluster may be slow. A third node would then only get the same request again.
+    // After a slow search, the whole cluster may be slow. A third node would then only get the same request
+    // again.
     this.begin(late.another(node), Math.min(performance.now() - from, CLIENT_LOST_MS));
   }
 

@@ -2,7 +2,10 @@ import type { NodeAnswer } from '../answers/answers';
 import { CLIENT_FIND_LEADER_MS } from '../clientLimits';
 import type { Endpoints } from './Endpoints';
 
-/** Moves a client from a follower to the leader, if that is among its endpoints. There a request takes one step less. */
+/**
+ * Moves a client from a follower to the leader, if that is among its endpoints. There a request takes one
+ * step less.
+ */
 export class LeaderSearch {
   private nextAt = -Infinity;
 
@@ -15,8 +18,8 @@ export class LeaderSearch {
   }
 
   /**
-   * Probes the other endpoints, and prefers the one that answers as the leader. Resolves then, or when all probes have
-   * ended. It never rejects.
+   * Probes the other endpoints, and prefers the one that answers as the leader. Resolves then, or when all
+   * probes have ended. It never rejects.
    *
    * @param probe changes nothing. Its answer has the status 200, and names the node's role.
    */

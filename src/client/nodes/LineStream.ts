@@ -5,8 +5,8 @@ import { inBackground, NOTHING } from '../waits';
 import type { NodeRequests, RequestContent } from './NodeRequests';
 
 /**
- * A request that stays open, and takes one batch of lines after the other. For a single call, a new request costs a third of the whole
- * time or more.
+ * A request that stays open, and takes one batch of lines after the other. For a single call, a new request
+ * costs a third of the whole time or more.
  */
 export class LineStream {
   private readonly openedAt = performance.now();
@@ -71,7 +71,10 @@ export class LineStream {
     this.cancelClose = NOTHING;
   }
 
-  /** Ends the request. Its connection is kept for the next one, if the node answers soon. It may be called again. */
+  /**
+   * Ends the request. Its connection is kept for the next one, if the node answers soon. It may be called
+   * again.
+   */
   close(): void {
     const { request } = this;
     if (this.isClosed) return;

@@ -30,8 +30,8 @@ export interface RequestContent {
   /** How long the node may wait on purpose before it answers, ms. */
   readonly waitMs?: number;
   /**
-   * Only for requests that change the log: the text of the error when an earlier try without an answer may have
-   * succeeded, or may yet.
+   * Only for requests that change the log: the text of the error when an earlier try without an answer may
+   * have succeeded, or may yet.
    */
   readonly doubt?: string;
   /**
@@ -185,7 +185,8 @@ export class NodeRequests {
         CLIENT_PROBE_MS,
       );
       const { status } = head;
-      // Only releases with keep-alives name their role here. A long poll shows later whether a proxy holds them back.
+      // Only releases with keep-alives name their role here. A long poll shows later whether a proxy holds
+      // them back.
       if (head.header('mokka-role') !== null) this.endpoints.stateOf(node).keepsAlive ??= true;
       // The next try takes this connection, so behind a balancer it reaches the same node.
       if (status < 500) await request.readAll(() => CLIENT_PROBE_MS);

@@ -11,8 +11,9 @@ interface Search {
 }
 
 /**
- * Finds a node that can serve. It probes one node after the other, and the first to pass wins. Earlier probes stay open, so a slow
- * node passes too. All late requests of a node share one search, which ends with the last of them.
+ * Finds a node that can serve. It probes one node after the other, and the first to pass wins. Earlier probes
+ * stay open, so a slow node passes too. All late requests of a node share one search, which ends with the
+ * last of them.
  */
 export class NodeSearch {
   private readonly searches = new Map<string, Search>();

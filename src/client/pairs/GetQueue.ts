@@ -39,11 +39,11 @@ interface Batch {
 }
 
 /**
- * Sends the gets of one client. At a node that offers it, concurrent ones share a request. A batch is complete before its request
- * is sent, so a quorum confirms each result after its call began.
+ * Sends the gets of one client. At a node that offers it, concurrent ones share a request. A batch is
+ * complete before its request is sent, so a quorum confirms each result after its call began.
  *
- * A batch is not retried. If it fails, the next gets are sent alone, with the retries and errors of any read. So they also pass a
- * proxy that refuses the request, and a balancer that leads to a node of 0.5.0.
+ * A batch is not retried. If it fails, the next gets are sent alone, with the retries and errors of any read.
+ * So they also pass a proxy that refuses the request, and a balancer that leads to a node of 0.5.0.
  */
 export class GetQueue {
   private readonly waiting = new WaitingCalls<Get>({

@@ -31,8 +31,8 @@ export function ownLane(): Lane {
 }
 
 /**
- * Sends batches of gets in the cheapest way that a node offers. Batches that follow each other closely share a LineStream, as long
- * as they do not overlap. Meanwhile it looks for the leader among the endpoints.
+ * Sends batches of gets in the cheapest way that a node offers. Batches that follow each other closely share
+ * a LineStream, as long as they do not overlap. Meanwhile it looks for the leader among the endpoints.
  */
 export class GetSender {
   private readonly offers = new Map<string, Offer>();

@@ -85,7 +85,11 @@ export class PairClient implements Pairs<unknown> {
     } while (after !== null);
   }
 
-  /** The whole key after which a list begins; null: it begins with the first. @throws RequestError BAD_ARGUMENT */
+  /**
+   * The whole key after which a list begins; null: it begins with the first.
+   *
+   * @throws RequestError BAD_ARGUMENT
+   */
   private wholeAfter(after: unknown): string | null {
     if (after == null) return null;
     if (typeof after !== 'string')

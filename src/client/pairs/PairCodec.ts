@@ -56,7 +56,10 @@ export class PairCodec {
   }
 }
 
-/** The fields of a pair that expires. For earlier releases: other pairs have none of them, since programs compare whole results. */
+/**
+ * The fields of a pair that expires. For earlier releases: other pairs have none of them, since programs
+ * compare whole results.
+ */
 export function ttlOf({
   ttlMs,
   createdAt = 0,

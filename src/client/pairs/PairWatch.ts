@@ -12,8 +12,9 @@ import { PairPages } from './PairPages';
 type Change = Exclude<PairChange, { type: 'ready' }>;
 
 /**
- * One call of `watch`. It reads the pairs as of one index, and follows the log from there. After TRIMMED it begins again. Reads are
- * linearizable, and all of one cluster. So it never goes back, and an index stands for one value.
+ * One call of `watch`. It reads the pairs as of one index, and follows the log from there. After TRIMMED it
+ * begins again. Reads are linearizable, and all of one cluster. So it never goes back, and an index stands
+ * for one value.
  */
 export class PairWatch {
   private readonly pages: PairPages;

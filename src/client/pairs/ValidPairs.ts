@@ -51,8 +51,8 @@ export class ValidPairs {
   /**
    * The items of a watch with `onInvalid`. They end when the signal is aborted.
    *
-   * A change with `more` is held until the next valid one shows that it is not the last of its group. That needs no request, since
-   * a watch has a whole group before it yields any of it.
+   * A change with `more` is held until the next valid one shows that it is not the last of its group. That
+   * needs no request, since a watch has a whole group before it yields any of it.
    */
   async *onlyValid(
     items: AsyncIterable<PairChange>,

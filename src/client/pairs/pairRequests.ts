@@ -32,8 +32,8 @@ const JSON_BODY = { 'content-type': 'application/json' };
 const NDJSON_BODY = { 'content-type': 'application/x-ndjson' };
 
 /**
- * The request for one key, which all nodes with pairs know. The key is in the query: in a path, `fetch` and proxies would change keys
- * like `..` and `a//b`.
+ * The request for one key, which all nodes with pairs know. The key is in the query: in a path, `fetch` and
+ * proxies would change keys like `..` and `a//b`.
  */
 export function requestForKey(key: string): RequestContent {
   return { path: `/v1/kv?limit=${PAGE_LOGS_MAX}&key=${encodeURIComponent(key)}` };
@@ -55,7 +55,11 @@ export function requestForKeys(body: string, staysOpen: boolean): RequestContent
   return { path: '/v1/read', method: 'POST', headers: staysOpen ? NDJSON_BODY : JSON_BODY, body, staysOpen };
 }
 
-/** Reads the answer to {@link requestForKeys}: the results of the first keys, and at least one. @throws RequestError or Fault */
+/**
+ * Reads the answer to {@link requestForKeys}: the results of the first keys, and at least one.
+ *
+ * @throws RequestError or Fault
+ */
 export function resultsIn(answer: NodeAnswer, keys: readonly string[]): KeyResults {
   const { results, index } = contentOf(answer, isPairResults);
   if (results.length === 0 || results.length > keys.length) throw noAnswer(answer);

@@ -25,7 +25,8 @@ export class LogPages {
   private readonly identity: string | null;
 
   /**
-   * @param mustMove whether the caller reads on until `upToDate`. A page that does not move on would then be read for ever.
+   * @param mustMove whether the caller reads on until `upToDate`. A page that does not move on would then be
+   * read for ever.
    * @throws RequestError BAD_ARGUMENT
    */
   constructor(
@@ -39,13 +40,18 @@ export class LogPages {
     this.filter = new KeyFilter(selection);
   }
 
-  /** Returns a page that ends at `to` or before. If it has no log, waits up to `wait` ms for one. @throws RequestError */
+  /**
+   * Returns a page that ends at `to` or before. If it has no log, waits up to `wait` ms for one.
+   *
+   * @throws RequestError
+   */
   async read(from: number, to: number, limit: number, wait = 0): Promise<LogPage> {
     if (from > to) return { logs: [], next: from, upToDate: true };
     const endsAt = performance.now() + wait;
     // A node sends nothing while it waits, so one request must end well before it counts as idle.
     const secondsMax = Math.min(PAGE_WAIT_S_MAX, Math.max(1, Math.floor(this.calls.requests.idle / 2000)));
-    // A node does not know `to`, and would wait for a log of the key beyond it. So then the first request does not wait.
+    // A node does not know `to`, and would wait for a log of the key beyond it. So then the first request
+    // does not wait.
     for (let next = from, left = to === Infinity ? wait : 0; ;) {
       const seconds = Math.min(secondsMax, Math.ceil(left / 1000));
       const page = await this.moved(next, Math.min(limit, to - next + 1), seconds);
@@ -102,7 +108,10 @@ export class LogPages {
   }
 }
 
-/** A request that may wait at the node. Each try reads its fields anew, and so waits only for the time that is left. */
+/**
+ * A request that may wait at the node. Each try reads its fields anew, and so waits only for the time that is
+ * left.
+ */
 function pageRequest(path: string, seconds: number): RequestContent {
   const begunAt = performance.now();
   const secondsLeft = (): number => Math.max(0, seconds - Math.floor((performance.now() - begunAt) / 1000));
@@ -117,7 +126,11 @@ function pageRequest(path: string, seconds: number): RequestContent {
   };
 }
 
-/** Reads a page of a key's history. For the shell, its `next` must move below `before`. @throws RequestError or Fault */
+/**
+ * Reads a page of a key's history. For the shell, its `next` must move below `before`.
+ *
+ * @throws RequestError or Fault
+ */
 export function historyIn(answer: NodeAnswer, before: number): LogHistory {
   const history = contentOf(answer, isHistory);
   if (answer.isStrict === true && history.next !== null && history.next >= before)

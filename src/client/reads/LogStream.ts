@@ -30,8 +30,9 @@ interface Position {
 type StreamLine = Partial<LogEntry> & { readonly next?: number; readonly error?: object };
 
 /**
- * Yields the logs from an index on, then new logs, over one connection after another. Each connection begins after
- * the last log that the caller got, or that was skipped. Nothing is read until the caller requests the next log.
+ * Yields the logs from an index on, then new logs, over one connection after another. Each connection begins
+ * after the last log that the caller got, or that was skipped. Nothing is read until the caller requests the
+ * next log.
  */
 export class LogStream {
   private connection: HttpRequest | null = null;
@@ -72,8 +73,8 @@ export class LogStream {
   }
 
   /**
-   * Returns the next log, with the other selected logs of its transaction; null when the signal has ended the following. After an
-   * error, the caller has no part of a transaction.
+   * Returns the next log, with the other selected logs of its transaction; null when the signal has ended the
+   * following. After an error, the caller has no part of a transaction.
    *
    * @throws RequestError
    */
@@ -91,7 +92,11 @@ export class LogStream {
     return logs;
   }
 
-  /** Returns the next log; null when the signal has ended the following, or the position has passed `last`. @throws RequestError */
+  /**
+   * Returns the next log; null when the signal has ended the following, or the position has passed `last`.
+   *
+   * @throws RequestError
+   */
   async take(last = Infinity): Promise<LogEntry | null> {
     for (;;) {
       if (this.ended || this.next > last) return null;
@@ -204,9 +209,9 @@ export class LogStream {
   }
 
   /**
-   * Checks that a node's logs continue those that the caller got. The identity of a cluster changes when its data are
-   * restored. If the caller did not name a cluster, following continues in the restored one, provided that it has the
-   * last log that was received, and no later one was skipped.
+   * Checks that a node's logs continue those that the caller got. The identity of a cluster changes when its
+   * data are restored. If the caller did not name a cluster, following continues in the restored one,
+   * provided that it has the last log that was received, and no later one was skipped.
    *
    * @throws RequestError POSITION_FOREIGN; Fault
    */

@@ -1,11 +1,13 @@
-/** Finds the end of the log, or a time in it, by reading single logs. Nodes of every release can answer that. */
+/**
+ * Finds the end of the log, or a time in it, by reading single logs. Nodes of every release can answer that.
+ */
 import type { LogEntry } from '../contract';
 
 type LogTime = Pick<LogEntry, 'createdAt'>;
 
 /**
- * Reads a log; null if a quorum confirmed that there is none. It rejects with the code TRIMMED for a trimmed one, and with
- * FORBIDDEN and `createdAt` for one beyond the token's prefixes.
+ * Reads a log; null if a quorum confirmed that there is none. It rejects with the code TRIMMED for a trimmed
+ * one, and with FORBIDDEN and `createdAt` for one beyond the token's prefixes.
  */
 export type GetLog = (index: number) => Promise<LogTime | null>;
 

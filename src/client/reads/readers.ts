@@ -52,7 +52,8 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
   // node.
   let page = await calls.linked(stop, signal, async () => {
     const first = await pages.read(await firstIndex(calls, from ?? 1, request), to, PAGE_LOGS_MAX);
-    // For earlier releases: a program's mock may answer nothing but pages. Unlike a node, it names no cluster.
+    // For earlier releases: a program's mock may answer nothing but pages. Unlike a node, it names no
+    // cluster.
     if (!first.upToDate && pages.cluster !== null)
       to = await lastIndex(...(await searchOf(calls, request, pages)), to);
     return first;

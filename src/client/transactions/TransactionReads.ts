@@ -70,7 +70,11 @@ export class TransactionReads {
     });
   }
 
-  /** Resolves if a quorum confirms that all conditions hold. @throws TransactionRefusedError; RequestError; the signal's reason. */
+  /**
+   * Resolves if a quorum confirms that all conditions hold.
+   *
+   * @throws TransactionRefusedError; RequestError; the signal's reason.
+   */
   async check(conditions: Conditions): Promise<void> {
     const request = { ...CHECK, body: JSON.stringify(conditions) };
     try {

@@ -9,11 +9,14 @@ import {
 } from '../sharedLimits';
 
 /**
- * Checks each read and write of an attempt as a node would. So a mistake is thrown in the line that makes it, and a function that writes
- * without end is stopped.
+ * Checks each read and write of an attempt as a node would. So a mistake is thrown in the line that makes it,
+ * and a function that writes without end is stopped.
  */
 export class TransactionSize {
-  /** The error of the first limit that was passed. The attempt is not stored, even if its function catches that. */
+  /**
+   * The error of the first limit that was passed. The attempt is not stored, even if its function catches
+   * that.
+   */
   exceeded: RequestError | null = null;
   private reads = 0;
   private writes = 0;

@@ -23,8 +23,9 @@ type Work<Result> = (tx: Transaction) => Result | PromiseLike<Result>;
 type Outcome<Result> = TransactionResult<Result> | TransactionRefusedError;
 
 /**
- * Runs the transactions of one client. An attempt collects its writes, and commits them on the condition that its reads are current.
- * The commit is retried as an append is. The function runs again only when no try of that commit can ever be stored.
+ * Runs the transactions of one client. An attempt collects its writes, and commits them on the condition that
+ * its reads are current. The commit is retried as an append is. The function runs again only when no try of
+ * that commit can ever be stored.
  */
 export class Transactions {
   /** The attempts whose functions have not ended. */

@@ -41,7 +41,9 @@ export class HttpRequest {
     return new HttpRequest(this.transport, node, this.signal);
   }
 
-  /** Sends the request, and resolves with the head of the answer. After a whole answer it may be called again. */
+  /**
+   * Sends the request, and resolves with the head of the answer. After a whole answer it may be called again.
+   */
   async open(path: string, request: OutgoingRequest, ms: number): Promise<AnswerHead> {
     this.whole = false;
     this.isBodyOpen = request.staysOpen;
@@ -89,7 +91,10 @@ export class HttpRequest {
     return text;
   }
 
-  /** Releases the connection, or aborts it if the request has not ended, or the answer was not read to its end. */
+  /**
+   * Releases the connection, or aborts it if the request has not ended, or the answer was not read to its
+   * end.
+   */
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;

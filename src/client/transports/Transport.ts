@@ -7,7 +7,10 @@ export interface OutgoingRequest {
   readonly body: string | undefined;
   /** Whether more of the body follows, by {@link Transfer.write}. */
   readonly staysOpen: boolean;
-  /** Closes the idle connections to this address first: a balancer may lead a new one to another node. `fetch` cannot do this. */
+  /**
+   * Closes the idle connections to this address first: a balancer may lead a new one to another node. `fetch`
+   * cannot do this.
+   */
   readonly reconnects?: boolean;
   /**
    * Whether other clients of this process may share the response, through SharedRequests. Only for requests
@@ -54,7 +57,10 @@ export function runtime(): Runtime {
   return (globalThis as { process?: Runtime }).process ?? {};
 }
 
-/** Deno and Bun 1.2 repeat a request that lost its connection, and report only the error of the second try. Bun 1.5 does not. */
+/**
+ * Deno and Bun 1.2 repeat a request that lost its connection, and report only the error of the second try.
+ * Bun 1.5 does not.
+ */
 function mayRepeatRequests(): boolean {
   const { bun = '', deno } = runtime().versions ?? {};
   return deno !== undefined || /^(0|1\.[0-4])\./.test(bun);
@@ -66,7 +72,9 @@ const NOT_CONNECTED: readonly unknown[] = [
   ...['ConnectionRefused', 'FailedToOpenSocket'],
 ];
 
-/** Whether an error proves that no connection was made. After any other, the node may have got the request. */
+/**
+ * Whether an error proves that no connection was made. After any other, the node may have got the request.
+ */
 export function isNotConnected(thrown: unknown): boolean {
   if (mayRepeatRequests()) return false;
   const isProof = ({ code, syscall }: ReturnType<typeof fieldsOf>): boolean =>

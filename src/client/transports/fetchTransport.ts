@@ -6,7 +6,10 @@ import { isNotConnected, NotSent, type Transport } from './Transport';
  */
 const CACHE = { GET: { cache: 'no-cache' }, POST: { cache: 'no-store' } } as const;
 
-/** Sends requests by this `fetch`. On a redirect to another origin it leaves out the token, as the standard requires. */
+/**
+ * Sends requests by this `fetch`. On a redirect to another origin it leaves out the token, as the standard
+ * requires.
+ */
 export function fetchTransport(fetcher: typeof fetch): Transport {
   return (url, { method, headers, body, staysOpen }) => {
     if (staysOpen) throw new NotSent('fetch cannot keep a request open');

@@ -30,8 +30,9 @@ const lookup = sharedLookup((host, options, callback) =>
 );
 
 /**
- * Sends requests by `node:http`, which takes half the CPU of Node's `fetch`. The module is not imported, so that a bundler does
- * not see it. Returns null in browsers, in Bun and Deno, whose `fetch` is their own, and before Node.js 20.16.
+ * Sends requests by `node:http`, which takes half the CPU of Node's `fetch`. The module is not imported, so
+ * that a bundler does not see it. Returns null in browsers, in Bun and Deno, whose `fetch` is their own, and
+ * before Node.js 20.16.
  *
  * @param redirected repeats a request that a proxy has redirected, and follows the redirect
  */
@@ -100,7 +101,8 @@ export class NodeTransfer implements Transfer {
     let isConnecting = false;
     if (!outgoing.reusedSocket)
       outgoing.once('socket', (socket) => {
-        // Node.js 20 has no listener while it frees a socket. An error in the last write of an open request would end the process.
+        // Node.js 20 has no listener while it frees a socket. An error in the last write of an open request
+        // would end the process.
         socket.on('error', NOTHING);
         isConnecting = socket.connecting;
         socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => (isConnecting = false));

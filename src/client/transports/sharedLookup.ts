@@ -5,8 +5,8 @@ type LookupResult = Parameters<Parameters<LookupFunction>[2]>;
 /**
  * Lets connections share the running look-up of a name. No result is kept, so a new address is used at once.
  *
- * Node.js runs only two look-ups at a time, and cannot cancel one. With a look-up for each try, one name that hangs would
- * block all others.
+ * Node.js runs only two look-ups at a time, and cannot cancel one. With a look-up for each try, one name that
+ * hangs would block all others.
  *
  * @internal The client's declarations must not need the types of Node.js.
  */

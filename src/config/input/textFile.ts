@@ -10,9 +10,9 @@ import { jsonStringEnd } from '../../text/jsonStringEnd';
 export type Refuse = (reason: string) => Error;
 
 /**
- * Reads a small text file that a person has named. `check` can refuse the file's mode first. The text must be UTF-8.
- * A byte-order mark, which some editors write, is removed. Pipes and devices are refused, since reading them could
- * wait for ever.
+ * Reads a small text file that a person has named. `check` can refuse the file's mode first. The text must be
+ * UTF-8. A byte-order mark, which some editors write, is removed. Pipes and devices are refused, since
+ * reading them could wait for ever.
  */
 export function readTextFile(path: string, refuse: Refuse, check?: (stats: Stats) => void): string {
   const stats = attempt(() => statSync(path), refuse);
@@ -36,7 +36,8 @@ export function readTextFileOrPipe(path: string, refuse: Refuse): string {
   try {
     const bytes = Buffer.alloc(CONFIG_FILE_BYTES_MAX + 1);
     const deadline = performance.now() + PIPE_WAIT_MS_MAX;
-    // A pipe of mkfifo looks ended until its writer opens it. The shell's own pipes have their writer from the start.
+    // A pipe of mkfifo looks ended until its writer opens it. The shell's own pipes have their writer from
+    // the start.
     const isNamed = !/^\/(dev|proc)\//.test(path);
     for (let length = 0; length < bytes.length;) {
       const count = attempt(() => readAvailable(pipe, bytes.subarray(length)), refuse);
@@ -74,8 +75,8 @@ export function decodeText(bytes: Buffer, refuse: Refuse): string {
 const UTF_16_MARKS = ['fffe', 'feff'];
 
 /**
- * Whether the text is UTF-16: it begins with a byte-order mark, or one of its first two bytes is NUL, as for ASCII
- * characters in UTF-16.
+ * Whether the text is UTF-16: it begins with a byte-order mark, or one of its first two bytes is NUL, as for
+ * ASCII characters in UTF-16.
  */
 function isUtf16(bytes: Buffer): boolean {
   const first = bytes.subarray(0, 2);
@@ -175,8 +176,9 @@ function lineAt(text: string, position: number): number {
 }
 
 /**
- * The position of the first character that cannot continue the JSON; the text's length if it only ends too early.
- * JSON.parse names no position for an unexpected token, so this searches the longest beginning without a fault.
+ * The position of the first character that cannot continue the JSON; the text's length if it only ends too
+ * early. JSON.parse names no position for an unexpected token, so this searches the longest beginning without
+ * a fault.
  */
 function firstFault(text: string): number {
   let good = 0;

@@ -47,7 +47,9 @@ export function formatAddress(host: string, port: number): string {
   return `tcp://${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
 
-/** Reads `tcp://host:port`. Returns null for any other text, and for a host that {@link parseHost} refuses. */
+/**
+ * Reads `tcp://host:port`. Returns null for any other text, and for a host that {@link parseHost} refuses.
+ */
 export function parseAddress(text: string): { host: string; port: number } | null {
   const parts = ADDRESS.exec(text)?.groups;
   if (parts?.host === undefined) return null;
@@ -57,8 +59,8 @@ export function parseAddress(text: string): { host: string; port: number } | nul
 }
 
 /**
- * Returns a host (name, IPv4, IPv6 in brackets) in its canonical form. Returns null for anything else, and for the
- * unspecified address (0.0.0.0, ::), to which nobody can connect.
+ * Returns a host (name, IPv4, IPv6 in brackets) in its canonical form. Returns null for anything else, and
+ * for the unspecified address (0.0.0.0, ::), to which nobody can connect.
  */
 export function parseHost(text: string): string | null {
   const bracketed = /^\[(.*)\]$/.exec(text)?.[1];

@@ -24,8 +24,8 @@ export interface ClusterOfFile {
 }
 
 /**
- * The name of the cluster that a configuration or a cluster.json describes. Its fingerprint is the `clusterId` of a store.
- * Without `changed` the members are the founders.
+ * The name of the cluster that a configuration or a cluster.json describes. Its fingerprint is the
+ * `clusterId` of a store. Without `changed` the members are the founders.
  */
 export function foundersOf({ members, changed = null }: ClusterOfFile): ClusterName {
   return changed?.founders ?? clusterNameOf(members.map(({ publicKey }) => publicKey));

@@ -27,8 +27,8 @@ export function formatKeyFile(keys: NodeKeys): string {
 /**
  * Reads a node's key file: `{"secretKey": "…"}`, or only the hex digits.
  *
- * @throws StartError BAD_KEY when other users may read or write the file (not checked on Windows, which has no such
- * modes), or when it has no valid secret. The message never contains the secret.
+ * @throws StartError BAD_KEY when other users may read or write the file (not checked on Windows, which has
+ * no such modes), or when it has no valid secret. The message never contains the secret.
  */
 export function readKeyFile(path: string): NodeKeys {
   const name = `key file ${JSON.stringify(path)}`;

@@ -17,8 +17,9 @@ const VOTING_KEY_DOMAIN = 'mokka-vote-v1\0';
 const SECP256K1_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
 /**
- * A node's identity. The secrets can only be read by name: JSON.stringify, util.inspect, a spread and log records do
- * not show them. That is why they are `#secretKey` and `#votingKey`, while the rest of the code uses `private`.
+ * A node's identity. The secrets can only be read by name: JSON.stringify, util.inspect, a spread and log
+ * records do not show them. That is why they are `#secretKey` and `#votingKey`, while the rest of the code
+ * uses `private`.
  */
 export class NodeKeys {
   /** Compressed voting key and Ed25519 public key, 130 hex digits: the node's name everywhere. */
@@ -32,12 +33,18 @@ export class NodeKeys {
     this.#votingKey = votingKey;
   }
 
-  /** tweetnacl's Ed25519 secret of 64 bytes (seed and public key), 128 hex digits. It signs for the node's links. */
+  /**
+   * tweetnacl's Ed25519 secret of 64 bytes (seed and public key), 128 hex digits. It signs for the node's
+   * links.
+   */
   get secretKey(): string {
     return this.#secretKey;
   }
 
-  /** secp256k1 private key, 64 hex digits, for Mokka's `privateKey`. Votes reveal it (docs/consensus.md, mokka 1). */
+  /**
+   * secp256k1 private key, 64 hex digits, for Mokka's `privateKey`. Votes reveal it (docs/consensus.md, mokka
+   * 1).
+   */
   get votingKey(): string {
     return this.#votingKey;
   }
@@ -48,10 +55,11 @@ export class NodeKeys {
 }
 
 /**
- * Derives a node's identity from its secret (docs/architecture.md, Words). It accepts hex digits of either case. All keys of
- * the result are lower case.
+ * Derives a node's identity from its secret (docs/architecture.md, Words). It accepts hex digits of either
+ * case. All keys of the result are lower case.
  *
- * @throws StartError BAD_KEY when this is not a tweetnacl signing secret. The message never contains the secret.
+ * @throws StartError BAD_KEY when this is not a tweetnacl signing secret. The message never contains the
+ * secret.
  */
 export function keyPairFromSecret(secretKey: string): NodeKeys {
   if (!/^[0-9a-f]*$/i.test(secretKey) || secretKey.length !== SECRET_KEY_HEX_LENGTH)
@@ -76,8 +84,8 @@ export function generateKeyPair(): NodeKeys {
 }
 
 /**
- * Whether a lower-case text can be a node's publicKey: it checks length, digits, and that the voting key is on the
- * curve.
+ * Whether a lower-case text can be a node's publicKey: it checks length, digits, and that the voting key is
+ * on the curve.
  */
 export function isPublicKey(text: string): boolean {
   if (!/^0[23][0-9a-f]{128}$/.test(text)) return false;

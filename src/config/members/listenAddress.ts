@@ -37,7 +37,8 @@ const DEMO_KEY_REFUSED =
  *
  * @param members the addresses of the members, with their keys
  * @param setting where the text is from, for the message
- * @throws StartError BAD_CONFIG for any other text, and when other machines would reach a cluster with a demo key.
+ * @throws StartError BAD_CONFIG for any other text, and when other machines would reach a cluster with a demo
+ * key.
  */
 export function readListenAddress(
   text: string,
@@ -64,8 +65,8 @@ export function readListenVariable(text: string, members: readonly { address: st
 /**
  * Returns the value of MOKKA_LISTEN_ADDRESS, or else that of LISTEN_ADDRESS.
  *
- * For earlier releases: 0.4.0 reads only LISTEN_ADDRESS. A program of 0.3.0 may have that variable for a server of its own, so a
- * value that a node cannot use is ignored.
+ * For earlier releases: 0.4.0 reads only LISTEN_ADDRESS. A program of 0.3.0 may have that variable for a
+ * server of its own, so a value that a node cannot use is ignored.
  *
  * @throws StartError BAD_CONFIG for MOKKA_LISTEN_ADDRESS
  */

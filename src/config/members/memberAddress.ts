@@ -17,8 +17,8 @@ const DEMO_KEY_REFUSED =
   'has a demo key, whose secret is public, and other machines can reach it: make keys with npx mokka-cluster gen-keys';
 
 /**
- * The address of a new member, `tcp://host:port/publicKey`. The result is in its canonical form. No message repeats the
- * text, since it may contain a secret by mistake.
+ * The address of a new member, `tcp://host:port/publicKey`. The result is in its canonical form. No message
+ * repeats the text, since it may contain a secret by mistake.
  */
 export const memberAddressSchema = z.string(ALLOWED).transform((text, context) => {
   const slash = text.lastIndexOf('/');

@@ -32,8 +32,8 @@ interface KnownHeader {
 }
 
 /**
- * Checks what a request may do. The requests of one connection mostly have the same Authorization header. So the last
- * valid one is remembered, and recognised without hashing its token, until the tokens change.
+ * Checks what a request may do. The requests of one connection mostly have the same Authorization header. So
+ * the last valid one is remembered, and recognised without hashing its token, until the tokens change.
  */
 export class Authorizer {
   private readonly lastHeaders = new WeakMap<Connection, KnownHeader>();

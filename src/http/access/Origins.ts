@@ -13,9 +13,9 @@ export interface Allowed {
 }
 
 /**
- * Decides which web pages may read answers. A page of another origin can read nothing unless its origin is listed. On a
- * loopback address, the Host header must name this machine too. Otherwise a page whose host name was made to lead here
- * would count as the same origin (DNS rebinding).
+ * Decides which web pages may read answers. A page of another origin can read nothing unless its origin is
+ * listed. On a loopback address, the Host header must name this machine too. Otherwise a page whose host name
+ * was made to lead here would count as the same origin (DNS rebinding).
  */
 export class Origins {
   private readonly listed: ReadonlySet<string>;
@@ -24,7 +24,9 @@ export class Origins {
   /** The last valid Host. Most clients of a node send the same one. */
   private lastHost: string | null = null;
 
-  /** `host`: the address where the node listens. `origins`: the listed origins, such as `https://example.org`. */
+  /**
+   * `host`: the address where the node listens. `origins`: the listed origins, such as `https://example.org`.
+   */
   constructor(host: string, origins: readonly string[]) {
     this.listed = new Set(origins);
     this.hosts = new Set(origins.map((origin) => new URL(origin).host));
@@ -51,8 +53,8 @@ export class Origins {
   }
 
   /**
-   * Adds the CORS headers if the origin of the request is listed. Returns true for a preflight request, which needs no
-   * more than these headers.
+   * Adds the CORS headers if the origin of the request is listed. Returns true for a preflight request, which
+   * needs no more than these headers.
    */
   admit({ method, headers }: Incoming, outgoing: Outgoing, allowed: Allowed): boolean {
     const { origin } = headers;

@@ -9,9 +9,9 @@ interface KnownToken {
 }
 
 /**
- * The tokens that a node accepts: those in a file, and one that the constructor gets. The file is read again when it
- * changes. If it cannot be read then, the previous tokens stay valid until it can. If it is removed, its tokens
- * become invalid.
+ * The tokens that a node accepts: those in a file, and one that the constructor gets. The file is read again
+ * when it changes. If it cannot be read then, the previous tokens stay valid until it can. If it is removed,
+ * its tokens become invalid.
  */
 export class Tokens {
   /** Called after the tokens have changed. */
@@ -60,8 +60,8 @@ export class Tokens {
   }
 
   /**
-   * The rights of a token; null if the token is unknown. This takes the same time for every token, so that nobody can
-   * find one by trying.
+   * The rights of a token; null if the token is unknown. This takes the same time for every token, so that
+   * nobody can find one by trying.
    */
   grantOf(token: string): Grant | null {
     const hash = hashToken(token);

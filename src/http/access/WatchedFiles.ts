@@ -49,8 +49,8 @@ export class WatchedFiles {
 }
 
 /**
- * Returns a text that changes when the file changes; '' if there is no file. If the file cannot be examined, it returns
- * the error's code. Reading the file then reports that error.
+ * Returns a text that changes when the file changes; '' if there is no file. If the file cannot be examined,
+ * it returns the error's code. Reading the file then reports that error.
  */
 async function fileVersion(path: string): Promise<string> {
   try {

@@ -1,4 +1,7 @@
-/** Tokens and their scopes, and the two files that store them: a cluster's hashed tokens, and the demo's shared one. */
+/**
+ * Tokens and their scopes, and the two files that store them: a cluster's hashed tokens, and the demo's
+ * shared one.
+ */
 import { createHash, randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { linkSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -106,11 +109,11 @@ export function readTokenFile(path: string): readonly StoredToken[] {
 const TOKEN = /^[\w-]{43}$/;
 
 /**
- * Returns the token in a file of mode 0600, and makes the file if it is missing. Processes that start at the same time
- * get the same token. The directory must exist.
+ * Returns the token in a file of mode 0600, and makes the file if it is missing. Processes that start at the
+ * same time get the same token. The directory must exist.
  *
- * @throws StartError BAD_KEY when the file is open to other users or holds something else; STORE_FAILED when it cannot
- * be made.
+ * @throws StartError BAD_KEY when the file is open to other users or holds something else; STORE_FAILED when
+ * it cannot be made.
  */
 export function sharedToken(path: string): string {
   const refuse: Refuse = (reason) =>
@@ -123,8 +126,8 @@ export function sharedToken(path: string): string {
 }
 
 /**
- * Makes the file whole or not at all: the token is written to a temporary file, which is then linked to `path`. If
- * another process was faster, its file stays.
+ * Makes the file whole or not at all: the token is written to a temporary file, which is then linked to
+ * `path`. If another process was faster, its file stays.
  */
 function makeToken(path: string): void {
   const temporary = `${path}.${process.pid}.new`;

@@ -27,8 +27,8 @@ export class HttpExchange {
   /** Whether the server has enough free slots to offer that requests of this kind stay open. */
   mayStayOpen = false;
   /**
-   * Called by {@link probeClient}, if set. It is needed when the answer has begun, or when nothing may be sent before the
-   * answer.
+   * Called by {@link probeClient}, if set. It is needed when the answer has begun, or when nothing may be
+   * sent before the answer.
    */
   onProbe: (() => void) | null = null;
   /**
@@ -64,8 +64,8 @@ export class HttpExchange {
   }
 
   /**
-   * Refuses the rest of a request that has begun. Its route takes no more of the body, sends no more logs, and answers with this
-   * error. A change that is in flight still gets its true result.
+   * Refuses the rest of a request that has begun. Its route takes no more of the body, sends no more logs,
+   * and answers with this error. A change that is in flight still gets its true result.
    */
   refuse(error: RequestError): void {
     if (this.refusal !== null) return;
@@ -120,8 +120,8 @@ export class HttpExchange {
   }
 
   /**
-   * The header with the value that pushes may use as their `since` from now on. Without a token there is no such
-   * header.
+   * The header with the value that pushes may use as their `since` from now on. Without a token there is no
+   * such header.
    */
   sinceHeader(): Readonly<Record<string, string>> {
     const { since } = this;
@@ -171,8 +171,8 @@ export function expectsContinue({ expect = '' }: IncomingHttpHeaders): boolean {
 let due: { readonly outgoing: Outgoing; readonly body: string | Buffer }[] = [];
 
 /**
- * Ends an answer whose head is written, together with all others of this turn of the event loop. So a client that waits
- * for several answers wakes up once. To wake it takes longer than to write an answer.
+ * Ends an answer whose head is written, together with all others of this turn of the event loop. So a client
+ * that waits for several answers wakes up once. To wake it takes longer than to write an answer.
  */
 function endTogether(outgoing: Outgoing, body: string | Buffer): void {
   if (due.length === 0) setImmediate(endDue);
@@ -187,8 +187,9 @@ function endDue(): void {
 }
 
 /**
- * Sends the answer that `read` returns, once the budget has memory for it. An answer may have a megabyte, and many requests may
- * wait for memory. So a request that has to wait drops its answer, and reads it again when it has the memory.
+ * Sends the answer that `read` returns, once the budget has memory for it. An answer may have a megabyte, and
+ * many requests may wait for memory. So a request that has to wait drops its answer, and reads it again when
+ * it has the memory.
  *
  * @throws RequestError BUSY, or the request's refusal
  */

@@ -23,8 +23,8 @@ const ESCAPES: readonly (Buffer | undefined)[] = Array.from({ length: 256 }, (_,
 const LENGTHS = Uint8Array.from(ESCAPES, (escape) => escape?.length ?? 1);
 
 /**
- * UTF-8 that is copied into JSON, with the necessary escapes. So a long value never becomes a string, which V8 would
- * keep until it collects its whole heap.
+ * UTF-8 that is copied into JSON, with the necessary escapes. So a long value never becomes a string, which
+ * V8 would keep until it collects its whole heap.
  */
 class EscapedBytes {
   /** The length with escapes, in bytes. */
@@ -54,7 +54,9 @@ class EscapedBytes {
   }
 }
 
-/** JSON to be sent, in pieces. Its length is known before it is built, so that memory can be reserved first. */
+/**
+ * JSON to be sent, in pieces. Its length is known before it is built, so that memory can be reserved first.
+ */
 export class JsonText {
   private readonly pieces: (string | EscapedBytes)[] = [];
   /** The text after the pieces. */
@@ -95,8 +97,8 @@ export class JsonText {
   }
 
   /**
-   * Returns the JSON for a socket: a string, or bytes if it is long. A long string would be in memory twice until the
-   * client reads it.
+   * Returns the JSON for a socket: a string, or bytes if it is long. A long string would be in memory twice
+   * until the client reads it.
    */
   toSend(): string | Buffer {
     return this.pieces.length === 0 ? this.text : this.toBytes();

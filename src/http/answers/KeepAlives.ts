@@ -113,7 +113,10 @@ export function isConfirmed(logs: Pick<StoredLogs, 'get'>): Promise<boolean> {
   );
 }
 
-/** Ends a reader whose node gets no new logs. Its connection is closed, since a balancer may lead the next one to another node. */
+/**
+ * Ends a reader whose node gets no new logs. Its connection is closed, since a balancer may lead the next one
+ * to another node.
+ */
 export function refuseReader(exchange: HttpExchange): RequestError {
   const error = new RequestError(
     'NO_LEADER',

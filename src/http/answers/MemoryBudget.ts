@@ -10,8 +10,8 @@ interface Waiting {
 }
 
 /**
- * Limits the memory that bodies and answers take over all connections together. A request may hold up to HTTP_BYTES_OWN
- * without a reservation. For more, it waits for its turn.
+ * Limits the memory that bodies and answers take over all connections together. A request may hold up to
+ * HTTP_BYTES_OWN without a reservation. For more, it waits for its turn.
  */
 export class MemoryBudget {
   private held = 0;

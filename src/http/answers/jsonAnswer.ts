@@ -39,11 +39,11 @@ export function etagOf(hash: string): string {
 }
 
 /**
- * An answer with logs. Its ETag is the hash of the last log, which covers all logs before it. A client that already has
- * them gets the status 304 only.
+ * An answer with logs. Its ETag is the hash of the last log, which covers all logs before it. A client that
+ * already has them gets the status 304 only.
  *
- * In one cluster these logs never change. But their URL outlives the data: after a restore, or after the data were
- * removed, it leads to other logs. So a cache must check each time whether its copy is still valid.
+ * In one cluster these logs never change. But their URL outlives the data: after a restore, or after the data
+ * were removed, it leads to other logs. So a cache must check each time whether its copy is still valid.
  */
 export function revalidated(hash: string, headers: IncomingHttpHeaders, body: () => JsonText): HttpAnswer {
   const etag = etagOf(hash);

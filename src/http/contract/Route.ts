@@ -41,7 +41,9 @@ export interface DocumentedAnswer {
   readonly minimalContent?: Readonly<Record<string, z.ZodType>>;
 }
 
-/** A path and method, with the function that serves it. The other fields describe it in the OpenAPI document. */
+/**
+ * A path and method, with the function that serves it. The other fields describe it in the OpenAPI document.
+ */
 export interface Route {
   readonly method: 'get' | 'post' | 'put' | 'delete';
   /** The path as OpenAPI writes it: `/v1/log/{index}`. */

@@ -48,7 +48,10 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   OpenApiDocument: schemas.documentSchema,
 };
 
-/** With `input`, zod forbids additional fields in strict objects only. With `output`, it would forbid them in every object. */
+/**
+ * With `input`, zod forbids additional fields in strict objects only. With `output`, it would forbid them in
+ * every object.
+ */
 const AS_INPUT = { io: 'input' } as const;
 
 const SINCE_HEADER = {
@@ -60,8 +63,8 @@ const PROBLEM_HEADERS = { 'Retry-After': 'with 503: seconds to wait before tryin
 /**
  * The OpenAPI 3.1 document of some routes.
  *
- * @param isMinimal whether the answers to writes may lack `log`. For earlier releases, that is a document of its own: a program with
- * generated types would no longer compile.
+ * @param isMinimal whether the answers to writes may lack `log`. For earlier releases, that is a document of
+ * its own: a program with generated types would no longer compile.
  */
 export function openApi(routes: readonly Route[], version: string, isMinimal = false): Json {
   const paths: Record<string, Record<string, Json>> = {};
@@ -169,8 +172,9 @@ function response(
 }
 
 /**
- * A stream is no JSON value, so no value matches its schema. That keeps it out of the type that a generated client gives the JSON
- * of the same route. `x-itemSchema` describes each line or event, as `itemSchema` does in OpenAPI 3.2.
+ * A stream is no JSON value, so no value matches its schema. That keeps it out of the type that a generated
+ * client gives the JSON of the same route. `x-itemSchema` describes each line or event, as `itemSchema` does
+ * in OpenAPI 3.2.
  */
 function mediaType(schema: z.ZodType | null, type: string): Json {
   if (schema === null) return { schema: { type: 'string' } };

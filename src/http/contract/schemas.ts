@@ -5,9 +5,9 @@ import { memberAddressSchema } from '../../config/members/memberAddress';
 import { KEY_BYTES_MAX, PAGE_LOGS_MAX, VALUE_BYTES_MAX, MEMBER_NUMBER_MAX } from '../../limits';
 
 /**
- * The schemas of requests and answers. Requests are checked with them, and the OpenAPI document contains all of them.
- * Requests are strict objects, so that a misspelt field is refused. Answers are open objects: a later version may add
- * fields, which clients must ignore.
+ * The schemas of requests and answers. Requests are checked with them, and the OpenAPI document contains all
+ * of them. Requests are strict objects, so that a misspelt field is refused. Answers are open objects: a
+ * later version may add fields, which clients must ignore.
  */
 
 const index = z.int().min(1).describe('a log’s index: 1, 2, 3, … without gaps');

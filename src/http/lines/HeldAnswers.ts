@@ -26,8 +26,9 @@ interface Text {
 }
 
 /**
- * The answers of a request that wait for the end of its body, in order. The first ones are held as text. Of later lines only the
- * indexes are held, and their answers are read from the log. So a body may be much larger than the memory.
+ * The answers of a request that wait for the end of its body, in order. The first ones are held as text. Of
+ * later lines only the indexes are held, and their answers are read from the log. So a body may be much
+ * larger than the memory.
  */
 export class HeldAnswers {
   private readonly parts = new Deque<Range | Text>();

@@ -2,8 +2,8 @@ import { HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_STEP_BYTES } fro
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 
 /**
- * The bytes of one request's lines whose answers are not sent yet. HTTP_BYTES_OWN of them need no reservation. More are reserved in
- * steps, and given back as lines are answered.
+ * The bytes of one request's lines whose answers are not sent yet. HTTP_BYTES_OWN of them need no
+ * reservation. More are reserved in steps, and given back as lines are answered.
  */
 export class LineWindow {
   private used = 0;
@@ -33,8 +33,8 @@ export class LineWindow {
   }
 
   /**
-   * Takes a line that does not fit into the empty window, once other requests have released memory. It waits while `wants` returns
-   * true. A request that waits holds nothing, so requests cannot wait for each other.
+   * Takes a line that does not fit into the empty window, once other requests have released memory. It waits
+   * while `wants` returns true. A request that waits holds nothing, so requests cannot wait for each other.
    */
   async addWhenFree(bytes: number, wants: () => boolean): Promise<void> {
     this.keep(bytes, await this.shared.takeWhile(bytes, wants));

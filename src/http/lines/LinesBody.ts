@@ -46,8 +46,8 @@ export class LinesBody {
   }
 
   /**
-   * Notes that the answer has begun early. A proxy in Go may now discard parts of the body's end. The body then never reaches its
-   * length, so that end is returned only when it is whole.
+   * Notes that the answer has begun early. A proxy in Go may now discard parts of the body's end. The body
+   * then never reaches its length, so that end is returned only when it is whole.
    */
   answerBegan(): void {
     const { length } = this.sender;

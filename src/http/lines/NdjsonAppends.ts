@@ -83,9 +83,10 @@ const STALLED = new RequestError(
 );
 
 /**
- * A request in which each line is a log or a transaction. Lines are pushed as they come, and answered in their order as they are
- * committed. No more lines are read while too many are unanswered, or while there is no memory for answers that the
- * client has not read. If the client still reads nothing, the remaining lines are refused.
+ * A request in which each line is a log or a transaction. Lines are pushed as they come, and answered in
+ * their order as they are committed. No more lines are read while too many are unanswered, or while there is
+ * no memory for answers that the client has not read. If the client still reads nothing, the remaining lines
+ * are refused.
  *
  * Answers are held until the body is whole, or until {@link answersEarly} lets them go.
  */
@@ -207,7 +208,8 @@ export class NdjsonAppends {
       while (!this.hasCapacity && !this.ended) await this.progress();
       const line = this.ended ? null : this.reader.next();
       if (line === null) return;
-      // The line reserves its own memory. If it kept this memory meanwhile, several requests could wait for each other.
+      // The line reserves its own memory. If it kept this memory meanwhile, several requests could wait for
+      // each other.
       this.unfinished.release();
       if (typeof line === 'string' && line.trim() === '') continue;
       const bytes = NDJSON_LINE_BYTES_OWN + (typeof line === 'string' ? line.length : 0);

@@ -4,8 +4,9 @@ import type { Outgoing } from '../answers/messages';
 import { writeLines } from './writeLines';
 
 /**
- * The answers of one request that its client has not read yet. Some clients send everything before they read. So there
- * may be many such answers, as long as there is memory for them. The memory is reserved step by step.
+ * The answers of one request that its client has not read yet. Some clients send everything before they read.
+ * So there may be many such answers, as long as there is memory for them. The memory is reserved step by
+ * step.
  */
 export class UnreadAnswers {
   /** The reserved memory, one for each step. */

@@ -78,11 +78,15 @@ export function answersEarly(sender: Sender, arrival: Arrival): boolean {
   if (sender.proxy === 'go') return answersThroughGo(sender, arrival);
   if (sender.answers === 'late') return sender.length !== null && arrival.slowMs >= EARLY_AFTER_SLOW_MS;
   if (sender.proxy === 'nginx') return answersThroughNginx(sender, arrival);
-  // Most bodies of known length are whole at once. So they are also safe behind a proxy that does not show itself.
+  // Most bodies of known length are whole at once. So they are also safe behind a proxy that does not show
+  // itself.
   return sender.length === null || arrival.pausedMs > 0 || arrival.ms >= EARLY_AFTER_MS;
 }
 
-/** Whether bytes may be missing after an early answer. With `late` and `last`, a sender is safe behind an unknown proxy too. */
+/**
+ * Whether bytes may be missing after an early answer. With `late` and `last`, a sender is safe behind an
+ * unknown proxy too.
+ */
 export function mayLoseBytes({ proxy, answers }: Sender): boolean {
   return answers === undefined ? proxy === 'go' : answers !== 'early';
 }
@@ -94,7 +98,8 @@ export function mayLoseBytes({ proxy, answers }: Sender): boolean {
 function answersThroughGo({ program, length, ordered }: Sender, arrival: Arrival): boolean {
   if (length === null || program === 'curl') return false;
   if (program === 'client') return length - arrival.bytes > GO_DISCARD_BYTES && isTooSlow(length, arrival);
-  // If this sender did not wait after all, whole lines may be discarded. That would break the promise of `ordered`.
+  // If this sender did not wait after all, whole lines may be discarded. That would break the promise of
+  // `ordered`.
   return !ordered && arrival.lines === 1 && arrival.pausedMs >= EARLY_AFTER_PAUSE_MS.long;
 }
 
@@ -122,7 +127,8 @@ function mayDiscard({ headers, rawHeaders }: RequestHead): boolean {
   if (expectsContinue(headers)) return false;
   if (traefik !== undefined) return true;
   if (via.includes('Caddy')) return !/^[23]\.0 Caddy$/.test(via);
-  // Older versions of Caddy, and other proxies in Go, show only the order of the headers: Host, the length, and the others sorted.
+  // Older versions of Caddy, and other proxies in Go, show only the order of the headers: Host, the length,
+  // and the others sorted.
   const order = namesOf(rawHeaders).filter((name) =>
     /^(Host|Content-(Length|Type)|Transfer-Encoding|Accept.*|Authorization|X-Forwarded-For)$/.test(name),
   );

@@ -23,7 +23,11 @@ export class Push {
     this.isPending = false;
   }
 
-  /** This push, or an earlier one of the same content whose outcome is unknown. @param {Push | null} earlier */
+  /**
+   * This push, or an earlier one of the same content whose outcome is unknown.
+   *
+   * @param {Push | null} earlier
+   */
   orPending(earlier) {
     /** @param {Push} push */
     const contentOf = ({ log, condition }) => JSON.stringify([log, condition]);
@@ -83,8 +87,8 @@ function mayPass(thrown) {
 }
 
 /**
- * Whether the failed try certainly stored nothing. An answer without a code comes from a proxy, which may have lost the
- * node after it passed the push on.
+ * Whether the failed try certainly stored nothing. An answer without a code comes from a proxy, which may
+ * have lost the node after it passed the push on.
  */
 function storedNothing(/** @type {unknown} */ thrown) {
   return thrown instanceof Refusal && thrown.status !== 504 && (thrown.status < 500 || thrown.code !== '');

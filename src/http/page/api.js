@@ -2,12 +2,13 @@
 import { visible } from './words.js';
 
 /**
- * How long the page waits for an answer, ms: longer than the node's own timeouts, so that the node's message is shown.
+ * How long the page waits for an answer, ms: longer than the node's own timeouts, so that the node's message
+ * is shown.
  */
 const ANSWER_MS_MAX = 15_000;
 /**
- * The node sends a reader something at least every 10 s. After this time without anything, ms, the connection counts
- * as dead.
+ * The node sends a reader something at least every 10 s. After this time without anything, ms, the connection
+ * counts as dead.
  */
 const SILENCE_MS_MAX = 25_000;
 /** Logs on one page of a key: as many as in the list of last logs. */
@@ -20,7 +21,12 @@ const TOKEN = /^[\w.~+/-]+=*$/;
 
 /** An answer that is not a success, with the node's own message. */
 export class Refusal extends Error {
-  /** @param {number} status @param {string} message @param {string} code @param {{ floor?: unknown, lastIndex?: unknown }} fields */
+  /**
+   * @param {number} status
+   * @param {string} message
+   * @param {string} code
+   * @param {{ floor?: unknown, lastIndex?: unknown }} fields
+   */
   constructor(status, message, code, { floor, lastIndex } = {}) {
     super(message);
     this.status = status;
@@ -121,8 +127,8 @@ export function entry(index) {
 }
 
 /**
- * Whether a key can be in a URL. In a path, a browser takes `.` and `..` for folders, and half a surrogate pair cannot
- * be encoded.
+ * Whether a key can be in a URL. In a path, a browser takes `.` and `..` for folders, and half a surrogate
+ * pair cannot be encoded.
  *
  * @param {string} key
  */
@@ -165,7 +171,11 @@ export function pairPage(keyPrefix, after, signal) {
   return requestJson(`/v1/kv?${query({ keyPrefix, after, limit: PAIRS_MAX })}`, { signal });
 }
 
-/** @param {string} key @param {AbortSignal | null} signal @returns {Promise<import('./pairWords.js').Pair | null>} */
+/**
+ * @param {string} key
+ * @param {AbortSignal | null} signal
+ * @returns {Promise<import('./pairWords.js').Pair | null>}
+ */
 export async function pair(key, signal = null) {
   try {
     return (await requestJson(`/v1/kv?${query({ key })}`, { signal })).pairs[0] ?? null;
@@ -176,7 +186,9 @@ export async function pair(key, signal = null) {
   }
 }
 
-/** Whether the token may append. The page tries it with an NDJSON request without a log, which stores nothing. */
+/**
+ * Whether the token may append. The page tries it with an NDJSON request without a log, which stores nothing.
+ */
 export async function mayAppend() {
   try {
     const headers = { 'Content-Type': 'application/x-ndjson' };
@@ -194,7 +206,11 @@ export function lastSince() {
   return since;
 }
 
-/** @param {object} log @param {Record<string, string>} headers @returns {Promise<import('./words.js').Entry>} */
+/**
+ * @param {object} log
+ * @param {Record<string, string>} headers
+ * @returns {Promise<import('./words.js').Entry>}
+ */
 export function append(log, headers) {
   return requestJson('/v1/log', {
     method: 'POST',
@@ -204,8 +220,8 @@ export function append(log, headers) {
 }
 
 /**
- * Yields the logs from an index on, and new ones as they come. With a prefix, it also yields the position after skipped
- * logs. Ends when the node ends the stream.
+ * Yields the logs from an index on, and new ones as they come. With a prefix, it also yields the position
+ * after skipped logs. Ends when the node ends the stream.
  *
  * @param {string} keyPrefix
  * @param {number} from

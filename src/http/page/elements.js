@@ -68,7 +68,12 @@ export function showFields(id, fields) {
   }
 }
 
-/** Handles the submissions of a form, one at a time. @param {string} id @param {() => Promise<void> | void} submit */
+/**
+ * Handles the submissions of a form, one at a time.
+ *
+ * @param {string} id
+ * @param {() => Promise<void> | void} submit
+ */
 export function onSubmit(id, submit) {
   let busy = false;
   part(id).addEventListener('submit', async (event) => {

@@ -77,7 +77,10 @@ export async function lookUpKey(key) {
   }
 }
 
-/** @param {import('./pairWords.js').Pair | null} pair @param {import('./words.js').Entry | undefined} latest */
+/**
+ * @param {import('./pairWords.js').Pair | null} pair
+ * @param {import('./words.js').Entry | undefined} latest
+ */
 function showItsPair(pair, latest) {
   part('key-has-pair').hidden = pair === null;
   showPair('key-pair', pair);

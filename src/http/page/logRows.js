@@ -99,7 +99,12 @@ function pairMarks({ kv, expired, ttlMs }) {
   ];
 }
 
-/** Shows a log whole. @param {'look-entry' | 'key-entry'} id @param {import('./words.js').Entry | null} entry null for none */
+/**
+ * Shows a log whole.
+ *
+ * @param {'look-entry' | 'key-entry'} id
+ * @param {import('./words.js').Entry | null} entry null for none
+ */
 export function showEntry(id, entry) {
   if (entry === null) {
     showFields(id, null);

@@ -3,10 +3,15 @@ import { keptToken } from './api.js';
 import { newElement, part } from './elements.js';
 import { behindWords, clockWords, visible } from './words.js';
 
-/** The rows that are shown. Unchanged rows are not drawn again, so that a selection or a click is not lost. */
+/**
+ * The rows that are shown. Unchanged rows are not drawn again, so that a selection or a click is not lost.
+ */
 let rowsShown = '';
 
-/** @param {readonly import('./words.js').Member[]} members @param {number} own the node that served the page */
+/**
+ * @param {readonly import('./words.js').Member[]} members
+ * @param {number} own the node that served the page
+ */
 export function showMembers(members, own) {
   const rows = JSON.stringify(members.map((member) => ({ ...member, clockOffset: clockCell(member, own) })));
   if (rows === rowsShown) return;
@@ -42,8 +47,8 @@ function nameCell({ node, address, version, http }, own) {
 }
 
 /**
- * A link to the page of another node. That page has another origin, and so needs the token again. A click adds the
- * token, which is never left in the link.
+ * A link to the page of another node. That page has another origin, and so needs the token again. A click
+ * adds the token, which is never left in the link.
  *
  * @param {string} name
  * @param {number} node

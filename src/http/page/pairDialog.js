@@ -1,4 +1,7 @@
-/** The dialog that shows, creates, edits or deletes one pair. Each change has the condition that the pair is as shown. */
+/**
+ * The dialog that shows, creates, edits or deletes one pair. Each change has the condition that the pair is
+ * as shown.
+ */
 import * as api from './api.js';
 import { field, part, say } from './elements.js';
 import { enteredFields, fillFields, lockFields, refillFields, warnOfJson } from './pairFields.js';
@@ -163,7 +166,12 @@ async function fail(task, push, thrown) {
   }
 }
 
-/** Reports in the dialog, or in the view if the person has closed it. @param {Task} task @param {string} text */
+/**
+ * Reports in the dialog, or in the view if the person has closed it.
+ *
+ * @param {Task} task
+ * @param {string} text
+ */
 function showStatus(task, text, className = '') {
   if (task === current) say('pair-result', text, className);
   else say('pairs-result', `${shortKey(task.key)}: ${text}`, className);

@@ -1,6 +1,6 @@
 /**
- * The view of pairs. It holds one page, and reads that again when a poll shows that the log has grown. So its work
- * depends neither on the number of pairs nor on the rate of puts, and no trim can overtake it.
+ * The view of pairs. It holds one page, and reads that again when a poll shows that the log has grown. So its
+ * work depends neither on the number of pairs nor on the rate of puts, and no trim can overtake it.
  */
 import * as api from './api.js';
 import { field, onSubmit, part, say } from './elements.js';
@@ -24,7 +24,11 @@ let refused = null;
  * @type {import('./words.js').Info | null}
  */
 let state = null;
-/** Ends the read in flight. There is one at most, since a browser has few connections. @type {AbortController | null} */
+/**
+ * Ends the read in flight. There is one at most, since a browser has few connections.
+ *
+ * @type {AbortController | null}
+ */
 let reading = null;
 
 /** @type {import('./pairRows.js').PairActions} */
@@ -89,7 +93,8 @@ async function read() {
   if (state === null || document.hidden || !isInView('pairs')) return;
   const mine = (reading = new AbortController());
   const place = wanted;
-  // The identity is from before the read. A restore in between then makes a change fail, and never succeed wrongly.
+  // The identity is from before the read. A restore in between then makes a change fail, and never succeed
+  // wrongly.
   const { identity } = state;
   try {
     const page = await api.pairPage(place.prefix, place.afters.at(-1) ?? '', mine.signal);

@@ -16,7 +16,11 @@ import {
 /** @typedef {Record<'lookUp' | 'show' | 'edit' | 'delete', (key: string) => void>} PairActions the actions of a row's buttons */
 /** @typedef {{ element: HTMLElement, show: (pair: Pair) => void }} Row */
 
-/** The rows by their keys. A row stays while its key does, and so keeps the focus. @type {Map<string, Row>} */
+/**
+ * The rows by their keys. A row stays while its key does, and so keeps the focus.
+ *
+ * @type {Map<string, Row>}
+ */
 const rows = new Map();
 
 /** @param {readonly Pair[]} pairs in the node's order @param {PairActions} actions */

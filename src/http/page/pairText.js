@@ -1,6 +1,6 @@
 /**
- * The text by which a person edits a value. A text area turns CR LF into LF, and hides control characters. So a value
- * with such characters is edited with escapes. This file needs no browser.
+ * The text by which a person edits a value. A text area turns CR LF into LF, and hides control characters. So
+ * a value with such characters is edited with escapes. This file needs no browser.
  */
 import { visible } from './words.js';
 

@@ -14,8 +14,8 @@ export function pause(ms) {
 }
 
 /**
- * Repeats an action until the signal ends it, but not while the page is hidden. When it fails, reports why, and makes
- * longer and longer pauses.
+ * Repeats an action until the signal ends it, but not while the page is hidden. When it fails, reports why,
+ * and makes longer and longer pauses.
  *
  * @param {AbortSignal} signal
  * @param {() => Promise<void>} once

@@ -1,4 +1,6 @@
-/** Shows the prefixes to which a token is confined, and lets the person choose the one that the page follows. */
+/**
+ * Shows the prefixes to which a token is confined, and lets the person choose the one that the page follows.
+ */
 import { newElement, part, say } from './elements.js';
 import { shortKey } from './words.js';
 

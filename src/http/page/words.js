@@ -1,6 +1,8 @@
 /** The texts of the page. This file needs no browser. */
 
-/** Characters that are invisible, or that turn or hide the text around them, as in src/text/escapeControls.ts. */
+/**
+ * Characters that are invisible, or that turn or hide the text around them, as in src/text/escapeControls.ts.
+ */
 const UNSEEN = /(?![\ufe0e\ufe0f])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
 
 /** The invisible characters of UNSEEN, without line feeds and tabs. */
@@ -41,8 +43,8 @@ function escaped(character) {
 }
 
 /**
- * Writes a key so that no two keys look the same. A key that could be misread is in quotes, as in a command. Examples
- * are keys with spaces at an end, or with a text that looks like an escape.
+ * Writes a key so that no two keys look the same. A key that could be misread is in quotes, as in a command.
+ * Examples are keys with spaces at an end, or with a text that looks like an escape.
  *
  * @param {string} key
  * @param {number} length the most characters of the key; an ellipsis replaces the rest
@@ -110,8 +112,8 @@ export function leaderSentence({ leader, currentTerm }) {
 }
 
 /**
- * A sentence about the cluster's problem, and whether there is one. A member that is away is reported even if the
- * others can work without it.
+ * A sentence about the cluster's problem, and whether there is one. A member that is away is reported even if
+ * the others can work without it.
  *
  * @param {Info} info
  * @param {readonly Member[]} members
@@ -131,7 +133,11 @@ export function levelSentence({ level }) {
     : '';
 }
 
-/** Where the log begins; '' if nothing is trimmed. @param {number} floor index of the last trimmed log; 0 for none */
+/**
+ * Where the log begins; '' if nothing is trimmed.
+ *
+ * @param {number} floor index of the last trimmed log; 0 for none
+ */
 export function beginSentence(floor) {
   if (floor === 0) return '';
   return `The log begins with #${number(floor + 1)}. What came before was trimmed.`;

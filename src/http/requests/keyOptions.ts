@@ -3,8 +3,9 @@ import { RequestError } from '../../errors';
 import type { HttpExchange } from '../answers/HttpExchange';
 
 /**
- * The `key` and `keyPrefix` of a query. A query is read leniently: the first of two values counts, and bytes that are not UTF-8
- * are replaced. Both would silently select the logs of another key, so they are refused here.
+ * The `key` and `keyPrefix` of a query. A query is read leniently: the first of two values counts, and bytes
+ * that are not UTF-8 are replaced. Both would silently select the logs of another key, so they are refused
+ * here.
  *
  * @throws RequestError BAD_ARGUMENT
  */

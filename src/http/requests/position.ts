@@ -2,8 +2,8 @@ import { ForbiddenKeyError, RequestError } from '../../errors';
 import type { HttpNode } from '../contract/Route';
 
 /**
- * A reader resumes from a position in the log. Each position belongs to one cluster. After a restore, or after the data
- * were removed, the cluster is another one. Then other logs may come before the same index.
+ * A reader resumes from a position in the log. Each position belongs to one cluster. After a restore, or
+ * after the data were removed, the cluster is another one. Then other logs may come before the same index.
  */
 
 /**
@@ -26,10 +26,11 @@ export async function checkIdentity(node: HttpNode, given: string): Promise<void
 }
 
 /**
- * Checks that this log exists or is trimmed: a reader says that it has seen or skipped it. If this node lags, it waits for the
- * log.
+ * Checks that this log exists or is trimmed: a reader says that it has seen or skipped it. If this node lags,
+ * it waits for the log.
  *
- * @throws RequestError POSITION_FOREIGN when a quorum confirms that there is no such log; NO_LEADER when none can.
+ * @throws RequestError POSITION_FOREIGN when a quorum confirms that there is no such log; NO_LEADER when none
+ * can.
  */
 export async function checkSeen(node: HttpNode, index: number): Promise<void> {
   try {

@@ -225,7 +225,10 @@ function badArgument(message: string): RequestError {
   return new RequestError('BAD_ARGUMENT', message);
 }
 
-/** The preferences of an append that the node applies (RFC 7240). Others are ignored, as the standard requires. */
+/**
+ * The preferences of an append that the node applies (RFC 7240). Others are ignored, as the standard
+ * requires.
+ */
 export interface Preferences {
   /** `return=minimal`: an answer leaves out the key and the value, which the client has. */
   readonly minimal: boolean;
@@ -237,8 +240,8 @@ export interface Preferences {
    */
   readonly skipsConflicts: boolean;
   /**
-   * When lines are answered. `early`: while the body arrives. `last`: only after it. `late`: after it, unless it is very slow.
-   * Otherwise the node decides.
+   * When lines are answered. `early`: while the body arrives. `last`: only after it. `late`: after it, unless
+   * it is very slow. Otherwise the node decides.
    */
   readonly answers?: 'early' | 'late' | 'last' | undefined;
 }

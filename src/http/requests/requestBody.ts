@@ -25,8 +25,8 @@ export function hasLines({ headers }: Incoming): boolean {
 }
 
 /**
- * Refuses a body whose media type is not that of JSON. In the message, `what` names the body, and `also` adds another
- * form.
+ * Refuses a body whose media type is not that of JSON. In the message, `what` names the body, and `also` adds
+ * another form.
  *
  * @throws StatusError 415
  */
@@ -40,8 +40,8 @@ export function requireJson({ incoming }: HttpExchange, what: string, also = '')
 }
 
 /**
- * Reads the whole body of a request. The memory for it stays reserved until the exchange ends, because parts of the body
- * are in use until then.
+ * Reads the whole body of a request. The memory for it stays reserved until the exchange ends, because parts
+ * of the body are in use until then.
  *
  * @throws RequestError TOO_LARGE, BUSY, or BAD_ARGUMENT when the body is cut short or not UTF-8.
  */
@@ -93,8 +93,8 @@ export async function readBody(
 const BYTE_ORDER_MARK = '\uFEFF';
 
 /**
- * The error for a text that is not JSON. It has this reason, unless the text is UTF-16. Read as UTF-8, UTF-16 contains
- * NULs, which JSON never does.
+ * The error for a text that is not JSON. It has this reason, unless the text is UTF-16. Read as UTF-8, UTF-16
+ * contains NULs, which JSON never does.
  */
 export function notJson(text: string, reason: string): RequestError {
   return new RequestError(
@@ -184,7 +184,10 @@ export function checked<Schema extends z.ZodType>(content: unknown, schema: Sche
   throw new RequestError('BAD_ARGUMENT', faults.join('; '));
 }
 
-/** Decodes UTF-8. Decoding replaces invalid bytes with U+FFFD, so only a text with that character is checked again. */
+/**
+ * Decodes UTF-8. Decoding replaces invalid bytes with U+FFFD, so only a text with that character is checked
+ * again.
+ */
 function decode(body: Buffer): string {
   const text = body.toString('utf8');
   if (text.includes('\uFFFD') && !isUtf8(body))
@@ -200,7 +203,8 @@ function tooLarge(max: number): RequestError {
 const COMPRESSED = /\b(gzip|deflate|br|zstd|compress)\b/i;
 
 /**
- * Refuses a request to change something that has a compressed body, or a condition that this server does not check.
+ * Refuses a request to change something that has a compressed body, or a condition that this server does not
+ * check.
  *
  * @throws StatusError 412, 415
  */

@@ -60,7 +60,8 @@ export const SSE: StreamFormat = {
 };
 
 /**
- * One line of JSON for each log. An empty line shows that the connection works. A line with `error` is the last one.
+ * One line of JSON for each log. An empty line shows that the connection works. A line with `error` is the
+ * last one.
  */
 export const NDJSON: StreamFormat = {
   contentType: NDJSON_TYPE,
@@ -75,8 +76,8 @@ export const NDJSON: StreamFormat = {
 };
 
 /**
- * Sends the logs from an index on, and new ones as they are committed, as fast as the client reads them. For a slow
- * reader, the text of one page waits in memory.
+ * Sends the logs from an index on, and new ones as they are committed, as fast as the client reads them. For
+ * a slow reader, the text of one page waits in memory.
  */
 export class FollowStream {
   private release: Release | null = null;
@@ -85,7 +86,10 @@ export class FollowStream {
   private wroteAt = performance.now();
   /** The number of checks in a row at which the node knew no leader. */
   private checksWithoutLeader = 0;
-  /** Index of a log that the reader has seen, until it is known to be in this log. 0: there is nothing to check. */
+  /**
+   * Index of a log that the reader has seen, until it is known to be in this log. 0: there is nothing to
+   * check.
+   */
   private seen = 0;
   private pages: StoredPages | null = null;
   /** Index of the next log to read. During a wait it is only as new as the last {@link updateNext}. */
@@ -200,8 +204,8 @@ export class FollowStream {
   }
 
   /**
-   * Sends the head of the answer, and returns the first page. Before the head it waits a moment for errors, which can still have
-   * their own status then.
+   * Sends the head of the answer, and returns the first page. Before the head it waits a moment for errors,
+   * which can still have their own status then.
    */
   private async begin<Page>(first: Promise<Page>): Promise<Page> {
     const { outgoing } = this.exchange;
@@ -267,8 +271,8 @@ export class FollowStream {
   }
 
   /**
-   * Ends the stream if the log that the reader has seen does not exist. As long as no leader can confirm that, the
-   * stream continues.
+   * Ends the stream if the log that the reader has seen does not exist. As long as no leader can confirm
+   * that, the stream continues.
    */
   private async verifySeen(): Promise<void> {
     try {
@@ -279,7 +283,10 @@ export class FollowStream {
     }
   }
 
-  /** Whether a comment may be sent now. A reader that has stopped gets none, so that its connection can time out. */
+  /**
+   * Whether a comment may be sent now. A reader that has stopped gets none, so that its connection can time
+   * out.
+   */
   private get takesComments(): boolean {
     const { outgoing, gone } = this.exchange;
     return outgoing.headersSent && !outgoing.writableNeedDrain && !outgoing.writableEnded && !gone;

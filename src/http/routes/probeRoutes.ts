@@ -9,7 +9,10 @@ import { livenessSchema, noQuerySchema, readinessSchema, readyQuerySchema } from
 import { checked } from '../requests/requestBody';
 import { roleHeader } from './roleHeader';
 
-/** `GET /livez`: the process answers, can read its store, and its disk does not hang. A lost quorum is no reason to restart it. */
+/**
+ * `GET /livez`: the process answers, can read its store, and its disk does not hang. A lost quorum is no
+ * reason to restart it.
+ */
 export const liveRoute: Route = {
   method: 'get',
   path: '/livez',

@@ -53,8 +53,8 @@ export const entryRoute: Route = {
 };
 
 /**
- * The index in a path. Only a wrong index is checked by the schema, which reports the fault: the schema takes longer
- * than reading a log.
+ * The index in a path. Only a wrong index is checked by the schema, which reports the fault: the schema takes
+ * longer than reading a log.
  */
 function indexIn(path: HttpExchange['path']): number {
   const { index = '' } = path;
@@ -197,8 +197,8 @@ export function logsJson(entries: readonly Entry[], fields: object): JsonText {
 }
 
 /**
- * Waits until the first log of a page is committed, for `wait` seconds at most. Ends earlier if the client is gone. Returns
- * the index at which the page can begin, so that skipped logs are not scanned again.
+ * Waits until the first log of a page is committed, for `wait` seconds at most. Ends earlier if the client is
+ * gone. Returns the index at which the page can begin, so that skipped logs are not scanned again.
  */
 async function committed(
   exchange: HttpExchange,
@@ -226,7 +226,10 @@ async function committed(
   }
 }
 
-/** Index of the last log that a browser has seen, which it sends when it connects again; null if there is none. */
+/**
+ * Index of the last log that a browser has seen, which it sends when it connects again; null if there is
+ * none.
+ */
 function seenIn({ incoming: { headers } }: HttpExchange): number | null {
   const seen = headers['last-event-id'];
   if (seen === undefined || seen === '') return null;

@@ -53,8 +53,8 @@ import { putIfPresent } from './putIfPresent';
 import { roleHeader } from './roleHeader';
 
 /**
- * The headers that the lines of an ordered request may share. Earlier releases refuse them. So a client that sends them never
- * has its lines stored by a node that ignores their order.
+ * The headers that the lines of an ordered request may share. Earlier releases refuse them. So a client that
+ * sends them never has its lines stored by a node that ignores their order.
  */
 const SHARED_HEADERS: readonly string[] = ['mokka-session', 'mokka-since'];
 
@@ -126,8 +126,9 @@ export const appendRoute: Route = {
 };
 
 /**
- * `POST /v1/transaction`: a second path for the transactions of `/v1/log`. For earlier releases, the document describes them only here:
- * with two kinds of answers at one path, programs with generated types would no longer compile.
+ * `POST /v1/transaction`: a second path for the transactions of `/v1/log`. For earlier releases, the document
+ * describes them only here: with two kinds of answers at one path, programs with generated types would no
+ * longer compile.
  */
 export const transactionRoute: Route = {
   method: 'post',
@@ -282,7 +283,8 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
   const sequence = preferences.ordered ? node.orderedApi?.sequence(preferences.skipsConflicts) : undefined;
   const [api, transactions] = [sequence ?? node.logApi, sequence ?? node.transactions];
   const request = { api, transactions, session, since, headers: headersOf(exchange, node, preferences) };
-  // With a spread, Node.js 20 gives each such object another hidden class, and the code that reads it stays slow.
+  // With a spread, Node.js 20 gives each such object another hidden class, and the code that reads it stays
+  // slow.
   return new NdjsonAppends(exchange, context, Object.assign(request, preferences)).run();
 }
 

@@ -45,11 +45,12 @@ class Attempt {
 }
 
 /**
- * Leadership transfer (Raft dissertation, 3.10). The leader takes no more pushes. As soon as a follower has its whole log, it
- * requests that follower to take over, and waits until another member leads. So no election timeout passes without a leader.
+ * Leadership transfer (Raft dissertation, 3.10). The leader takes no more pushes. As soon as a follower has
+ * its whole log, it requests that follower to take over, and waits until another member leads. So no election
+ * timeout passes without a leader.
  *
- * A leader hands over when it stops ({@link begin}), when it is to leave the cluster ({@link tryOnce}), and when its disk is
- * full ({@link tick}). Times are monotonic, in ms.
+ * A leader hands over when it stops ({@link begin}), when it is to leave the cluster ({@link tryOnce}), and
+ * when its disk is full ({@link tick}). Times are monotonic, in ms.
  */
 export class Handover {
   private attempt: Attempt | null = null;
@@ -59,7 +60,10 @@ export class Handover {
 
   constructor(private readonly parts: HandoverParts) {}
 
-  /** Takes no more pushes, and resolves when another member leads, or after an election timeout. Never rejects. */
+  /**
+   * Takes no more pushes, and resolves when another member leads, or after an election timeout. Never
+   * rejects.
+   */
   async begin(): Promise<void> {
     if (this.attempt === null) {
       const { log, nodes, clock, timing, flush } = this.parts;
@@ -71,7 +75,10 @@ export class Handover {
     await this.attempt.ended;
   }
 
-  /** Like {@link begin}, for a node that keeps running. It takes pushes again afterwards, also if no other member leads. */
+  /**
+   * Like {@link begin}, for a node that keeps running. It takes pushes again afterwards, also if no other
+   * member leads.
+   */
   async tryOnce(): Promise<void> {
     if (this.attempt !== null) return;
     await this.begin();
@@ -93,9 +100,9 @@ export class Handover {
   }
 
   /**
-   * Called every few ms. A leader whose disk is full hands over, if the disks of a quorum of other members have room. It must,
-   * because a leader commits only entries that its own store has taken. It waits first: the other disks may fill up at the
-   * same time, and their members need a moment to report that.
+   * Called every few ms. A leader whose disk is full hands over, if the disks of a quorum of other members
+   * have room. It must, because a leader commits only entries that its own store has taken. It waits first:
+   * the other disks may fill up at the same time, and their members need a moment to report that.
    */
   tick(now: number): void {
     if (this.parts.log.fullness !== 'leader') {
@@ -122,8 +129,9 @@ export class Handover {
   }
 
   /**
-   * Chooses the follower that was heard last, and keeps that choice for a while. The chosen one is silent while it writes its
-   * vote. If another one got a request meanwhile, both would be candidates of one term, and split the votes.
+   * Chooses the follower that was heard last, and keeps that choice for a while. The chosen one is silent
+   * while it writes its vote. If another one got a request meanwhile, both would be candidates of one term,
+   * and split the votes.
    */
   private chooseSuccessor(): string | null {
     const { log, links, election, timing, writeTimes, clock } = this.parts;

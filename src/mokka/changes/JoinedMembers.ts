@@ -77,7 +77,8 @@ export class JoinedMembers implements PresentMembers {
           `${address} cannot join: it is not one of the members in this node's settings`,
         );
       const node = this.join(this.addressOf(address));
-      // The tutorial joins after `connect`. A replaced member must not take back the address of its replacement then.
+      // The tutorial joins after `connect`. A replaced member must not take back the address of its
+      // replacement then.
       if (this.followed.length > 0) this.follow();
       return node;
     };
@@ -146,7 +147,9 @@ export class JoinedMembers implements PresentMembers {
     return changed?.founders ?? clusterNameOf(listed?.map((address) => keyOf({ address })) ?? this.keys);
   }
 
-  /** For earlier releases: whether the founders are the peers that join, because the settings list no members. */
+  /**
+   * For earlier releases: whether the founders are the peers that join, because the settings list no members.
+   */
   get isNamedByPeers(): boolean {
     return this.parts.changed === null && this.parts.listed === undefined;
   }
@@ -162,7 +165,8 @@ export class JoinedMembers implements PresentMembers {
         register,
         ...this.followed.filter(({ version }) => version !== register.version),
       ].slice(0, 2);
-    // Members that only a newer cluster.json lists. They may have taken over the addresses of members of the register.
+    // Members that only a newer cluster.json lists. They may have taken over the addresses of members of the
+    // register.
     const successors = [...nodes].flatMap(([key, { address }]) =>
       members.listensTo(key) && !members.has(key) ? address : [],
     );
@@ -199,10 +203,11 @@ export class JoinedMembers implements PresentMembers {
   }
 
   /**
-   * The address at which a member is reached. People move a whole cluster by editing its cluster.json, and the register does not
-   * know that. So the address in the settings counts in two cases:
+   * The address at which a member is reached. People move a whole cluster by editing its cluster.json, and
+   * the register does not know that. So the address in the settings counts in two cases:
    * - The settings are as new as the register.
-   * - They have moved this node itself, and the cluster has not given the member another address since this node started.
+   * - They have moved this node itself, and the cluster has not given the member another address since this
+   *   node started.
    */
   private addressOf(address: string): string {
     const { changed, listed = [], members } = this.parts;
@@ -231,7 +236,8 @@ export function memberKeys(members: readonly string[], self: string): string[] {
 }
 
 /**
- * The members as a node's settings list them, this node among them. A member's number is its position, unless numbers are given.
+ * The members as a node's settings list them, this node among them. A member's number is its position, unless
+ * numbers are given.
  *
  * @throws StartError BAD_CONFIG, as {@link memberKeys}
  */
@@ -245,8 +251,9 @@ function listedMembers(
 }
 
 /**
- * For earlier releases: the members of a node whose settings list none, as in 0.1.0. The node has its own number. The peers get the other numbers
- * in the order in which they join. Example: node 1 joins A, then B, then C. A is 0, B is 2 and C is 3.
+ * For earlier releases: the members of a node whose settings list none, as in 0.1.0. The node has its own
+ * number. The peers get the other numbers in the order in which they join. Example: node 1 joins A, then B,
+ * then C. A is 0, B is 2 and C is 3.
  *
  * @param peers by public key, in that order.
  * @throws StartError BAD_CONFIG when `index` is no number of a member.

@@ -24,8 +24,8 @@ export interface ChangingLeader extends MembersView {
    */
   readonly isCommitShared: boolean;
   /**
-   * Prepares the cluster for its first change. Calls `done` with the reason if that is refused. Otherwise a register of the
-   * present members exists when `done` is called.
+   * Prepares the cluster for its first change. Calls `done` with the reason if that is refused. Otherwise a
+   * register of the present members exists when `done` is called.
    */
   begin(done: (refusal: ChangeRefusal | null) => void): void;
   /** The register with the new addresses of members that people have moved. */
@@ -46,10 +46,11 @@ interface PendingChange {
 }
 
 /**
- * Changes the members on the leader. A requested change is saved in the register first, so a later leader goes on with it.
- * Then each step follows when the one before is safe (docs/consensus.md, Members):
+ * Changes the members on the leader. A requested change is saved in the register first, so a later leader
+ * goes on with it. Then each step follows when the one before is safe (docs/consensus.md, Members):
  * - A majority of the voters has the present register on disk, and is in the leader's term.
- * - The leader has committed an entry of its term, and a majority of the present voters has all that is committed.
+ * - The leader has committed an entry of its term, and a majority of the present voters has all that is
+ *   committed.
  */
 export class MemberChanges {
   private term: number | null = null;
@@ -93,7 +94,9 @@ export class MemberChanges {
     return this.members.version.term === this.term && this.saved.isSaved && this.leader.isCommitShared;
   }
 
-  /** Makes at most one change of the register: records the next request, or else promotes or removes a member. */
+  /**
+   * Makes at most one change of the register: records the next request, or else promotes or removes a member.
+   */
   private step(register: MemberRegister): void {
     const { leader } = this;
     for (const { done } of this.saving.splice(0)) done(null);

@@ -49,9 +49,10 @@ export interface MemberRequestsParts extends NodeContext {
 }
 
 /**
- * Requests of this node's users to show or change the members. The leader makes the changes. A repeated request does no harm,
- * so each is sent again until the leader answers. The answer has the version of the leader's register. This node shows the
- * members once it has that register too: so a change that was answered on one node is seen on all.
+ * Requests of this node's users to show or change the members. The leader makes the changes. A repeated
+ * request does no harm, so each is sent again until the leader answers. The answer has the version of the
+ * leader's register. This node shows the members once it has that register too: so a change that was answered
+ * on one node is seen on all.
  */
 export class MemberRequests implements MemberApi {
   private readonly waiting = new WaitList<WaitingRequest>();
@@ -225,7 +226,10 @@ function notAnswered(): RequestError {
   );
 }
 
-/** The text of `waitsFor` while no member leads. The node has been cut off or removed, or an election is running. */
+/**
+ * The text of `waitsFor` while no member leads. The node has been cut off or removed, or an election is
+ * running.
+ */
 const UNLED = 'this node knows no leader: the list may be old; info says why';
 
 /** The result of `members`: the register, with each member's present status. */

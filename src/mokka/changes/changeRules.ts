@@ -1,4 +1,7 @@
-/** The rules for changes of members: `planChange` records a request, and `nextChange` promotes and removes members. */
+/**
+ * The rules for changes of members: `planChange` records a request, and `nextChange` promotes and removes
+ * members.
+ */
 import { LEARNER_BEHIND_MAX, MEMBERS_MAX } from '../../limits';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
 import { keyOf, isLoopback, parseAddress, endpointOf } from '../../config/members/Member';
@@ -13,7 +16,10 @@ export interface MembersView {
   readonly self: string;
   /** Whether a member has answered lately. */
   hears(publicKey: string): boolean;
-  /** How many entries a member lacks. null: its disk is new or was lost, and the leader has not readmitted it yet. */
+  /**
+   * How many entries a member lacks. null: its disk is new or was lost, and the leader has not readmitted it
+   * yet.
+   */
   behind(publicKey: string): number | null;
 }
 
@@ -24,8 +30,8 @@ export type NextChange =
   | { readonly do: 'hand over' };
 
 /**
- * The next step towards the requested changes; null if there is nothing to do yet. Each step adds or removes one voter at
- * most. So a majority before the step and one after it share a member.
+ * The next step towards the requested changes; null if there is nothing to do yet. Each step adds or removes
+ * one voter at most. So a majority before the step and one after it share a member.
  */
 export function nextChange({ members }: MemberRegister, view: MembersView): NextChange | null {
   for (const member of members) {
@@ -49,8 +55,8 @@ function missingVoters(
 }
 
 /**
- * A learner that has caught up becomes a voter in the register. The member that it replaces then leaves. A learner's disk is new,
- * so `Leader.readmit` must admit it first: until then `behind` is null.
+ * A learner that has caught up becomes a voter in the register. The member that it replaces then leaves. A
+ * learner's disk is new, so `Leader.readmit` must admit it first: until then `behind` is null.
  */
 function promote(
   learner: RegisteredMember,
@@ -97,8 +103,8 @@ function answers(member: RegisteredMember, view: MembersView): boolean {
 type ChangePlan = Pick<MemberRegister, 'members' | 'nextNumber'>;
 
 /**
- * Records a requested change in the members. {@link nextChange} then carries it out step by step. Returns null if it is done or
- * recorded already, so each request can be repeated.
+ * Records a requested change in the members. {@link nextChange} then carries it out step by step. Returns
+ * null if it is done or recorded already, so each request can be repeated.
  */
 export function planChange(
   register: MemberRegister,

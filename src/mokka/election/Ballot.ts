@@ -8,8 +8,9 @@ export interface LogEnd {
 }
 
 /**
- * This node's term, and its vote in it (Raft, 5.2 and 5.4.1). Both are on disk when a method returns, so before
- * anything that follows from them leaves the node. One vote a term, and only for a log that is up to date.
+ * This node's term, and its vote in it (Raft, 5.2 and 5.4.1). Both are on disk when a method returns, so
+ * before anything that follows from them leaves the node. One vote a term, and only for a log that is up to
+ * date.
  */
 export class Ballot {
   constructor(
@@ -37,7 +38,10 @@ export class Ballot {
     return this.term + TERMS_AHEAD_MAX;
   }
 
-  /** Compares a candidate's log with this node's. Negative: the candidate lacks entries; 0: both end alike; positive: this node does. */
+  /**
+   * Compares a candidate's log with this node's. Negative: the candidate lacks entries; 0: both end alike;
+   * positive: this node does.
+   */
   compareLog({ lastTerm, lastPosition }: LogEnd): number {
     const last = this.store.last ?? { term: 0, index: 0 };
     return lastTerm - last.term || lastPosition - last.index;

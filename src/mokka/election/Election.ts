@@ -23,11 +23,12 @@ export interface Asker {
 }
 
 /**
- * Raft's rules of election (docs/consensus.md, Election): ticks and packets in; packets, writes and changes of the node's
- * role out. It has no socket, timer or clock of its own. Each rule is in a part of it: {@link Ballot}, {@link PreVote},
- * {@link ElectionTimer}, {@link Leadership}, {@link Joining}.
+ * Raft's rules of election (docs/consensus.md, Election): ticks and packets in; packets, writes and changes
+ * of the node's role out. It has no socket, timer or clock of its own. Each rule is in a part of it:
+ * {@link Ballot}, {@link PreVote}, {@link ElectionTimer}, {@link Leadership}, {@link Joining}.
  *
- * npm's Mokka still counts the votes and checks the proof of a leader: {@link ElectionNode} is the rules' interface to it.
+ * npm's Mokka still counts the votes and checks the proof of a leader: {@link ElectionNode} is the rules'
+ * interface to it.
  */
 export class Election {
   readonly ballot: Ballot;
@@ -63,7 +64,10 @@ export class Election {
       this.beginPreVote();
   }
 
-  /** Returns for how long the election needs no tick, ms. Call it after a tick. Any packet but a heartbeat or its answer ends that time. */
+  /**
+   * Returns for how long the election needs no tick, ms. Call it after a tick. Any packet but a heartbeat or
+   * its answer ends that time.
+   */
   sleep(now: number): number {
     const dueAt = this.leadership?.tickDueAt ?? (this.node.leader === null ? now : this.timer.watchFrom);
     const ms = Math.max(0, Math.min(dueAt - now, SLEEP_MS_MAX));
@@ -72,8 +76,8 @@ export class Election {
   }
 
   /**
-   * Handles a packet of a member. Returns whether Mokka is to handle it too: it counts votes, and follows a leader whose
-   * proof holds ({@link leaderProved} comes after that).
+   * Handles a packet of a member. Returns whether Mokka is to handle it too: it counts votes, and follows a
+   * leader whose proof holds ({@link leaderProved} comes after that).
    *
    * @throws ProtocolError
    */
@@ -180,8 +184,8 @@ export class Election {
   }
 
   /**
-   * Calls `done(true)` once a quorum has confirmed, after this call, that this node leads; `done(false)` when it
-   * does not lead or ceases to before that.
+   * Calls `done(true)` once a quorum has confirmed, after this call, that this node leads; `done(false)` when
+   * it does not lead or ceases to before that.
    */
   confirmLeadership(done: (leads: boolean) => void, asker?: Asker): void {
     if (this.leadership === null) done(false);
@@ -236,7 +240,10 @@ export class Election {
     return this.parts.clock.now();
   }
 
-  /** A higher term ends this node's role in its own term (Raft, 5.1). A node that has not joined has no term to keep. */
+  /**
+   * A higher term ends this node's role in its own term (Raft, 5.1). A node that has not joined has no term
+   * to keep.
+   */
   private enterTerm(term: number): void {
     if (this.joining.hasJoined) this.node.becomeFollower(Math.min(term, this.ballot.reachableTerm));
   }
@@ -282,7 +289,10 @@ export class Election {
 
   // Voting.
 
-  /** RequestVote (Raft, figure 2). {@link Ballot.grant} decides, and saves the vote. An answer without a signature refuses it. */
+  /**
+   * RequestVote (Raft, figure 2). {@link Ballot.grant} decides, and saves the vote. An answer without a
+   * signature refuses it.
+   */
   private answerVote({ publicKey: candidate, term, data }: PacketOf<typeof PacketType.VOTE>): void {
     if (!this.mayVote) return;
     const { nonce } = data;

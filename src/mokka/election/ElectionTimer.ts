@@ -28,7 +28,10 @@ export class ElectionTimer {
   private leaderHeardAt = -Infinity;
   private electionDeadline = Infinity;
   private isLeaderGone = false;
-  /** When the pause that the leader announced ends, and how much of it was left when the leader was last heard. */
+  /**
+   * When the pause that the leader announced ends, and how much of it was left when the leader was last
+   * heard.
+   */
   private pauseEndsAt = -Infinity;
   private pauseMs = 0;
   private tickedAt = Infinity;
@@ -119,8 +122,8 @@ export class ElectionTimer {
   }
 
   /**
-   * Called at each tick. Returns for how long, beyond a heartbeat, this node did not get to run, because its own
-   * program or other processes used the CPU. Messages that arrived meanwhile wait in the kernel.
+   * Called at each tick. Returns for how long, beyond a heartbeat, this node did not get to run, because its
+   * own program or other processes used the CPU. Messages that arrived meanwhile wait in the kernel.
    */
   tick(now: number): number {
     const lateMs = now - this.tickedAt - this.wroteMs - this.timing.heartbeat;

@@ -16,8 +16,8 @@ import type { ElectionTimer } from './ElectionTimer';
  * How a node without data joins its cluster: it sends a hello to all members, and their answers decide
  * whether the cluster forms or the node rejoins it ({@link Forming} has the rule).
  *
- * The log may also be on members that this node's cluster.json does not list. They call this node, as {@link Strangers}. So it
- * listens for them first.
+ * The log may also be on members that this node's cluster.json does not list. They call this node, as
+ * {@link Strangers}. So it listens for them first.
  */
 export class Joining {
   private readonly forming = new Forming();
@@ -188,8 +188,8 @@ export class Forming {
   private answers = new Map<string, HelloAnswer>();
 
   /**
-   * The content of the next hello: the round, which the answer repeats, and the lowest term that the answer may have (0: any). That
-   * term does not bind a member that holds entries, or that has not joined itself.
+   * The content of the next hello: the round, which the answer repeats, and the lowest term that the answer
+   * may have (0: any). That term does not bind a member that holds entries, or that has not joined itself.
    */
   get hello(): { readonly round: number; readonly termAtLeast: number } {
     if (this.first === null) return { round: 1, termAtLeast: 0 };

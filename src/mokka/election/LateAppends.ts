@@ -3,8 +3,8 @@ import { Deque } from '../../collections/Deque';
 /**
  * Times the appends that a store reports after their calls have returned. Times are monotonic, in ms.
  *
- * The report needs the event loop, so it is also late if the node's program blocks that. Such time must not count against the disk.
- * So the clock of this class stops when the node's ticks do.
+ * The report needs the event loop, so it is also late if the node's program blocks that. Such time must not
+ * count against the disk. So the clock of this class stops when the node's ticks do.
  */
 export class LateAppends {
   /** When each waiting append began, by {@link clock}. */

@@ -5,17 +5,17 @@ import { PacketType, versionOf, type ElectionPacket, type PacketOf } from '../me
 import type { ElectionNode, ElectionParts } from './ElectionNode';
 
 /**
- * Brings the newest register of members to all nodes, beside the log (Schultz, Dardik, Tripakis, "Design and Analysis of a
- * Logless Dynamic Reconfiguration Protocol", 2021). Each packet of the election has the version of
- * its sender's register. A node with a newer register sends it back.
+ * Brings the newest register of members to all nodes, beside the log (Schultz, Dardik, Tripakis, "Design and
+ * Analysis of a Logless Dynamic Reconfiguration Protocol", 2021). Each packet of the election has the version
+ * of its sender's register. A node with a newer register sends it back.
  *
- * Only a leader changes the register. A new leader first writes it again in its own term, so that no earlier leader's register
- * is newer.
+ * Only a leader changes the register. A new leader first writes it again in its own term, so that no earlier
+ * leader's register is newer.
  */
 export class MemberUpdates {
   /**
-   * Whether a member has a register, and this node's store cannot save one. The node then goes on as if no register had reached it,
-   * which is safe: it follows no leader that has one.
+   * Whether a member has a register, and this node's store cannot save one. The node then goes on as if no
+   * register had reached it, which is safe: it follows no leader that has one.
    */
   lacksRegister = false;
   private readonly node: ElectionNode;

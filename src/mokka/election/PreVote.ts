@@ -6,9 +6,9 @@ import type { ElectionNode, ElectionParts } from './ElectionNode';
 import type { ElectionTimer } from './ElectionTimer';
 
 /**
- * Before each candidacy a node asks whether a quorum would vote for it (Raft dissertation, 9.6). A member says yes
- * only if it has not heard a leader lately and the log is up to date. So a node that was cut off raises no term, and
- * does not topple the leader when it is back.
+ * Before each candidacy a node asks whether a quorum would vote for it (Raft dissertation, 9.6). A member
+ * says yes only if it has not heard a leader lately and the log is up to date. So a node that was cut off
+ * raises no term, and does not topple the leader when it is back.
  */
 export class PreVote {
   private readonly node: ElectionNode;

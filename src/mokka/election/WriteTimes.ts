@@ -19,11 +19,12 @@ export function quickWriteMs(timing: {
 }
 
 /**
- * How long writes to disk take, in ms: measured for this node, reported for the other members. A node that waits for its disk
- * neither sends nor receives, and that must not count as silence of a leader.
+ * How long writes to disk take, in ms: measured for this node, reported for the other members. A node that
+ * waits for its disk neither sends nor receives, and that must not count as silence of a leader.
  *
- * For each node the slowest of its last WRITE_TIMES_REMEMBERED writes counts, for WRITE_TIME_REMEMBERED_MS. So a disk that
- * was slow once does not slow down elections for long. A quick write counts as 0, and changes no timeout.
+ * For each node the slowest of its last WRITE_TIMES_REMEMBERED writes counts, for WRITE_TIME_REMEMBERED_MS.
+ * So a disk that was slow once does not slow down elections for long. A quick write counts as 0, and changes
+ * no timeout.
  */
 export class WriteTimes {
   private readonly own: { readonly endedAt: number; readonly ms: number }[] = [];

@@ -33,8 +33,9 @@ export interface PairExpiryParts extends ExpiryClocks {
 }
 
 /**
- * On a leader, for one term: deletes the pairs whose TTL has passed (docs/consensus.md, Expiry). Each committed pair with a TTL has a
- * timer. Those of renewable pairs run by {@link QuorumTime}, and the others by the date.
+ * On a leader, for one term: deletes the pairs whose TTL has passed (docs/consensus.md, Expiry). Each
+ * committed pair with a TTL has a timer. Those of renewable pairs run by {@link QuorumTime}, and the others
+ * by the date.
  */
 export class PairExpiry {
   private readonly renewable = new Timers();
@@ -93,7 +94,10 @@ export class PairExpiry {
     return now - this.steppedAt >= EXPIRY_WAIT_MS;
   }
 
-  /** Appends some expiries, first those of renewable pairs. Each is chosen and appended at once, so no renewal comes in between. */
+  /**
+   * Appends some expiries, first those of renewable pairs. Each is chosen and appended at once, so no renewal
+   * comes in between.
+   */
   step(now: number, hasCapacity: () => boolean): void {
     const { renewable, dated } = this;
     this.isBehind = false;

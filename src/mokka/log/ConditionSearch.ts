@@ -30,8 +30,9 @@ interface KeySearch {
 }
 
 /**
- * Checks the conditions of one transaction (docs/consensus.md, Transactions). Later logs of a key are searched forwards from its
- * condition's number. So no older entry is read, and a search can follow a log that grows.
+ * Checks the conditions of one transaction (docs/consensus.md, Transactions). Later logs of a key are
+ * searched forwards from its condition's number. So no older entry is read, and a search can follow a log
+ * that grows.
  */
 export class ConditionSearch {
   private readonly searches = new Map<KeyCondition, KeySearch>();
@@ -66,7 +67,9 @@ export class ConditionSearch {
     return true;
   }
 
-  /** The first condition that does not hold; null if all do. Call this when {@link step} has returned true. */
+  /**
+   * The first condition that does not hold; null if all do. Call this when {@link step} has returned true.
+   */
   unmetIn(state: CheckedState): UnmetAt | null {
     const { conditions } = this;
     const { lastLogNumber, floor } = state;

@@ -54,9 +54,10 @@ export type ReadableLog = Readonly<
 >;
 
 /**
- * The log of this node: the entries in its store and, on a leader, the staged entries that are not in the store yet.
- * Methods cover both. An entry is first staged, then written (given to the store), then saved (certainly on disk). So
- * `writtenIndex` is the index of the store's last entry, and `savedIndex` may be lower.
+ * The log of this node: the entries in its store and, on a leader, the staged entries that are not in the
+ * store yet. Methods cover both. An entry is first staged, then written (given to the store), then saved
+ * (certainly on disk). So `writtenIndex` is the index of the store's last entry, and `savedIndex` may be
+ * lower.
  */
 export class LocalLog {
   /** Index up to which entries are known to be committed. Only this class sets it. */
@@ -85,8 +86,8 @@ export class LocalLog {
   private unreported = 0;
 
   /**
-   * @param onSaved called when entries are on disk, or cannot be written, if the store reports that after the call that
-   * appends them has returned. The store that users run does that on a slow disk.
+   * @param onSaved called when entries are on disk, or cannot be written, if the store reports that after the
+   * call that appends them has returned. The store that users run does that on a slow disk.
    */
   constructor(
     private readonly store: LogStore,
@@ -126,8 +127,9 @@ export class LocalLog {
   }
 
   /**
-   * The floor's log number once all trims in this log are carried out. It depends only on the entries, so it is the same on every
-   * node that has them. It may be too low until {@link ReadBack.findOlderTrims} has returned true.
+   * The floor's log number once all trims in this log are carried out. It depends only on the entries, so it
+   * is the same on every node that has them. It may be too low until {@link ReadBack.findOlderTrims} has
+   * returned true.
    */
   get comingFloor(): number {
     return Math.max(this.floor.logNumber, this.trims.highestLogNumber);
@@ -180,8 +182,8 @@ export class LocalLog {
   }
 
   /**
-   * Whether the limits of staged and uncommitted entries allow another push. If not, pushes wait for the next flush or for
-   * commits. This does not depend on the disk's {@link room}.
+   * Whether the limits of staged and uncommitted entries allow another push. If not, pushes wait for the next
+   * flush or for commits. This does not depend on the disk's {@link room}.
    */
   get hasCapacity(): boolean {
     return (
@@ -198,7 +200,10 @@ export class LocalLog {
     return point !== null && entryHash(point).equals(hash);
   }
 
-  /** Returns the entry or the floor at an index; null if the log does not reach that index, or is trimmed there. */
+  /**
+   * Returns the entry or the floor at an index; null if the log does not reach that index, or is trimmed
+   * there.
+   */
   pointAt(index: number): LogPoint | null {
     return index === this.floor.index ? this.floor : this.entryAt(index);
   }
@@ -221,19 +226,23 @@ export class LocalLog {
     return index === null ? null : this.entryAt(index);
   }
 
-  /** One step of a search for the last committed log of a key below an index: see {@link LogStore.lastOfKey}. */
+  /**
+   * One step of a search for the last committed log of a key below an index: see {@link LogStore.lastOfKey}.
+   */
   lastOfKey(key: Buffer, below: number): Entry | number {
     return this.store.lastOfKey(key, Math.min(below, this.commitIndex + 1));
   }
 
-  /** One step of a search for the first log of a key from a written index on. The log may not be committed. */
+  /**
+   * One step of a search for the first log of a key from a written index on. The log may not be committed.
+   */
   firstOfKey(key: Buffer, from: number): Entry | number {
     return firstOfKey(this.store, key, from);
   }
 
   /**
-   * Returns the index of the committed log with this number. If there is none, returns the index after the last
-   * committed entry. If the log is trimmed, returns the index after the floor.
+   * Returns the index of the committed log with this number. If there is none, returns the index after the
+   * last committed entry. If the log is trimmed, returns the index after the floor.
    */
   indexOfCommitted(logNumber: number): number {
     if (logNumber <= this.floor.logNumber) return this.floor.index + 1;
@@ -255,7 +264,10 @@ export class LocalLog {
     return this.recent.read(from, maxBytes, maxCount) ?? this.store.read(from, maxBytes, maxCount);
   }
 
-  /** As {@link read}, but the entries do not end inside a run. A first run is returned whole, even beyond the limits. */
+  /**
+   * As {@link read}, but the entries do not end inside a run. A first run is returned whole, even beyond the
+   * limits.
+   */
   readRuns(from: number, maxBytes: number, maxCount: number): Entry[] {
     const entries = this.read(from, maxBytes, maxCount);
     const [first] = entries;
@@ -280,7 +292,10 @@ export class LocalLog {
     return next !== null && continuesRun(next) ? runEnd(next) : index;
   }
 
-  /** Makes a leader's next entry, which is empty if there is no push. An expiry has no id. It is in the store after {@link save}. */
+  /**
+   * Makes a leader's next entry, which is empty if there is no push. An expiry has no id. It is in the store
+   * after {@link save}.
+   */
   stage(term: number, createdAt: number, push: { id: PushId | null; payload: Buffer } | null): Entry {
     const { last, recent } = this;
     const index = this.lastIndex + 1;
@@ -294,9 +309,9 @@ export class LocalLog {
   }
 
   /**
-   * Makes a leader's next entry: a trim of all entries up to a committed index. Returns null if they are trimmed
-   * already, if this node does not know its cluster's identity yet, or if another trim is pending. So trims are made
-   * one after the other, however many are requested.
+   * Makes a leader's next entry: a trim of all entries up to a committed index. Returns null if they are
+   * trimmed already, if this node does not know its cluster's identity yet, or if another trim is pending. So
+   * trims are made one after the other, however many are requested.
    */
   stageTrim(term: number, createdAt: number, floorIndex: number): Entry | null {
     const { identity } = this;
@@ -329,8 +344,8 @@ export class LocalLog {
   }
 
   /**
-   * Returns the index up to which the first staged entries have at most `maxBytes` together. It is not inside a run. It
-   * includes at least one entry, if any is staged.
+   * Returns the index up to which the first staged entries have at most `maxBytes` together. It is not inside
+   * a run. It includes at least one entry, if any is staged.
    */
   stagedWithin(maxBytes: number): number {
     let bytes = 0;
@@ -344,7 +359,9 @@ export class LocalLog {
     return to;
   }
 
-  /** Gives the staged entries up to an index to the store. {@link savedIndex} shows which of them are on disk. */
+  /**
+   * Gives the staged entries up to an index to the store. {@link savedIndex} shows which of them are on disk.
+   */
   save(to: number): void {
     const count = to - this.writtenIndex;
     if (count <= 0) return;
@@ -356,8 +373,9 @@ export class LocalLog {
   }
 
   /**
-   * Saves commitIndex if the store has a lower one, so that a restarted node can read the entries that it knew to be
-   * committed. Staged entries save it later, with themselves. Also seals the last write, unless that would wait for the disk.
+   * Saves commitIndex if the store has a lower one, so that a restarted node can read the entries that it
+   * knew to be committed. Staged entries save it later, with themselves. Also seals the last write, unless
+   * that would wait for the disk.
    */
   saveCommitIndex(): void {
     if (this.staged.length === 0 && this.store.commitIndex < this.commitIndex)
@@ -386,8 +404,8 @@ export class LocalLog {
    * Replaces the entries from the first one's index on by a leader's entries, and gives these to the store as
    * {@link save} does. `commitIndex` is saved with them.
    *
-   * @returns false, with nothing changed, if their hashes do not continue this log, or a trim among them names an entry
-   * that this log does not have.
+   * @returns false, with nothing changed, if their hashes do not continue this log, or a trim among them
+   * names an entry that this log does not have.
    */
   replaceFrom(entries: readonly Entry[], commitIndex: number): boolean {
     const [first] = entries;
@@ -411,11 +429,12 @@ export class LocalLog {
   }
 
   /**
-   * Replaces the whole log by a leader's entries after the leader's floor, and puts them on disk. The floor must be
-   * above all entries that are known to be committed here. From then on all entries up to it count as committed, and the rest of its run.
+   * Replaces the whole log by a leader's entries after the leader's floor, and puts them on disk. The floor
+   * must be above all entries that are known to be committed here. From then on all entries up to it count as
+   * committed, and the rest of its run.
    *
-   * @returns false, with nothing changed, if their hashes do not continue from the floor, or a trim among them names an
-   * entry that this log will not have. Such a trim could not be carried out.
+   * @returns false, with nothing changed, if their hashes do not continue from the floor, or a trim among
+   * them names an entry that this log will not have. Such a trim could not be carried out.
    */
   beginAt(floor: LogPoint, entries: readonly Entry[], receipts: Receipts | null = null): boolean {
     invariant(this.staged.length === 0, () => 'a follower has staged entries');
@@ -439,8 +458,8 @@ export class LocalLog {
   }
 
   /**
-   * The cluster has trimmed all entries up to an index. {@link trim} will do the same here, if the entry at that index
-   * is committed here and is not the last one.
+   * The cluster has trimmed all entries up to an index. {@link trim} will do the same here, if the entry at
+   * that index is committed here and is not the last one.
    */
   scheduleTrimTo(index: number): void {
     const { identity } = this;
@@ -458,7 +477,8 @@ export class LocalLog {
   }
 
   /**
-   * Carries out the committed trims up to `searchedTo`. Later entries are still searched for this node's own pushes.
+   * Carries out the committed trims up to `searchedTo`. Later entries are still searched for this node's own
+   * pushes.
    */
   trim(searchedTo: number): void {
     const floor = this.trims.committedTo(Math.min(searchedTo, this.commitIndex));
@@ -492,10 +512,10 @@ export class LocalLog {
   }
 
   /**
-   * A full member takes its cluster's identity from the cluster's first entry, once that is committed: the first entry of
-   * the log, or the first one after the restored ones ({@link RestoredEnd}). If that entry is trimmed, a trim has the
-   * identity. A rejoining member does not do this: its log may be older than its cluster, which may have begun with a
-   * backup.
+   * A full member takes its cluster's identity from the cluster's first entry, once that is committed: the
+   * first entry of the log, or the first one after the restored ones ({@link RestoredEnd}). If that entry is
+   * trimmed, a trim has the identity. A rejoining member does not do this: its log may be older than its
+   * cluster, which may have begun with a backup.
    */
   learnIdentity(): void {
     const { store } = this;
@@ -559,8 +579,8 @@ export class LocalLog {
 }
 
 /**
- * Whether entries continue a log after a point. The hash, index, term and log number of each are compared with the one
- * before.
+ * Whether entries continue a log after a point. The hash, index, term and log number of each are compared
+ * with the one before.
  */
 function follow(entries: readonly Entry[], after: LogPoint | null): boolean {
   let previous = after;

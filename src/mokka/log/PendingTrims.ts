@@ -13,7 +13,10 @@ interface PointedLog {
   pointAt(index: number): LogPoint | null;
 }
 
-/** The trims in a log that are not carried out yet. A trim is carried out after it is committed (see LocalLog.trim). */
+/**
+ * The trims in a log that are not carried out yet. A trim is carried out after it is committed (see
+ * LocalLog.trim).
+ */
 export class PendingTrims {
   /** The pending trims. A trim that is read back twice is here twice, which does no harm. */
   private list: PendingTrim[] = [];
@@ -34,7 +37,9 @@ export class PendingTrims {
     if (entry.kind === EntryKind.Trim) this.list.push({ index: entry.index, ...entryTrim(entry) });
   }
 
-  /** Like {@link add}, for the entry before all others. After a start, a log is read from its end backwards. */
+  /**
+   * Like {@link add}, for the entry before all others. After a start, a log is read from its end backwards.
+   */
   addOlder(entry: Entry): void {
     if (entry.kind === EntryKind.Trim) this.list.unshift({ index: entry.index, ...entryTrim(entry) });
   }
@@ -50,8 +55,8 @@ export class PendingTrims {
   }
 
   /**
-   * Whether the floors of the trims among a leader's next entries are right: each must be an entry of this log, or one
-   * of the new entries. Floors below this log's own floor are not checked.
+   * Whether the floors of the trims among a leader's next entries are right: each must be an entry of this
+   * log, or one of the new entries. Floors below this log's own floor are not checked.
    */
   fit(entries: readonly Entry[], log: PointedLog): boolean {
     const [first] = entries;

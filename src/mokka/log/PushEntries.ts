@@ -33,7 +33,10 @@ export interface IndexedEntries {
   entryAt(index: number): Entry | null;
 }
 
-/** Finds the entry that a push has made, or its receipt if that entry is trimmed. So a retry gets the first answer. */
+/**
+ * Finds the entry that a push has made, or its receipt if that entry is trimmed. So a retry gets the first
+ * answer.
+ */
 export class PushEntries {
   constructor(
     private readonly log: IndexedEntries,
@@ -42,8 +45,9 @@ export class PushEntries {
   ) {}
 
   /**
-   * Returns the entry that a push made, if {@link pushes} found the push's id at this index. Returns null if another
-   * push had that id. If the entry is trimmed, returns its receipt. Of a transaction it compares all logs, and returns the first.
+   * Returns the entry that a push made, if {@link pushes} found the push's id at this index. Returns null if
+   * another push had that id. If the entry is trimmed, returns its receipt. Of a transaction it compares all
+   * logs, and returns the first.
    */
   answerTo(push: Omit<StagedPush, 'id'>, index: number): PushedEntry | null {
     const first = this.entryWith(push.payload, index);
@@ -75,8 +79,8 @@ export class PushEntries {
   }
 
   /**
-   * Returns receipts of trimmed entries from an index on, for a follower whose log will begin at this floor; null if
-   * there are none.
+   * Returns receipts of trimmed entries from an index on, for a follower whose log will begin at this floor;
+   * null if there are none.
    */
   receiptsFrom(index: number): Receipts | null {
     const from = Math.max(index, firstRemembered(this.store));

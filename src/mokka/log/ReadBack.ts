@@ -9,8 +9,8 @@ import { firstRemembered, type IndexedEntries } from './PushEntries';
 import type { RememberedPushes } from './RememberedPushes';
 
 /**
- * Reads the log backwards after a start, to find the pushes and the pending trims that the last process had in memory.
- * It works in steps, so that a node with a long log serves at once.
+ * Reads the log backwards after a start, to find the pushes and the pending trims that the last process had
+ * in memory. It works in steps, so that a node with a long log serves at once.
  */
 export class ReadBack {
   /** Entries up to this index are from before this node's start, and may have trims that it has not seen. */
@@ -25,7 +25,10 @@ export class ReadBack {
     this.unseenTo = log.writtenIndex;
   }
 
-  /** Whether {@link pushes} has all pushes that it can remember, and older ones need not be read back any more. */
+  /**
+   * Whether {@link pushes} has all pushes that it can remember, and older ones need not be read back any
+   * more.
+   */
   get remembersAll(): boolean {
     return this.pushes.isComplete;
   }
@@ -53,8 +56,8 @@ export class ReadBack {
   }
 
   /**
-   * One step of the search for trims that an earlier process did not carry out. Returns whether all are found. It skips the logs, so
-   * it ends long before {@link rememberOlder}, and reaches further back.
+   * One step of the search for trims that an earlier process did not carry out. Returns whether all are
+   * found. It skips the logs, so it ends long before {@link rememberOlder}, and reaches further back.
    */
   findOlderTrims(): boolean {
     this.unseenTo = Math.min(this.unseenTo, this.pushes.firstIndex - 1, this.log.writtenIndex);
@@ -77,7 +80,9 @@ export class ReadBack {
   }
 }
 
-/** Returns the lowest index from which all entries up to this log are logs. It bisects, and reads no entry. */
+/**
+ * Returns the lowest index from which all entries up to this log are logs. It bisects, and reads no entry.
+ */
 function firstOfLogs(store: LogStore, { index, logNumber }: Entry): number {
   const othersBefore = index - logNumber;
   let [low, high] = [store.floor.logNumber + 1, logNumber];

@@ -11,8 +11,9 @@ const SMALL_BYTES_MAX = 1024;
 /**
  * The last entries of a log, without a gap.
  *
- * The bytes of a received entry are a piece of a larger buffer, from Node's pool or from a read of a socket, and keep that
- * whole buffer in memory. So they are copied, unless the entries of their message fill most of that buffer.
+ * The bytes of a received entry are a piece of a larger buffer, from Node's pool or from a read of a socket,
+ * and keep that whole buffer in memory. So they are copied, unless the entries of their message fill most of
+ * that buffer.
  */
 export class RecentEntries implements EntryMemory {
   private readonly entries = new Deque<Entry>();
@@ -70,7 +71,9 @@ export class RecentEntries implements EntryMemory {
     return bytes <= maxBytes;
   }
 
-  /** Returns entries from an index on, within the limits but at least one; undefined if the first is not here. */
+  /**
+   * Returns entries from an index on, within the limits but at least one; undefined if the first is not here.
+   */
   read(from: number, maxBytes: number, maxCount: number): Entry[] | undefined {
     if (this.get(from) === undefined) return undefined;
     const found: Entry[] = [];

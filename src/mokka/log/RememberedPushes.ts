@@ -23,8 +23,8 @@ interface Generation {
   /** The number of the range; NONE while the table is out of date. */
   number: number;
   /**
-   * The table uses open addressing. A bucket holds FREE, or a slot of the ring plus one. The slot may hold another push
-   * by now.
+   * The table uses open addressing. A bucket holds FREE, or a slot of the ring plus one. The slot may hold
+   * another push by now.
    */
   readonly table: Int32Array;
   /** The table lacks the pushes from this index on. */
@@ -48,27 +48,29 @@ const NONE = -1;
 const GENERATIONS = 8;
 
 /**
- * Remembers which pushes made the last entries of the log. So a push that is sent again is found, and not appended
- * twice (Raft dissertation, 6.3). The window has a fixed number of indexes: memory does not grow with the log.
+ * Remembers which pushes made the last entries of the log. So a push that is sent again is found, and not
+ * appended twice (Raft dissertation, 6.3). The window has a fixed number of indexes: memory does not grow
+ * with the log.
  *
- * Every entry passes here, on every node, so it must be cheap. The window is a ring of plain numbers, by index. A Map
- * with as many nonces, which come and go, took a fifth of a follower's time. Hash tables lead from a push to its slot
- * in the ring. The slot decides: if it holds another push by now, the table's bucket is out of date. So no push is ever
- * removed from a table, which would take a tenth of the time. Instead the window is divided into generations with a
- * table each. A table is cleared as a whole when its generation has left the window.
+ * Every entry passes here, on every node, so it must be cheap. The window is a ring of plain numbers, by
+ * index. A Map with as many nonces, which come and go, took a fifth of a follower's time. Hash tables lead
+ * from a push to its slot in the ring. The slot decides: if it holds another push by now, the table's bucket
+ * is out of date. So no push is ever removed from a table, which would take a tenth of the time. Instead the
+ * window is divided into generations with a table each. A table is cleared as a whole when its generation has
+ * left the window.
  *
- * A table is filled only when a search reaches it. Followers do not search, and a leader does not search for a nonce
- * above all others of its session.
+ * A table is filled only when a search reaches it. Followers do not search, and a leader does not search for
+ * a nonce above all others of its session.
  *
- * Example: a window of 800 indexes, and generations of 100. When index 805 is added, its push replaces that of index 5
- * in slot 5. The table of the indexes 0 to 99 still leads to slot 5, where it finds the push of index 805. This table
- * is cleared when a search needs it for index 900.
+ * Example: a window of 800 indexes, and generations of 100. When index 805 is added, its push replaces that
+ * of index 5 in slot 5. The table of the indexes 0 to 99 still leads to slot 5, where it finds the push of
+ * index 805. This table is cleared when a search needs it for index 900.
  */
 export class RememberedPushes {
   private readonly sessions = new Map<string, Session>();
   /**
-   * By index modulo the window: the session and the nonce of the push that made the entry. The session is undefined if
-   * no push made it.
+   * By index modulo the window: the session and the nonce of the push that made the entry. The session is
+   * undefined if no push made it.
    */
   private readonly ringSessions: (Session | undefined)[] = [];
   private readonly ringNonces: Float64Array;
@@ -144,8 +146,8 @@ export class RememberedPushes {
   }
 
   /**
-   * Returns the index of the entry that a push made, if it is in the window. If there are several, returns the last
-   * one.
+   * Returns the index of the entry that a push made, if it is in the window. If there are several, returns
+   * the last one.
    */
   find(id: PushId): number | undefined {
     const session = this.sessions.get(id.session);
@@ -167,8 +169,8 @@ export class RememberedPushes {
    */
   wouldKnow(id: PushId, since: number | null): boolean {
     if (this.first === 1) return true;
-    // Each idempotency key has the nonce 0. A client adds a `since` of its own to it, which may be later than the first try of
-    // an earlier process. Such a push relies on the whole window.
+    // Each idempotency key has the nonce 0. A client adds a `since` of its own to it, which may be later than
+    // the first try of an earlier process. Such a push relies on the whole window.
     if (since !== null) return since + 1 >= this.first && (id.nonce !== 0 || this.isComplete);
     if (!this.isComplete) return false;
     const session = this.sessions.get(id.session);

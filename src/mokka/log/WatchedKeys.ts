@@ -11,8 +11,8 @@ interface WatchedKey {
   /** The search continues below this index. From here up to the start of the watch, the key has no log. */
   below: number;
   /**
-   * The number of the key's last log, 0 if none was found; null while the search runs. The log may have been trimmed
-   * since.
+   * The number of the key's last log, 0 if none was found; null while the search runs. The log may have been
+   * trimmed since.
    */
   last: number | null;
   /** The watch may be dropped for another one. */
@@ -20,13 +20,14 @@ interface WatchedKey {
 }
 
 /**
- * The last logs of the keys that conditional pushes name, on a leader. Before such a push is proposed, the store is
- * searched in steps. Entries that are appended meanwhile are checked here. So the condition is checked without a read
- * from disk.
+ * The last logs of the keys that conditional pushes name, on a leader. Before such a push is proposed, the
+ * store is searched in steps. Entries that are appended meanwhile are checked here. So the condition is
+ * checked without a read from disk.
  *
- * Example: a push requires that log 41 is the last of its key. When the watch begins, the store has the entries up to
- * 900, and 901 is staged. The store is searched below 901, some steps in each turn. Entry 901 and all later ones are
- * checked here. If one of them has the key, it is the key's last log, and the search ends.
+ * Example: a push requires that log 41 is the last of its key. When the watch begins, the store has the
+ * entries up to 900, and 901 is staged. The store is searched below 901, some steps in each turn. Entry 901
+ * and all later ones are checked here. If one of them has the key, it is the key's last log, and the search
+ * ends.
  */
 export class WatchedKeys {
   private readonly watched = new Map<string, WatchedKey>();
@@ -40,8 +41,8 @@ export class WatchedKeys {
   }
 
   /**
-   * Returns the number of the last log of a push's key, 0 if there is none, or null if it is not known yet. If the log
-   * is trimmed, and the key has no log after the floor, returns `trimmed`.
+   * Returns the number of the last log of a push's key, 0 if there is none, or null if it is not known yet.
+   * If the log is trimmed, and the key has no log after the floor, returns `trimmed`.
    */
   lastOf(payload: Buffer): number | 'trimmed' | null {
     const last = this.watched.get(keyTextOf(payloadKey(payload)))?.last ?? null;
@@ -53,8 +54,8 @@ export class WatchedKeys {
    * Returns whether the last log of a push's key is known. If not, a search for it begins.
    *
    * @param staged the entries that are not in the store yet
-   * @param isNext whether the push is the next one to be proposed. Then its key is searched for first. If the limit of watches
-   * is reached, the oldest watch is dropped.
+   * @param isNext whether the push is the next one to be proposed. Then its key is searched for first. If the
+   * limit of watches is reached, the oldest watch is dropped.
    */
   watch(payload: Buffer, staged: readonly Entry[], isNext: boolean): boolean {
     const key = payloadKey(payload);

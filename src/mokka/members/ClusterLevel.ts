@@ -49,15 +49,19 @@ export const TRANSACTIONS: StoredFeature = {
   storeAdvice: 'a program’s own LogStore needs keepsRuns, pairs, level and setLevel (docs/library.md)',
 };
 
-/** Pairs with a TTL, and their expiries. They came with the same release as transactions, and share their level. */
+/**
+ * Pairs with a TTL, and their expiries. They came with the same release as transactions, and share their
+ * level.
+ */
 export const EXPIRY: StoredFeature = { ...TRANSACTIONS, name: 'pairs that expire' };
 
 /**
- * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0, and release 0.2.0
- * can run in it.
+ * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0,
+ * and release 0.2.0 can run in it.
  *
- * An upgrade alone changes nothing that an earlier release could not read. So every node can go back. That ends with the
- * first use of a feature that is listed here: {@link ClusterLevel} then raises the cluster's level for good.
+ * An upgrade alone changes nothing that an earlier release could not read. So every node can go back. That
+ * ends with the first use of a feature that is listed here: {@link ClusterLevel} then raises the cluster's
+ * level for good.
  */
 export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS, TRANSACTIONS];
 
@@ -112,12 +116,12 @@ interface Use {
 }
 
 /**
- * The cluster's level says which features it has used. Every node saves it, and reports it in each packet of the election.
- * A node that receives a higher level saves it before it handles the packet.
+ * The cluster's level says which features it has used. Every node saves it, and reports it in each packet of
+ * the election. A node that receives a higher level saves it before it handles the packet.
  *
- * The first use of a feature raises the level. The leader saves the level, and the followers learn it from its heartbeats.
- * The feature is used once a quorum has the level on disk. So every later leader knows it: one of the votes for that leader
- * came from this quorum, and a vote reports the level.
+ * The first use of a feature raises the level. The leader saves the level, and the followers learn it from
+ * its heartbeats. The feature is used once a quorum has the level on disk. So every later leader knows it:
+ * one of the votes for that leader came from this quorum, and a vote reports the level.
  */
 export class ClusterLevel {
   /** The term in which this node leads; null while it does not lead. */
@@ -125,7 +129,10 @@ export class ClusterLevel {
   /** The level that each follower has saved, as it reported in this term. */
   private readonly reported = new Map<string, Report & { readonly level: number }>();
   private uses: Use[] = [];
-  /** The level at the last `onRaised`. The log raises the store's level too, if a put comes before the heartbeat. */
+  /**
+   * The level at the last `onRaised`. The log raises the store's level too, if a put comes before the
+   * heartbeat.
+   */
   private announced: number;
   /** The level that this node heard before it had joined the cluster. */
   private unsaved = 0;
@@ -152,15 +159,17 @@ export class ClusterLevel {
     if (level > this.level && level <= highestLevel()) this.raise(level);
     this.announce();
     this.follow();
-    // An answer of a later term does not count. Its sender may have voted for another leader before it knew the level.
+    // An answer of a later term does not count. Its sender may have voted for another leader before it knew
+    // the level.
     if (type === PacketType.HEARD && term === this.term)
       this.reported.set(publicKey, { level, voter: votes });
     this.settle();
   }
 
   /**
-   * Calls `done(null)` as soon as a quorum is known to have saved the feature's level. From then on the feature may be used.
-   * Calls `done` with the reason if the feature cannot be used. If that is known at once, the level does not rise.
+   * Calls `done(null)` as soon as a quorum is known to have saved the feature's level. From then on the
+   * feature may be used. Calls `done` with the reason if the feature cannot be used. If that is known at
+   * once, the level does not rise.
    */
   use({ level, protocolVersion }: Feature, done: Use['done']): void {
     const { members, protocolVersionOf, node } = this.parts;
@@ -176,7 +185,10 @@ export class ClusterLevel {
     }
   }
 
-  /** Call this when the term or the leader has changed. Uses that wait for a quorum fail if this node no longer leads. */
+  /**
+   * Call this when the term or the leader has changed. Uses that wait for a quorum fail if this node no
+   * longer leads.
+   */
   follow(): void {
     const { node } = this.parts;
     const term = node.role === 'leader' ? node.term : null;

@@ -20,7 +20,10 @@ export interface FeatureLevelsParts {
 export class FeatureLevels {
   constructor(private readonly parts: FeatureLevelsParts) {}
 
-  /** The error that names the running members that cannot keep the entries of a feature; null if there are none. */
+  /**
+   * The error that names the running members that cannot keep the entries of a feature; null if there are
+   * none.
+   */
   obstacleTo(feature: StoredFeature): RequestError | null {
     const { self, store, level, members, reports, protocolVersionOf } = this.parts;
     if (level.level >= feature.level) return null;

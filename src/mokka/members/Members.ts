@@ -29,8 +29,8 @@ export interface MembersParts {
 }
 
 /**
- * The members of the cluster, by the register that this node has saved. Everything that needs a quorum counts by it. Until the
- * members first change there is no register, and all nodes that have joined are voters.
+ * The members of the cluster, by the register that this node has saved. Everything that needs a quorum counts
+ * by it. Until the members first change there is no register, and all nodes that have joined are voters.
  */
 export class Members implements Voters {
   private known: MemberRegister | null = null;
@@ -51,8 +51,8 @@ export class Members implements Voters {
   }
 
   /**
-   * Whether this node waits for its first register. Its cluster.json was written after a change, so it does not say which
-   * members count.
+   * Whether this node waits for its first register. Its cluster.json was written after a change, so it does
+   * not say which members count.
    */
   get awaitsRegister(): boolean {
     return this.known === null && this.parts.changed !== null;
@@ -99,8 +99,8 @@ export class Members implements Voters {
   }
 
   /**
-   * Whether this node listens to another. It must not listen to a removed member, whose key may be stolen. But a node that was
-   * away while its cluster changed may know the new members only by its cluster.json.
+   * Whether this node listens to another. It must not listen to a removed member, whose key may be stolen.
+   * But a node that was away while its cluster changed may know the new members only by its cluster.json.
    */
   listensTo(publicKey: string): boolean {
     return this.has(publicKey) || (this.isFileNewer && this.hasJoined(publicKey));
@@ -120,7 +120,10 @@ export class Members implements Voters {
     this.read();
   }
 
-  /** Whether this node knows that the cluster has had other members than now: by its register, or by its cluster.json. */
+  /**
+   * Whether this node knows that the cluster has had other members than now: by its register, or by its
+   * cluster.json.
+   */
   get haveChanged(): boolean {
     return this.known !== null || this.parts.changed !== null;
   }
@@ -231,8 +234,8 @@ interface RegisterReport extends Report {
 }
 
 /**
- * On a leader: which register each member has on its disk, as it reported in this term. A report holds for one process of the
- * member, because the next one may have lost its disk.
+ * On a leader: which register each member has on its disk, as it reported in this term. A report holds for
+ * one process of the member, because the next one may have lost its disk.
  */
 export class SavedRegisters {
   private readonly reports = new Map<string, RegisterReport>();
@@ -255,8 +258,8 @@ export class SavedRegisters {
   }
 
   /**
-   * Whether a member that lost its disk may count again: it has the present register on disk, and so has a majority without
-   * it. Otherwise its vote could help an earlier register to a majority.
+   * Whether a member that lost its disk may count again: it has the present register on disk, and so has a
+   * majority without it. Otherwise its vote could help an earlier register to a majority.
    */
   mayReadmit(member: string, incarnation: string): boolean {
     if (this.members.register === null) return true;

@@ -6,8 +6,9 @@ import { memberRegister, NO_REGISTER, type RegisterVersion } from '../../storage
 import { describeIssues, incarnation } from './fields';
 
 /**
- * Packets of the election: Mokka's own three, and those that this project's election rules add. All are Mokka's JSON
- * packets. Incoming packets are checked here and nowhere else. The schema of a field also limits its size.
+ * Packets of the election: Mokka's own three, and those that this project's election rules add. All are
+ * Mokka's JSON packets. Incoming packets are checked here and nowhere else. The schema of a field also limits
+ * its size.
  */
 
 /** Types 10 to 12 are Mokka's. Types from 20 on are this project's. */
@@ -24,8 +25,8 @@ export const PacketType = {
   /** Answer to a heartbeat. */
   HEARD: 22,
   /**
-   * Asks who leads: from a member that has not joined the cluster yet, or waits for readmission. Each member also sends it
-   * on a new link, so that both ends know each other's state.
+   * Asks who leads: from a member that has not joined the cluster yet, or waits for readmission. Each member
+   * also sends it on a new link, so that both ends know each other's state.
    */
   HELLO: 23,
   HELLO_ANSWER: 24,
@@ -44,16 +45,20 @@ const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
 
 /**
  * The part of every packet that describes its sender:
- * - `lastTerm`, `lastPosition`: the last entry of its log, to compare which log is more up to date (Raft, 5.4.1).
+ * - `lastTerm`, `lastPosition`: the last entry of its log, to compare which log is more up to date (Raft,
+ *   5.4.1).
  * - `votes`: whether it may vote.
  * - `writeMs`: how long its writes to disk take, ms; 0 if they are quick.
- * - `version`: the release that it runs. 0.2.0 does not send it. People see it, and no decision depends on it.
+ * - `version`: the release that it runs. 0.2.0 does not send it. People see it, and no decision depends on
+ *   it.
  * - `level`: the cluster's level as the sender has saved it. Left out at level 0. See ClusterLevel.
  * - `members`: term and version of its register of members. Left out if it has none.
- * - `savesNoMembers`: set if its store cannot save a register. A program's own store may be written for 0.2.0.
+ * - `savesNoMembers`: set if its store cannot save a register. A program's own store may be written for
+ *   0.2.0.
  * - `keepsNoPairs`: set if its store cannot keep pairs.
  * - `keepsNoRuns`: set if its store can keep pairs, but no transactions.
- * - `clockPauseMs`: the rest of its pause after a jump of the cluster's time. Left out if there is none. See ClockJumps.
+ * - `clockPauseMs`: the rest of its pause after a jump of the cluster's time. Left out if there is none. See
+ *   ClockJumps.
  * - `clockPauseId`: names that pause. 0.4.0 does not send it.
  *
  * Earlier releases ignore the fields that they do not know.
@@ -191,8 +196,8 @@ export function decodeElectionPacket(bytes: Buffer, from: string): ElectionPacke
 const BRACE = '{'.charCodeAt(0);
 
 /**
- * Whether a received message is a packet of the election (JSON) and not a message of the log (a msgpack array). Neither
- * starts like one of axon's own encodings (docs/consensus.md, axon 7).
+ * Whether a received message is a packet of the election (JSON) and not a message of the log (a msgpack
+ * array). Neither starts like one of axon's own encodings (docs/consensus.md, axon 7).
  */
 export function isElectionPacket(bytes: Buffer): boolean {
   return bytes[0] === BRACE;

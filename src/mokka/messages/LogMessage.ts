@@ -61,12 +61,13 @@ export interface AppendedMessage {
   /** Whether the previous entry matched. */
   readonly success: boolean;
   /**
-   * On success: the index up to which the follower has the leader's log on disk. Otherwise: the index to try next,
-   * which is the follower's commitIndex unless the logs differ below it.
+   * On success: the index up to which the follower has the leader's log on disk. Otherwise: the index to try
+   * next, which is the follower's commitIndex unless the logs differ below it.
    */
   readonly matchIndex: number;
   /**
-   * The first index at which the leader's log differs from the follower's committed entries, if known; see Divergence.
+   * The first index at which the leader's log differs from the follower's committed entries, if known; see
+   * Divergence.
    */
   readonly divergedAt: number | null;
   /** The follower's commitIndex. */
@@ -93,8 +94,8 @@ export interface ReadmitMessage {
 }
 
 /**
- * Sends commitIndex to a voter whose user waits for an entry up to it. Release 0.2.0 sends it ahead of time: once this voter
- * has the entries on disk too, a quorum has them.
+ * Sends commitIndex to a voter whose user waits for an entry up to it. Release 0.2.0 sends it ahead of time:
+ * once this voter has the entries on disk too, a quorum has them.
  */
 export interface CommitMessage {
   readonly type: 'commit';
@@ -102,7 +103,10 @@ export interface CommitMessage {
   readonly commitIndex: number;
 }
 
-/** A follower whose log will begin at the leader's floor asks for receipts of trimmed entries. Since protocol 8. */
+/**
+ * A follower whose log will begin at the leader's floor asks for receipts of trimmed entries. Since protocol
+ * 8.
+ */
 export interface AskReceiptsMessage {
   readonly type: 'askReceipts';
   readonly term: number;
@@ -119,8 +123,8 @@ export interface ReceiptsMessage {
 }
 
 /**
- * Allows a follower without room on its disk to store the entries up to `index`. Without them the cluster has no
- * quorum, or the follower cannot trim its log. Since protocol 8.
+ * Allows a follower without room on its disk to store the entries up to `index`. Without them the cluster has
+ * no quorum, or the follower cannot trim its log. Since protocol 8.
  */
 export interface NeededMessage {
   readonly type: 'needed';
@@ -136,7 +140,9 @@ export interface ReadersMessage {
   readonly term: number;
 }
 
-/** All readers of this follower have a key or a prefix. It wants matching entries at once. Since protocol 11. */
+/**
+ * All readers of this follower have a key or a prefix. It wants matching entries at once. Since protocol 11.
+ */
 export interface FiltersMessage {
   readonly type: 'filters';
   /** One hash for each key or prefix, as `requests/filterHashes` encodes them. */
@@ -161,7 +167,10 @@ export interface ForwardInOrderMessage {
   readonly pushes: readonly ForwardedPush[];
 }
 
-/** The leader's commitIndex and its answers to forwarded pushes. Most pushes need no answer, see LeaderAnswers. */
+/**
+ * The leader's commitIndex and its answers to forwarded pushes. Most pushes need no answer, see
+ * LeaderAnswers.
+ */
 export interface AnswersMessage {
   readonly type: 'answers';
   readonly term: number;
@@ -171,8 +180,8 @@ export interface AnswersMessage {
 }
 
 /**
- * A follower asks for the leader's commitIndex, before it reports that an entry does not exist (Raft dissertation,
- * 6.4).
+ * A follower asks for the leader's commitIndex, before it reports that an entry does not exist (Raft
+ * dissertation, 6.4).
  */
 export interface ConfirmMessage {
   readonly type: 'confirm';
@@ -185,8 +194,8 @@ export interface ConfirmedMessage {
   readonly type: 'confirmed';
   readonly id: number;
   /**
-   * The leader's commitIndex at the time of the request, if a quorum has confirmed since then that it leads; else
-   * null.
+   * The leader's commitIndex at the time of the request, if a quorum has confirmed since then that it leads;
+   * else null.
    */
   readonly commitIndex: number | null;
 }
@@ -253,8 +262,8 @@ export interface LagsMessage {
 }
 
 /**
- * A user of a follower asks to trim the logs up to this one. On success there is no message: the trim is an entry in
- * the log.
+ * A user of a follower asks to trim the logs up to this one. On success there is no message: the trim is an
+ * entry in the log.
  */
 export interface TrimMessage {
   readonly type: 'trim';
@@ -280,7 +289,9 @@ export interface TrimFailedMessage {
   readonly missingBytes: number;
 }
 
-/** A user of a follower asks to change the members, or to see them as the leader knows them. Since protocol 8. */
+/**
+ * A user of a follower asks to change the members, or to see them as the leader knows them. Since protocol 8.
+ */
 export interface ChangeMembersMessage {
   readonly type: 'changeMembers';
   readonly id: number;
@@ -313,11 +324,15 @@ export interface OfCall {
 }
 
 /**
- * A push that a follower forwards to the leader. A busy follower forwards many at a time. So a message holds them as
- * plain records, with fields at fixed offsets, and not as msgpack. The same is true of answers to committed pushes.
+ * A push that a follower forwards to the leader. A busy follower forwards many at a time. So a message holds
+ * them as plain records, with fields at fixed offsets, and not as msgpack. The same is true of answers to
+ * committed pushes.
  */
 export interface ForwardedPush extends OfCall {
-  /** A commitIndex from before the push was first made. null if the caller named the session and gave no such index. */
+  /**
+   * A commitIndex from before the push was first made. null if the caller named the session and gave no such
+   * index.
+   */
   readonly since: number | null;
   /** The encoded condition on the last log; null if there is none. See `pushCondition.ts`. */
   readonly ifLast: number | null;
@@ -394,13 +409,13 @@ export interface CommittedAnswer extends PushId, OfCall {
 export interface RefusedAnswer extends PushId, OfCall {
   readonly refused: Refusal;
   /**
-   * The `since` of the refused push. If the push has another `since` by now, it was sent again, and this answer no
-   * longer counts.
+   * The `since` of the refused push. If the push has another `since` by now, it was sent again, and this
+   * answer no longer counts.
    */
   readonly since: number | null;
   /**
-   * With CONDITION_FAILED: the number of the last log, or of the key's last log if the condition is `ifKeyLast`. With
-   * TRIMMED: the floor's log number, after which the key has no log. Else null.
+   * With CONDITION_FAILED: the number of the last log, or of the key's last log if the condition is
+   * `ifKeyLast`. With TRIMMED: the floor's log number, after which the key has no log. Else null.
    */
   readonly lastLogNumber: number | null;
   /** With STORE_FULL: the cause is a limit of pairs, and not a full disk. Since protocol 10. */
@@ -417,7 +432,10 @@ export function committedPush(entry: PushedEntry): CommittedPush {
   return { logNumber, term, createdAt, hash: entryHash(entry) };
 }
 
-/** Whether a value is a whole number of at least 0. This is enough for numbers that the receiver only compares. */
+/**
+ * Whether a value is a whole number of at least 0. This is enough for numbers that the receiver only
+ * compares.
+ */
 export function isWholeNumber(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }

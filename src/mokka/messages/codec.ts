@@ -13,7 +13,10 @@ import { VERSION_11 } from './v11';
 type Lowest = typeof PROTOCOL_VERSION_LOWEST;
 type Latest = typeof PROTOCOL_VERSION;
 
-/** The codecs of each protocol version. The latest has one of every message: the compiler reports a missing one. */
+/**
+ * The codecs of each protocol version. The latest has one of every message: the compiler reports a missing
+ * one.
+ */
 const CODECS: Readonly<Record<Lowest | 8 | 9 | 10, Codecs> & Record<Latest, AllCodecs>> = {
   7: VERSION_7,
   8: VERSION_8,
@@ -46,8 +49,8 @@ export function knowsMessage(version: number, type: keyof Messages): boolean {
 }
 
 /**
- * Encodes a message for a link that speaks this protocol version. The version must know the message: senders check that
- * first.
+ * Encodes a message for a link that speaks this protocol version. The version must know the message: senders
+ * check that first.
  */
 export function encodeLogMessage(message: LogMessage, version: number): Buffer {
   return packer.pack(toWire(message.type, message, version));
@@ -91,7 +94,10 @@ function versionOf(version: number): Version {
 /** Levels of arrays: a message, a list in it, and the items of that list. */
 const DEPTH_MAX = 3;
 
-/** Number of bytes after the tag, for values of a fixed size: numbers as they are packed here, nil and booleans. */
+/**
+ * Number of bytes after the tag, for values of a fixed size: numbers as they are packed here, nil and
+ * booleans.
+ */
 const SCALAR_BYTES: ReadonlyMap<number, number> = new Map([
   [0xc0, 0],
   [0xc2, 0],
@@ -116,11 +122,11 @@ const FIXSTR_MAX = 0xbf;
 const ARRAY_16 = 0xdc;
 
 /**
- * Checks that the bytes are exactly one msgpack value, that it has only the few kinds of values that messages use, and
- * that no length in it goes beyond the end.
+ * Checks that the bytes are exactly one msgpack value, that it has only the few kinds of values that messages
+ * use, and that no length in it goes beyond the end.
  *
- * Call this before msgpackr. From other input msgpackr also makes maps, sets, regular expressions and functions. If
- * there are surplus bytes, the text of its error contains everything it has read.
+ * Call this before msgpackr. From other input msgpackr also makes maps, sets, regular expressions and
+ * functions. If there are surplus bytes, the text of its error contains everything it has read.
  *
  * @throws ProtocolError
  */

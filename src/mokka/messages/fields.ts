@@ -1,4 +1,7 @@
-/** The parts that codecs of messages are made of. Released versions use these fields: add a field, and never change one. */
+/**
+ * The parts that codecs of messages are made of. Released versions use these fields: add a field, and never
+ * change one.
+ */
 import { z } from 'zod';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { ProtocolError, toError } from '../../errors';
@@ -8,8 +11,8 @@ import type { LogMessage } from './LogMessage';
 export const number = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 
 /**
- * A term, index or log number. It must fit into an entry, because the receiver may write this number, or a higher one,
- * into its own entries.
+ * A term, index or log number. It must fit into an entry, because the receiver may write this number, or a
+ * higher one, into its own entries.
  */
 export const entryNumber = number.max(ENTRY_NUMBER_MAX);
 

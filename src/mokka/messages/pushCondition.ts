@@ -1,4 +1,6 @@
-/** The condition of a single push, and its encoding in the two fields that messages have had since protocol 7. */
+/**
+ * The condition of a single push, and its encoding in the two fields that messages have had since protocol 7.
+ */
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { payloadPairWrite } from '../../entry/payload';
 import { ProtocolError } from '../../errors';

@@ -1,4 +1,6 @@
-/** Protocol version 10, which release 0.5.0 speaks. Its pushes and entries may be puts, deletes and copies. */
+/**
+ * Protocol version 10, which release 0.5.0 speaks. Its pushes and entries may be puts, deletes and copies.
+ */
 
 import { ProtocolError } from '../../errors';
 import type { Codecs, MessageCodec } from './fields';

@@ -1,4 +1,7 @@
-/** The parts of protocol version 11 for transactions. Pushes and answers have one more list, with a row for each transaction. */
+/**
+ * The parts of protocol version 11 for transactions. Pushes and answers have one more list, with a row for
+ * each transaction.
+ */
 import { z } from 'zod';
 import { KEY_BYTES_MAX, TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../client/sharedLimits';
 import { ProtocolError } from '../../errors';

@@ -69,8 +69,8 @@ const append = messageCodec({
 });
 
 /**
- * Checks and returns the floor's log number. It cannot be above the floor's index: a store could not read such a floor
- * again.
+ * Checks and returns the floor's log number. It cannot be above the floor's index: a store could not read
+ * such a floor again.
  */
 function floorAt(index: number, logNumber: number | null): number | null {
   if (logNumber !== null && logNumber > index)
@@ -79,7 +79,8 @@ function floorAt(index: number, logNumber: number | null): number | null {
 }
 
 /**
- * Checks that entries can be from a leader's log: indexes have no gap, and terms neither fall nor exceed the leader's.
+ * Checks that entries can be from a leader's log: indexes have no gap, and terms neither fall nor exceed the
+ * leader's.
  */
 function contiguous(
   entries: Entry[],
@@ -185,8 +186,8 @@ const forward = messageCodec({
 });
 
 /**
- * Layout of a forwarded push: `since`, `ifLast` and `ifKeyLast` (doubles, NONE for null), length of the payload,
- * payload.
+ * Layout of a forwarded push: `since`, `ifLast` and `ifKeyLast` (doubles, NONE for null), length of the
+ * payload, payload.
  */
 const NONE = -1;
 const IF_LAST_AT = 8;
@@ -269,8 +270,8 @@ const answers = messageCodec({
 });
 
 /**
- * Layout of an answer to a committed push: session, nonce (a double), then log number, term, createdAt and hash of its
- * entry.
+ * Layout of an answer to a committed push: session, nonce (a double), then log number, term, createdAt and
+ * hash of its entry.
  */
 const NONCE_AT = SESSION_BYTES;
 const LOG_NUMBER_AT = NONCE_AT + 8;

@@ -38,7 +38,10 @@ export class Checkpoints {
     private readonly store: Pick<LogStore, 'pairs' | 'commitIndex'>,
   ) {}
 
-  /** Begins to fill an empty index from the saved checkpoint, if it is of this log, and no entry after it is trimmed. */
+  /**
+   * Begins to fill an empty index from the saved checkpoint, if it is of this log, and no entry after it is
+   * trimmed.
+   */
   load(index: PairIndex): Loading | null {
     const saved = this.read();
     if (saved === null) return null;

@@ -16,13 +16,17 @@ import { Checkpoints, type Loading } from './Checkpoints';
 import { PairIndex, type PairTtl } from './PairIndex';
 
 /**
- * The pairs of this node: the result of its committed entries from the floor to `indexedTo` (docs/consensus.md, Pairs). Entries are
- * indexed in steps, so that a node with a long log serves other requests meanwhile. No step ends inside a run. Only this class sets its fields.
+ * The pairs of this node: the result of its committed entries from the floor to `indexedTo`
+ * (docs/consensus.md, Pairs). Entries are indexed in steps, so that a node with a long log serves other
+ * requests meanwhile. No step ends inside a run. Only this class sets its fields.
  */
 export class CommittedPairs {
   index = new PairIndex();
   indexedTo: number;
-  /** How often the floor has passed entries that the index needed. Pairs may be missing then, until that floor's trim is indexed. */
+  /**
+   * How often the floor has passed entries that the index needed. Pairs may be missing then, until that
+   * floor's trim is indexed.
+   */
   gaps = 0;
   /** The index of the last indexed copy; 0 if there was none. */
   lastCopy = 0;
@@ -68,7 +72,10 @@ export class CommittedPairs {
     );
   }
 
-  /** Indexes some more entries. Call this whenever commitIndex or the floor has risen, and while {@link isBehind}. */
+  /**
+   * Indexes some more entries. Call this whenever commitIndex or the floor has risen, and while
+   * {@link isBehind}.
+   */
   step(): void {
     const { floor, commitIndex } = this.log;
     if (floor.index > this.indexedTo || floor.index >= this.index.firstEntryIndex) {

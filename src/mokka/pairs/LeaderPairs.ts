@@ -9,7 +9,10 @@ type Write = PairLocation;
 
 const NO_PAIR: Write = { entryIndex: 0, logNumber: 0, bytes: 0 };
 
-/** On a leader, for one term: the pairs at the end of its log. These are the committed pairs, and its own later puts and deletes. */
+/**
+ * On a leader, for one term: the pairs at the end of its log. These are the committed pairs, and its own
+ * later puts and deletes.
+ */
 export class LeaderPairs {
   /** The last write of each key. `older` is dropped when all its writes are indexed. */
   private newer = new Map<string, Write>();

@@ -70,8 +70,8 @@ export class PairCopies {
   }
 
   /**
-   * If a trim has just been cancelled, and one up to this index would fail too: the bytes of copies that do not fit. Else 0. So the
-   * requests that nodes repeat learn of the failure, and do not begin the trim again.
+   * If a trim has just been cancelled, and one up to this index would fail too: the bytes of copies that do
+   * not fit. Else 0. So the requests that nodes repeat learn of the failure, and do not begin the trim again.
    */
   failureOf(floorIndex: number): number {
     return this.failedAt === null ? 0 : this.missingBytes(floorIndex, 'later');

@@ -4,8 +4,9 @@ import { invariant } from '../../errors';
 const ROWS_MIN = 16;
 
 /**
- * The entries that hold present pairs, each with the bytes that these pairs take there. New entries come in the order of the log. So
- * this is a sorted array, which is faster than a tree. An entry without bytes keeps its row until the array is full.
+ * The entries that hold present pairs, each with the bytes that these pairs take there. New entries come in
+ * the order of the log. So this is a sorted array, which is faster than a tree. An entry without bytes keeps
+ * its row until the array is full.
  */
 export class PairEntries {
   /** The number of entries. Only this class sets it. */

@@ -22,7 +22,10 @@ export interface PairTtl {
   readonly ttlMs: number;
 }
 
-/** Whether a pair's TTL begins again with each renewal, and each leader. A longer one counts from the date of its put. */
+/**
+ * Whether a pair's TTL begins again with each renewal, and each leader. A longer one counts from the date of
+ * its put.
+ */
 export function isRenewable({ ttlMs }: PairTtl): boolean {
   return ttlMs <= RENEWABLE_MS_MAX;
 }
@@ -43,8 +46,8 @@ const SLOT_LENGTH = 3;
 /**
  * The locations of pairs, by the texts of their keys and by their entries. Only this class sets its fields.
  *
- * A key keeps its slot in an array of numbers until it is deleted. So a put or a copy of a known key leaves no garbage, and does not
- * search the tree.
+ * A key keeps its slot in an array of numbers until it is deleted. So a put or a copy of a known key leaves
+ * no garbage, and does not search the tree.
  */
 export class PairIndex {
   /** The bytes of all keys and values, and those of the keys alone. */

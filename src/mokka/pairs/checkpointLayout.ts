@@ -42,8 +42,8 @@ export function* encodeCheckpoint(
 }
 
 /**
- * Fills an empty index, and yields after each `stepLength` entries or pairs. It leaves out those at or below the floor: a later
- * entry copies, replaces or deletes such a pair.
+ * Fills an empty index, and yields after each `stepLength` entries or pairs. It leaves out those at or below
+ * the floor: a later entry copies, replaces or deletes such a pair.
  */
 export function* loadCheckpoint(
   content: Buffer,

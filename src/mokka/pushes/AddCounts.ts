@@ -1,7 +1,10 @@
 import { RequestError, type RequestErrorCode } from '../../errors';
 import { DurationCounts } from '../../collections/DurationCounts';
 
-/** Counts the results of this node's adds. If several callers wait for the same add, it counts for each of them. */
+/**
+ * Counts the results of this node's adds. If several callers wait for the same add, it counts for each of
+ * them.
+ */
 export class AddCounts {
   /** The committed adds, with the time from push to answer. */
   readonly committed = new DurationCounts();

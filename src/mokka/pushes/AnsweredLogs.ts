@@ -10,9 +10,9 @@ interface Waiting {
 }
 
 /**
- * Tracks the logs that this node has acknowledged to its users. A follower that lags passes on the leader's answers, so
- * its own log may still lack some of these logs. A user who has an answer must find the log in the node's `info` and
- * `status` from then on. So these wait until the node's own log has it.
+ * Tracks the logs that this node has acknowledged to its users. A follower that lags passes on the leader's
+ * answers, so its own log may still lack some of these logs. A user who has an answer must find the log in
+ * the node's `info` and `status` from then on. So these wait until the node's own log has it.
  */
 export class AnsweredLogs {
   private lastLogNumber = 0;
@@ -34,8 +34,8 @@ export class AnsweredLogs {
   }
 
   /**
-   * Resolves when the node's own log has all logs that were acknowledged before the call, but after OWN_LOG_MS_MAX at
-   * the latest.
+   * Resolves when the node's own log has all logs that were acknowledged before the call, but after
+   * OWN_LOG_MS_MAX at the latest.
    */
   held(): Promise<void> {
     const logNumber = this.lacking;

@@ -18,8 +18,8 @@ import type { ReadableLog } from '../log/LocalLog';
 /** Says whether this node leads. */
 export interface LeadershipProof {
   /**
-   * Calls `done(true)` once a quorum has confirmed, after this call, that this node leads. Calls `done(false)` if it
-   * does not lead, or ceases to lead before that.
+   * Calls `done(true)` once a quorum has confirmed, after this call, that this node leads. Calls
+   * `done(false)` if it does not lead, or ceases to lead before that.
    */
   confirmLeadership(done: (leads: boolean) => void): void;
 }
@@ -28,8 +28,8 @@ export interface LeadershipProof {
 type Pusher = string | null;
 
 /**
- * A push whose answer waits until an entry is committed. That is the push's own entry. If the push's condition failed, it is
- * the last entry at the time of the check (see FailedCondition).
+ * A push whose answer waits until an entry is committed. That is the push's own entry. If the push's
+ * condition failed, it is the last entry at the time of the check (see FailedCondition).
  */
 interface Uncommitted {
   /** The index of the entry that must be committed before the answer is sent. */
@@ -49,11 +49,12 @@ interface FinalRefusal {
 }
 
 /**
- * The leader's answers to pushes, of its own users and of other nodes. Most pushes need none, because their node finds the
- * committed entry in its own log. The leader answers in three cases:
+ * The leader's answers to pushes, of its own users and of other nodes. Most pushes need none, because their
+ * node finds the committed entry in its own log. The leader answers in three cases:
  * - It refuses the push.
  * - The entry was committed before the push came. The node may have searched past it.
- * - The entry is committed before it was sent to the follower. The follower lags, and would find the entry late.
+ * - The entry is committed before it was sent to the follower. The follower lags, and would find the entry
+ *   late.
  */
 export class LeaderAnswers {
   /** The pushes whose answers wait for a commit, in the order of their indexes. */
@@ -148,8 +149,9 @@ export class LeaderAnswers {
   }
 
   /**
-   * Answers a push whose condition failed, once the entry at `checkedAtIndex` is committed. With `needsQuorum` it answers
-   * only if a quorum confirms that this node still leads. Otherwise the next leader checks the condition.
+   * Answers a push whose condition failed, once the entry at `checkedAtIndex` is committed. With
+   * `needsQuorum` it answers only if a quorum confirms that this node still leads. Otherwise the next leader
+   * checks the condition.
    */
   private refuse(pusher: Pusher, { answer, needsQuorum }: FinalRefusal): void {
     if (!needsQuorum) this.answer(pusher, answer);

@@ -78,15 +78,16 @@ export interface LogApiParts extends NodeContext, NewPushesParts {
 }
 
 /**
- * `logApi` of the tutorial. A push made on any node goes to the leader, is appended once, and is answered when it is
- * committed. It is identified by (session, nonce), so that it can be sent again after any loss (Raft dissertation,
- * 6.3).
+ * `logApi` of the tutorial. A push made on any node goes to the leader, is appended once, and is answered
+ * when it is committed. It is identified by (session, nonce), so that it can be sent again after any loss
+ * (Raft dissertation, 6.3).
  *
- * This class works on the node whose user pushes, which may be the leader itself. PushIntake and LeaderAnswers work on the
- * leader, for the pushes of all nodes.
+ * This class works on the node whose user pushes, which may be the leader itself. PushIntake and
+ * LeaderAnswers work on the leader, for the pushes of all nodes.
  *
- * Pushes wait here until they are answered. Each flush sends those that came since the last one, up to a limit. Leader and
- * followers find most answers in the same way: they search the committed entries of their own log for the entry of the push.
+ * Pushes wait here until they are answered. Each flush sends those that came since the last one, up to a
+ * limit. Leader and followers find most answers in the same way: they search the committed entries of their
+ * own log for the entry of the push.
  */
 export class LogApi implements PushApi, PushMarks, PushSource {
   private readonly limits: LogLimits;
@@ -170,9 +171,9 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     resolving: (resolve: (result: Result) => void) => PushAnswers['resolve'],
   ): Promise<Result> {
     const position = sequence?.end ?? 0;
-    // This check comes first, so that it costs next to nothing to refuse a program that pushes without end. `then()`
-    // returns a promise that is rejected a little later, when the caller has added a handler. For a promise that is
-    // rejected before that, Node keeps a record, which costs more than the promise itself.
+    // This check comes first, so that it costs next to nothing to refuse a program that pushes without end.
+    // `then()` returns a promise that is rejected a little later, when the caller has added a handler. For a
+    // promise that is rejected before that, Node keeps a record, which costs more than the promise itself.
     if (this.callers.isFull) {
       const { error, answer } = this.callers.refusal;
       this.parts.counts.refused(error);
@@ -224,8 +225,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * The leader, its term or the link to it has changed. The pushes in flight may be lost, so all are sent again, in
-   * their order.
+   * The leader, its term or the link to it has changed. The pushes in flight may be lost, so all are sent
+   * again, in their order.
    */
   leaderChanged(): void {
     this.unsent.sendAllAgain();
@@ -237,15 +238,15 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * Answers this node's pushes: searches the newly committed entries for theirs, in steps. Called when commitIndex rises,
-   * and at each flush.
+   * Answers this node's pushes: searches the newly committed entries for theirs, in steps. Called when
+   * commitIndex rises, and at each flush.
    */
   findCommitted(): void {
     const { log, clock } = this.parts;
     if (!log.agreesWithLeader) return;
     const { commitIndex } = log.localLog;
-    // If no push waits, there is nothing to search for. Trimmed entries are skipped too. Some were never searched if this
-    // log was far behind and now begins at a leader's floor.
+    // If no push waits, there is nothing to search for. Trimmed entries are skipped too. Some were never
+    // searched if this log was far behind and now begins at a leader's floor.
     this.searchedTo =
       this.pending.count === 0 ? commitIndex : Math.max(this.searchedTo, log.localLog.floor.index);
     // A leader takes larger steps, because its newly committed entries are in memory. Once it has led for a
@@ -266,12 +267,18 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return this.searches.hasWork && this.parts.log.agreesWithLeader;
   }
 
-  /** @internal Searches the log for pushes whose `since` is too old for the leader, in at most this number of steps. */
+  /**
+   * @internal Searches the log for pushes whose `since` is too old for the leader, in at most this number of
+   * steps.
+   */
   search(steps: number): void {
     if (this.isSearching) this.searches.step(steps);
   }
 
-  /** Called every few ms: ends pushes whose deadline has passed, and sends pushes again whose answer is overdue. */
+  /**
+   * Called every few ms: ends pushes whose deadline has passed, and sends pushes again whose answer is
+   * overdue.
+   */
   tick(now: number): void {
     if (now < this.checkAt) return;
     this.searches.tick(now);
@@ -356,8 +363,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * Starts the search for the last log of the push's key, if the push has a condition on it. Meanwhile earlier pushes
-   * are sent. If there are too many of them, it is too early for the search.
+   * Starts the search for the last log of the push's key, if the push has a condition on it. Meanwhile
+   * earlier pushes are sent. If there are too many of them, it is too early for the search.
    */
   private prefetchKey({ id, key, condition }: PendingPush): void {
     if (condition?.kind !== 'ifKeyLast' || this.unsent.length > WATCHED_KEYS_MAX) return;
@@ -378,7 +385,10 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return sentAt < this.lastAnsweredSentAt || now - this.answeredAt >= PUSH_RETRY_MS;
   }
 
-  /** Ends the pushes that use a feature which a member lacks. So a leader of an earlier release never gets one. */
+  /**
+   * Ends the pushes that use a feature which a member lacks. So a leader of an earlier release never gets
+   * one.
+   */
   private endUnsupported(feature: StoredFeature): void {
     const obstacle = this.parts.features.obstacleTo(feature);
     if (obstacle === null) return;
@@ -390,8 +400,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * Ends the pushes that must not be sent. Of those whose deadline has passed it ends at most PUSH_CHECK_STEP, and returns whether
-   * these were all.
+   * Ends the pushes that must not be sent. Of those whose deadline has passed it ends at most
+   * PUSH_CHECK_STEP, and returns whether these were all.
    */
   private endDue(now: number): boolean {
     if (this.pending.features.size > 0)

@@ -35,11 +35,13 @@ interface Load {
 }
 
 /**
- * Finds out whether pushes are in this node's committed log, if their `since` is older than the pushes that the leader remembers.
+ * Finds out whether pushes are in this node's committed log, if their `since` is older than the pushes that
+ * the leader remembers.
  *
- * A few pushes are found fastest among the logs of their keys (PushSearches). For many with one `since`, that would read the same
- * logs again and again. So the log after that `since` is also read once into a PushIndex. Both go on in each turn, and the first
- * result counts. Entries for which the index has no memory are searched by key.
+ * A few pushes are found fastest among the logs of their keys (PushSearches). For many with one `since`, that
+ * would read the same logs again and again. So the log after that `since` is also read once into a PushIndex.
+ * Both go on in each turn, and the first result counts. Entries for which the index has no memory are
+ * searched by key.
  */
 export class OldPushes {
   private readonly byKey: PushSearches;
@@ -66,7 +68,10 @@ export class OldPushes {
     return this.loads.size > 0 || this.byKey.hasWork;
   }
 
-  /** Whether a `since` is too old for every leader, and the index has the entries that a leader no longer remembers. */
+  /**
+   * Whether a `since` is too old for every leader, and the index has the entries that a leader no longer
+   * remembers.
+   */
   covers(since: number): boolean {
     const oldest = this.log.commitIndex - this.window;
     if (since >= oldest || since < this.log.floor.index) return false;

@@ -7,9 +7,9 @@ import type { LogLimits } from '../context';
 import type { PendingPush } from './PendingPushes';
 
 /**
- * The pushes of this node's users on their way to the leader. Until it ends, each push waits to be sent, is held back, or
- * is in flight: sent, and not answered yet. On the leader, a push counts as sent when it is proposed to the log. Pushes are
- * sent in the order in which they were made, even if they are sent again.
+ * The pushes of this node's users on their way to the leader. Until it ends, each push waits to be sent, is
+ * held back, or is in flight: sent, and not answered yet. On the leader, a push counts as sent when it is
+ * proposed to the log. Pushes are sent in the order in which they were made, even if they are sent again.
  */
 export class OutgoingPushes {
   private readonly unsent = new SortedList<PendingPush>(serialOf);
@@ -42,8 +42,8 @@ export class OutgoingPushes {
   }
 
   /**
-   * Marks a push as sent to the leader. Before its first try a push is in no log, however long it has waited. So it
-   * gets its `since` only now: `commitIndex`, the cluster's commitIndex as far as this node knows.
+   * Marks a push as sent to the leader. Before its first try a push is in no log, however long it has waited.
+   * So it gets its `since` only now: `commitIndex`, the cluster's commitIndex as far as this node knows.
    */
   sent(push: PendingPush, now: number, commitIndex: number): void {
     if (!push.named) push.since ??= commitIndex;
@@ -107,8 +107,8 @@ export class OutgoingPushes {
   }
 
   /**
-   * Returns the next message to the leader, and marks its pushes as sent. Returns null if none waits or the limits of pushes
-   * in flight are reached.
+   * Returns the next message to the leader, and marks its pushes as sent. Returns null if none waits or the
+   * limits of pushes in flight are reached.
    */
   nextForwarded(
     now: number,

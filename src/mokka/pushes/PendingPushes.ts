@@ -156,8 +156,8 @@ export class PendingPush implements Proposal {
   }
 
   /**
-   * Whether a try may store this push, or a later one of its sequence. A leader that finds a too old push in its log goes on
-   * with the sequence.
+   * Whether a try may store this push, or a later one of its sequence. A leader that finds a too old push in
+   * its log goes on with the sequence.
    */
   get mayStore(): boolean {
     return this.wasSentInTime || (this.sequence?.lastSentInTime ?? -1) > this.position;
@@ -183,7 +183,8 @@ export class PendingPush implements Proposal {
 /** The pushes of this node that are not answered yet, by id. */
 export class PendingPushes {
   /**
-   * The pushes of each session, by nonce. The node's own session is always there, others only while they have a push.
+   * The pushes of each session, by nonce. The node's own session is always there, others only while they have
+   * a push.
    */
   private readonly sessions: Map<string, SortedList<PendingPush>>;
   /** The number of pushes in all sessions. */
@@ -237,8 +238,8 @@ function byNonce(): SortedList<PendingPush> {
 }
 
 /**
- * This node's pushes that ended while one of their tries had no answer. That try may still be stored. So if a caller repeats such a
- * push, a refusal of the repeat may not be final.
+ * This node's pushes that ended while one of their tries had no answer. That try may still be stored. So if a
+ * caller repeats such a push, a refusal of the repeat may not be final.
  */
 export class UnansweredPushes {
   private readonly idTexts = new RecentMap<string, true>(UNANSWERED_PUSHES_MAX);

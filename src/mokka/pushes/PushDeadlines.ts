@@ -11,10 +11,10 @@ const POLL_MS_MAX = PUSH_DEADLINE_MS / 2;
 /**
  * Decides when to give up a push.
  *
- * A deadline given by the caller counts from the push on, whatever happens; 0 allows one try. Without a deadline, a
- * push ends when it has waited for PUSH_DEADLINE_MS and no push of this node was answered for as long. Example: a
- * program pushes 200,000 logs at once, and the disks take 30 s for them. Each push waits for its turn, and all are
- * stored.
+ * A deadline given by the caller counts from the push on, whatever happens; 0 allows one try. Without a
+ * deadline, a push ends when it has waited for PUSH_DEADLINE_MS and no push of this node was answered for as
+ * long. Example: a program pushes 200,000 logs at once, and the disks take 30 s for them. Each push waits for
+ * its turn, and all are stored.
  */
 export class PushDeadlines {
   /** Pushes with a deadline that their caller gave. */

@@ -10,8 +10,8 @@ interface Part {
   readonly from: number;
   to: number;
   /**
-   * A hash table with open addressing. The low bits of a bucket are an entry's distance from `from`, and 0 if it is free. The
-   * high bits are those of the id's hash.
+   * A hash table with open addressing. The low bits of a bucket are an entry's distance from `from`, and 0 if
+   * it is free. The high bits are those of the id's hash.
    */
   readonly table: Int32Array;
   wasUsed: boolean;
@@ -54,7 +54,9 @@ export class PushIndex {
     }
   }
 
-  /** Reads at most `count` entries, to raise the {@link reach}. Returns false if there is no memory for them. */
+  /**
+   * Reads at most `count` entries, to raise the {@link reach}. Returns false if there is no memory for them.
+   */
   extend(since: number, count: number): boolean {
     const { log, mask } = this;
     const reach = this.reach(since);
@@ -76,7 +78,10 @@ export class PushIndex {
     return true;
   }
 
-  /** Returns the first entry after `since` with the id and the key of a push. null: there is none up to the {@link reach}. */
+  /**
+   * Returns the first entry after `since` with the id and the key of a push. null: there is none up to the
+   * {@link reach}.
+   */
   find(push: StagedPush, since: number): Entry | null {
     const { mask } = this;
     const hash = hashOf(push.id, this.seed);

@@ -29,9 +29,9 @@ export interface PushSource {
 }
 
 /**
- * The pushes that wait for the leader's log, of its own users and of other nodes. They are proposed in steps, as many
- * as the log's limits allow, and one from each node in turn. So a burst at one node delays neither heartbeats nor the
- * pushes of other nodes.
+ * The pushes that wait for the leader's log, of its own users and of other nodes. They are proposed in steps,
+ * as many as the log's limits allow, and one from each node in turn. So a burst at one node delays neither
+ * heartbeats nor the pushes of other nodes.
  */
 export class PushIntake {
   private readonly forwarded = new Map<string, ForwardedQueue>();
@@ -56,8 +56,8 @@ export class PushIntake {
   }
 
   /**
-   * Takes a push of a peer. The next flush calls {@link step}, which proposes it. If too many wait already, the push is
-   * dropped, and the peer sends it again.
+   * Takes a push of a peer. The next flush calls {@link step}, which proposes it. If too many wait already,
+   * the push is dropped, and the peer sends it again.
    *
    * @throws MalformedEntryError when a payload is malformed; ProtocolError when the condition is.
    */

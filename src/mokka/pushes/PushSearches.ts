@@ -8,7 +8,10 @@ import { idTextOf, type PendingPush } from './PendingPushes';
 export interface SearchResults {
   /** A committed entry has the push's id. */
   found(push: PendingPush, entry: Entry): void;
-  /** The push is in no entry up to this index. null: that is not known, because some of these entries are trimmed. */
+  /**
+   * The push is in no entry up to this index. null: that is not known, because some of these entries are
+   * trimmed.
+   */
   missing(push: PendingPush, searchedTo: number | null): void;
 }
 
@@ -47,11 +50,13 @@ interface Unfinished {
 }
 
 /**
- * Searches this node's committed log for pushes whose `since` is older than the pushes that the leader remembers. Only the
- * logs of the push's key are read, a few in each step. Pushes of one key that wait together share a search.
+ * Searches this node's committed log for pushes whose `since` is older than the pushes that the leader
+ * remembers. Only the logs of the push's key are read, a few in each step. Pushes of one key that wait
+ * together share a search.
  *
- * The search goes forwards, because a first try is mostly stored soon after its `since`. If a push ends before its search
- * does, a repeat on this node continues there. So a key with more logs than one deadline allows is searched to its end too.
+ * The search goes forwards, because a first try is mostly stored soon after its `since`. If a push ends
+ * before its search does, a repeat on this node continues there. So a key with more logs than one deadline
+ * allows is searched to its end too.
  */
 export class PushSearches {
   private readonly waiting = new Map<string, Wanted[]>();

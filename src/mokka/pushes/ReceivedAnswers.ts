@@ -20,8 +20,8 @@ interface OwnLog {
 }
 
 /**
- * Decides what a leader's answer means for a push of this node. An answer may be late, and so be for an earlier call.
- * A refusal is final only if no other try of the push can still be stored.
+ * Decides what a leader's answer means for a push of this node. An answer may be late, and so be for an
+ * earlier call. A refusal is final only if no other try of the push can still be stored.
  */
 export class ReceivedAnswers {
   constructor(
@@ -61,7 +61,9 @@ export class ReceivedAnswers {
     else this.outcomes.reject(push, push.attempts > 1 ? forgottenPush() : refusalError(refusal));
   }
 
-  /** The leader no longer remembers enough pushes to know whether this one is in the log: `since` is too low. */
+  /**
+   * The leader no longer remembers enough pushes to know whether this one is in the log: `since` is too low.
+   */
   private tooOld(push: PendingPush, since: number, leaderCommitIndex: number): void {
     if (push.heldFor === 'search') return;
     const isFirstTry = push.attempts === 1 && !this.hasOtherTry(push);
@@ -88,7 +90,10 @@ export class ReceivedAnswers {
     if (error !== null) this.outcomes.reject(push, error);
   }
 
-  /** The waiting push that an answer is for. A late answer may be for an earlier call with the same id, and another value. */
+  /**
+   * The waiting push that an answer is for. A late answer may be for an earlier call with the same id, and
+   * another value.
+   */
   private pushOf(answer: PushAnswer): PendingPush | undefined {
     const push = this.pending.find(answer);
     if (push === undefined) return undefined;
@@ -109,7 +114,10 @@ export class ReceivedAnswers {
     return !push.named && !this.unanswered.has(push.id);
   }
 
-  /** Whether a try other than the refused one may be in flight, of this call or an earlier one. Links never repeat a packet. */
+  /**
+   * Whether a try other than the refused one may be in flight, of this call or an earlier one. Links never
+   * repeat a packet.
+   */
   private hasOtherTry({ id, attempts }: PendingPush): boolean {
     return attempts > 1 || this.unanswered.has(id);
   }

@@ -8,7 +8,10 @@ interface Refusal {
   readonly answer: Promise<never>;
 }
 
-/** Counts the calls that wait for the answer to a push, and limits their memory. Several may wait for the same push. */
+/**
+ * Counts the calls that wait for the answer to a push, and limits their memory. Several may wait for the same
+ * push.
+ */
 export class WaitingCallers {
   /** The number of waiting calls. Only this class sets it. */
   count = 0;
@@ -23,7 +26,10 @@ export class WaitingCallers {
     return this.bytes + PUSH_BYTES_OWN > this.bytesMax;
   }
 
-  /** One BUSY for all calls that are refused until a waiting push ends. Thousands of stack traces would take seconds. */
+  /**
+   * One BUSY for all calls that are refused until a waiting push ends. Thousands of stack traces would take
+   * seconds.
+   */
   get refusal(): Refusal {
     if (this.busy !== null) return this.busy;
     const error = tooManyWait();

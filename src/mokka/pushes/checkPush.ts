@@ -7,8 +7,8 @@ import { RequestError } from '../../errors';
 import { isEntryNumber } from '../messages/LogMessage';
 
 /**
- * Checks the types of the arguments of `push`, for programs in plain JavaScript or with casts. Their contents are
- * checked by payloadBytes.
+ * Checks the types of the arguments of `push`, for programs in plain JavaScript or with casts. Their contents
+ * are checked by payloadBytes.
  *
  * @throws RequestError BAD_ARGUMENT
  */

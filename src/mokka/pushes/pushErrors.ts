@@ -125,8 +125,8 @@ export function conditionError(
   if (condition.kind === 'ifIndex' || condition.kind === 'ifPresent')
     return pairDiffers(condition, lastLogNumber, hasOtherTry);
   const wanted = condition.logNumber;
-  // Another try may still be appended, once the log has grown to the required number. If the refusal names that very number,
-  // it is the answer to an earlier call with another condition.
+  // Another try may still be appended, once the log has grown to the required number. If the refusal names
+  // that very number, it is the answer to an earlier call with another condition.
   const mayBeStored = lastLogNumber <= wanted && hasOtherTry;
   if (refused === 'TRIMMED') return keyTrimmed(lastLogNumber, mayBeStored);
   return (mayBeStored ? conditionInDoubt : conditionFailed)({
@@ -160,7 +160,9 @@ function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): Request
   );
 }
 
-/** Like {@link conditionFailed}, but an earlier try of the push may still be on its way to a former leader. */
+/**
+ * Like {@link conditionFailed}, but an earlier try of the push may still be on its way to a former leader.
+ */
 function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   const log = ofKey ? 'log of this key' : 'log';
   const found = lastLogNumber === 0 ? `there was no ${log}` : `the last ${log} was ${lastLogNumber}`;
@@ -202,8 +204,8 @@ export function otherConditionFailed(): RequestError {
 }
 
 /**
- * The key has no log after the floor, and it is not known which was its last one before. `mayBeStored`: an earlier try
- * may still be on its way to a former leader.
+ * The key has no log after the floor, and it is not known which was its last one before. `mayBeStored`: an
+ * earlier try may still be on its way to a former leader.
  */
 function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
   const what = `the condition cannot be checked: the log was trimmed up to ${floor}, and this key has no later log`;
@@ -219,8 +221,8 @@ function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
 }
 
 /**
- * No quorum of the members has room for more logs, or the pairs are at a limit. `mayBeStored`: an earlier try of the push may still
- * be stored.
+ * No quorum of the members has room for more logs, or the pairs are at a limit. `mayBeStored`: an earlier try
+ * of the push may still be stored.
  */
 export function storeFull(mayBeStored: boolean, atPairLimit = false): RequestError {
   const what = atPairLimit
@@ -243,7 +245,10 @@ export function forgottenPush(): RequestError {
   );
 }
 
-/** @throws RequestError POSITION_FOREIGN when a request names another cluster; NO_LEADER while the own one is not known */
+/**
+ * @throws RequestError POSITION_FOREIGN when a request names another cluster; NO_LEADER while the own one is
+ * not known
+ */
 export function requireIdentity(given: string, own: string | null): void {
   if (own === null) throw clusterUnknown();
   if (given !== own)

@@ -23,16 +23,17 @@ export interface FollowerOptions {
 }
 
 /**
- * The follower's half of Raft's log replication (Raft, 5.3). It matches its log with the leader's, stores the entries
- * that the leader sends, and acknowledges them once they are on disk. {@link Leader} is the leader's half.
+ * The follower's half of Raft's log replication (Raft, 5.3). It matches its log with the leader's, stores the
+ * entries that the leader sends, and acknowledges them once they are on disk. {@link Leader} is the leader's
+ * half.
  */
 export class Follower {
   /** The leader of this node's term; null while it is not known, and while this node leads. */
   leader: string | null = null;
   private term = 0;
   /**
-   * Index up to which this log is known to equal the leader's. If there is no leader now, the last one in this term
-   * counts.
+   * Index up to which this log is known to equal the leader's. If there is no leader now, the last one in
+   * this term counts.
    */
   private verifiedIndex = 0;
   private verifiedLeader: string | null = null;
@@ -53,7 +54,9 @@ export class Follower {
   private owesAnswer = false;
   /** The index of the leader's last `needed` message. */
   private neededIndex = 0;
-  /** If this log is to begin at the leader's floor: the receipts that were fetched for that, and the floor. */
+  /**
+   * If this log is to begin at the leader's floor: the receipts that were fetched for that, and the floor.
+   */
   private fetched = new FetchedReceipts();
   private wantedFloor: LogPoint | null = null;
 
@@ -63,8 +66,8 @@ export class Follower {
   ) {}
 
   /**
-   * The leader, once its log is known to have all entries that this node knows to be committed. Until then this node
-   * acknowledges nothing.
+   * The leader, once its log is known to have all entries that this node knows to be committed. Until then
+   * this node acknowledges nothing.
    */
   get agreedLeader(): string | null {
     return this.verifiedIndex >= this.log.commitIndex ? this.leader : null;
@@ -82,8 +85,8 @@ export class Follower {
    */
   follow(term: number, leader: string | null, isSameTerm: boolean): void {
     if (!isSameTerm) this.verifiedLeader = null;
-    // A leader's log only grows in its term. So the verified part stays verified if this node loses the leader for a
-    // while.
+    // A leader's log only grows in its term. So the verified part stays verified if this node loses the
+    // leader for a while.
     if (leader !== null && leader !== this.verifiedLeader) {
       this.fetched = new FetchedReceipts();
       this.verifiedLeader = leader;
@@ -134,8 +137,8 @@ export class Follower {
   }
 
   /**
-   * Reports to the leader if the disk's room has changed, or its space while that is short. Answers to appends report that too, but there may
-   * be none to send.
+   * Reports to the leader if the disk's room has changed, or its space while that is short. Answers to
+   * appends report that too, but there may be none to send.
    */
   reportRoom(now: number): void {
     const { agreedLeader, reportedRoom, reportedSpace } = this;
@@ -185,8 +188,8 @@ export class Follower {
   }
 
   /**
-   * Whether this node may store these entries. A disk without room takes logs and copies only if the cluster needs them
-   * there, and only if they fit.
+   * Whether this node may store these entries. A disk without room takes logs and copies only if the cluster
+   * needs them there, and only if they fit.
    */
   private mayStore(entries: readonly Entry[]): boolean {
     const { log } = this;
@@ -197,8 +200,8 @@ export class Follower {
   }
 
   /**
-   * Trims this log as the leader did, if there is no room. In that case the trim itself may be among the entries that
-   * were not stored.
+   * Trims this log as the leader did, if there is no room. In that case the trim itself may be among the
+   * entries that were not stored.
    */
   private trimAsLeader({ previousIndex, floorLogNumber }: AppendMessage): void {
     if (floorLogNumber !== null && this.log.room === 'none') this.log.scheduleTrimTo(previousIndex);
@@ -216,8 +219,8 @@ export class Follower {
   }
 
   /**
-   * Returns the leader's floor if this append begins right after it, and this node's committed entries do not reach it;
-   * else null.
+   * Returns the leader's floor if this append begins right after it, and this node's committed entries do not
+   * reach it; else null.
    */
   private floorAbove(message: AppendMessage): LogPoint | null {
     const { previousIndex: index, previousTerm: term, previousHash: bytes, floorLogNumber } = message;
@@ -244,8 +247,8 @@ export class Follower {
   }
 
   /**
-   * Whether receipts must come from the leader before this log can begin at the leader's floor. If so, this requests
-   * them. The append stays unanswered, and the leader sends it again.
+   * Whether receipts must come from the leader before this log can begin at the leader's floor. If so, this
+   * requests them. The append stays unanswered, and the leader sends it again.
    */
   private lacksReceipts(leader: string, floor: LogPoint): boolean {
     const { outbox } = this.options;
@@ -274,7 +277,10 @@ export class Follower {
     onJoin?.();
   }
 
-  /** Returns the first index in an append at which this node has a different committed entry; null if there is none. */
+  /**
+   * Returns the first index in an append at which this node has a different committed entry; null if there is
+   * none.
+   */
   private committedDifference({ previousIndex, previousHash, entries }: AppendMessage): number | null {
     const { commitIndex, floor } = this.log;
     if (previousIndex > commitIndex) return null;
@@ -290,8 +296,8 @@ export class Follower {
   }
 
   /**
-   * Continues the search for the index where the histories part. The answer requests the next entry to compare, or
-   * reports the result.
+   * Continues the search for the index where the histories part. The answer requests the next entry to
+   * compare, or reports the result.
    */
   private compareHistories(from: string, message: AppendMessage, differsAt: number | null): void {
     let { divergence } = this;
@@ -303,7 +309,8 @@ export class Follower {
     if (differsAt === null) divergence.equal(end);
     else {
       divergence.differ(differsAt);
-      // If the logs differ at the leader's floor, the search ends there, because the leader cannot send older entries.
+      // If the logs differ at the leader's floor, the search ends there, because the leader cannot send older
+      // entries.
       if (differsAt > message.previousIndex || message.floorLogNumber !== null)
         divergence.equal(differsAt - 1);
     }
@@ -311,7 +318,10 @@ export class Follower {
     this.answer(from, false, isFound ? sharedIndex : nextProbe, isFound ? sharedIndex + 1 : null);
   }
 
-  /** Returns the entries that this log lacks, from the first conflict on (Raft, figure 2, AppendEntries 3 and 4). */
+  /**
+   * Returns the entries that this log lacks, from the first conflict on (Raft, figure 2, AppendEntries 3 and
+   * 4).
+   */
   private missingFrom(entries: readonly Entry[]): readonly Entry[] {
     const known = entries.findIndex((entry) => !this.log.isSameAt(entry.index, entryHash(entry)));
     const missing = known < 0 ? [] : entries.slice(known);
@@ -325,8 +335,8 @@ export class Follower {
   /**
    * Handles the leader's `commit` message.
    *
-   * For earlier releases: a leader of 0.2.0 sends it ahead of time: the entries are committed once
-   * this voter has all of them on disk. Until then the message counts for none of them, because the others may be from
+   * For earlier releases: a leader of 0.2.0 sends it ahead of time: the entries are committed once this voter
+   * has all of them on disk. Until then the message counts for none of them, because the others may be from
    * earlier terms (Raft, 5.4.2). The next append has the commitIndex too.
    */
   private commitSent(commitIndex: number): void {
@@ -344,8 +354,8 @@ export class Follower {
     if (store.membership === 'voter' || this.heldIndex < message.index) return;
     if (store.identity !== null && store.identity !== message.identity)
       throw new ProtocolError('it would readmit this node to another cluster');
-    // This node may have voted in this term before it lost its disk. So that it cannot vote again, its vote is now the
-    // leader's.
+    // This node may have voted in this term before it lost its disk. So that it cannot vote again, its vote
+    // is now the leader's.
     store.saveHardState({ term: this.term, votedFor: from });
     store.setIdentity(message.identity);
     store.setMembership('voter');
@@ -379,11 +389,12 @@ export class Follower {
 }
 
 /**
- * Finds where two histories of a cluster part: this node knows entries to be committed that its leader does not have.
- * Raft rules that out, so a disk went back in time. For example, somebody restored an old copy of a data directory.
+ * Finds where two histories of a cluster part: this node knows entries to be committed that its leader does
+ * not have. Raft rules that out, so a disk went back in time. For example, somebody restored an old copy of a
+ * data directory.
  *
- * The last common entry is found by halving the range. Hashes are chained, so logs with equal entries at an index are
- * equal up to it.
+ * The last common entry is found by halving the range. Hashes are chained, so logs with equal entries at an
+ * index are equal up to it.
  */
 export class Divergence {
   private equalTo: number;
@@ -428,8 +439,9 @@ export class Divergence {
 }
 
 /**
- * The receipts that a follower gets from its leader before its log begins at the leader's floor. Without them this node
- * would not recognise the retry of a push whose entry is trimmed. Once it leads, it would store that push twice.
+ * The receipts that a follower gets from its leader before its log begins at the leader's floor. Without them
+ * this node would not recognise the retry of a push whose entry is trimmed. Once it leads, it would store
+ * that push twice.
  */
 class FetchedReceipts {
   /** Ranges of receipts, without a gap between them. */
@@ -437,8 +449,8 @@ class FetchedReceipts {
   private hasEnded = false;
 
   /**
-   * Returns the index from which on receipts must be requested next, so that the last `window` entries up to a floor
-   * are known. Returns null if none are missing, or the leader has no more.
+   * Returns the index from which on receipts must be requested next, so that the last `window` entries up to
+   * a floor are known. Returns null if none are missing, or the leader has no more.
    */
   wantedFrom(floor: LogPoint, window: number): number | null {
     const last = this.runs.at(-1)?.last ?? 0;
@@ -455,7 +467,9 @@ class FetchedReceipts {
       this.runs.push(receipts);
   }
 
-  /** Returns the receipts of the entries up to a floor; null if they do not reach it or are from another log. */
+  /**
+   * Returns the receipts of the entries up to a floor; null if they do not reach it or are from another log.
+   */
   upTo(floor: LogPoint): Receipts | null {
     const [first, ...rest] = this.runs;
     if (first === undefined) return null;

@@ -38,16 +38,18 @@ export interface ReplicationMembers extends Voters {
 }
 
 /**
- * The leader's half of Raft's log replication, for one term (Raft, 5.3 and 5.4.2). It is a plain state machine.
+ * The leader's half of Raft's log replication, for one term (Raft, 5.3 and 5.4.2). It is a plain state
+ * machine.
  *
- * Proposals are staged. {@link flush} first sends the staged entries to the followers, and then writes them to the
- * leader's disk. So all disks work at the same time. The leader counts itself only for entries that are on its disk.
- * {@link LeaderSends} decides which follower gets what, and when.
+ * Proposals are staged. {@link flush} first sends the staged entries to the followers, and then writes them
+ * to the leader's disk. So all disks work at the same time. The leader counts itself only for entries that
+ * are on its disk. {@link LeaderSends} decides which follower gets what, and when.
  *
- * Readmission. A follower that lost its disk is no voter until two things are true. It has the leader's log up to a
- * fence, an empty entry that the leader appended after it learned of the loss. And a majority without that follower has
- * committed the fence. Then every quorum that counted the follower before the loss shares another node with that
- * majority. And no candidate that the follower voted for before can still win, since its log lacks the fence.
+ * Readmission. A follower that lost its disk is no voter until two things are true. It has the leader's log
+ * up to a fence, an empty entry that the leader appended after it learned of the loss. And a majority without
+ * that follower has committed the fence. Then every quorum that counted the follower before the loss shares
+ * another node with that majority. And no candidate that the follower voted for before can still win, since
+ * its log lacks the fence.
  */
 export class Leader {
   readonly pairs: LeaderPairs;
@@ -129,7 +131,10 @@ export class Leader {
     return progress?.voter === true ? this.log.lastIndex - progress.matchIndex : null;
   }
 
-  /** Whether the leader has committed an entry of its term. Only then does it know all committed entries (Raft, 8). */
+  /**
+   * Whether the leader has committed an entry of its term. Only then does it know all committed entries
+   * (Raft, 8).
+   */
   get knowsCommitted(): boolean {
     return this.log.commitIndex >= this.firstIndex;
   }
@@ -155,7 +160,9 @@ export class Leader {
     return agreeing < this.members.quorum;
   }
 
-  /** The voters that answer and have the whole log. Of those, only the ones whose disks have the most room. */
+  /**
+   * The voters that answer and have the whole log. Of those, only the ones whose disks have the most room.
+   */
   get upToDateVoters(): string[] {
     const voters = [...this.progress.values()].filter(
       (progress) => this.sends.isActiveVoter(progress) && progress.matchIndex === this.log.lastIndex,
@@ -169,8 +176,8 @@ export class Leader {
   }
 
   /**
-   * Takes a push: makes an entry of it, finds the entry that it already has, or refuses it. If the push already has an
-   * entry, its condition is not checked again, so the retry of a success succeeds too. Call
+   * Takes a push: makes an entry of it, finds the entry that it already has, or refuses it. If the push
+   * already has an entry, its condition is not checked again, so the retry of a success succeeds too. Call
    * {@link PushChecks.isReadyFor} first, in the same step.
    *
    * @param pusher the follower whose user made the push; null: a user of the leader.
@@ -214,8 +221,8 @@ export class Leader {
   }
 
   /**
-   * Proposes to trim the log up to a committed index. Returns null if no trim is made now, see {@link LocalLog.stageTrim}.
-   * In a log with pairs, {@link copies} makes it later.
+   * Proposes to trim the log up to a committed index. Returns null if no trim is made now, see
+   * {@link LocalLog.stageTrim}. In a log with pairs, {@link copies} makes it later.
    */
   proposeTrim(floorIndex: number): Entry | null {
     if (!this.committed.isUsed) return this.stageTrim(floorIndex);
@@ -230,8 +237,8 @@ export class Leader {
   }
 
   /**
-   * Sends staged entries, at most FLUSH_BYTES_MAX together, and then writes them to this node's disk. A follower that
-   * the next quorum does not need may get them only with the next {@link tick}.
+   * Sends staged entries, at most FLUSH_BYTES_MAX together, and then writes them to this node's disk. A
+   * follower that the next quorum does not need may get them only with the next {@link tick}.
    */
   flush(now: number): void {
     this.proposedAt = null;
@@ -338,7 +345,10 @@ export class Leader {
     return quorumValue(this.members, this.progress, ({ matchIndex }) => matchIndex, this.log.savedIndex);
   }
 
-  /** Commits the entries that a quorum has on disk, if the last of them is of this leader's term (Raft, 5.4.2). */
+  /**
+   * Commits the entries that a quorum has on disk, if the last of them is of this leader's term (Raft,
+   * 5.4.2).
+   */
   private advanceCommit(): void {
     const reached = this.quorumIndex();
     if (reached >= this.firstIndex && this.log.commitTo(reached)) this.onCommit();

@@ -10,7 +10,10 @@ import type { FailedCondition } from './Proposal';
 /** On a leader, for one term: checks the conditions of transactions at the end of its log. */
 export class LeaderConditions {
   private readonly searches = new WeakMap<PushedTransaction, ConditionSearch>();
-  /** The last log number of each key among the entries after `stagedAfter`, up to `stagedTo`. The store lacks these. */
+  /**
+   * The last log number of each key among the entries after `stagedAfter`, up to `stagedTo`. The store lacks
+   * these.
+   */
   private readonly staged = new Map<string, number>();
   private stagedAfter = 0;
   private stagedTo = 0;

@@ -8,44 +8,50 @@ import type { Progress } from './Progress';
 import type { QuorumRoom } from './QuorumRoom';
 
 /**
- * Sends a leader's entries and its commitIndex to the followers. It decides who gets them at once, and who with a later tick.
+ * Sends a leader's entries and its commitIndex to the followers. It decides who gets them at once, and who
+ * with a later tick.
  *
- * The next quorum. A commit needs a quorum, not every follower. So the leader sends a few entries at once only to as
- * many followers as make a quorum with it: first to those whose users wait for an entry, then to those with the highest
- * matchIndex. The others get these entries with the next tick, many in one append, and further ones every LATE_SEND_MS.
- * Example: five nodes, and a user at B waits. B and the follower with the highest matchIndex get each entry at once, the
- * other two later. If an entry stays uncommitted for a whole tick, all get it. So a follower that does not answer falls
- * behind in its matchIndex, and another follower replaces it.
+ * The next quorum. A commit needs a quorum, not every follower. So the leader sends a few entries at once
+ * only to as many followers as make a quorum with it: first to those whose users wait for an entry, then to
+ * those with the highest matchIndex. The others get these entries with the next tick, many in one append, and
+ * further ones every LATE_SEND_MS. Example: five nodes, and a user at B waits. B and the follower with the
+ * highest matchIndex get each entry at once, the other two later. If an entry stays uncommitted for a whole
+ * tick, all get it. So a follower that does not answer falls behind in its matchIndex, and another follower
+ * replaces it.
  *
- * Waiting users. A follower finds the entry of its user's push in its own log, once it knows that the entry is committed.
- * So the leader sends commitIndex at once to a follower whose user waits, in a `commit` message. Other followers learn it
- * with their next append. A follower that reports live readers waits for every entry: it gets entries and commitIndex at once.
- * If its readers have keys or prefixes, `ReaderReports` makes that report for it when a new entry matches.
+ * Waiting users. A follower finds the entry of its user's push in its own log, once it knows that the entry
+ * is committed. So the leader sends commitIndex at once to a follower whose user waits, in a `commit`
+ * message. Other followers learn it with their next append. A follower that reports live readers waits for
+ * every entry: it gets entries and commitIndex at once. If its readers have keys or prefixes, `ReaderReports`
+ * makes that report for it when a new entry matches.
  *
- * The floor. Trimmed entries are never sent again. A follower that lacks some of them gets the floor and the entries
- * after it. Its log then begins at that floor.
+ * The floor. Trimmed entries are never sent again. A follower that lacks some of them gets the floor and the
+ * entries after it. Its log then begins at that floor.
  *
  * Room. Followers report in their answers which entries their disks have room for ({@link QuorumRoom}). If a
- * quorum answers but no quorum has room for logs of users, pushes are refused, and nothing of them is stored. Elections,
- * reads, trims and deletes continue. A follower that reports room `none` gets no entries until it has some room again,
- * or until the leader's floor lets it drop its entries. There are two exceptions:
+ * quorum answers but no quorum has room for logs of users, pushes are refused, and nothing of them is stored.
+ * Elections, reads, trims and deletes continue. A follower that reports room `none` gets no entries until it
+ * has some room again, or until the leader's floor lets it drop its entries. There are two exceptions:
  * - It gets the leader's floor, so that it can trim as much as the others.
- * - If no quorum has any room, it gets the entries up to the last empty one, trim, copy or delete. Otherwise no
- *   trim could be committed, and no room freed. Nor could the first entry of a term be committed, which reads need. The
- *   message `needed` allows the follower to store these entries.
+ * - If no quorum has any room, it gets the entries up to the last empty one, trim, copy or delete. Otherwise
+ *   no trim could be committed, and no room freed. Nor could the first entry of a term be committed, which
+ *   reads need. The message `needed` allows the follower to store these entries.
  */
 export class LeaderSends {
   /**
-   * Index up to which entries may be sent. Only the leader's flush raises it, and gives these entries to the store in
-   * the same step. So followers never have entries that the leader's store was not given.
+   * Index up to which entries may be sent. Only the leader's flush raises it, and gives these entries to the
+   * store in the same step. So followers never have entries that the leader's store was not given.
    */
   private sendableTo: number;
   /**
-   * The last entry that must be committed even if there is no room: an empty one, a trim, a copy, or a delete that a full
-   * cluster has taken. The leader sets it.
+   * The last entry that must be committed even if there is no room: an empty one, a trim, a copy, or a delete
+   * that a full cluster has taken. The leader sets it.
    */
   neededIndex = 0;
-  /** The log's last index at the last tick, and the number of entries that were made between the last two ticks. */
+  /**
+   * The log's last index at the last tick, and the number of entries that were made between the last two
+   * ticks.
+   */
   private lastTickIndex: number;
   private madeInLastTick = 0;
 
@@ -60,7 +66,10 @@ export class LeaderSends {
     this.sendableTo = this.lastTickIndex = log.lastIndex;
   }
 
-  /** Whether an entry was sent to a voter. If so, messages that are sent to the voter now arrive after that entry. */
+  /**
+   * Whether an entry was sent to a voter. If so, messages that are sent to the voter now arrive after that
+   * entry.
+   */
   wasSent(peer: string, index: number): boolean {
     const progress = this.progress.get(peer);
     return progress !== undefined && this.isActiveVoter(progress) && progress.nextIndex > index;
@@ -90,7 +99,9 @@ export class LeaderSends {
     if (!progress.busy) this.sendAppend(progress, [], now);
   }
 
-  /** Sends commitIndex to the followers whose users wait for a committed entry, if no append has brought it. */
+  /**
+   * Sends commitIndex to the followers whose users wait for a committed entry, if no append has brought it.
+   */
   sendCommits(): void {
     for (const [peer, progress] of this.progress) {
       const wanted = progress.readersAt === null ? progress.waitedForIndex : Infinity;
@@ -115,8 +126,8 @@ export class LeaderSends {
   }
 
   /**
-   * Called every few ms: sends entries that waited, sends commitIndex if no append has brought it, gives up on lost
-   * appends, and repeats readmissions.
+   * Called every few ms: sends entries that waited, sends commitIndex if no append has brought it, gives up
+   * on lost appends, and repeats readmissions.
    */
   tick(now: number): void {
     const { APPEND_RESEND_MS } = this.log.limits;
@@ -134,8 +145,8 @@ export class LeaderSends {
       while (progress.nextIndex < caughtUpTo && this.owesTo(progress));
       const mayKnow = Math.min(this.log.commitIndex, progress.matchIndex);
       const lacksCommitIndex = progress.sentCommitIndex < mayKnow;
-      // The follower's answer shows whether it has room again. It also makes the leader repeat a readmission that was
-      // lost, or came too early.
+      // The follower's answer shows whether it has room again. It also makes the leader repeat a readmission
+      // that was lost, or came too early.
       const isLacking = !progress.voter || progress.room !== 'some';
       const isPollDue = isLacking && now - progress.answeredAt > APPEND_RESEND_MS;
       if (progress.state !== 'replicating' || progress.busy || !(lacksCommitIndex || isPollDue)) continue;
@@ -152,14 +163,17 @@ export class LeaderSends {
 
   /** Returns the index up to which entries may be sent to a follower now. */
   private sendableToFollower(progress: Progress): number {
-    // A follower that does not reach the floor gets the entries after it even without room: they allow it to trim its
-    // log.
+    // A follower that does not reach the floor gets the entries after it even without room: they allow it to
+    // trim its log.
     if (progress.room !== 'none' || progress.matchIndex < this.log.floor.index) return this.sendableTo;
     // The follower may refuse the entries, so only one append is sent at a time.
     return progress.busy || progress.isPaused ? 0 : Math.min(this.sendableTo, this.neededTo(progress));
   }
 
-  /** Returns the index up to which a follower must store entries although its disk has no room; 0 if there are none. */
+  /**
+   * Returns the index up to which a follower must store entries although its disk has no room; 0 if there are
+   * none.
+   */
   private neededTo({ matchIndex }: Progress): number {
     const { floor, commitIndex } = this.log;
     if (commitIndex < this.neededIndex && !this.room.hasQuorumWithRoom) return this.neededIndex;
@@ -168,8 +182,8 @@ export class LeaderSends {
   }
 
   /**
-   * Whether a follower's next entries can wait for the next tick: the next quorum does not need this follower, and they are
-   * few, or the leader would have to read them from disk while it is busy.
+   * Whether a follower's next entries can wait for the next tick: the next quorum does not need this
+   * follower, and they are few, or the leader would have to read them from disk while it is busy.
    */
   private canWait(progress: Progress): boolean {
     const { nextIndex } = progress;

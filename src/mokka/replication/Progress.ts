@@ -8,8 +8,9 @@ import type { Room, Space } from '../../storage/LogStore';
 import type { LogLimits } from '../context';
 
 /**
- * A leader's knowledge of one follower. The follower claims that it is a voter, and which entries it has. These claims
- * are from one of its processes over one link. The next process may have lost its disk, and makes new claims.
+ * A leader's knowledge of one follower. The follower claims that it is a voter, and which entries it has.
+ * These claims are from one of its processes over one link. The next process may have lost its disk, and
+ * makes new claims.
  * - `waiting`: nothing is sent until the follower has answered a heartbeat, and so knows the leader.
  * - `probing`: one append is in flight, to find where the logs match.
  * - `replicating`: several appends are in flight. Each is sent in the hope that those before it match.
@@ -17,16 +18,17 @@ import type { LogLimits } from '../context';
 export class Progress {
   state: 'waiting' | 'probing' | 'replicating' = 'waiting';
   /**
-   * Index up to which the follower has the leader's log on its disk. After its link was lost, this is the last known
-   * value.
+   * Index up to which the follower has the leader's log on its disk. After its link was lost, this is the
+   * last known value.
    */
   matchIndex = 0;
   nextIndex: number;
   /**
-   * Whether the follower's disk has all that it ever acknowledged. Only then may it count towards a commit. Once this is true
-   * for a process it stays true, because only a lost disk ends it.
+   * Whether the follower's disk has all that it ever acknowledged. Only then may it count towards a commit.
+   * Once this is true for a process it stays true, because only a lost disk ends it.
    *
-   * This is the `membership` of its disk, and not its role in the register: it becomes true for a learner too. `counts` needs both.
+   * This is the `membership` of its disk, and not its role in the register: it becomes true for a learner
+   * too. `counts` needs both.
    */
   voter = false;
   /** Counts how often the leader started over with this follower. Answers to earlier epochs are void. */
@@ -43,17 +45,23 @@ export class Progress {
   probeAt = -Infinity;
   /** The commitIndex that the follower knows once all messages in flight have arrived. */
   sentCommitIndex = 0;
-  /** The commitIndex of the last `commit` message. It does not count as known, because no answer shows that it arrived. */
+  /**
+   * The commitIndex of the last `commit` message. It does not count as known, because no answer shows that it
+   * arrived.
+   */
   noticedCommitIndex = 0;
   /** Index of the last entry that a push or a read of the follower's users waits for. */
   waitedForIndex = 0;
-  /** When a tick last found that the follower lacks committed entries or commitIndex, and served it, monotonic ms. */
+  /**
+   * When a tick last found that the follower lacks committed entries or commitIndex, and served it, monotonic
+   * ms.
+   */
   lateSentAt = -Infinity;
   /** When the follower last reported live readers, monotonic ms; null if that is too long ago. */
   readersAt: number | null = null;
   /**
-   * When the follower last answered an append, or when the first append in flight was sent, whichever is later.
-   * Monotonic ms.
+   * When the follower last answered an append, or when the first append in flight was sent, whichever is
+   * later. Monotonic ms.
    */
   answeredAt = 0;
   /** Which entries the follower's disk has room for, as it last reported. */
@@ -64,15 +72,18 @@ export class Progress {
    */
   space: Space | null = null;
   /**
-   * Set for a while after the follower has reported that it has no room, or has refused entries: see NO_ROOM_PAUSE_MS.
+   * Set for a while after the follower has reported that it has no room, or has refused entries: see
+   * NO_ROOM_PAUSE_MS.
    */
   isPaused = false;
   /**
-   * The first index at which the follower's committed entries differ from the leader's log; null: no difference is
-   * known.
+   * The first index at which the follower's committed entries differ from the leader's log; null: no
+   * difference is known.
    */
   divergedAt: number | null = null;
-  /** Index of the entry that a rejoining follower must have, see Leader, Readmission; null: there is none yet. */
+  /**
+   * Index of the entry that a rejoining follower must have, see Leader, Readmission; null: there is none yet.
+   */
   fence: number | null = null;
 
   private readonly inFlight: { last: number; bytes: number }[] = [];
@@ -117,8 +128,8 @@ export class Progress {
   }
 
   /**
-   * Makes the next append begin after this index, although the follower has later entries. The answer corrects
-   * nextIndex.
+   * Makes the next append begin after this index, although the follower has later entries. The answer
+   * corrects nextIndex.
    */
   goBackTo(index: number): void {
     this.nextIndex = Math.min(this.nextIndex, index + 1);
@@ -144,8 +155,8 @@ export class Progress {
   }
 
   /**
-   * Returns the index of the entry that this rejoining follower must have. `stage` makes the entry if there is none
-   * yet.
+   * Returns the index of the entry that this rejoining follower must have. `stage` makes the entry if there
+   * is none yet.
    */
   fenceAt(stage: () => number): number {
     return (this.fence ??= stage());
@@ -186,8 +197,8 @@ export class Progress {
       this.nextIndex = this.matchIndex + 1;
       this.pause(now);
     }
-    // An empty append only carries commitIndex. The answer to an earlier append may seem to answer it too, although it
-    // was lost. So the commitIndex that the follower reported counts.
+    // An empty append only carries commitIndex. The answer to an earlier append may seem to answer it too,
+    // although it was lost. So the commitIndex that the follower reported counts.
     if (!this.busy) this.sentCommitIndex = commitIndex;
     this.state = 'replicating';
   }
@@ -198,7 +209,8 @@ export class Progress {
   }
 
   /**
-   * Changes to `probing` from an index on: the follower refused an append, and all appends sent after it are void too.
+   * Changes to `probing` from an index on: the follower refused an append, and all appends sent after it are
+   * void too.
    */
   becomeProbing(guess: number): void {
     this.restart('probing', guess);
@@ -224,7 +236,9 @@ export class Progress {
     this.bytesInFlight = 0;
   }
 
-  /** The follower has other committed entries than the leader. From now on it only gets a probe now and then. */
+  /**
+   * The follower has other committed entries than the leader. From now on it only gets a probe now and then.
+   */
   diverged(index: number, now: number): void {
     this.restart('waiting', index - 1);
     this.divergedAt = index;
@@ -241,8 +255,8 @@ export class Progress {
   }
 
   /**
-   * A process of the follower answered a heartbeat. If it is not the same as before, its disk may be another one too,
-   * and it has made no claims yet.
+   * A process of the follower answered a heartbeat. If it is not the same as before, its disk may be another
+   * one too, and it has made no claims yet.
    */
   metIncarnation(incarnation: string, now: number): void {
     if (this.incarnation === incarnation) return;

@@ -20,14 +20,14 @@ export interface Proposal {
 }
 
 /**
- * The last log, of all or of the push's key, is not the one that the push requires. This result is final, and may be
- * answered, once the entry at `checkedAtIndex` is committed. With `needsQuorum`, a quorum must also have confirmed after that
- * commit that the leader still leads.
+ * The last log, of all or of the push's key, is not the one that the push requires. This result is final, and
+ * may be answered, once the entry at `checkedAtIndex` is committed. With `needsQuorum`, a quorum must also
+ * have confirmed after that commit that the leader still leads.
  */
 export interface FailedCondition {
   /**
-   * The number of the last log, of all or of the push's key, depending on the condition. 0 if there is none; the
-   * floor's log number if that log is trimmed.
+   * The number of the last log, of all or of the push's key, depending on the condition. 0 if there is none;
+   * the floor's log number if that log is trimmed.
    */
   readonly lastLogNumber: number;
   /** The key has no log after the floor, and it is not known which was its last one before. */
@@ -35,8 +35,8 @@ export interface FailedCondition {
   /** Set for a transaction. `lastLogNumber` is then as in TransactionRefusedError. */
   readonly unmet?: Unmet;
   /**
-   * The last entry when the condition was checked. Until it is committed, the next leader may have another entry at
-   * this index.
+   * The last entry when the condition was checked. Until it is committed, the next leader may have another
+   * entry at this index.
    */
   readonly checkedAtIndex: number;
   /**
@@ -46,7 +46,9 @@ export interface FailedCondition {
   readonly needsQuorum?: true;
 }
 
-/** The result of a proposal: the push's entry, which may be trimmed already, or the reason why it has none. */
+/**
+ * The result of a proposal: the push's entry, which may be trimmed already, or the reason why it has none.
+ */
 export type ProposalResult = PushedEntry | Refusal | 'PAIRS_FULL' | FailedCondition;
 
 export function isFailedCondition(result: PushedEntry | FailedCondition): result is FailedCondition {

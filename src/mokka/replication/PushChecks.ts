@@ -12,7 +12,10 @@ import { LeaderConditions } from './LeaderConditions';
 import { featureOf, type FailedCondition, type Proposal, type ProposalResult } from './Proposal';
 import { spareOf, type QuorumRoom } from './QuorumRoom';
 
-/** On a leader, for one term: decides whether a push may become the next entry (docs/consensus.md, Conditions). */
+/**
+ * On a leader, for one term: decides whether a push may become the next entry (docs/consensus.md,
+ * Conditions).
+ */
 export class PushChecks {
   private readonly conditions: LeaderConditions;
 
@@ -51,8 +54,8 @@ export class PushChecks {
   refusalOf(push: Proposal): Exclude<ProposalResult, PushedEntry> | null {
     const { log, pairs } = this;
     const { id, since, payload, transaction } = push;
-    // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again, and by
-    // then they may be known.
+    // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again,
+    // and by then they may be known.
     if (!log.pushes.wouldKnow(id, since)) return log.readBack.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
     if (featureOf(push) !== null && !pairs.isKnown) return 'NO_LEADER';
     const failed = this.checkConditions(push);
@@ -129,11 +132,11 @@ export class PushChecks {
   }
 
   /**
-   * Checks the condition that a log is the last one of the push's key. Returns null if it is. For a key without a log after the
-   * floor, the push must name the floor.
+   * Checks the condition that a log is the last one of the push's key. Returns null if it is. For a key
+   * without a log after the floor, the push must name the floor.
    *
-   * A trim counts from its entry on, even if this node has not carried it out. Otherwise a later leader with an older floor would
-   * store a push that this one has refused.
+   * A trim counts from its entry on, even if this node has not carried it out. Otherwise a later leader with
+   * an older floor would store a push that this one has refused.
    */
   private failedByKey(wanted: number, payload: Buffer): FailedCondition | null {
     const { log } = this;

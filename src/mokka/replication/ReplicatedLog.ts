@@ -16,19 +16,19 @@ export interface ReplicatedLogOptions extends LeaderOptions, FollowerOptions {
   /** Draws the identity of a new cluster at random: 32 hex digits. */
   readonly drawIdentity: () => string;
   /**
-   * Called when the store reports an append after the call that made it has returned. {@link ReplicatedLog.saved} must
-   * then be called, in a step of its own.
+   * Called when the store reports an append after the call that made it has returned.
+   * {@link ReplicatedLog.saved} must then be called, in a step of its own.
    */
   readonly onSaved: OnDurable;
 }
 
 /**
- * The replication core: Raft's log (Raft, 5.3, 5.4), for the term and the leader that the election names. It is a plain
- * state machine. Its input is messages, time and changes of leader. Its output is messages, writes to the store and
- * commits.
+ * The replication core: Raft's log (Raft, 5.3, 5.4), for the term and the leader that the election names. It
+ * is a plain state machine. Its input is messages, time and changes of leader. Its output is messages, writes
+ * to the store and commits.
  *
- * Safety depends on this order: an entry is on a node's disk before the node acknowledges it, and on a quorum's disks
- * before it is committed. Times (`now`) are monotonic, in ms.
+ * Safety depends on this order: an entry is on a node's disk before the node acknowledges it, and on a
+ * quorum's disks before it is committed. Times (`now`) are monotonic, in ms.
  *
  * This class holds the term, and passes each message to one of two halves: {@link Leader} on a leader,
  * {@link Follower} on a follower.
@@ -82,8 +82,8 @@ export class ReplicatedLog {
   }
 
   /**
-   * On a leader that has committed an entry of its term: commitIndex. No commit exceeds it, provided that this node still
-   * leads. Otherwise null.
+   * On a leader that has committed an entry of its term: commitIndex. No commit exceeds it, provided that
+   * this node still leads. Otherwise null.
    */
   get readIndex(): number | null {
     return this.leading?.knowsCommitted === true ? this.localLog.commitIndex : null;
@@ -98,8 +98,8 @@ export class ReplicatedLog {
   }
 
   /**
-   * Returns committed entries from an index on: as many as fit into `maxBytes` and `maxCount`, but at least one if
-   * there is one.
+   * Returns committed entries from an index on: as many as fit into `maxBytes` and `maxCount`, but at least
+   * one if there is one.
    */
   readCommitted(from: number, maxBytes: number, maxCount: number): Entry[] {
     const held = this.localLog.commitIndex - from + 1;
@@ -124,9 +124,9 @@ export class ReplicatedLog {
   }
 
   /**
-   * Set while this node and the members that it needs for a quorum have different committed entries: the last index
-   * that they are known to share. Until that is resolved, this node takes no pushes and returns no later entries.
-   * Otherwise null.
+   * Set while this node and the members that it needs for a quorum have different committed entries: the last
+   * index that they are known to share. Until that is resolved, this node takes no pushes and returns no
+   * later entries. Otherwise null.
    */
   get sharedIndex(): number | null {
     if (this.leading === null) return this.divergedFrom?.sharedIndex ?? null;
@@ -163,7 +163,10 @@ export class ReplicatedLog {
     this.leading?.saved();
   }
 
-  /** On a leader: whether it has committed an entry of its term, and a majority of the voters has all that is committed. */
+  /**
+   * On a leader: whether it has committed an entry of its term, and a majority of the voters has all that is
+   * committed.
+   */
   get isCommitShared(): boolean {
     return this.leading?.knowsCommitted === true && this.leading.isCommitShared;
   }
@@ -207,8 +210,9 @@ export class ReplicatedLog {
   }
 
   /**
-   * Whether this leader's disk still syncs its last entries, and they are not committed. Further entries could only wait in the
-   * stores, so they go in one flush afterwards. That saves messages. If followers commit first, their disks are free.
+   * Whether this leader's disk still syncs its last entries, and they are not committed. Further entries
+   * could only wait in the stores, so they go in one flush afterwards. That saves messages. If followers
+   * commit first, their disks are free.
    */
   private get awaitsSync(): boolean {
     const { savedIndex, commitIndex, writtenIndex } = this.localLog;
@@ -221,8 +225,8 @@ export class ReplicatedLog {
   }
 
   /**
-   * A push came that will be proposed after others. If it has a condition on its key, the search for the key's last log
-   * may begin.
+   * A push came that will be proposed after others. If it has a condition on its key, the search for the
+   * key's last log may begin.
    */
   prefetchKey({ condition, payload }: Pick<Proposal, 'condition' | 'payload'>): void {
     if (condition?.kind === 'ifKeyLast' && this.leading !== null) this.localLog.watchKey(payload, false);
@@ -247,8 +251,8 @@ export class ReplicatedLog {
   }
 
   /**
-   * Sends and saves staged entries, and sends more to followers that are far behind the leader. Call this soon after
-   * entries were staged, once for many of them.
+   * Sends and saves staged entries, and sends more to followers that are far behind the leader. Call this
+   * soon after entries were staged, once for many of them.
    */
   flush(now: number): void {
     // Copies share the sync of users' logs.
@@ -289,8 +293,8 @@ export class ReplicatedLog {
   }
 
   /**
-   * More of this node's entries are on disk. Sends the answers and makes the commits that waited for that. Call this only
-   * after `onSaved`: when the store reports an append during its call, both follow at once.
+   * More of this node's entries are on disk. Sends the answers and makes the commits that waited for that.
+   * Call this only after `onSaved`: when the store reports an append during its call, both follow at once.
    */
   saved(): void {
     this.leading?.saved();

@@ -8,7 +8,10 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { KeyReads } from './KeyReads';
 import type { ConfirmedLogs, PairReads } from './PairReads';
 
-/** Checks the conditions of a transaction without writes. That is a linearizable read at any node, and makes no entry. */
+/**
+ * Checks the conditions of a transaction without writes. That is a linearizable read at any node, and makes
+ * no entry.
+ */
 export class ConditionReads {
   constructor(
     private readonly logs: ConfirmedLogs,

@@ -16,9 +16,10 @@ interface WaitingRead {
 }
 
 /**
- * Reads of committed logs by their numbers, which users call indexes. A hit is answered from the own log, since a committed
- * entry never changes. A miss is answered only after the leader has confirmed its commitIndex with a quorum, and this node
- * has reached it: so no read is stale (Raft dissertation, 6.4). Misses that come together share one confirmation.
+ * Reads of committed logs by their numbers, which users call indexes. A hit is answered from the own log,
+ * since a committed entry never changes. A miss is answered only after the leader has confirmed its
+ * commitIndex with a quorum, and this node has reached it: so no read is stale (Raft dissertation, 6.4).
+ * Misses that come together share one confirmation.
  */
 export class ConfirmedReads {
   /** Reads that missed in this node's log, and for which no confirmation was requested yet. */
@@ -80,7 +81,10 @@ export class ConfirmedReads {
     });
   }
 
-  /** The leader's half of a read: calls `done` with its commitIndex once a quorum has confirmed that it still leads, else with null. */
+  /**
+   * The leader's half of a read: calls `done` with its commitIndex once a quorum has confirmed that it still
+   * leads, else with null.
+   */
   private confirm(done: (commitIndex: number | null) => void, asker?: Asker): void {
     const { readIndex } = this.replicatedLog;
     if (readIndex === null) done(null);

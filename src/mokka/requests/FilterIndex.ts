@@ -52,7 +52,10 @@ export class Matches {
     this.waiting.wakeFor(last);
   }
 
-  /** The number of the first log from this one on that may match; null if none of those that were looked up does. */
+  /**
+   * The number of the first log from this one on that may match; null if none of those that were looked up
+   * does.
+   */
   firstFrom(logNumber: number): number | null {
     let found: number | null = null;
     for (let at = this.ranges.length - 1; at >= 0; at--) {
@@ -70,8 +73,9 @@ export class Matches {
 }
 
 /**
- * The keys and prefixes that readers follow. Each committed log is looked up here once, and wakes only the readers that it matches.
- * Readers skip all other logs without reading them. Without such readers, nothing is looked up.
+ * The keys and prefixes that readers follow. Each committed log is looked up here once, and wakes only the
+ * readers that it matches. Readers skip all other logs without reading them. Without such readers, nothing is
+ * looked up.
  */
 export class FilterIndex implements FollowedFilters {
   additions = 0;

@@ -16,22 +16,23 @@ export interface FollowedLogs {
   /** How many committed logs this node knows. */
   readonly committedLogNumber: number;
   /**
-   * Returns the logs from this number on: as many as the limits allow, but at least one if this node knows one.
+   * Returns the logs from this number on: as many as the limits allow, but at least one if this node knows
+   * one.
    *
    * @throws RequestError NODE_UNREACHABLE, HISTORIES_DIFFER
    */
   readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[];
   /**
-   * One step of a search for the logs of a key from this number on. `next` is the same number only if this node knows no
-   * such log yet. The errors are those of {@link readFrom}.
+   * One step of a search for the logs of a key from this number on. `next` is the same number only if this
+   * node knows no such log yet. The errors are those of {@link readFrom}.
    */
   readOfKey(key: Buffer, logNumber: number): Selected;
 }
 
 /**
- * Reads pages for the readers that follow the log. Readers at the same position get the same array, so that HTTP encodes it
- * once for all. In a turn of the event loop only some pages are returned, so that adds and heartbeats go on. Other readers wait,
- * in the order in which they came.
+ * Reads pages for the readers that follow the log. Readers at the same position get the same array, so that
+ * HTTP encodes it once for all. In a turn of the event loop only some pages are returned, so that adds and
+ * heartbeats go on. Other readers wait, in the order in which they came.
  */
 export class FollowedPages {
   /** The pages that were read last, by the number of their first log. */

@@ -64,7 +64,11 @@ export class KeyReads {
 
   constructor(private readonly logs: SearchedLogs) {}
 
-  /** The last log of a key, or null when there is none. @throws TrimmedError where it may have been trimmed */
+  /**
+   * The last log of a key, or null when there is none.
+   *
+   * @throws TrimmedError where it may have been trimmed
+   */
   async latest(key: string): Promise<Entry | null> {
     const { entries } = await this.history(key, { limit: 1 });
     return entries[0] ?? null;
@@ -105,7 +109,11 @@ export class KeyReads {
     });
   }
 
-  /** A page of the logs that a filter selects, the oldest first. @throws TrimmedError where `from` is trimmed */
+  /**
+   * A page of the logs that a filter selects, the oldest first.
+   *
+   * @throws TrimmedError where `from` is trimmed
+   */
   page(filter: KeyFilter, from: number, limit: number): Promise<StoredPage> {
     return this.withinReadLimit(async () => {
       await this.logs.confirmed();

@@ -256,7 +256,8 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     };
     const { localLog } = this.parts.log;
     let entries = await read();
-    // If the page ends with the last log that this node knows, there may be more. The leader confirms that there are none.
+    // If the page ends with the last log that this node knows, there may be more. The leader confirms that
+    // there are none.
     const isConfirmed = entries.length < limit && from + entries.length > localLog.committedLogNumber;
     if (isConfirmed) {
       await this.confirmed();

@@ -49,7 +49,10 @@ export class RequestGate implements Gate {
     );
   }
 
-  /** Why the log with this number is not returned, and no later one is added; null if it is in the shared history. */
+  /**
+   * Why the log with this number is not returned, and no later one is added; null if it is in the shared
+   * history.
+   */
   historiesDiffer(logNumber = Infinity): RequestError | null {
     const { sharedIndex, localLog } = this.log;
     if (sharedIndex === null) return null;

@@ -75,9 +75,9 @@ class Subscriber implements WaitingReader {
 }
 
 /**
- * Readers that follow the log: they read it from some log on, and then each log as it comes. A reader takes one page at a
- * time, when it asks for the next log. So a reader that stops costs one page, and the log waits for nobody. A reader with a key
- * or a prefix is woken only for its own logs: see {@link FilterIndex}.
+ * Readers that follow the log: they read it from some log on, and then each log as it comes. A reader takes
+ * one page at a time, when it asks for the next log. So a reader that stops costs one page, and the log waits
+ * for nobody. A reader with a key or a prefix is woken only for its own logs: see {@link FilterIndex}.
  */
 export class Subscriptions {
   private readonly decoded = new DecodedEntries();

@@ -23,8 +23,8 @@ interface WaitingTrim {
 }
 
 /**
- * Trims that users of this node request. The leader proposes them. A second request does no harm, so each is repeated until
- * this node's own log is trimmed that far.
+ * Trims that users of this node request. The leader proposes them. A second request does no harm, so each is
+ * repeated until this node's own log is trimmed that far.
  */
 export class TrimRequests implements TrimApi {
   private readonly waiting = new WaitList<WaitingTrim>();
@@ -97,8 +97,8 @@ export class TrimRequests implements TrimApi {
   }
 
   /**
-   * On the leader: proposes to trim the logs up to this one, or returns why not. A trim that is done or pending is not proposed
-   * again.
+   * On the leader: proposes to trim the logs up to this one, or returns why not. A trim that is done or
+   * pending is not proposed again.
    */
   private propose(logNumber: number): TrimRefusal | null {
     const { localLog, readIndex, takesPushes, leading } = this.log;

@@ -1,6 +1,6 @@
 /**
- * The keys and prefixes of a follower's readers, as its leader gets them. The hash is FNV-1a with 32 bits, and is part of the protocol.
- * A false match only makes the leader send entries sooner than needed.
+ * The keys and prefixes of a follower's readers, as its leader gets them. The hash is FNV-1a with 32 bits,
+ * and is part of the protocol. A false match only makes the leader send entries sooner than needed.
  */
 import { KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { FILTER_HASH_BYTES } from '../messages/LogMessage';

@@ -14,7 +14,9 @@ export interface KeyFilter {
   readonly isPrefix: boolean;
 }
 
-/** The result of one step of a read: the selected logs of a range, and the number of the log after the range. */
+/**
+ * The result of one step of a read: the selected logs of a range, and the number of the log after the range.
+ */
 export interface Selected {
   readonly entries: readonly Entry[];
   readonly next: number;

@@ -3,7 +3,9 @@ import { WaitList } from '../../collections/WaitList';
 import { LAGS_DEADLINE_MS, LAGS_WAITING_MAX } from '../../limits';
 import type { NodeContext } from '../context';
 
-/** How many entries of the leader's log each member does not hold, by the order of the members' public keys. */
+/**
+ * How many entries of the leader's log each member does not hold, by the order of the members' public keys.
+ */
 export type Lags = readonly number[];
 
 /**

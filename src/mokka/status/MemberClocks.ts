@@ -23,10 +23,10 @@ export interface ClocksApart {
 }
 
 /**
- * The wall clocks of a cluster's members, as far as this node knows them. No decision depends on one clock alone: their median
- * counts. An even number of clocks has two in the middle. The later one dates new entries, and the earlier one is the time of
- * the cluster, by which their age is measured. So one wrong clock makes no entry seem older than it is, also while this node
- * knows only two clocks.
+ * The wall clocks of a cluster's members, as far as this node knows them. No decision depends on one clock
+ * alone: their median counts. An even number of clocks has two in the middle. The later one dates new
+ * entries, and the earlier one is the time of the cluster, by which their age is measured. So one wrong clock
+ * makes no entry seem older than it is, also while this node knows only two clocks.
  */
 export class MemberClocks implements Clock {
   private readonly peers = new Map<string, SeenClock>();
@@ -71,7 +71,9 @@ export class MemberClocks implements Clock {
     return this.medianAt(this.aheads.length >> 1);
   }
 
-  /** The date of new entries: this node's clock, unless the others show that it is wrong, or may be too early. */
+  /**
+   * The date of new entries: this node's clock, unless the others show that it is wrong, or may be too early.
+   */
   readonly dates: Clock = {
     now: () => {
       const [own, now] = [this.wallClock.now(), this.clock.now()];
@@ -81,7 +83,10 @@ export class MemberClocks implements Clock {
     },
   };
 
-  /** Of the clocks that were heard lately, the one that is the farthest from the time of the cluster; null: all are near. */
+  /**
+   * Of the clocks that were heard lately, the one that is the farthest from the time of the cluster; null:
+   * all are near.
+   */
   get apart(): ClocksApart | null {
     const now = this.clock.now();
     const clocks = [{ member: this.self, ahead: this.ownAhead }];
@@ -166,7 +171,8 @@ export class ClockJumps {
   reported({ clockPauseMs, clockPauseId }: PauseReport): void {
     if (clockPauseMs === undefined) return;
     const ms = Math.min(clockPauseMs, this.restMs);
-    // For earlier releases: they send no id. They report only jumps that they saw themselves, so this is no echo.
+    // For earlier releases: they send no id. They report only jumps that they saw themselves, so this is no
+    // echo.
     if (clockPauseId === undefined) {
       if (ms > this.pauseMs) this.pauseFor(ms);
     } else if (!this.knownIds.includes(clockPauseId)) this.pauseFor(ms, clockPauseId);

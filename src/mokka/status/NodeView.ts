@@ -192,7 +192,10 @@ export class NodeView {
     };
   }
 
-  /** @param lags how many entries each member lacks, by the leader, in the order of their public keys; null if it did not answer. */
+  /**
+   * @param lags how many entries each member lacks, by the leader, in the order of their public keys; null if
+   * it did not answer.
+   */
   status(lags: KnownLags | null): MemberStatus[] {
     const { self, nodes, members } = this.options;
     const behind = new Map(this.sortedMembers.map((publicKey, at) => [publicKey, lags?.[at] ?? null]));

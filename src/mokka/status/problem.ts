@@ -57,7 +57,9 @@ export interface DivergedHistory {
   readonly from: number;
 }
 
-/** A member that cannot be reached for less than this, ms, may be starting: nobody needs to do anything yet. */
+/**
+ * A member that cannot be reached for less than this, ms, may be starting: nobody needs to do anything yet.
+ */
 const MAY_START_MS = 10_000;
 
 /** Checks for one cause of a problem. Returns its description, or null if it does not apply. */
@@ -169,10 +171,15 @@ export interface DiskRoom {
 const MAKE_ROOM =
   'Trim the log (trim INDEX --yes, or settings.retain), free disk space, or raise settings.storeBytesMax.';
 
-/** Pairs are named as a cause of a full store from this share of its files on. Below it, a trim frees most of the space. */
+/**
+ * Pairs are named as a cause of a full store from this share of its files on. Below it, a trim frees most of
+ * the space.
+ */
 const PAIRS_FILL_FROM = 1 / 4;
 
-/** One sentence that says which disks are full, or this node's soon, and what to do; null while there is room. */
+/**
+ * One sentence that says which disks are full, or this node's soon, and what to do; null while there is room.
+ */
 export function describeRoom(room: DiskRoom): string | null {
   const { place, isFull, fill, fullFollowers, refusesAdds, shortage } = room;
   const full = [...(isFull ? [`this node (${place})`] : []), ...fullFollowers];
@@ -193,7 +200,10 @@ function roomAdvice({ pairs, fileBytes }: DiskRoom): string {
   return `Pairs hold ${Math.floor(pairs.bytes / MiB)} MiB, which no trim frees: delete pairs, then trim up to the last delete. Otherwise free disk space, or raise settings.storeBytesMax.`;
 }
 
-/** Says that the pairs are near one of their limits, or at it, and what to do; null while they are far from both. */
+/**
+ * Says that the pairs are near one of their limits, or at it, and what to do; null while they are far from
+ * both.
+ */
 export function describePairLimits(
   { count, bytes }: PairSize,
   { PAIRS_MAX, PAIR_BYTES_MAX }: Pick<LogLimits, 'PAIRS_MAX' | 'PAIR_BYTES_MAX'>,
@@ -209,7 +219,10 @@ const UNITS = [
   ['minute', 60_000],
 ] as const;
 
-/** One sentence that names the clock that is wrong, or two of which one is, and what to do; null while all are near. */
+/**
+ * One sentence that names the clock that is wrong, or two of which one is, and what to do; null while all are
+ * near.
+ */
 export function describeClocks(
   apart: ClocksApart | null,
   name: (publicKey: string) => string,

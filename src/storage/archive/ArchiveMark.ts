@@ -17,9 +17,9 @@ const known = z.object({ directory: z.string(), mark: z.string().regex(MARK_NAME
 export class MissingMarkError extends Error {}
 
 /**
- * Distinguishes an archive from the empty directory that is visible while the archive's disk is not mounted. An
- * archive has an empty file as its mark. A node remembers the mark's name with its data, and archives nothing while
- * the mark is missing.
+ * Distinguishes an archive from the empty directory that is visible while the archive's disk is not mounted.
+ * An archive has an empty file as its mark. A node remembers the mark's name with its data, and archives
+ * nothing while the mark is missing.
  */
 export class ArchiveMark {
   private pendingCheck: Promise<void> | null = null;
@@ -33,8 +33,9 @@ export class ArchiveMark {
   ) {}
 
   /**
-   * Checks the mark, and marks an archive that the node does not know yet. @throws MissingMarkError when a known
-   * archive lacks its mark
+   * Checks the mark, and marks an archive that the node does not know yet.
+   *
+   * @throws MissingMarkError when a known archive lacks its mark
    */
   check(): Promise<void> {
     this.pendingCheck ??= this.runCheck().finally(() => (this.pendingCheck = null));

@@ -13,8 +13,8 @@ import { moveFile, type Rename } from './moveFile';
 
 export interface ArchiveOptions {
   /**
-   * The node's data directory, where the node remembers its archive. If left out, any directory is accepted as the
-   * archive.
+   * The node's data directory, where the node remembers its archive. If left out, any directory is accepted
+   * as the archive.
    */
   readonly home?: string;
   // Only for tests.
@@ -24,9 +24,10 @@ export interface ArchiveOptions {
 }
 
 /**
- * `settings.archive`: a directory for trimmed segments, on any file system. It has a folder for each cluster, and in
- * it one for each node. While nothing can be written there, the node goes on, trimmed files stay with its log, and it
- * tries again. The same happens while the archive's disk is not mounted, see {@link ArchiveMark}.
+ * `settings.archive`: a directory for trimmed segments, on any file system. It has a folder for each cluster,
+ * and in it one for each node. While nothing can be written there, the node goes on, trimmed files stay with
+ * its log, and it tries again. The same happens while the archive's disk is not mounted, see
+ * {@link ArchiveMark}.
  */
 export class DirectoryArchive implements SegmentArchive {
   private failure: string | null = null;
@@ -75,7 +76,9 @@ export class DirectoryArchive implements SegmentArchive {
     return this.failure ?? this.markProblem;
   }
 
-  /** Checks regularly whether this is the archive that the node knows. The data directory must exist already. */
+  /**
+   * Checks regularly whether this is the archive that the node knows. The data directory must exist already.
+   */
   watch(): void {
     const { retryMs = ARCHIVE_RETRY_MS } = this.options;
     const checked = this.mark?.check() ?? Promise.resolve();

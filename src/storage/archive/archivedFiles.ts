@@ -11,8 +11,8 @@ const CLUSTER_FOLDER = /^cluster-([0-9a-f]{32})$/;
 const NODE_FOLDER = /^node-\d+$/;
 
 /**
- * The name of an archived segment. It is the segment's own name, which is the position of its first entry. If another
- * file has that name, a number is added.
+ * The name of an archived segment. It is the segment's own name, which is the position of its first entry. If
+ * another file has that name, a number is added.
  */
 const ARCHIVED_NAME = /^(\d{20})(?:-\d+)?\.seg$/;
 
@@ -34,7 +34,9 @@ export interface ArchivedFile {
   readonly path: string;
   /** The segment's original name in the store. */
   readonly name: string;
-  /** The identity of the cluster in whose folder the file was found; null: it was not in a cluster's folder. */
+  /**
+   * The identity of the cluster in whose folder the file was found; null: it was not in a cluster's folder.
+   */
   readonly identity: string | null;
 }
 
@@ -53,9 +55,9 @@ export function archivedFiles(folder: string, identity: string | null = null): A
 }
 
 /**
- * The segments in an archive that belong to a store's cluster. Without a store, or if its identity is not known, the
- * archive must contain only one cluster. Segments outside a cluster's folder are always included: their hashes show
- * later whether they fit.
+ * The segments in an archive that belong to a store's cluster. Without a store, or if its identity is not
+ * known, the archive must contain only one cluster. Segments outside a cluster's folder are always included:
+ * their hashes show later whether they fit.
  *
  * @throws StartError STORE_FAILED when there is none, DATA_FOREIGN when all are of other clusters
  */

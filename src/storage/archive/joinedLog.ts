@@ -26,8 +26,8 @@ export interface ArchiveSource {
 }
 
 /**
- * Reads the entries of a log from several sources, which may overlap. In each source every entry must follow the one
- * before it, and overlapping sources must have the same entries.
+ * Reads the entries of a log from several sources, which may overlap. In each source every entry must follow
+ * the one before it, and overlapping sources must have the same entries.
  *
  * @param previous the point before the first entry; null when it is not known
  * @throws StartError DATA_DAMAGED: a source is damaged, two sources differ, or entries are missing in all

@@ -11,10 +11,10 @@ import { partName } from './archivedFiles';
 export type Rename = (from: string, to: string) => Promise<void>;
 
 /**
- * Moves a file into a folder. It keeps its name, or gets a number if another file has that name: nothing is ever
- * overwritten. The file is removed here only after it is on disk there, and it has its final name there only when it
- * is complete. The move may be repeated after a crash at any moment. If the file no longer exists, it was moved
- * before.
+ * Moves a file into a folder. It keeps its name, or gets a number if another file has that name: nothing is
+ * ever overwritten. The file is removed here only after it is on disk there, and it has its final name there
+ * only when it is complete. The move may be repeated after a crash at any moment. If the file no longer
+ * exists, it was moved before.
  *
  * @throws the system's error, or the reason of `signal`; the file is then still at its old path
  */

@@ -33,12 +33,12 @@ import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
  * | … | each entry after the floor: its length (4 bytes), then its bytes as in the store |
  * | 32 | sha256 over all bytes before |
  *
- * A file of version 1 begins with the log's first entry, which contains the identity. Version 3 is only written when
- * there are receipts, version 4 for a cluster with pairs, and version 5 for one with transactions. So release 0.2.0 can restore
- * all other backups.
+ * A file of version 1 begins with the log's first entry, which contains the identity. Version 3 is only
+ * written when there are receipts, version 4 for a cluster with pairs, and version 5 for one with
+ * transactions. So release 0.2.0 can restore all other backups.
  *
- * A file of a later version begins with the same three fields as version 3. It ends with the same checksum, which
- * distinguishes it from a damaged file.
+ * A file of a later version begins with the same three fields as version 3. It ends with the same checksum,
+ * which distinguishes it from a damaged file.
  */
 export interface BackupHead {
   /** The number of entries in the backup, at least 1. */
@@ -97,8 +97,8 @@ const NO_IDENTITY = '0'.repeat(2 * IDENTITY_BYTES);
 export const HEAD_BYTES = IDENTITY_AT + IDENTITY_BYTES;
 
 /**
- * The largest accepted size of the receipts: as many as a store keeps, and half a MiB for their header and for a
- * higher number in the future.
+ * The largest accepted size of the receipts: as many as a store keeps, and half a MiB for their header and
+ * for a higher number in the future.
  */
 const RECEIPTS_BYTES_MAX = RECEIPTS_MAX * RECEIPT_BYTES + 512 * 1024;
 
@@ -163,8 +163,8 @@ function encodePlainHead({ entries, logs, clusterId, headHash, floor, identity }
 /**
  * Reads the head at the beginning of a file.
  *
- * @throws FileError BACKUP_FOREIGN when the file is no backup, or of a later version; BACKUP_DAMAGED when it is
- * cut, or its head is impossible.
+ * @throws FileError BACKUP_FOREIGN when the file is no backup, or of a later version; BACKUP_DAMAGED when it
+ * is cut, or its head is impossible.
  */
 export function decodeHead(file: HeadSource): BackupHead {
   const { path } = file;

@@ -40,8 +40,9 @@ export class BackupReader {
   }
 
   /**
-   * Returns all entries, in pages of at most `maxBytes` (at least one entry). A page never ends inside a run, so it
-   * may be longer by that run. The last page is only returned after the head hash and the checksum were found correct. Call this once.
+   * Returns all entries, in pages of at most `maxBytes` (at least one entry). A page never ends inside a run,
+   * so it may be longer by that run. The last page is only returned after the head hash and the checksum were
+   * found correct. Call this once.
    *
    * @throws FileError BACKUP_DAMAGED, FILE_FAILED
    */
@@ -108,7 +109,10 @@ const READ_BYTES = 1024 * 1024;
 /** Reads a file once from its beginning to its end, in bounded memory, and hashes it. */
 class HashedFile {
   private readonly hash = createHash('sha256');
-  /** The bytes that were read and not taken yet. Each read uses a new buffer, so bytes taken earlier stay valid. */
+  /**
+   * The bytes that were read and not taken yet. Each read uses a new buffer, so bytes taken earlier stay
+   * valid.
+   */
   private ahead: Buffer = Buffer.alloc(0);
   private taken = 0;
 

@@ -20,8 +20,8 @@ import { encodeHead, lastIndexOf, type BackupHead } from './BackupHead';
 import { encodeEntries } from '../../entry/entryFrames';
 
 /**
- * Writes a backup file. Its name is OUT.partial until it is complete and on disk, then OUT. It overwrites nothing.
- * The caller must end with {@link finish} or {@link abandon}.
+ * Writes a backup file. Its name is OUT.partial until it is complete and on disk, then OUT. It overwrites
+ * nothing. The caller must end with {@link finish} or {@link abandon}.
  */
 export class BackupWriter {
   private readonly hash = createHash('sha256');
@@ -67,7 +67,9 @@ export class BackupWriter {
   }
 
   /**
-   * Writes the checksum, syncs the file, and gives it its final name. @throws FileError TARGET_EXISTS, FILE_FAILED
+   * Writes the checksum, syncs the file, and gives it its final name.
+   *
+   * @throws FileError TARGET_EXISTS, FILE_FAILED
    */
   finish(): void {
     const { path, partial, file, head, last } = this;
@@ -98,7 +100,9 @@ export class BackupWriter {
   }
 }
 
-/** @throws FileError TARGET_EXISTS when anything has this name, even a symbolic link whose target is missing. */
+/**
+ * @throws FileError TARGET_EXISTS when anything has this name, even a symbolic link whose target is missing.
+ */
 function refuseExisting(path: string): void {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return;

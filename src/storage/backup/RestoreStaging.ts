@@ -37,13 +37,13 @@ const OF_NEW_DISK = 'lost+found';
 const LOCK = /^lock-.*\.sock(\.new)?$/;
 
 /**
- * The staging folder in which a restore builds a data directory. A failed or killed restore leaves nothing that a
- * node would use. If the target directory is missing, the restore builds next to it, in DIRECTORY.restoring, and
- * renames that in one step. If the target exists and is empty, it may be a mount point, so the restore builds in
- * DIRECTORY/restoring.
+ * The staging folder in which a restore builds a data directory. A failed or killed restore leaves nothing
+ * that a node would use. If the target directory is missing, the restore builds next to it, in
+ * DIRECTORY.restoring, and renames that in one step. If the target exists and is empty, it may be a mount
+ * point, so the restore builds in DIRECTORY/restoring.
  *
- * It removes only what a restore has made. While it is open, no other restore and no node can use the directory. The
- * caller must close it.
+ * It removes only what a restore has made. While it is open, no other restore and no node can use the
+ * directory. The caller must close it.
  */
 export class RestoreStaging {
   private constructor(
@@ -94,7 +94,11 @@ export class RestoreStaging {
     return join(this.building, BUILT_NAME);
   }
 
-  /** Makes the built data the content of the target directory. @throws FileError TARGET_EXISTS, FILE_FAILED */
+  /**
+   * Makes the built data the content of the target directory.
+   *
+   * @throws FileError TARGET_EXISTS, FILE_FAILED
+   */
   finish(): void {
     const { directory, built, inside } = this;
     try {
@@ -135,8 +139,8 @@ export class RestoreStaging {
   private removeUnfinished(): void {
     rmSync(this.built, { recursive: true, force: true });
     if (!this.inside || isThere(join(this.directory, MARKER_NAME))) return;
-    // A killed restore may have moved these files here. It moves the marker last, and no node uses a directory
-    // without it.
+    // A killed restore may have moved these files here. It moves the marker last, and no node uses a
+    // directory without it.
     for (const name of readdirSync(this.directory).filter(isStoreName))
       rmSync(join(this.directory, name), { recursive: true });
   }
@@ -153,15 +157,17 @@ export class RestoreStaging {
   private leave(): void {
     this.lock.release();
     const above = this.made.filter((directory) => directory !== this.building);
-    // The folder is not empty, or missing: another restore is trying to lock it, or has removed it. That restore will
-    // be refused, and removes the folder.
+    // The folder is not empty, or missing: another restore is trying to lock it, or has removed it. That
+    // restore will be refused, and removes the folder.
     if (!removeEmpty(this.building)) return;
     // The directories above it are only empty if nothing was restored.
     removeWhileEmpty(above);
   }
 }
 
-/** Removes nested directories from the innermost, which is the last, up to the first one that is not empty. */
+/**
+ * Removes nested directories from the innermost, which is the last, up to the first one that is not empty.
+ */
 function removeWhileEmpty(directories: readonly string[]): void {
   for (const directory of directories.toReversed()) if (!removeEmpty(directory)) return;
 }
@@ -195,7 +201,8 @@ async function acquire(directory: string): Promise<DirectoryLock> {
 }
 
 /**
- * @throws FileError TARGET_EXISTS unless the directory is missing or empty. Files of a killed restore do not count.
+ * @throws FileError TARGET_EXISTS unless the directory is missing or empty. Files of a killed restore do not
+ * count.
  */
 function refuseData(directory: string, building: string): void {
   if (lstatSync(directory, { throwIfNoEntry: false }) === undefined) return;
@@ -209,7 +216,10 @@ function refuseData(directory: string, building: string): void {
   if (!readdirSync(directory).every(isFree)) throw targetExists(directory);
 }
 
-/** @throws FileError TARGET_EXISTS when something that no restore made has the name of the folder for building. */
+/**
+ * @throws FileError TARGET_EXISTS when something that no restore made has the name of the folder for
+ * building.
+ */
 function refuseForeign(building: string): void {
   const stats = lstatSync(building, { throwIfNoEntry: false });
   if (stats === undefined) return;
@@ -260,7 +270,9 @@ function targetExists(directory: string): FileError {
   );
 }
 
-/** Whether a file or folder in a data directory belongs to its store. The marker and the lock do not count. */
+/**
+ * Whether a file or folder in a data directory belongs to its store. The marker and the lock do not count.
+ */
 function isStoreName(name: string): boolean {
   return [SEGMENTS_FOLDER, RECEIPTS_FOLDER, RESERVE_NAME].includes(name) || JOURNAL_NAME.test(name);
 }

@@ -41,12 +41,12 @@ export interface RestoreOptions {
 }
 
 /**
- * Makes a node's data directory from a backup. The node is a voter, and its log, from the backup's floor on, is
- * entirely committed. The node gets the directory only when everything is checked and on disk ({@link RestoreStaging}).
- * So a failed restore leaves nothing that a node would use.
+ * Makes a node's data directory from a backup. The node is a voter, and its log, from the backup's floor on,
+ * is entirely committed. The node gets the directory only when everything is checked and on disk
+ * ({@link RestoreStaging}). So a failed restore leaves nothing that a node would use.
  *
- * The node does not remember its earlier votes. So use this only if no member of the cluster has run since the
- * backup, or if nobody will use their data any more.
+ * The node does not remember its earlier votes. So use this only if no member of the cluster has run since
+ * the backup, or if nobody will use their data any more.
  *
  * @throws FileError; StartError DATA_LOCKED (another restore or a node uses the directory), STORE_FAILED.
  */
@@ -99,8 +99,8 @@ async function fill(
       await nextTurn();
     }
     store.append([], lastIndexOf(head));
-    // The node knows no vote of its own in this term. It votes only in later ones, and candidates always begin a
-    // later one.
+    // The node knows no vote of its own in this term. It votes only in later ones, and candidates always
+    // begin a later one.
     store.saveHardState({ term: store.last?.term ?? 0, votedFor: null });
     if (members !== null) {
       store.setLevel(Math.max(store.level, REGISTER_LEVEL));

@@ -43,11 +43,11 @@ export type OnProgress = (done: number, total: number) => void;
 
 /**
  * Copies a node's log to a file. The copy ends with the last entry that the source has when it begins.
- * Committed entries never change, so the copy is consistent even while logs are added. The hash of each entry is
- * checked. If the backup fails, no file remains. `onProgress` is called after each page.
+ * Committed entries never change, so the copy is consistent even while logs are added. The hash of each entry
+ * is checked. If the backup fails, no file remains. `onProgress` is called after each page.
  *
- * @throws FileError TARGET_EXISTS, FILE_FAILED; RequestError TRIMMED when the log is trimmed before the copy is
- * complete, BUSY when its end is replaced; the errors of the source.
+ * @throws FileError TARGET_EXISTS, FILE_FAILED; RequestError TRIMMED when the log is trimmed before the copy
+ * is complete, BUSY when its end is replaced; the errors of the source.
  */
 export async function takeBackup(
   source: BackupSource,
@@ -70,8 +70,8 @@ export async function takeBackup(
 }
 
 /**
- * The receipts of the last entries up to a floor. They are read first, so that a trim during the backup cannot remove
- * them.
+ * The receipts of the last entries up to a floor. They are read first, so that a trim during the backup
+ * cannot remove them.
  */
 async function readReceipts(source: BackupSource, floor: LogPoint): Promise<Receipts | null> {
   let all: Receipts | null = null;

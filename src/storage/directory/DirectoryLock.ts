@@ -18,13 +18,14 @@ const LOCK_NAME = /^lock-(\d+)-[0-9a-f]{16}\.sock$/;
 const ownNames = new Set<string>();
 
 /**
- * Prevents a second process from using a directory while this one lives. The kernel holds the lock, so kill -9 leaves
- * no lock behind. Node.js has no flock, so sockets are used.
+ * Prevents a second process from using a directory while this one lives. The kernel holds the lock, so kill
+ * -9 leaves no lock behind. Node.js has no flock, so sockets are used.
  *
- * Each process listens on a socket with a unique name in the directory, and then checks the other sockets there.
- * If a connection succeeds, that process lives. If it is refused, that process is dead, and its socket is removed.
- * Names are never reused, so the socket of a living process cannot be removed by mistake. If two processes start at
- * once, at least one sees the other and steps back. If both do, each tries again after a random pause.
+ * Each process listens on a socket with a unique name in the directory, and then checks the other sockets
+ * there. If a connection succeeds, that process lives. If it is refused, that process is dead, and its socket
+ * is removed. Names are never reused, so the socket of a living process cannot be removed by mistake. If two
+ * processes start at once, at least one sees the other and steps back. If both do, each tries again after a
+ * random pause.
  */
 export class DirectoryLock {
   private constructor(
@@ -75,8 +76,8 @@ export class DirectoryLock {
     const name = `lock-${process.pid}-${randomBytes(8).toString('hex')}.sock`;
     const path = join(directory, name);
     const server = createServer().unref();
-    // When an accept fails, as without free file descriptors, the process that checks this lock gets no answer.
-    // Without this listener, this process would end.
+    // When an accept fails, as without free file descriptors, the process that checks this lock gets no
+    // answer. Without this listener, this process would end.
     server.on('error', () => undefined);
     try {
       await localSockets.listen(server, directory, `${name}.new`, (client) => client.destroy());
@@ -90,7 +91,10 @@ export class DirectoryLock {
   }
 }
 
-/** The pid of the process that uses the directory, according to the names of the sockets there; null: none does. */
+/**
+ * The pid of the process that uses the directory, according to the names of the sockets there; null: none
+ * does.
+ */
 export function lockingPid(directory: string): string | null {
   for (const name of readdirSync(directory)) {
     const pid = LOCK_NAME.exec(name)?.[1];
@@ -104,7 +108,10 @@ interface LockingProcess {
   readonly isThisProcess: boolean;
 }
 
-/** The living process that has another lock in the directory; null: none has. Sockets of dead processes are removed. */
+/**
+ * The living process that has another lock in the directory; null: none has. Sockets of dead processes are
+ * removed.
+ */
 async function findLockingProcess(directory: string, own: string): Promise<LockingProcess | null> {
   for (const name of readdirSync(directory)) {
     const pid = LOCK_NAME.exec(name)?.[1];
@@ -118,8 +125,8 @@ async function findLockingProcess(directory: string, own: string): Promise<Locki
 }
 
 /**
- * Whether a process listens on a socket. Only the kernel's clear refusal means no. Any other error of the system
- * counts as yes, which is the safe side.
+ * Whether a process listens on a socket. Only the kernel's clear refusal means no. Any other error of the
+ * system counts as yes, which is the safe side.
  */
 async function isListening(directory: string, name: string): Promise<boolean> {
   try {

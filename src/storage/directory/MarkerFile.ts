@@ -79,8 +79,8 @@ export interface StoreOwner {
   /** The node's public key. */
   readonly publicKey: string;
   /**
-   * The public keys of the cluster's members, by INDEX. If they are known, messages can name the member whose data
-   * were found.
+   * The public keys of the cluster's members, by INDEX. If they are known, messages can name the member whose
+   * data were found.
    */
   readonly members?: readonly string[];
 }
@@ -108,9 +108,9 @@ const UNMARKED: Marked = {
 };
 
 /**
- * The file that shows that a directory has a node's data. It names the cluster and the node, and has the node's
- * membership. It is written before the node's first vote. A directory without it belongs to a new member, or to one
- * that lost its data.
+ * The file that shows that a directory has a node's data. It names the cluster and the node, and has the
+ * node's membership. It is written before the node's first vote. A directory without it belongs to a new
+ * member, or to one that lost its data.
  */
 export class MarkerFile {
   readonly path: string;
@@ -123,7 +123,8 @@ export class MarkerFile {
   }
 
   /**
-   * Reads the node's membership, and its cluster's identity, level and members; {@link UNMARKED} when there is no marker.
+   * Reads the node's membership, and its cluster's identity, level and members; {@link UNMARKED} when there
+   * is no marker.
    *
    * @throws StartError DATA_FOREIGN for the marker of another node, cluster or version, DATA_DAMAGED for an
    * unreadable one.
@@ -138,7 +139,10 @@ export class MarkerFile {
     return { membership, identity, restored, level, memberRegister: members };
   }
 
-  /** Writes the marker to disk. After a crash at any moment, either the old or the new marker is there, complete. */
+  /**
+   * Writes the marker to disk. After a crash at any moment, either the old or the new marker is there,
+   * complete.
+   */
   write({ membership, identity, restored, level, memberRegister: members }: Marked): void {
     invariant(membership !== 'none', () => 'a marker of a node that is nothing');
     const { clusterId, publicKey } = this.owner;
@@ -223,8 +227,8 @@ function parseJson(path: string, text: string): unknown {
 /**
  * Checks that the data of a file belong to this node and its cluster.
  *
- * @throws StartError DATA_FOREIGN with advice on what to check. It never advises to remove data, which others may
- * need.
+ * @throws StartError DATA_FOREIGN with advice on what to check. It never advises to remove data, which others
+ * may need.
  */
 export function checkOwner(path: string, found: StoreOwner, own: StoreOwner): void {
   if (found.clusterId !== own.clusterId)

@@ -3,8 +3,8 @@ import { devNull } from 'node:os';
 import { lacksDescriptors } from '../../system/systemErrors';
 
 /**
- * File descriptors that are set aside for a store. Connections can use up all the others, and a store that cannot open a file
- * ends its node.
+ * File descriptors that are set aside for a store. Connections can use up all the others, and a store that
+ * cannot open a file ends its node.
  */
 export class SpareDescriptors {
   private readonly held: number[] = [];
@@ -23,7 +23,10 @@ export class SpareDescriptors {
     this.keep(0);
   }
 
-  /** Runs work that opens a file. If the process has no descriptor left, it frees a spare one, and runs the work again. */
+  /**
+   * Runs work that opens a file. If the process has no descriptor left, it frees a spare one, and runs the
+   * work again.
+   */
   use<T>(work: () => T): T {
     try {
       return work();

@@ -23,8 +23,8 @@ export function writeWhole(file: number, bytes: Buffer, index: number | null, le
 }
 
 /**
- * Reads from a position of the file into a buffer. Returns the number of bytes read, which is smaller than the buffer
- * only at the file's end.
+ * Reads from a position of the file into a buffer. Returns the number of bytes read, which is smaller than
+ * the buffer only at the file's end.
  */
 export function readWhole(file: number, into: Buffer, at: number): number {
   let read = 0;
@@ -53,9 +53,9 @@ export function isMissing(error: unknown): boolean {
 }
 
 /**
- * Makes a directory and all missing ones above it, for their owner only. Returns the paths of the new ones, the
- * innermost last. Their names are on disk on return. They are made one by one, since mkdir's recursive option never
- * returns below /proc.
+ * Makes a directory and all missing ones above it, for their owner only. Returns the paths of the new ones,
+ * the innermost last. Their names are on disk on return. They are made one by one, since mkdir's recursive
+ * option never returns below /proc.
  */
 export function makeDirectory(path: string, sync = syncDirectory): readonly string[] {
   const missing: string[] = [];
@@ -82,8 +82,8 @@ function makeOne(directory: string): void {
 }
 
 /**
- * Replaces the content of a file next to the marker. After a crash at any moment the file has the old or the new
- * content, complete.
+ * Replaces the content of a file next to the marker. After a crash at any moment the file has the old or the
+ * new content, complete.
  */
 export function replaceFile(disk: StoreDisk, name: string, content: string): void {
   const bytes = Buffer.from(content);

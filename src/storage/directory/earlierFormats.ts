@@ -1,12 +1,16 @@
 import { StartError } from '../../errors';
 
 /**
- * For earlier releases: the last commit that can read each format that no start converts. Restoring backups of these
- * commits with this version was tested. Release 0.1.0 wrote format 3. The other formats before 6 were never released.
+ * For earlier releases: the last commit that can read each format that no start converts. Restoring backups
+ * of these commits with this version was tested. Release 0.1.0 wrote format 3. The other formats before 6
+ * were never released.
  */
 const LAST_COMMITS: Readonly<Record<number, string>> = { 1: '139eb7f', 2: '83a2991', 5: 'a0aa368' };
 
-/** DATA_FOREIGN for a marker of an earlier format. The message has all steps that bring the log to this version. */
+/**
+ * DATA_FOREIGN for a marker of an earlier format. The message has all steps that bring the log to this
+ * version.
+ */
 export function earlierFormat(path: string, format: number): StartError {
   const commit = LAST_COMMITS[format];
   const advice =

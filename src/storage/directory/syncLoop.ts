@@ -20,8 +20,8 @@ export interface SyncLoopData {
 export type SyncError = Pick<NodeJS.ErrnoException, 'code' | 'message'>;
 
 /**
- * The code of the worker in SyncThread, as text, so that it needs no file and no TypeScript. The function below may only use its
- * argument, the worker's `require`, because a bundler may rename everything else.
+ * The code of the worker in SyncThread, as text, so that it needs no file and no TypeScript. The function
+ * below may only use its argument, the worker's `require`, because a bundler may rename everything else.
  */
 export const SYNC_LOOP = `(${String(syncOnRequest)})(require);`;
 

@@ -7,8 +7,8 @@ import { knownFault } from '../storeRules';
 import type { LogTail } from './LogTail';
 
 /**
- * The entries of a store, from its segments and from memory. Each returned entry follows the one before it by hash,
- * index, log number and term.
+ * The entries of a store, from its segments and from memory. Each returned entry follows the one before it by
+ * hash, index, log number and term.
  */
 export class CheckedEntries {
   constructor(

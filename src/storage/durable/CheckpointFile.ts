@@ -117,7 +117,11 @@ export class CheckpointFile implements StoredCheckpoint {
   }
 }
 
-/** Reads and closes a file, and returns it without its hash. @throws Error if it is damaged, or cannot be read */
+/**
+ * Reads and closes a file, and returns it without its hash.
+ *
+ * @throws Error if it is damaged, or cannot be read
+ */
 function checkedContent(file: StoreFile): Buffer {
   try {
     const { size } = file;

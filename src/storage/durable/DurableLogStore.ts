@@ -86,12 +86,13 @@ export interface DurableLogStoreOptions extends StoreOwner {
 const NO_LOCK = { release: (): void => undefined };
 
 /**
- * The LogStore that users run. Changes are written to the journal, and are on disk when the call returns. On a slow disk,
- * an append with `onDurable` returns earlier ({@link UnsyncedAppends}). Committed entries are later written to segments, some at a time, which are synced on another thread. When the segments have
- * all entries of a journal file, that file can be reused.
+ * The LogStore that users run. Changes are written to the journal, and are on disk when the call returns. On
+ * a slow disk, an append with `onDurable` returns earlier ({@link UnsyncedAppends}). Committed entries are
+ * later written to segments, some at a time, which are synced on another thread. When the segments have all
+ * entries of a journal file, that file can be reused.
  *
- * The directory contains the marker ({@link MarkerFile}), the journal files, the folder of segments, and the socket
- * of the {@link DirectoryLock}.
+ * The directory contains the marker ({@link MarkerFile}), the journal files, the folder of segments, and the
+ * socket of the {@link DirectoryLock}.
  */
 export class DurableLogStore implements LogStore {
   private readonly [UNSYNCED]: UnsyncedAppends;
@@ -145,8 +146,8 @@ export class DurableLogStore implements LogStore {
    * Opens a node's store. It is created if the directory is empty or missing. A directory of format 3 or 4 is
    * converted first.
    *
-   * @throws StartError DATA_LOCKED (another process uses it), DATA_FOREIGN (it belongs to another node or cluster),
-   * DATA_DAMAGED, or STORE_FAILED when the directory cannot be used.
+   * @throws StartError DATA_LOCKED (another process uses it), DATA_FOREIGN (it belongs to another node or
+   * cluster), DATA_DAMAGED, or STORE_FAILED when the directory cannot be used.
    */
   static async open(options: DurableLogStoreOptions): Promise<DurableLogStore> {
     const { directory: given, archive = null, room, conversion, ...owner } = options;
@@ -586,8 +587,8 @@ export class DurableLogStore implements LogStore {
   }
 
   /**
-   * Completes a trim at a start. An earlier process may have ended before it removed trimmed segments, or wrote the
-   * receipts of their entries.
+   * Completes a trim at a start. An earlier process may have ended before it removed trimmed segments, or
+   * wrote the receipts of their entries.
    */
   private finishTrim(floor: LogPoint): void {
     while (!this.receipts.prepare(floor));
@@ -641,7 +642,10 @@ export class DurableLogStore implements LogStore {
     });
   }
 
-  /** Continues background work, unless its last step ended with an `error`. Returns the store's failure, and never throws. */
+  /**
+   * Continues background work, unless its last step ended with an `error`. Returns the store's failure, and
+   * never throws.
+   */
   private inBackground(error: Error | null, next: () => void): StartError | null {
     if (this.closed || this.failure !== null) return this.failure;
     const failure = error ?? errorOf(next);

@@ -4,8 +4,8 @@ import type { Segments } from '../segments/Segments';
 import type { CheckedEntries } from './CheckedEntries';
 
 /**
- * Finds logs by key, in steps. A step searches one closed segment, or all entries that no closed segment has. The index
- * knows only hashes, so the entry that it names may have another key.
+ * Finds logs by key, in steps. A step searches one closed segment, or all entries that no closed segment has.
+ * The index knows only hashes, so the entry that it names may have another key.
  */
 export class KeySearch {
   constructor(

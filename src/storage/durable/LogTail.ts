@@ -35,7 +35,8 @@ export class LogTail {
   }
 
   at(index: number): Entry | undefined {
-    // This check is needed: JavaScript looks up a negative index of an array by name, which takes many times as long.
+    // This check is needed: JavaScript looks up a negative index of an array by name, which takes many times
+    // as long.
     return index < this.from ? undefined : this.list[index - this.from];
   }
 

@@ -18,7 +18,8 @@ import { CheckedEntries } from './CheckedEntries';
 import { LogTail } from './LogTail';
 
 /**
- * Recovery at a start: opens marker, journal and segments, checks them against each other, and replays the journal.
+ * Recovery at a start: opens marker, journal and segments, checks them against each other, and replays the
+ * journal.
  */
 
 /** The open parts of a store. */
@@ -48,8 +49,8 @@ export function openParts(
   limits: StoreLimits,
   archive: SegmentArchive | null,
 ): { readonly parts: Parts; readonly loaded: Loaded } {
-  // Syncs the names of files. A killed process may have left new names that are not on disk. This process would build
-  // on them, and a power failure would remove them.
+  // Syncs the names of files. A killed process may have left new names that are not on disk. This process
+  // would build on them, and a power failure would remove them.
   disk.syncNames('');
   const marker = new MarkerFile(disk, owner);
   const marked = marker.read();
@@ -91,8 +92,8 @@ function checkMarker(
 }
 
 /**
- * The part of a store's content that is in memory. It is read at the start. Entries and commitIndex change at each
- * append, and the rest only after the same change on disk.
+ * The part of a store's content that is in memory. It is read at the start. Entries and commitIndex change at
+ * each append, and the rest only after the same change on disk.
  */
 export interface Loaded {
   membership: Membership;
@@ -140,9 +141,9 @@ function load(segments: Segments, marked: Marked, content: JournalContent): Load
  * Replays the appends of a journal, and returns the entries after the last one in segments, whose index is
  * `storedIndex`.
  *
- * An append may follow entries that are missing here, if a later append replaces both. The generation with the
- * missing entries was no longer needed. Example: the file with the entries 101 to 110 has been reused. An append of
- * 111 follows them here, and then the 101 of a new leader replaces all.
+ * An append may follow entries that are missing here, if a later append replaces both. The generation with
+ * the missing entries was no longer needed. Example: the file with the entries 101 to 110 has been reused. An
+ * append of 111 follows them here, and then the 101 of a new leader replaces all.
  *
  * @throws StartError DATA_DAMAGED when the entries do not follow each other, or a committed one is missing.
  */

@@ -8,8 +8,8 @@ import type { LogStore } from '../LogStore';
 import { DurableLogStore } from './DurableLogStore';
 
 /**
- * Opens or creates the store of a configured node in its data directory, and the archive for trimmed logs. The
- * directory is locked until the store is closed.
+ * Opens or creates the store of a configured node in its data directory, and the archive for trimmed logs.
+ * The directory is locked until the store is closed.
  *
  * @param conversion gets the progress when the directory is of release 0.1.0 and is converted
  * @throws StartError DATA_LOCKED, DATA_FOREIGN, DATA_DAMAGED, STORE_FAILED; BAD_CONFIG for the archive

@@ -45,13 +45,13 @@ export interface VerifyProgress {
 }
 
 /**
- * Checks every entry in the store of a stopped node, and the store's other data. With archives, the check begins at
- * their first entry. Without a store, it ends at the last entry of the archives.
+ * Checks every entry in the store of a stopped node, and the store's other data. With archives, the check
+ * begins at their first entry. Without a store, it ends at the last entry of the archives.
  *
  * @param directories the node's data directory, and archives; in any order
- * @throws StartError DATA_LOCKED (the node is running), DATA_DAMAGED (names the first bad entry, or the missing
- * data), DATA_FOREIGN (the data are of another version, or the archive is of other clusters), STORE_FAILED (there is
- * no store, or it cannot be opened; it must be writable).
+ * @throws StartError DATA_LOCKED (the node is running), DATA_DAMAGED (names the first bad entry, or the
+ * missing data), DATA_FOREIGN (the data are of another version, or the archive is of other clusters),
+ * STORE_FAILED (there is no store, or it cannot be opened; it must be writable).
  */
 export async function verifyStore(
   directories: readonly string[],
@@ -99,7 +99,9 @@ async function verifyDirectory(
   }
 }
 
-/** The archived segments, and the store's segments that wait to be archived. Empty when no archive was given. */
+/**
+ * The archived segments, and the store's segments that wait to be archived. Empty when no archive was given.
+ */
 function sourcesIn(archives: readonly string[], store: DurableLogStore | null): ArchivedSegment[] {
   const files = archives.flatMap((archive) => filesOfCluster(archive, store));
   if (files.length > 0 && store !== null) files.push(...waitingFiles(store));
@@ -221,7 +223,9 @@ class StoreSource implements ArchiveSource {
   }
 }
 
-/** For earlier releases: refuses their formats. A check must not change a directory, so it cannot convert one. */
+/**
+ * For earlier releases: refuses their formats. A check must not change a directory, so it cannot convert one.
+ */
 function refuseEarlier(directory: string): void {
   const marker = findEarlierStore(new DirectoryDisk(directory));
   if (marker !== null) throw earlierFormat(join(directory, MARKER_NAME), marker.format);

@@ -19,8 +19,8 @@ const BUILT_NAME = 'marker.converted.json';
 const EARLIER_NAMES = [LMDB_NAME, `${LMDB_NAME}-lock`, EARLIER_JOURNAL_NAME];
 
 /**
- * Codes of the system's errors for a path that is a file, a link that leads nowhere, another user's folder, or a folder
- * on another disk.
+ * Codes of the system's errors for a path that is a file, a link that leads nowhere, another user's folder,
+ * or a folder on another disk.
  */
 const TAKES_NO_FILES = ['ENOTDIR', 'EEXIST', 'EACCES', 'EXDEV'];
 
@@ -32,14 +32,14 @@ export interface KeptFiles {
 }
 
 /**
- * A store's directory while it is converted. Files of the two formats have different names. So the new store is built
- * at its final path, and only its marker has another name until the end. Each step is on disk before the next one
- * begins:
+ * A store's directory while it is converted. Files of the two formats have different names. So the new store
+ * is built at its final path, and only its marker has another name until the end. Each step is on disk before
+ * the next one begins:
  *
  * 1. {@link begin} copies the earlier marker.
  * 2. The new store is built on {@link built}.
- * 3. {@link finish} gives the new marker the name of the earlier one. Before this step the directory belongs to the
- *    earlier store, and afterwards to the new one.
+ * 3. {@link finish} gives the new marker the name of the earlier one. Before this step the directory belongs
+ *    to the earlier store, and afterwards to the new one.
  * 4. The earlier files are moved to a folder of their own, the copy of their marker last.
  *
  * After a crash, the copy and the marker show which step was the last.
@@ -50,7 +50,8 @@ export class ConversionStaging {
   /**
    * Prepares the directory for a new store, and removes the files of a conversion that was killed.
    *
-   * @throws StartError DATA_FOREIGN when the directory has a store of this version that no conversion was building.
+   * @throws StartError DATA_FOREIGN when the directory has a store of this version that no conversion was
+   * building.
    */
   begin(): void {
     if (!this.isBegun && this.builtNames().length > 0) throw this.twoStores();
@@ -77,7 +78,10 @@ export class ConversionStaging {
     };
   }
 
-  /** Removes the files that were built, after an error. The next start removes those that cannot be removed now. */
+  /**
+   * Removes the files that were built, after an error. The next start removes those that cannot be removed
+   * now.
+   */
   undo(): void {
     try {
       this.removeBuilt();
@@ -95,7 +99,8 @@ export class ConversionStaging {
   }
 
   /**
-   * Moves the files of the earlier store to a folder of their own. Returns null if there is no conversion to finish.
+   * Moves the files of the earlier store to a folder of their own. Returns null if there is no conversion to
+   * finish.
    */
   putAway(): KeptFiles | null {
     const { disk } = this;
@@ -110,8 +115,8 @@ export class ConversionStaging {
   }
 
   /**
-   * Moves files to a folder that has no files of these names, so that the files of an earlier conversion are kept. If
-   * something else has the folder's name, and takes no files, the next name is tried.
+   * Moves files to a folder that has no files of these names, so that the files of an earlier conversion are
+   * kept. If something else has the folder's name, and takes no files, the next name is tried.
    */
   private moveToFolder(format: number, moves: readonly (readonly [from: string, to: string])[]): string {
     const { disk } = this;

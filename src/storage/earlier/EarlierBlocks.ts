@@ -11,8 +11,8 @@ const BLOCK_BYTES_MAX = LENGTH_BYTES + ENTRY_BYTES_MAX;
 const EMPTY: LmdbTable = { root: null, count: 0, bytes: 0 };
 
 /**
- * The entries in LMDB, in blocks. The key of a block is the index of its first entry. A block is valid up to the
- * beginning of the next one: replaced entries may remain at its end.
+ * The entries in LMDB, in blocks. The key of a block is the index of its first entry. A block is valid up to
+ * the beginning of the next one: replaced entries may remain at its end.
  */
 export class EarlierBlocks {
   private readonly table: LmdbTable;
@@ -39,8 +39,9 @@ export class EarlierBlocks {
   }
 
   /**
-   * The entries up to an index, with one block in memory at a time. The caller must check their hashes. @throws
-   * StartError DATA_DAMAGED
+   * The entries up to an index, with one block in memory at a time. The caller must check their hashes.
+   *
+   * @throws StartError DATA_DAMAGED
    */
   *entriesTo(index: number): Generator<Entry> {
     let block: LmdbRecord | null = null;

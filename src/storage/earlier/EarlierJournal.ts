@@ -44,13 +44,15 @@ export interface EarlierAppend {
 export interface EarlierJournal {
   readonly path: string;
   readonly appends: readonly EarlierAppend[];
-  /** Whether LMDB has these records already. Then its state names a later generation, which has no record yet. */
+  /**
+   * Whether LMDB has these records already. Then its state names a later generation, which has no record yet.
+   */
   readonly isTakenIn: boolean;
 }
 
 /**
- * Reads the journal of formats 3 and 4: the latest appends, which are not in LMDB yet. A crash may have torn the last
- * record. Its append had not returned then, so it is left out.
+ * Reads the journal of formats 3 and 4: the latest appends, which are not in LMDB yet. A crash may have torn
+ * the last record. Its append had not returned then, so it is left out.
  *
  * @throws StartError DATA_DAMAGED
  */

@@ -20,8 +20,9 @@ const NEW_STATE = { hardState: { term: 0, votedFor: null }, commitIndex: 0 };
 const NO_JOURNAL: EarlierJournal = { path: '', appends: [], isTakenIn: false };
 
 /**
- * The log of a store of format 3 or 4. LMDB has the state and the entries, except the latest appends, which are in the
- * journal. Blocks are read one at a time, so that a long log needs no more memory than a short one.
+ * The log of a store of format 3 or 4. LMDB has the state and the entries, except the latest appends, which
+ * are in the journal. Blocks are read one at a time, so that a long log needs no more memory than a short
+ * one.
  */
 export class EarlierLog {
   private constructor(
@@ -55,7 +56,9 @@ export class EarlierLog {
     }
   }
 
-  /** The index of the last entry that is known to be committed. Other members may have other entries after it. */
+  /**
+   * The index of the last entry that is known to be committed. Other members may have other entries after it.
+   */
   get commitIndex(): number {
     return this.tail.commitIndex;
   }
@@ -70,7 +73,11 @@ export class EarlierLog {
     return this.blocks.bytes;
   }
 
-  /** All entries in order. Checks that each one continues the chain of hashes. @throws StartError DATA_DAMAGED */
+  /**
+   * All entries in order. Checks that each one continues the chain of hashes.
+   *
+   * @throws StartError DATA_DAMAGED
+   */
   *entries(): Generator<Entry> {
     const { file, journal, tail } = this;
     const known = this.isVoter ? this.lastTakenIn() : null;
@@ -100,11 +107,11 @@ export class EarlierLog {
   }
 
   /**
-   * The last entry of the journal, if LMDB has taken in its appends. That entry must be in the log, unless a leader of
-   * a later term has replaced it.
+   * The last entry of the journal, if LMDB has taken in its appends. That entry must be in the log, unless a
+   * leader of a later term has replaced it.
    *
-   * This is checked because no checksum covers the state of format 3. One wrong digit in the journal's generation would
-   * mean that the latest appends are in LMDB.
+   * This is checked because no checksum covers the state of format 3. One wrong digit in the journal's
+   * generation would mean that the latest appends are in LMDB.
    */
   private lastTakenIn(): Entry | null {
     const { appends, isTakenIn } = this.journal;
@@ -131,7 +138,10 @@ function readState(lmdb: LmdbFile, { count }: EarlierBlocks, { format }: Earlier
   return state;
 }
 
-/** The end of an earlier log: entries of the journal that come after those in LMDB, or replace the last of them. */
+/**
+ * The end of an earlier log: entries of the journal that come after those in LMDB, or replace the last of
+ * them.
+ */
 interface EarlierTail {
   /** The index of the first entry. If there are no entries, the index that it would have. */
   readonly from: number;

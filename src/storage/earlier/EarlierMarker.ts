@@ -18,8 +18,8 @@ const marker = z.discriminatedUnion('format', [
 ]);
 
 /**
- * The marker of a store that kept its log in LMDB. Release 0.1.0 wrote format 3. Versions between the releases 0.1.0
- * and 0.2.0 wrote format 4.
+ * The marker of a store that kept its log in LMDB. Release 0.1.0 wrote format 3. Versions between the
+ * releases 0.1.0 and 0.2.0 wrote format 4.
  */
 export type EarlierMarker = z.infer<typeof marker>;
 
@@ -33,8 +33,8 @@ export function parseEarlierMarker(text: string): EarlierMarker | null {
 }
 
 /**
- * The identity of the converted store's cluster; null: the node learns it from the log. A cluster of format 3 had no
- * identity. Its members all derive the same one from the members' keys, however their logs end.
+ * The identity of the converted store's cluster; null: the node learns it from the log. A cluster of format 3
+ * had no identity. Its members all derive the same one from the members' keys, however their logs end.
  */
 export function convertedIdentity(earlier: EarlierMarker): string | null {
   if (earlier.format === 4) return earlier.identity;

@@ -38,8 +38,8 @@ export interface EarlierState {
 }
 
 /**
- * Reads a state; null when it does not have the form that the format requires. In format 4, a SHA-256 comes before the
- * JSON.
+ * Reads a state; null when it does not have the form that the format requires. In format 4, a SHA-256 comes
+ * before the JSON.
  */
 export function decodeEarlierState(format: EarlierMarker['format'], bytes: Buffer): EarlierState | null {
   if (format === 3) {

@@ -70,8 +70,8 @@ const DEPTH_MAX = 32;
 /**
  * Reads the file of LMDB (data version 2, 64 bit, little-endian) without LMDB, a page at a time.
  *
- * The first two pages hold a meta record each. Commits write them in turn, and the later one counts. A page of a tree has a
- * header, the offsets of its nodes, and the nodes:
+ * The first two pages hold a meta record each. Commits write them in turn, and the later one counts. A page
+ * of a tree has a header, the offsets of its nodes, and the nodes:
  *
  * | of a page | bytes | field |
  * | --- | --- | --- |
@@ -87,7 +87,8 @@ const DEPTH_MAX = 32;
  * | 6 | 2 | length of the key |
  * | 8 | n | the key, then in a leaf the value, or a pointer to its overflow pages |
  *
- * LMDB has no checksums. This class checks that pages and nodes are where they can be; its callers check the values.
+ * LMDB has no checksums. This class checks that pages and nodes are where they can be; its callers check the
+ * values.
  */
 export class LmdbFile {
   private readonly meta: Meta;
@@ -119,7 +120,11 @@ export class LmdbFile {
     return { root: rootAt(bytes, 40), count: numberAt(bytes, 32), bytes: pages * this.meta.pageSize };
   }
 
-  /** The value with this name that is in no table; null when there is none. @throws StartError DATA_DAMAGED */
+  /**
+   * The value with this name that is in no table; null when there is none.
+   *
+   * @throws StartError DATA_DAMAGED
+   */
   value(name: string): Buffer | null {
     return this.mainValue(name, IN_NODE);
   }
@@ -144,8 +149,8 @@ export class LmdbFile {
     const { mainRoot, transaction } = this.meta;
     if (mainRoot === null) return null;
     const page = this.treePage(mainRoot);
-    // Each commit wrote the state, which is on this page. So the page must be of the same transaction as the meta
-    // record.
+    // Each commit wrote the state, which is on this page. So the page must be of the same transaction as the
+    // meta record.
     if (!page.isLeaf || numberAt(page.bytes, 8) !== transaction) throw this.badPage(mainRoot);
     const node = page.nodes.find((at) => keyOf(page, at).equals(Buffer.from(name)));
     if (node === undefined) return null;

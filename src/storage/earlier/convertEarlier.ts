@@ -13,7 +13,9 @@ import { EarlierLog } from './EarlierLog';
 import { convertedIdentity, type EarlierMarker } from './EarlierMarker';
 import { findEarlierStore } from './findEarlierStore';
 
-/** For earlier releases: this folder reads their data directories, and converts them to the current format. */
+/**
+ * For earlier releases: this folder reads their data directories, and converts them to the current format.
+ */
 
 /** The progress of a conversion. */
 export interface ConversionProgress {
@@ -64,13 +66,13 @@ const MB = 1_000_000;
 const JOURNAL_FILES_MIN = 3;
 
 /**
- * Converts a store of format 3 or 4 to one of this version, in its directory. Does nothing in a directory without such
- * a store. The new store is read back completely before it replaces the earlier one, whose files are kept. After an
- * error, the earlier store is unchanged. After a crash, the directory belongs to one of the two stores, and the next
- * start continues.
+ * Converts a store of format 3 or 4 to one of this version, in its directory. Does nothing in a directory
+ * without such a store. The new store is read back completely before it replaces the earlier one, whose files
+ * are kept. After an error, the earlier store is unchanged. After a crash, the directory belongs to one of
+ * the two stores, and the next start continues.
  *
- * Entries that the earlier store did not know to be committed are not committed in the new one. So the members agree on
- * the end of their logs as after any crash.
+ * Entries that the earlier store did not know to be committed are not committed in the new one. So the
+ * members agree on the end of their logs as after any crash.
  *
  * @throws StartError DATA_FOREIGN, DATA_DAMAGED, STORE_FAILED; and errors of the system
  */
@@ -163,7 +165,8 @@ async function write(
 }
 
 /**
- * Reads all entries back, which checks the chain of their hashes. Then an equal last entry proves that all are equal.
+ * Reads all entries back, which checks the chain of their hashes. Then an equal last entry proves that all
+ * are equal.
  */
 async function check(store: LogStore, last: Entry | null, onStep: OnStep): Promise<void> {
   const expected = last ?? GENESIS;
@@ -195,8 +198,8 @@ function unreadable({ place }: LogStore, cause?: unknown): StartError {
 }
 
 /**
- * Refuses a disk that cannot hold both logs, since the earlier files stay. If the disk fills up later, the system
- * reports an error.
+ * Refuses a disk that cannot hold both logs, since the earlier files stay. If the disk fills up later, the
+ * system reports an error.
  *
  * @throws StartError STORE_FAILED
  */

@@ -29,8 +29,8 @@ export function findEarlierStore(disk: StoreDisk): EarlierMarker | null {
 }
 
 /**
- * Checks that the marker is one of this version. The directory may be converted already, with its earlier files not
- * moved away yet.
+ * Checks that the marker is one of this version. The directory may be converted already, with its earlier
+ * files not moved away yet.
  */
 function checkCurrentMarker(disk: StoreDisk, path: string): void {
   try {
@@ -42,8 +42,8 @@ function checkCurrentMarker(disk: StoreDisk, path: string): void {
 }
 
 /**
- * Whether LMDB's file may have entries or a vote. A node that never met the other members has no state. In format 4 it
- * may have the state that was written just before the marker.
+ * Whether LMDB's file may have entries or a vote. A node that never met the other members has no state. In
+ * format 4 it may have the state that was written just before the marker.
  */
 function holdsLog(disk: StoreDisk): boolean {
   const file = disk.open(LMDB_NAME);

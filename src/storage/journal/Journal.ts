@@ -42,8 +42,8 @@ interface OlderGeneration {
 interface SpareFile {
   readonly file: JournalFile;
   /**
-   * The number of records that the current generation had when the file became spare. A later record says on disk
-   * that the file is spare.
+   * The number of records that the current generation had when the file became spare. A later record says on
+   * disk that the file is spare.
    */
   readonly knownAt: number;
 }
@@ -52,22 +52,24 @@ interface SpareFile {
 export const JOURNAL_NAME = /^journal-\d+$/;
 
 /**
- * The least number of files. Two are used in turn, and a third while a sync of segments is slow. They are kept,
- * because making a file takes as long as a hundred records.
+ * The least number of files. Two are used in turn, and a third while a sync of segments is slow. They are
+ * kept, because making a file takes as long as a hundred records.
  */
 const FILES_MIN = 3;
 
 /**
- * The latest changes of a store, until its segments have the entries: term and vote, commitIndex, and appends, in
- * order. Each change is one write and one sync.
+ * The latest changes of a store, until its segments have the entries: term and vote, commitIndex, and
+ * appends, in order. Each change is one write and one sync.
  *
- * The journal has files of a fixed length, which are used in turn. Each use of a file is a generation. When a file is
- * full, the next generation begins. It starts with the current state, and a list of the older generations that are
- * still needed because some of their entries are not in segments. Nothing is copied from one generation to the next.
- * A file is reused when its generation is no longer needed, and a record on disk says so.
+ * The journal has files of a fixed length, which are used in turn. Each use of a file is a generation. When a
+ * file is full, the next generation begins. It starts with the current state, and a list of the older
+ * generations that are still needed because some of their entries are not in segments. Nothing is copied from
+ * one generation to the next. A file is reused when its generation is no longer needed, and a record on disk
+ * says so.
  *
- * Only the last record of the last generation may be incomplete after a crash: it was never reported as durable. Any
- * other damage is reported. Even a missing file is noticed, since each generation names the next one.
+ * Only the last record of the last generation may be incomplete after a crash: it was never reported as
+ * durable. Any other damage is reported. Even a missing file is noticed, since each generation names the next
+ * one.
  */
 export class Journal {
   private current: JournalFile | null = null;
@@ -149,7 +151,9 @@ export class Journal {
     return this.files().length > FILES_MIN;
   }
 
-  /** Whether a record of these entries fits into the current generation. If not, call {@link rotate} first. */
+  /**
+   * Whether a record of these entries fits into the current generation. If not, call {@link rotate} first.
+   */
   hasRoomFor(entries: readonly Entry[]): boolean {
     return this.currentFile().hasRoomFor(entries);
   }
@@ -195,7 +199,10 @@ export class Journal {
     this.synced(state);
   }
 
-  /** Records on disk that the log begins after the state's floor, with these entries, which replace all others. */
+  /**
+   * Records on disk that the log begins after the state's floor, with these entries, which replace all
+   * others.
+   */
   beginAt(entries: readonly Entry[], state: JournalState): void {
     const body = Buffer.concat([encodePoint(state.floor), encodeEntries(entries)]);
     this.currentFile().write('begin', body, state);
@@ -213,7 +220,10 @@ export class Journal {
     this.save(state, (file) => file.writeFloor(state.floor, state));
   }
 
-  /** Writes a seal after the last record, unless there is one. From then on, damage to that record is reported. */
+  /**
+   * Writes a seal after the last record, unless there is one. From then on, damage to that record is
+   * reported.
+   */
   seal(state: JournalState): void {
     if (!this.isOpenEnded) return;
     this.currentFile().seal(state);
@@ -302,7 +312,10 @@ export class Journal {
     return { ...state, appends: [...appends, ...own].filter(({ length }) => length > 0), path: newest.path };
   }
 
-  /** Notes that the current generation has these entries. They replace all entries from the first one's index on. */
+  /**
+   * Notes that the current generation has these entries. They replace all entries from the first one's index
+   * on.
+   */
   private noteEntries(entries: readonly Entry[]): void {
     const [first] = entries;
     const last = entries.at(-1);
@@ -321,8 +334,8 @@ export class Journal {
   }
 
   /**
-   * Writes a short record to disk. If there is no room for it, a new generation begins, whose opening has the whole
-   * state.
+   * Writes a short record to disk. If there is no room for it, a new generation begins, whose opening has the
+   * whole state.
    */
   private save(state: JournalState, write: (file: JournalFile) => void): void {
     if (!this.currentFile().hasRoomFor([])) this.rotate(state);
@@ -342,8 +355,8 @@ export class Journal {
   }
 
   /**
-   * Records on disk that the generations of spare files are no longer needed. This must happen before such a file is
-   * reused or removed.
+   * Records on disk that the generations of spare files are no longer needed. This must happen before such a
+   * file is reused or removed.
    */
   private recordSpares(current: JournalFile, state: JournalState): void {
     if (this.hasUnrecordedSpares) {
@@ -399,8 +412,8 @@ export class Journal {
 }
 
 /**
- * Bytes of entries that fit into one record, in a journal file of this length. The rest is for the opening, a floor
- * and the final records.
+ * Bytes of entries that fit into one record, in a journal file of this length. The rest is for the opening, a
+ * floor and the final records.
  */
 export function entryRoomOf(journalBytes: number): number {
   return Math.floor(journalBytes / 2) - LENGTH_BYTES;

@@ -61,13 +61,16 @@ export interface FoundGeneration {
   readonly records: readonly [FoundRecord, ...FoundRecord[]];
   /** The next generation, if this one was closed. */
   readonly next: string | null;
-  /** The offset of a damaged record that has later records of the generation after it; null: there is none. */
+  /**
+   * The offset of a damaged record that has later records of the generation after it; null: there is none.
+   */
   readonly damagedAt: number | null;
 }
 
 /**
- * One file of a journal. Its length and blocks never change, so a record is one write and one sync. All its records
- * are of one generation. Records of earlier uses of the file may remain after them, and are never read.
+ * One file of a journal. Its length and blocks never change, so a record is one write and one sync. All its
+ * records are of one generation. Records of earlier uses of the file may remain after them, and are never
+ * read.
  */
 export class JournalFile {
   private position: RecordPosition | null = null;
@@ -116,10 +119,10 @@ export class JournalFile {
   }
 
   /**
-   * Overwrites the beginning of a file without a valid opening. Otherwise this could happen: the file has an opening
-   * that a crash left incomplete. While the next one is written, another crash leaves the first sector of the old
-   * opening, followed by a sector that is the same in both. The old generation would then be valid after all, with a
-   * record whose call never returned.
+   * Overwrites the beginning of a file without a valid opening. Otherwise this could happen: the file has an
+   * opening that a crash left incomplete. While the next one is written, another crash leaves the first
+   * sector of the old opening, followed by a sector that is the same in both. The old generation would then
+   * be valid after all, with a record whose call never returned.
    */
   clear(): void {
     const begin = this.readBytes(SECTOR_BYTES);
@@ -134,7 +137,10 @@ export class JournalFile {
     return this.openingIn(this.readBytes(Math.min(OPENING_BYTES_MAX, this.bytes))) !== null;
   }
 
-  /** Reads the file's generation, which must have an opening. New records are written after its last complete one. */
+  /**
+   * Reads the file's generation, which must have an opening. New records are written after its last complete
+   * one.
+   */
   read(): FoundGeneration {
     const content = this.readBytes(this.bytes);
     const begun = this.openingIn(content);
@@ -169,8 +175,8 @@ export class JournalFile {
   }
 
   /**
-   * Writes and syncs the last record found by {@link read} again. A killed process may not have synced it. And after
-   * a failed sync, the system may treat data as written that are not.
+   * Writes and syncs the last record found by {@link read} again. A killed process may not have synced it.
+   * And after a failed sync, the system may treat data as written that are not.
    */
   rewriteLast(): void {
     const last = Buffer.allocUnsafe(this.end - this.lastAt);
@@ -194,14 +200,16 @@ export class JournalFile {
     this.write('opening', body, state);
   }
 
-  /** Whether a record with this body fits, together with the records for which {@link KEPT_BYTES} is reserved. */
+  /**
+   * Whether a record with this body fits, together with the records for which {@link KEPT_BYTES} is reserved.
+   */
   hasRoomFor(body: Buffer | readonly Entry[]): boolean {
     return this.end + recordBytes(body) + KEPT_BYTES <= this.bytes;
   }
 
   /**
-   * Writes a record, which is on disk after a {@link sync}. The sync must come before the next record, except after
-   * an opening.
+   * Writes a record, which is on disk after a {@link sync}. The sync must come before the next record, except
+   * after an opening.
    */
   write(kind: RecordKind, body: Buffer | readonly Entry[], state: RecordedState): void {
     const position = this.nextPosition();
@@ -219,8 +227,8 @@ export class JournalFile {
   }
 
   /**
-   * Writes a seal after the last record. Without a seal, damage to the last record is taken for an incomplete write.
-   * The next record overwrites the seal.
+   * Writes a seal after the last record. Without a seal, damage to the last record is taken for an incomplete
+   * write. The next record overwrites the seal.
    */
   seal(state: RecordedState): void {
     this.put('seal', NO_BODY, state);
@@ -257,7 +265,8 @@ export class JournalFile {
   }
 
   /**
-   * The opening at the beginning of the content; null when there is none. Further records will be written after it.
+   * The opening at the beginning of the content; null when there is none. Further records will be written
+   * after it.
    */
   private openingIn(content: Buffer | null): { first: FoundRecord; opening: Opening } | null {
     if (content === null) return null;
@@ -287,8 +296,8 @@ export class JournalFile {
 }
 
 /**
- * Bytes at the end of a file that records of entries leave free: for a record of term and vote, and for a seal or a
- * closing.
+ * Bytes at the end of a file that records of entries leave free: for a record of term and vote, and for a
+ * seal or a closing.
  */
 const KEPT_BYTES = 2 * SECTOR_BYTES;
 
@@ -301,7 +310,10 @@ const ALLOCATE_STEP_BYTES = 32 * 1024;
 
 const NO_BODY = Buffer.alloc(0);
 
-/** The largest opening, bytes. It needs 200 bytes for each needed generation, and there are at most 100 of them. */
+/**
+ * The largest opening, bytes. It needs 200 bytes for each needed generation, and there are at most 100 of
+ * them.
+ */
 const OPENING_BYTES_MAX = 64 * 1024;
 
 function asJson(content: object): Buffer {

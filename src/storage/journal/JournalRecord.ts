@@ -7,7 +7,8 @@ import type { StoredExtent } from '../segments/Segment';
 import { SECTOR_BYTES } from '../StoreDisk';
 
 /**
- * A record of a journal. Records begin at multiples of a sector, so writing one cannot damage the one before it.
+ * A record of a journal. Records begin at multiples of a sector, so writing one cannot damage the one before
+ * it.
  *
  * | offset | bytes | field |
  * | --- | --- | --- |
@@ -33,8 +34,8 @@ export interface JournalRecord {
  * The kinds of records. A record contains the kind's index in this list:
  * - `opening`: the first record of a generation, with term, vote, floor, and the older generations that are
  *   needed;
- * - `append`: entries, which replace all from the first one's index on. It may have none, and then only changes
- *   commitIndex;
+ * - `append`: entries, which replace all from the first one's index on. It may have none, and then only
+ *   changes commitIndex;
  * - `hardState`: term and vote;
  * - `floor`: where the log begins;
  * - `begin`: a floor, and the entries after it, which replace all others;
@@ -66,7 +67,9 @@ export function recordBytes(body: Buffer | readonly Entry[]): number {
   return sectors(BODY_AT + (Buffer.isBuffer(body) ? body.length : framedBytes(body)));
 }
 
-/** A record's position: its generation, and its number there. `hash`: the previous record's hash, in latin1. */
+/**
+ * A record's position: its generation, and its number there. `hash`: the previous record's hash, in latin1.
+ */
 export interface RecordPosition {
   readonly generation: Buffer;
   readonly number: number;

@@ -18,7 +18,9 @@ interface Batch {
 
 /** The store around the journal. */
 export interface AppendingStore {
-  /** Makes room in the journal for a record of these entries. Returns the state on disk before that record. */
+  /**
+   * Makes room in the journal for a record of these entries. Returns the state on disk before that record.
+   */
   makeRoom(entries: readonly Entry[]): JournalState;
   /** Called when a record with this commitIndex is on disk. */
   synced(commitIndex: number): void;
@@ -63,7 +65,10 @@ export class UnsyncedAppends {
     this.added++;
   }
 
-  /** Begins to write the appends. Waits only while they exceed UNSYNCED_BYTES_MAX, or if the disk syncs in the call. */
+  /**
+   * Begins to write the appends. Waits only while they exceed UNSYNCED_BYTES_MAX, or if the disk syncs in the
+   * call.
+   */
   begin(): void {
     this.writeUntilSyncRuns();
     while (this.bytes > (this.limits.UNSYNCED_BYTES_MAX ?? UNSYNCED_BYTES_MAX)) {
@@ -79,8 +84,8 @@ export class UnsyncedAppends {
   }
 
   /**
-   * Puts all appends on disk. It calls no `onDurable`, because its caller is in the middle of other work. The callback of the running
-   * sync does that later.
+   * Puts all appends on disk. It calls no `onDurable`, because its caller is in the middle of other work. The
+   * callback of the running sync does that later.
    */
   finish(): void {
     this.awaitSync();

@@ -3,8 +3,9 @@ import { framedBytes } from '../../entry/entryFrames';
 import { endsRun } from '../../entry/run';
 
 /**
- * Splits entries into pieces for one record each, of at most `maxBytes`. A run is never split, so a crash leaves all of it or
- * nothing. A longer entry or run is a piece of its own. Without entries, the result is one empty piece.
+ * Splits entries into pieces for one record each, of at most `maxBytes`. A run is never split, so a crash
+ * leaves all of it or nothing. A longer entry or run is a piece of its own. Without entries, the result is
+ * one empty piece.
  */
 export function recordPieces(entries: readonly Entry[], maxBytes: number): (readonly Entry[])[] {
   if (framedBytes(entries) <= maxBytes) return [entries];

@@ -7,9 +7,10 @@ export const KEY_HASH_BITS = 21;
 const UNUSED_BITS = 32 - KEY_HASH_BITS;
 
 /**
- * Hashes keys by multiplying each byte with a factor for its offset. The factors come from a random seed, so nobody
- * can choose keys with equal hashes: for any two keys, few factors lead to that (Dietzfelbinger: the upper 24 bits of
- * such a sum are universal). Each entry's key is hashed, and a cryptographic hash would take too long.
+ * Hashes keys by multiplying each byte with a factor for its offset. The factors come from a random seed, so
+ * nobody can choose keys with equal hashes: for any two keys, few factors lead to that (Dietzfelbinger: the
+ * upper 24 bits of such a sum are universal). Each entry's key is hashed, and a cryptographic hash would take
+ * too long.
  */
 export class KeyHash {
   /** A factor for each byte of the longest key, and one to start with. */

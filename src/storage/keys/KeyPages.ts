@@ -4,10 +4,10 @@ import { countLeading } from '../countLeading';
 import { KEY_HASH_BITS } from './KeyHash';
 
 /**
- * The index of a segment by key, which is stored after the entries. It has a pair for each log: the hash of its key,
- * and its ordinal, which counts the segment's entries from 0. The pairs are sorted, and stored in pages with a
- * SHA-256 each. So a start reads no page, and a search reads one. A pair is a whole number of five bytes: the hash in
- * the upper bits, the ordinal in the lower ones.
+ * The index of a segment by key, which is stored after the entries. It has a pair for each log: the hash of
+ * its key, and its ordinal, which counts the segment's entries from 0. The pairs are sorted, and stored in
+ * pages with a SHA-256 each. So a start reads no page, and a search reads one. A pair is a whole number of
+ * five bytes: the hash in the upper bits, the ordinal in the lower ones.
  */
 
 /**
@@ -26,8 +26,8 @@ export const PAGE_BYTES = PAGE_PAIRS * PAIR_BYTES + HASH_BYTES;
 /** The part of a segment's footer that describes its index by key. */
 export interface KeyPagesInfo {
   /**
-   * The seed of the keys' hashes, see KeyHash. It is also part of each page's SHA-256, so that a page of another
-   * index is not accepted.
+   * The seed of the keys' hashes, see KeyHash. It is also part of each page's SHA-256, so that a page of
+   * another index is not accepted.
    */
   readonly keySeed: string;
   /** The number of logs. */

@@ -21,16 +21,20 @@ interface ReceiptedLog {
 }
 
 /**
- * The receipts of a store's trimmed entries. While a segment still has an entry, its receipt is made from the entry.
- * Before a segment is removed, the receipts of its entries are collected here in steps, and written to a file.
+ * The receipts of a store's trimmed entries. While a segment still has an entry, its receipt is made from the
+ * entry. Before a segment is removed, the receipts of its entries are collected here in steps, and written to
+ * a file.
  *
- * Example: segments have the entries 1 to 5000, 5001 to 9000, and 9001 on. After a trim to 6000, the receipts of 1 to
- * 5000 are in a file. Those of 5001 to 6000 are made from the second segment.
+ * Example: segments have the entries 1 to 5000, 5001 to 9000, and 9001 on. After a trim to 6000, the receipts
+ * of 1 to 5000 are in a file. Those of 5001 to 6000 are made from the second segment.
  */
 export class KeptReceipts implements StoredReceipts {
   /** Receipts of the last entries before the first segment; null: none are kept. */
   private written: Receipts | null = null;
-  /** Receipts of entries that are still in segments, as far as {@link prepare} has collected them, without gaps. */
+  /**
+   * Receipts of entries that are still in segments, as far as {@link prepare} has collected them, without
+   * gaps.
+   */
   private collected: Receipts[] = [];
   /** The floor whose preparation has begun, and is not complete. */
   private preparing: LogPoint | null = null;
@@ -127,8 +131,8 @@ export class KeptReceipts implements StoredReceipts {
   }
 
   /**
-   * Replaces all receipts, before the log begins again after a floor. These are the receipts of the entries up to that
-   * floor. They are on disk on return, as with {@link saveNow}.
+   * Replaces all receipts, before the log begins again after a floor. These are the receipts of the entries
+   * up to that floor. They are on disk on return, as with {@link saveNow}.
    */
   replace(receipts: Receipts | null): void {
     this.collected = [];

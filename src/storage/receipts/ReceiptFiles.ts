@@ -14,16 +14,19 @@ const NAME = /^\d{20}$/;
 const UNFINISHED_NAME = /^\d{20}\.new$/;
 
 /**
- * The files of receipts. A file's name is the index of its first entry. Its content is `mokkaRC1`, the receipts in
- * the form of {@link Receipts}, and a SHA-256 over both. Each file is first written completely under another name,
- * and then never changes. Release 0.2.0 ignores these files.
+ * The files of receipts. A file's name is the index of its first entry. Its content is `mokkaRC1`, the
+ * receipts in the form of {@link Receipts}, and a SHA-256 over both. Each file is first written completely
+ * under another name, and then never changes. Release 0.2.0 ignores these files.
  */
 export class ReceiptFiles {
   /** The last index in each file, by its first index. */
   private readonly ranges = new Map<number, number>();
   /** The number of receipts in all files. */
   private count = 0;
-  /** The files that `write` is syncing, by their first index. A later write with the same index replaces such a file. */
+  /**
+   * The files that `write` is syncing, by their first index. A later write with the same index replaces such
+   * a file.
+   */
   private readonly syncing = new Map<number, StoreFile>();
   private closed = false;
 
@@ -47,8 +50,8 @@ export class ReceiptFiles {
   }
 
   /**
-   * Writes receipts and calls `done`, during this call or in a later turn of the event loop, with null when they are
-   * on disk or replaced. Then removes the files whose entries are all below `oldest`.
+   * Writes receipts and calls `done`, during this call or in a later turn of the event loop, with null when
+   * they are on disk or replaced. Then removes the files whose entries are all below `oldest`.
    */
   write(receipts: Receipts, oldest: number, done: (error: Error | null) => void): void {
     const name = nameOf(receipts.first);

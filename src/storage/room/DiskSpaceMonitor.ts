@@ -16,9 +16,9 @@ export interface MonitoredStore {
 }
 
 /**
- * Regularly reports the free space of the disk to the store, and maintains the reserve. The reserve grows in small
- * steps while the disk has space, but not right after the start. It is removed as soon as the disk is full. All this
- * runs on other threads. A failed check is ignored: if the disk is gone, the next write fails.
+ * Regularly reports the free space of the disk to the store, and maintains the reserve. The reserve grows in
+ * small steps while the disk has space, but not right after the start. It is removed as soon as the disk is
+ * full. All this runs on other threads. A failed check is ignored: if the disk is gone, the next write fails.
  */
 export class DiskSpaceMonitor {
   private readonly reserve: ReserveFile;
@@ -85,12 +85,15 @@ export function releaseReserveIfFull(directory: string): void {
 /** The name of the reserve in a data directory. */
 export const RESERVE_NAME = 'reserve';
 
-/** Bytes that the reserve grows by at a time. A sync of this size does not delay those of the journal for long. */
+/**
+ * Bytes that the reserve grows by at a time. A sync of this size does not delay those of the journal for
+ * long.
+ */
 const STEP_BYTES = 1024 * 1024;
 
 /**
- * A file that reserves disk space. When the disk is full, it is removed, and the node can use the space. Its content
- * is random, because a file system with compression would not reserve space for zeros.
+ * A file that reserves disk space. When the disk is full, it is removed, and the node can use the space. Its
+ * content is random, because a file system with compression would not reserve space for zeros.
  */
 export class ReserveFile {
   private readonly path: string;

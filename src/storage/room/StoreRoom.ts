@@ -4,8 +4,8 @@ import { STORE_LIMITS, type StoreLimits } from '../StoreLimits';
 const MiB = 1024 * 1024;
 
 /**
- * The disk space that a node reserves for work that must go on when the disk is full: elections, trims, and entries
- * in flight.
+ * The disk space that a node reserves for work that must go on when the disk is full: elections, trims, and
+ * entries in flight.
  */
 export const RESERVE_BYTES_MAX = 64 * MiB;
 
@@ -13,8 +13,8 @@ export const RESERVE_BYTES_MAX = 64 * MiB;
 const RESERVE_PART = 1 / 10;
 
 /**
- * The last part of the reserve is for indispensable writes. A node that has only this part left takes entries from a
- * leader only if the cluster has no quorum without it.
+ * The last part of the reserve is for indispensable writes. A node that has only this part left takes entries
+ * from a leader only if the cluster has no quorum without it.
  */
 const OWN_PART = 1 / 4;
 
@@ -60,8 +60,8 @@ function entryBytesIn(diskBytes: number, journalBytes: number): number {
 }
 
 /**
- * Decides how much disk space a store may use, and what is left of it. This is a plain state machine. It gets the
- * results of disk checks, and each query includes the number of bytes that the store uses at that time.
+ * Decides how much disk space a store may use, and what is left of it. This is a plain state machine. It gets
+ * the results of disk checks, and each query includes the number of bytes that the store uses at that time.
  */
 export class StoreRoom {
   /** The bytes that the store would use if it filled its disk. */
@@ -82,8 +82,8 @@ export class StoreRoom {
   ) {}
 
   /**
-   * Takes the result of a check of the disk. `takenBytes`: the bytes that the store used then. Returns the size that
-   * its reserve should have.
+   * Takes the result of a check of the disk. `takenBytes`: the bytes that the store used then. Returns the
+   * size that its reserve should have.
    */
   update({ freeBytes, sizeBytes }: DiskLook, takenBytes: number, isRemoving = false): number {
     this.wasRemoving = isRemoving;

@@ -20,7 +20,9 @@ interface Blocks {
   readonly bavail: number;
 }
 
-/** Linux's numbers for the file systems of Docker Desktop's shared folders: FUSE with virtiofs, and fakeowner. */
+/**
+ * Linux's numbers for the file systems of Docker Desktop's shared folders: FUSE with virtiofs, and fakeowner.
+ */
 const SHARED_FOLDER_TYPES = [0x65735546, 0x6a656a63];
 
 /** The block sizes that `stat` has returned, by directory. A process is started only once for each. */

@@ -23,8 +23,9 @@ interface BlockLocation {
 type Content = { -readonly [Field in keyof SegmentFooter]: SegmentFooter[Field] };
 
 /**
- * A file of committed entries, encoded as by {@link encodeEntries}. Its name is the first entry's index. Data are
- * only written at its end. When it is closed, it gets an index by key and a footer, and never changes again.
+ * A file of committed entries, encoded as by {@link encodeEntries}. Its name is the first entry's index. Data
+ * are only written at its end. When it is closed, it gets an index by key and a footer, and never changes
+ * again.
  */
 export class Segment {
   /** The offset of the last block. The initial value makes the first entry begin a block. */
@@ -80,8 +81,8 @@ export class Segment {
   }
 
   /**
-   * Reads an open segment, up to the bytes that are known to be on disk. It checks the entries, and adds their keys
-   * to `keys`.
+   * Reads an open segment, up to the bytes that are known to be on disk. It checks the entries, and adds
+   * their keys to `keys`.
    *
    * @param previous the point before the first entry; null when that is trimmed and unknown
    * @throws StartError DATA_DAMAGED
@@ -208,8 +209,8 @@ export function segmentName(first: number): string {
 }
 
 /**
- * Closes a full segment. Its index by key is made in steps, and written with the footer at the end. Until then its
- * keys are found through the recent keys.
+ * Closes a full segment. Its index by key is made in steps, and written with the footer at the end. Until
+ * then its keys are found through the recent keys.
  */
 export class SegmentClosing {
   private readonly pages: KeyPagesWriter;
@@ -258,8 +259,9 @@ export class EntryBlock {
   }
 
   /**
-   * Reads a block of `length` bytes whose first entry has the index `first`. @throws MalformedEntryError; then
-   * nothing is loaded.
+   * Reads a block of `length` bytes whose first entry has the index `first`.
+   *
+   * @throws MalformedEntryError; then nothing is loaded.
    */
   load(first: number, length: number, read: (into: Buffer) => number): void {
     this.first = 0;

@@ -17,14 +17,15 @@ import { SegmentKeys } from './SegmentKeys';
 export const SEGMENTS_FOLDER = 'log';
 
 /**
- * The committed entries of a log, in files. Data are only written at the end of the last file. They can be read at
- * once, but count as stored only after the sync that {@link StoredExtent} describes.
+ * The committed entries of a log, in files. Data are only written at the end of the last file. They can be
+ * read at once, but count as stored only after the sync that {@link StoredExtent} describes.
  */
 export class Segments {
   private readonly list: Segment[] = [];
   private sum = 0;
   /**
-   * The keys of all entries that no closed segment has. The store adds those of entries that are not in segments yet.
+   * The keys of all entries that no closed segment has. The store adds those of entries that are not in
+   * segments yet.
    */
   readonly recentKeys: RecentKeys;
   private readonly closedKeys = new SegmentKeys();
@@ -35,7 +36,10 @@ export class Segments {
   private readonly unsynced = new Set<Segment>();
   private unsyncedSum = 0;
   private namesChanged = false;
-  /** The closing of a full segment, which is the last one or the one before it; null when none is being closed. */
+  /**
+   * The closing of a full segment, which is the last one or the one before it; null when none is being
+   * closed.
+   */
   private closing: SegmentClosing | null = null;
 
   private constructor(
@@ -48,8 +52,8 @@ export class Segments {
   }
 
   /**
-   * Opens the stored part of a log that begins after the floor. Files after that part are removed. Files before the
-   * floor are trimmed.
+   * Opens the stored part of a log that begins after the floor. Files after that part are removed. Files
+   * before the floor are trimmed.
    *
    * @param archive for trimmed files; null: they are removed
    * @throws StartError DATA_DAMAGED when a segment is missing, or its footer or length is wrong.
@@ -98,8 +102,8 @@ export class Segments {
   }
 
   /**
-   * Writes committed entries after the last one. Their keys must be in `recentKeys` already. They count as stored
-   * after a sync.
+   * Writes committed entries after the last one. Their keys must be in `recentKeys` already. They count as
+   * stored after a sync.
    */
   append(entries: readonly Entry[]): void {
     const { SEGMENT_BYTES, CLOSING_PACE } = this.limits;
@@ -132,8 +136,8 @@ export class Segments {
   }
 
   /**
-   * Trims the log to this index. A segment is trimmed if all its entries are, and if all of it is stored. Entries
-   * that are only safe in the journal may have to be read from the segment again.
+   * Trims the log to this index. A segment is trimmed if all its entries are, and if all of it is stored.
+   * Entries that are only safe in the journal may have to be read from the segment again.
    */
   trimTo(floorIndex: number): void {
     this.markTrimmed(this.takeBelow(floorIndex));
@@ -173,8 +177,8 @@ export class Segments {
   }
 
   /**
-   * The log begins again after this index, so all segments are trimmed. Call this before that is recorded on disk:
-   * segments for an archive are closed and synced first.
+   * The log begins again after this index, so all segments are trimmed. Call this before that is recorded on
+   * disk: segments for an archive are closed and synced first.
    */
   beginAt(floorIndex: number): void {
     if (this.isArchived) this.closeAll();
@@ -224,7 +228,8 @@ export class Segments {
   }
 
   /**
-   * Syncs all earlier writes on another thread; there must be some. Then they count as stored, and `done` is called.
+   * Syncs all earlier writes on another thread; there must be some. Then they count as stored, and `done` is
+   * called.
    */
   syncLater(done: (error: Error | null) => void): void {
     const extent = this.writtenExtent();
@@ -274,8 +279,9 @@ export class Segments {
   }
 
   /**
-   * Searches one part of the log for a key: the part with the entry before `below`. Returns the index of the last
-   * entry there, below `below`, whose key may be this one (0: none), and the index at which the searched part begins.
+   * Searches one part of the log for a key: the part with the entry before `below`. Returns the index of the
+   * last entry there, below `below`, whose key may be this one (0: none), and the index at which the searched
+   * part begins.
    *
    * @throws StartError DATA_DAMAGED
    */
@@ -308,8 +314,8 @@ export class Segments {
   }
 
   /**
-   * Checks the index by key of the closed segment with this entry. All its entries must have been checked. Returns
-   * the index after the segment's last entry; null when the entry is in no closed segment.
+   * Checks the index by key of the closed segment with this entry. All its entries must have been checked.
+   * Returns the index after the segment's last entry; null when the entry is in no closed segment.
    *
    * @throws StartError DATA_DAMAGED
    */
@@ -355,7 +361,8 @@ export class Segments {
     if (next !== extent.first) {
       if (this.list.length > 0 || next === 1)
         throw damagedSegment(this.path(segmentName(next)), 'is missing');
-      // The first segment of a trimmed log may begin before the floor, so the first missing entry is not known.
+      // The first segment of a trimmed log may begin before the floor, so the first missing entry is not
+      // known.
       const there = closed[0] ?? last;
       const positions = `positions ${next} to ${Number.parseInt(there, 10) - 1}`;
       throw damagedSegment(
@@ -368,8 +375,8 @@ export class Segments {
   }
 
   /**
-   * Reopens the last trimmed segments that still exist, because an earlier process may have ended before it wrote the
-   * receipts of their entries. {@link trimTo} trims them again.
+   * Reopens the last trimmed segments that still exist, because an earlier process may have ended before it
+   * wrote the receipts of their entries. {@link trimTo} trims them again.
    */
   private readTrimmed(names: readonly string[]): void {
     const oldest = this.extent.index - RECEIPTS_MAX;

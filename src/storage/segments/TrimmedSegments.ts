@@ -4,8 +4,8 @@ import type { StoreDisk } from '../StoreDisk';
 /** Takes the files of trimmed segments. Without an archive they are removed. */
 export interface SegmentArchive {
   /**
-   * Moves a file to the archive, on another thread, and retries until that succeeds. `done` is called in a later turn
-   * of the event loop, when the file is on disk there and removed here.
+   * Moves a file to the archive, on another thread, and retries until that succeeds. `done` is called in a
+   * later turn of the event loop, when the file is on disk there and removed here.
    *
    * @param path the file's current path
    * @param identity of the log's cluster, 32 hex digits
@@ -24,7 +24,9 @@ export const KEEP_TRIMMED: SegmentArchive = {
   close: () => undefined,
 };
 
-/** The files of trimmed segments that are still in the folder of segments, until they are removed or archived. */
+/**
+ * The files of trimmed segments that are still in the folder of segments, until they are removed or archived.
+ */
 export class TrimmedSegments {
   private readonly names: string[] = [];
   private removing = false;
@@ -64,9 +66,9 @@ export class TrimmedSegments {
   }
 
   /**
-   * Removes or archives the first file on another thread, and then calls `done`, which should start the next one.
-   * It is one file at a time, since a trim may free thousands. If the process ends before, the next start finds the
-   * rest.
+   * Removes or archives the first file on another thread, and then calls `done`, which should start the next
+   * one. It is one file at a time, since a trim may free thousands. If the process ends before, the next
+   * start finds the rest.
    *
    * @param identity the cluster's identity, if it is known: before that nothing is archived
    * @param leaving called with the file's name before the file is removed

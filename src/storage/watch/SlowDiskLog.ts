@@ -9,7 +9,10 @@ export interface SlowDisk {
   readonly electionTimeout: number;
 }
 
-/** Logs writes that take longer than an election timeout, at most once in SLOW_DISK_LOG_MS, and each sync that hangs. */
+/**
+ * Logs writes that take longer than an election timeout, at most once in SLOW_DISK_LOG_MS, and each sync that
+ * hangs.
+ */
 export class SlowDiskLog {
   private loggedAt = -Infinity;
   private hangs = false;

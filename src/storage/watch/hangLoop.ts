@@ -37,8 +37,8 @@ type WaitTimer = (passedMs: number) => number;
 type Report = (level: 40 | 50, event: string, msg: string) => void;
 
 /**
- * The code of the worker in watchedStore, as text, so that it needs no file and no TypeScript. The functions below
- * may only use their arguments, because a bundler may rename them. `load` is the worker's `require`.
+ * The code of the worker in watchedStore, as text, so that it needs no file and no TypeScript. The functions
+ * below may only use their arguments, because a bundler may rename them. `load` is the worker's `require`.
  */
 export const HANG_LOOP = `(${String(watchCalls)})(require, ${String(openStderr)}, ${String(reporter)}, ${String(waitTimer)});`;
 
@@ -96,8 +96,8 @@ function watchCalls(
  * longer time.
  *
  * An append's `onDurable` needs the main thread. So the append's time counts only while that thread is in a
- * call of the store, or responds to the ping that `sendPing` sends. Otherwise a terminal that blocks the node's
- * output would be mistaken for a disk that hangs.
+ * call of the store, or responds to the ping that `sendPing` sends. Otherwise a terminal that blocks the
+ * node's output would be mistaken for a disk that hangs.
  */
 export function waitTimer(
   { calls, lateAppends, reported, answers }: WriteCounts,
@@ -143,7 +143,8 @@ function reporter({ directory, node, hostname, pid, terminal }: HangLoopData, wr
 }
 
 /**
- * Opens stderr again without blocking if it is a pipe. If nobody reads the pipe, a line is lost, but nothing waits.
+ * Opens stderr again without blocking if it is a pipe. If nobody reads the pipe, a line is lost, but nothing
+ * waits.
  */
 function openStderr(load: Load): Write {
   const files = load('node:fs') as typeof fs;

@@ -13,12 +13,13 @@ export interface WatchedStoreOptions {
 }
 
 /**
- * Watches a store's writes from another thread. A disk that hangs may block the main thread, which then cannot report
- * it. An append lasts until its `onDurable` is called. When a write takes SLOW_WRITE_MS_MAX, the watcher reports it on stderr. After HUNG_WRITE_MS_MAX it writes a
- * STORE_FAILED message and ends the process by SIGKILL.
+ * Watches a store's writes from another thread. A disk that hangs may block the main thread, which then
+ * cannot report it. An append lasts until its `onDurable` is called. When a write takes SLOW_WRITE_MS_MAX,
+ * the watcher reports it on stderr. After HUNG_WRITE_MS_MAX it writes a STORE_FAILED message and ends the
+ * process by SIGKILL.
  *
- * Use it only in a process that is a node: a program that wraps its store in this allows it to end the process.
- * Watching ends when the store is closed.
+ * Use it only in a process that is a node: a program that wraps its store in this allows it to end the
+ * process. Watching ends when the store is closed.
  */
 export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreOptions): LogStore {
   const counts: WriteCounts = {

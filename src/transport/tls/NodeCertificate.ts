@@ -20,9 +20,9 @@ const VOTING_KEY_DIGITS = 66;
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 
 /**
- * Makes the node's certificate, which is signed with the node's own key. Peers only check the key: names, dates and
- * issuers mean nothing between nodes. The certificate is encoded in DER by hand. @peculiar/x509 would take 120 to 190
- * ms at the start and 15 MB of memory for it, and only returns a promise.
+ * Makes the node's certificate, which is signed with the node's own key. Peers only check the key: names,
+ * dates and issuers mean nothing between nodes. The certificate is encoded in DER by hand. @peculiar/x509
+ * would take 120 to 190 ms at the start and 15 MB of memory for it, and only returns a promise.
  *
  * @param secretKey tweetnacl's Ed25519 secret, 64 bytes in hex
  * @throws StartError BAD_KEY, which does not contain the secret.
@@ -43,7 +43,8 @@ export function makeNodeCertificate(secretKey: string): NodeCertificate {
   const tlsOptions: SecureContextOptions = {
     key: privateKey.export({ format: 'pem', type: 'pkcs8' }),
     cert,
-    // Unless this list is empty, Node.js 20 loads all public certificate authorities, which are not needed here.
+    // Unless this list is empty, Node.js 20 loads all public certificate authorities, which are not needed
+    // here.
     ca: [],
     minVersion: 'TLSv1.3',
     maxVersion: 'TLSv1.3',

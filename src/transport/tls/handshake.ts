@@ -36,15 +36,15 @@ export function connectTls(secureContext: SecureContext): Handshake {
 }
 
 /**
- * The accepting side of TLS. It uses Node's tls.Server, which does not listen here, but gets connections through its
- * 'connection' event, as documented. A TLSSocket made directly on an accepted socket reports no errors after the
- * handshake, and keeps reading (docs/consensus.md, tls 1).
+ * The accepting side of TLS. It uses Node's tls.Server, which does not listen here, but gets connections
+ * through its 'connection' event, as documented. A TLSSocket made directly on an accepted socket reports no
+ * errors after the handshake, and keeps reading (docs/consensus.md, tls 1).
  */
 export class TlsAcceptor {
   private readonly server: Server;
   /**
-   * Handshakes in progress, by the two addresses of their connections. The server's events identify a connection by
-   * nothing else.
+   * Handshakes in progress, by the two addresses of their connections. The server's events identify a
+   * connection by nothing else.
    */
   private readonly inFlight = new Map<string, HandshakeEnd>();
 
