@@ -5,9 +5,12 @@ import type { Manifest } from './face';
 const FORMAT: ts.TypeFormatFlags =
   ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseSingleQuotesForStringLiteralType;
 
+/** Only the package itself can make their arguments, so the types of those may change. */
+const INTERNAL_FACTORIES = ['CommandSocket.open', 'DurableLogStore.openOn'];
+
 /**
  * Each export of the package; of an interface, a class and an object of settings also each member with its type, protected
- * ones too. A type that an exported type or function names, but that is not exported itself, is listed as `inner`: a program
+ * ones too. A type that the public part of an export names, but that is not exported itself, is listed as `inner`: a program
  * can implement it too. Such a class appears by its name alone, except for LogApi.
  */
 export function libraryLines(clone: string, { types, exports = { '.': { types } } }: Manifest): string[] {
@@ -47,7 +50,7 @@ function rememberingHost(options: ts.CompilerOptions): ts.CompilerHost {
 
 /** One file that programs import. */
 class Entry {
-  /** The package's interfaces and aliases that the listed types and functions name. */
+  /** The package's interfaces, aliases and enums that the listed exports name. */
   private readonly named = new Set<ts.Symbol>();
 
   constructor(
@@ -79,11 +82,16 @@ class Entry {
       const constructor = checker.getTypeOfSymbolAtLocation(symbol, source);
       const instance = checker.getDeclaredTypeOfSymbol(symbol);
       const logApi = instance.getProperty('logApi');
+      const members = [constructor, instance].flatMap((type) => type.getProperties());
+      const constructors = constructor.getConstructSignatures();
+      for (const each of [...members, ...constructors.flatMap(({ parameters }) => parameters)])
+        if (!isProtected(each) && !INTERNAL_FACTORIES.includes(`${symbol.name}.${each.name}`))
+          this.collectNamed(each);
       return [
         `class ${name}`,
-        ...constructor
-          .getConstructSignatures()
-          .map((each) => `new ${name}${withoutPaths(checker.signatureToString(each, source, FORMAT))}`),
+        ...constructors.map(
+          (each) => `new ${name}${withoutPaths(checker.signatureToString(each, source, FORMAT))}`,
+        ),
         ...this.memberLines(name, constructor),
         ...this.memberLines(`${name}#`, instance),
         ...(logApi === undefined ? [] : this.memberLines('LogApi#', checker.getTypeOfSymbol(logApi))),
@@ -96,10 +104,15 @@ class Entry {
 
   private typeLines(name: string, symbol: ts.Symbol): string[] {
     const type = this.checker.getDeclaredTypeOfSymbol(symbol);
-    for (const each of type.isUnion() ? [symbol] : type.getProperties()) this.collectNamed(each);
-    return type.isUnion()
-      ? type.types.map((part) => `${name} | ${this.text(part)}`)
-      : this.memberLines(name, type);
+    const members = type.getProperties();
+    const hasMembers = !type.isUnion() && members.some((each) => this.isOwn(each));
+    for (const each of hasMembers ? members : [symbol]) this.collectNamed(each);
+    if (type.isUnion()) return type.types.map((part) => `${name} | ${this.text(part)}`);
+    // An alias of a function, a list or a literal is a union of one case.
+    if (!hasMembers) return [`${name} | ${this.text(type, ts.TypeFormatFlags.InTypeAlias)}`];
+    // An implementation also needs what the type inherits from another package. The types of that are not ours to hold.
+    const inherited = members.filter((each) => !this.isOwn(each));
+    return [...this.memberLines(name, type), ...inherited.map((each) => `${name}.${keyOf(each)}: unknown`)];
   }
 
   private collectNamed({ declarations = [] }: ts.Symbol): void {
@@ -119,15 +132,13 @@ class Entry {
       .getPropertiesOfType(type)
       .filter((member) => this.isOwn(member) && !isHidden(member))
       .map((member) => {
-        const optional = (member.flags & ts.SymbolFlags.Optional) === 0 ? '' : '?';
-        const name = member.name.replace(/^__@(\w+)@\d+$/, '[$1]');
         const memberType = this.checker.getTypeOfSymbolAtLocation(member, this.source);
-        return `${isProtected(member) ? 'protected ' : ''}${owner}.${name}${optional}: ${this.text(memberType)}`;
+        return `${isProtected(member) ? 'protected ' : ''}${owner}.${keyOf(member)}: ${this.text(memberType)}`;
       });
   }
 
-  private text(type: ts.Type): string {
-    return withoutPaths(this.checker.typeToString(type, this.source, FORMAT));
+  private text(type: ts.Type, flags = ts.TypeFormatFlags.None): string {
+    return withoutPaths(this.checker.typeToString(type, this.source, FORMAT | flags));
   }
 
   /** Whether it is the clone's: what a class inherits from a package is that package's. */
@@ -138,7 +149,12 @@ class Entry {
 }
 
 function isType({ flags }: ts.Symbol): boolean {
-  return (flags & (ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias)) !== 0;
+  return (flags & (ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias | ts.SymbolFlags.Enum)) !== 0;
+}
+
+/** A member's name, with `?` if it is optional. */
+function keyOf({ name, flags }: ts.Symbol): string {
+  return name.replace(/^__@(\w+)@\d+$/, '[$1]') + ((flags & ts.SymbolFlags.Optional) === 0 ? '' : '?');
 }
 
 function withoutPaths(type: string): string {

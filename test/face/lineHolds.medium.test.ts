@@ -113,6 +113,7 @@ test.each([
   ["Promise<'on' | 'off'>", "Promise<'on' | 'off' | 'stuck'>", false],
   ['State', "State | 'stuck'", false],
   ["(state: 'on') => void", '(state: State) => void', true],
+  ["(listener: (state: 'on') => void) => void", '(listener: (state: State) => void) => void', false],
 ])('where types must not grow, isHeld of %s by %s is %s', (released, today, holds) => {
   const types = ["library . State | 'on'", "library . State | 'off'", 'library . inner Range.first: number'];
   expect(isHeld(`library . X.y: ${released}`, [`library . X.y: ${today}`, ...types], types, false)).toBe(
@@ -147,4 +148,26 @@ test.each([
       released.map((each) => `library . ${each}`),
     ),
   ).toBe(grows);
+});
+
+test.each(['XOptions.onChange?:', 'inner OnChange |'])(
+  'the callback %s must not get another case',
+  (owner) => {
+    const line = (parameter: string) => `library . ${owner} (${parameter}) => void`;
+    const holds = (parameter: string) => isHeld(line('a: A'), [line(parameter)], [], false);
+    expect(['b: A', 'a: A | null'].map(holds)).toEqual([true, false]);
+  },
+);
+
+test('a case with optional members may get a name', () => {
+  const released = 'library . Change | { last?: true; more?: never; }';
+  const named = 'library . Change | Ready';
+  const today = [
+    named,
+    'library . inner Ready.last?: true | undefined',
+    'library . inner Ready.more?: undefined',
+  ];
+  expect(isHeld(released, today, [released], false)).toBe(true);
+  expect(growsType(named, [released], today)).toBe(false);
+  expect(growsType(named, [released], [...today, 'library . inner Ready.at: number'])).toBe(true);
 });

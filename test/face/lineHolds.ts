@@ -19,6 +19,9 @@ const CASE = /^(library \S+ (?:inner )?\w+ \| )(.+)$/;
 /** A required member of an interface, a public one of a class, or a static one. */
 const REQUIRED_MEMBER = /^(library \S+ (?:inner )?\w+#?\.)[^\s?:]+: /;
 
+/** Programs write the functions in these types, and those that have an alias. */
+const CALLBACK = /^library \S+ (?:inner )?\w+(?:(?:Settings|Options|Listener)\.| \| \()/;
+
 /** Lines of another kind are held as they are. */
 const KINDS: readonly Kind[] = [
   { pattern: /^(library \S+ new \w+)(\(.+)$/, holds: constructorHolds },
@@ -59,6 +62,7 @@ export function isHeld(
     released: definitionsIn(released, face, today),
     today: definitionsIn(released, today),
     mayGrow,
+    isCallback: CALLBACK.test(released),
   };
   return KINDS.some(({ pattern, holds }) => {
     const [, name, what = ''] = pattern.exec(released) ?? [];
@@ -84,12 +88,16 @@ export function asksForMore(line: string, released: readonly string[]): boolean 
 /**
  * Whether a line of today gives a released type a required member, or a released union another case. Then a program's own
  * implementation, or its switch over all cases, no longer compiles.
+ *
+ * @param today all lines of today, for the types that a case names
  */
-export function growsType(line: string, released: readonly string[]): boolean {
+export function growsType(line: string, released: readonly string[], today: readonly string[] = []): boolean {
   const [, owner] = CASE.exec(line) ?? REQUIRED_MEMBER.exec(line) ?? [];
-  const parts = released.filter((before) => owner !== undefined && before.startsWith(owner));
+  if (owner === undefined || released.includes(line)) return false;
+  const parts = released.filter((before) => before.startsWith(owner));
+  const otherTypes = today.filter((each) => !each.startsWith(owner));
   const isKnown = (before: string) =>
-    CASE.test(line) ? isHeld(before, [line], released, false) : isSameThing(before, line);
+    CASE.test(line) ? isHeld(before, [line, ...otherTypes], released, false) : isSameThing(before, line);
   return parts.length > 0 && !parts.some(isKnown);
 }
 

@@ -8,6 +8,8 @@ export interface TypeRules {
   readonly today: Definitions;
   /** Whether an object may gain a required member, and an enumeration a value. Releases up to 0.6.0 did that. */
   readonly mayGrow: boolean;
+  /** Whether the program writes the functions in this type. Then their parameters must not gain a case. */
+  readonly isCallback: boolean;
 }
 
 /**
@@ -63,7 +65,7 @@ class TypeComparison {
       const before = released.parameters[at];
       if (before === undefined) return mayBeLeftOut(parameter);
       return (
-        (mayBeLeftOut(parameter) || !mayBeLeftOut(before)) && this.keepsCases(before.type, parameter.type)
+        (mayBeLeftOut(parameter) || !mayBeLeftOut(before)) && this.parameterHolds(before.type, parameter.type)
       );
     });
     return (
@@ -71,6 +73,12 @@ class TypeComparison {
       parameters.every(Boolean) &&
       this.typeHolds(released.type, today.type)
     );
+  }
+
+  private parameterHolds(released: ts.TypeNode | undefined, today: ts.TypeNode | undefined): boolean {
+    const { isCallback, mayGrow } = this.rules;
+    const inner = new TypeComparison({ ...this.rules, isCallback: !isCallback });
+    return isCallback && !mayGrow ? inner.typeHolds(released, today) : inner.keepsCases(released, today);
   }
 
   private objectHolds(released: ts.Node, today: ts.Node): boolean {
@@ -88,7 +96,7 @@ class TypeComparison {
     if (released.name?.getText() !== today.name?.getText() || isOptional(released) !== isOptional(today))
       return false;
     return ts.isPropertySignature(released) && ts.isPropertySignature(today)
-      ? this.typeHolds(released.type, today.type)
+      ? this.typeHolds(typeOf(released), typeOf(today))
       : this.caseHolds(released, today);
   }
 }
@@ -112,6 +120,12 @@ function casesOf(type: ts.TypeNode | undefined, definitions: Definitions): ts.Ty
   if (ts.isParenthesizedTypeNode(type)) return casesOf(type.type, definitions);
   const written = writtenOut(type, definitions);
   return ts.isUnionTypeNode(written) ? written.types.flatMap((part) => casesOf(part, definitions)) : [type];
+}
+
+/** A face adds `undefined` to the optional members of named types only. This gives all optional members the same form. */
+function typeOf(member: ts.PropertySignature): ts.TypeNode | undefined {
+  const { type } = member;
+  return type && isOptional(member) ? parse(`(${type.getText()}) | undefined | never`) : type;
 }
 
 function isText(type: ts.TypeNode): boolean {

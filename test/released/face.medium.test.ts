@@ -48,6 +48,18 @@ function exported(line: string): string {
   return line.replace(' inner ', ' ');
 }
 
+/** The ways in which a released line may read today. */
+function spellingsOf(line: string): string[] {
+  return [...new Set([line, renamed(line), exported(line)])];
+}
+
+test.each(['inner OnDurable | null', 'HardState.added: number'])(
+  'a type that was renamed or exported since its release must not grow: %s',
+  (line) => {
+    expect(growsType(`library . ${line}`, faceOf('0.6.0').flatMap(spellingsOf))).toBe(true);
+  },
+);
+
 test.each(VERSIONS)(
   'the public interface of %s is unchanged for its programs, apart from the listed exceptions',
   (version) => {
@@ -56,9 +68,12 @@ test.each(VERSIONS)(
     // 0.6.0 gave earlier types required members, and unions more cases. No later release may do that.
     const mayGrow = VERSIONS.indexOf(version) < VERSIONS.indexOf('0.6.0');
     const holds = (line: string) => isHeld(line, today, released, mayGrow);
+    const spellings = released.flatMap(spellingsOf);
     const broken = [
-      ...released.filter((line) => ![line, renamed(line), exported(line)].some(holds)),
-      ...today.filter((line) => asksForMore(line, released) || (!mayGrow && growsType(line, released))),
+      ...released.filter((line) => !spellingsOf(line).some(holds)),
+      ...today.filter(
+        (line) => asksForMore(line, released) || (!mayGrow && growsType(line, spellings, today)),
+      ),
     ];
     expect(new Set(broken.map(nameOf))).toEqual(new Set(EXCEPTIONS[version]));
   },

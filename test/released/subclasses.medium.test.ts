@@ -1,3 +1,4 @@
+import { runInNewContext } from 'node:vm';
 import { createLogger } from 'bunyan';
 import ts from 'typescript';
 import type * as Library from '../../src';
@@ -24,19 +25,32 @@ const GAINED: Partial<Record<Version, readonly string[]>> = {
 /** The names that a class and its base classes define, or use on `this`. Symbols are no names. */
 function membersOf(value: unknown): string[] {
   if (typeof value !== 'function' || value.prototype === undefined) return [];
-  const names = [value, value.prototype].flatMap((each) => Object.getOwnPropertyNames(each));
+  const statics = Object.getOwnPropertyNames(value).map((name) => `static ${name}`);
+  const names = [...statics, ...Object.getOwnPropertyNames(value.prototype)];
   const visit = (node: ts.Node): void => {
-    const isOfThis =
-      ts.isPropertyAccessExpression(node) && node.expression.kind === ts.SyntaxKind.ThisKeyword;
-    if (
-      (isOfThis || ts.isPropertyDeclaration(node)) &&
-      (ts.isIdentifier(node.name) || ts.isStringLiteral(node.name))
-    )
-      names.push(node.name.text);
+    // There, `this` is no instance of the class.
+    if (isStatic(node) || (ts.isFunctionLike(node) && ts.isObjectLiteralExpression(node.parent))) return;
+    for (const key of keysIn(node)) if (ts.isIdentifier(key) || ts.isStringLiteral(key)) names.push(key.text);
     node.forEachChild(visit);
   };
-  visit(ts.createSourceFile('class.js', `(${value.toString()})`, ts.ScriptTarget.Latest));
+  visit(ts.createSourceFile('class.js', `(${value.toString()})`, ts.ScriptTarget.Latest, true));
   return [...names, ...membersOf(Object.getPrototypeOf(value))];
+}
+
+function isStatic(node: ts.Node): boolean {
+  return ts.isClassElement(node) && (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Static) !== 0;
+}
+
+/** The keys in a field's declaration, `this.key`, `this['key']` and `Object.assign(this, { key })`. */
+function keysIn(node: ts.Node): ts.Node[] {
+  if (ts.isPropertyDeclaration(node)) return [node.name];
+  if (node.kind !== ts.SyntaxKind.ThisKeyword) return [];
+  const { parent } = node;
+  if (ts.isPropertyAccessExpression(parent)) return [parent.name];
+  if (ts.isElementAccessExpression(parent)) return [parent.argumentExpression].filter(ts.isStringLiteral);
+  if (!ts.isCallExpression(parent) || !parent.getText().startsWith('Object.assign(this,')) return [];
+  const sources = parent.arguments.filter(ts.isObjectLiteralExpression);
+  return sources.flatMap(({ properties }) => properties.flatMap(({ name }) => name ?? []));
 }
 
 function gainedMembers(released: unknown, today: unknown): string[] {
@@ -60,6 +74,17 @@ test.each(VERSIONS.slice(VERSIONS.indexOf('0.5.0')))(
     expect(gained.sort()).toEqual(GAINED[version] ?? []);
   },
 );
+
+test.each([
+  ['name; open; get length() {}', ['length', 'name', 'open']],
+  ['static added = 1', ['static added']],
+  ["[KEY]() { this['a'] = 1; Object.assign(this, { b: 1 }); return { f: () => this.c }; }", ['a', 'b', 'c']],
+  ['[KEY]() { this[KEY] = { f() { return this.other; } }; }', []],
+])('with `%s`, a class gains %j', (members, gained) => {
+  const classWith = (more: string): unknown =>
+    runInNewContext(`(class Store { static open = 1; ${more} })`, { KEY: Symbol() });
+  expect(gainedMembers(classWith(''), classWith(members))).toEqual(gained);
+});
 
 test('the comparison finds the private fields and methods that 0.6.0 gave the base classes of TCPMokka', () => {
   const [before, after] = (['0.5.0', '0.6.0'] as const).map(
