@@ -3,6 +3,7 @@ import { EntryKind, entryPairs } from '../../../../src/entry/Entry';
 import { encodePayload, type PairWrite } from '../../../../src/entry/payload';
 import { framedBytes } from '../../../../src/entry/entryFrames';
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
+import type { PairCondition } from '../../../../src/mokka/messages/pushCondition';
 import { encodeTransaction } from '../../../../src/mokka/pushes/transactions';
 import { CheckpointFile } from '../../../../src/storage/durable/CheckpointFile';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
@@ -55,10 +56,16 @@ export class PairBus extends LogBus {
     return store;
   }
 
-  write(kv: PairWrite | null, key: string, value = '', ifIndex: number | null = null, nonce = ++this.nonce) {
+  write(
+    kv: PairWrite | null,
+    key: string,
+    value = '',
+    wanted: number | PairCondition | null = null,
+    nonce = ++this.nonce,
+  ) {
     const id = { session: SESSION, nonce };
     const payload = encodePayload(id, key, value, undefined, kv);
-    const condition = ifIndex === null ? null : ({ kind: 'ifIndex', logNumber: ifIndex } as const);
+    const condition = typeof wanted === 'number' ? ({ kind: 'ifIndex', logNumber: wanted } as const) : wanted;
     const push = { id, since: null, condition, payload };
     const log = this.log(this.leading);
     return log.canPropose(push) ? log.propose(push, null) : 'waits';

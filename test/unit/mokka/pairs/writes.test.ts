@@ -41,6 +41,15 @@ test('ifIndex counts uncommitted puts and deletes, and no plain append', () => {
   expect(bus.write('put', 'k', '4', 0)).toMatchObject(stored(5));
 });
 
+test('ifPresent holds for any pair, and its refusal needs a quorum', () => {
+  const bus = new PairBus();
+  const replace = () => bus.write('put', 'k', 'new', { kind: 'ifPresent' });
+  bus.write('put', 'k');
+  expect(replace()).toMatchObject(stored(2));
+  bus.write('delete', 'k');
+  expect(replace()).toEqual({ lastLogNumber: 0, checkedAtIndex: 4, needsQuorum: true });
+});
+
 test('a put at a new leader waits until the entries of earlier terms are committed', () => {
   const bus = new PairBus();
   bus.fill('put', 1);
@@ -63,6 +72,16 @@ test('at the limit of pairs a new key is refused, until a delete makes room', ()
   bus.write('delete', 'k1');
   expect(bus.write('put', 'k2')).toMatchObject(stored(6));
 });
+
+test.each([{ PAIRS_MAX: 2 }, { PAIR_BYTES_MAX: 5 }])(
+  'with %j a transaction is refused if its puts fit only one by one',
+  (limits) => {
+    const bus = new PairBus(limits);
+    const puts = ['a', 'b', 'c'].map((key) => ({ key, value: 'v', kv: 'put' as const }));
+    expect(bus.transact(puts)).toBe('PAIRS_FULL');
+    expect(bus.transact(puts.slice(1))).toMatchObject(stored(1));
+  },
+);
 
 test('at the limit of bytes a pair may be replaced, but not grow', () => {
   const bus = new PairBus({ PAIR_BYTES_MAX: 10 });

@@ -68,6 +68,7 @@ test('a put that is refused at the limit of pairs advises to delete pairs', asyn
 test.each([
   [0, 5, 'UNKNOWN_OUTCOME'],
   [3, 0, 'UNKNOWN_OUTCOME'],
+  [3, 3, 'UNKNOWN_OUTCOME'],
   [3, 5, 'CONDITION_FAILED'],
 ])('a put that was sent twice, expects the index %i and finds %i is %s', async (ifIndex, found, code) => {
   const { api } = follower();
@@ -76,6 +77,24 @@ test.each([
   refuse(api, { refused: 'CONDITION_FAILED', lastLogNumber: found });
   await expect(pushed).rejects.toMatchObject({ code });
 });
+
+test('a put with ifPresent that was sent twice and finds no pair is in doubt', async () => {
+  const { api } = follower();
+  const pushed = put(api, { ifPresent: true });
+  api.leaderChanged();
+  refuse(api, { refused: 'CONDITION_FAILED', lastLogNumber: 0 });
+  await expect(pushed).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+  await expect(pushed).rejects.toThrow('there is no such pair, but the condition expects one;');
+});
+
+test.each([{ ifIndex: 3 }, { ifPresent: true }, { kv: 'put', ifPresent: false }])(
+  'a push with %j is sent without a condition',
+  (options: object) => {
+    const { api, sent } = follower();
+    void api.push('key', { value: 'v' }, options);
+    expect(sent).toMatchObject([{ pushes: [{ ifLast: null, ifKeyLast: null }] }]);
+  },
+);
 
 test('if a member cannot keep pairs, a sent put is in doubt, and a new one is refused', async () => {
   const level = { obstacle: null as RequestError | null };

@@ -46,6 +46,18 @@ test.each([
   },
 );
 
+test.each([
+  [{ ifLast: 2 }, 'CONDITION_FAILED'],
+  [{ ifLast: 3 }, 'BUSY'],
+  [{ ifKeyLast: 2 }, 'BUSY'],
+  [{}, 'BUSY'],
+])('if a push with ifLast 2 is refused, its waiting repeat with %j gets %s', async (condition, code) => {
+  const { push, refuse } = pusher();
+  const results = Promise.all([push({ ifLast: 2 }), push(condition)]);
+  refuse('CONDITION_FAILED', 3);
+  expect(await results).toMatchObject([{ code: 'CONDITION_FAILED' }, { code }]);
+});
+
 test('the second refusal of a push that was sent twice does not fail its repeat with a new condition', async () => {
   const { push, refuse, pass } = pusher();
   const first = push({ ifLast: 2 });
