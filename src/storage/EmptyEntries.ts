@@ -3,9 +3,9 @@ import type { LogPoint } from '../entry/LogPoint';
 import { countLeading } from './countLeading';
 
 /**
- * The indexes of a log's entries that are not logs, ascending. There is one per change of leader or trim, so
- * the list is short. It converts a log number, which counts only logs, to an index, which counts all entries
- * (docs/architecture.md, Words).
+ * The indexes of the Raft entries that are not users' logs, ascending. There is one per change of leader or
+ * trim, so the list is short. It converts a log number, which counts only logs, to an index, which counts all
+ * entries (docs/architecture.md, Words).
  */
 export class EmptyEntries {
   private readonly indexes: number[] = [];
@@ -41,10 +41,7 @@ export class EmptyEntries {
     this.before = index - logNumber;
   }
 
-  /**
-   * The index of the log with this number. The log must be long enough to contain it, and not trimmed that
-   * far.
-   */
+  /** The Raft index of the user's log with this number. That entry must exist, and must not be trimmed. */
   indexOfLog(logNumber: number): number {
     const { before, indexes } = this;
     return (

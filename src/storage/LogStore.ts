@@ -52,7 +52,7 @@ export type OnDurable = (failure: StartError | null) => void;
  */
 export const SPACE = Symbol('space');
 
-/** The smallest part of a log that a trim can remove: a file. */
+/** The smallest part of the Raft log that a trim can remove: a file. */
 export interface LogPart {
   /** The index of the last entry in the file. */
   readonly last: number;
@@ -160,7 +160,7 @@ export interface LogStore {
   readonly commitIndex: number;
   /** The last trimmed entry: the log begins after it. {@link GENESIS} when nothing is trimmed. */
   readonly floor: LogPoint;
-  /** The last entry; null when the log is empty. An empty log was never trimmed. */
+  /** The last entry; null when the log is empty. A trim never leaves the Raft log empty. */
   readonly last: Entry | null;
 
   /**
@@ -168,7 +168,7 @@ export interface LogStore {
    * writes them or fails.
    */
   readonly room: Room;
-  /** The used part of the disk space that the store may use: 0 to 1. */
+  /** The used fraction of the disk space that the store may use: 0 to 1. */
   readonly fill: number;
   /**
    * Whether the disk is too full even for logs that this node must store so that the cluster has a quorum. It
@@ -219,7 +219,8 @@ export interface LogStore {
 
   /**
    * Marks the last write as complete. Later damage to it is then reported, and not mistaken for a write that
-   * a crash interrupted. Call this about once a second, since the last write may stay the last for long.
+   * a crash interrupted. Call this about once a second, since the next write, which has the same effect, may
+   * not come for a long time.
    */
   seal(): void;
 

@@ -8,7 +8,7 @@ const wholeNumber = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 export const memberAddress = z.string().regex(/^tcp:\/\/[^/]{1,264}\/[0-9a-f]{130}$/);
 
 const registeredMember = z.strictObject({
-  /** The member's INDEX. A number is never used again, even after its member has left. */
+  /** The member's INDEX. A number is never used again, even after its member was removed. */
   number: wholeNumber,
   address: memberAddress,
   /**
@@ -52,7 +52,7 @@ export type RegisterVersion = Pick<MemberRegister, 'term' | 'version'>;
 /** The lowest cluster level at which a store saves a register of members. */
 export const REGISTER_LEVEL = 1;
 
-/** The version of a node that has no register yet. */
+/** The register version of a node that has no register yet. */
 export const NO_REGISTER: RegisterVersion = { term: 0, version: 0 };
 
 /**

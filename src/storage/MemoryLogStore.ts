@@ -292,7 +292,7 @@ function isEarlier(snapshot: StoreSnapshot | EarlierSnapshot): snapshot is Earli
 
 /**
  * Converts an earlier snapshot. Its cluster's identity is made of the hash of the first entry, which all
- * members have. Without an identity a log is never trimmed.
+ * members have. Without an identity the Raft log is never trimmed.
  */
 function upgraded({ hardState, membership, commitIndex, entries: earlier }: EarlierSnapshot): StoreSnapshot {
   const entries = earlier.map(({ bytes }) => parseEntry(bytes));

@@ -3,18 +3,19 @@ import { EntryKind, entryTrim, isPairEntry, type Entry } from '../entry/Entry';
 /** The result of a {@link PairCheck}. */
 export interface CheckedPairs {
   /**
-   * Set if a trimmed log with pairs ends before the trim entry that set its floor. The copies of trimmed
-   * pairs come before that entry, so some of them may be missing too.
+   * Set if a trimmed Raft log has pairs, and ends before the trim entry that set its floor. The copies of
+   * trimmed pairs come before that entry, so some of them may be missing too.
    */
   readonly pairsMayBeMissing?: true;
 }
 
-/** Finds out whether a log has pairs, and whether it has all of them. */
+/** Finds out whether a Raft log has pairs, and whether some may be missing after a trim. */
 export class PairCheck {
   private trimmedTo = 0;
 
   /**
-   * @param hasPairs whether the log's cluster is known to have the level of pairs. Only this class changes it
+   * @param hasPairs whether the log's cluster is known to have reached PAIRS_LEVEL. Only this class changes
+   * it
    */
   constructor(
     private readonly floorIndex: number,

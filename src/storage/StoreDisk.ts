@@ -51,7 +51,7 @@ export interface StoreDisk {
   readonly place: string;
   /** The names of the files in a folder; '' is the store's top folder. Empty if the folder does not exist. */
   names(folder: string): string[];
-  /** Makes a folder if it is missing. Its name is on disk on return. */
+  /** Makes a folder if it is missing. Its parent directory is synced on return. */
   makeFolder(folder: string): void;
   /** Opens a file for reading and writing; null when there is none. */
   open(name: string): StoreFile | null;
@@ -59,12 +59,12 @@ export interface StoreDisk {
   create(name: string): StoreFile;
   /** Renames a file. It replaces a file with the new name. The folder of the new name must exist. */
   rename(from: string, to: string): void;
-  /** Removes a file. A missing file is no error, since another opening of the store may have removed it. */
+  /** Removes a file. A missing file is no error, since another instance of the store may have removed it. */
   remove(name: string): void;
   /** Removes a file on another thread. `done` is called in a later turn of the event loop. */
   removeLater(name: string, done: (error: Error | null) => void): void;
   syncNames(folder: string): void;
-  /** Syncs a folder's list of files on another thread, and then calls `done`. */
+  /** Syncs a directory on another thread, and then calls `done`. */
   syncNamesLater(folder: string, done: (error: Error | null) => void): void;
   /** Does work that nobody waits for, after the present turn of the event loop. A test may do it at once. */
   afterTurn(work: () => void): void;

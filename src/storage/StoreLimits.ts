@@ -5,7 +5,7 @@ const MiB = 1024 * KiB;
 
 /**
  * The length of each file of the journal, bytes. Each is read and checked at a start, which takes some 10 ms.
- * The largest entry or run fits after the longest opening record, so no record needs a special file.
+ * The largest entry or run fits after the longest header record, so no record needs a special file.
  */
 export const JOURNAL_BYTES = 1.5 * MiB;
 
@@ -23,25 +23,28 @@ export const JOURNAL_FILES_MAX = 8;
 export const UNSYNCED_BYTES_MAX = 16 * MiB;
 
 /**
- * A segment is closed when its entries have this size, bytes. So a long log has few files, and a start reads
- * little of the open segment.
+ * A segment is closed when its entries reach this many bytes. So a long Raft log has few files, and a start
+ * reads little of the open segment.
  */
 export const SEGMENT_BYTES = 16 * MiB;
 
 /**
- * Committed entries in memory are written to a segment when they have this size, bytes. Writing the content
+ * Committed entries in memory are written to a segment when they reach this many bytes. Writing the content
  * of a whole journal file at once would delay other work.
  */
 export const SEGMENT_WRITE_BYTES = 64 * KiB;
 
 /**
  * Segments are synced after this many written bytes. The journal's own syncs wait for that, each for some
- * milliseconds. Each store draws its own value, from three to five quarters of this one, so that stores on
- * one disk do not sync at the same time.
+ * milliseconds. Each store draws its own value, from 75 % to 125 % of this one, so that stores on one disk do
+ * not sync at the same time.
  */
 export const SEGMENT_SYNC_BYTES = 512 * KiB;
 
-/** A full segment is closed this many times faster than the next one fills: soon, and in small steps. */
+/**
+ * A full segment's index by key is built this many times faster than the next segment fills. So it is ready
+ * soon, and each write does only a little of the work.
+ */
 export const CLOSING_PACE = 8;
 
 /**
@@ -57,42 +60,43 @@ export const BLOCK_BYTES = 8 * KiB;
 export const SEGMENT_FILES_OPEN_MAX = 16;
 
 /**
- * File descriptors that a node's store sets aside: for its segments, and as many for journal, marker,
- * receipts and syncs.
+ * File descriptors that a node's store sets aside: one for each open segment, and as many for journal,
+ * marker, receipts and syncs.
  */
 export const SPARE_DESCRIPTORS = 2 * SEGMENT_FILES_OPEN_MAX;
 
 /**
- * How often a node checks the free space on its disk, ms. If the disk fills up faster, the reserve is used.
+ * The interval in ms at which a node checks the free space on its disk. If the disk fills up between two
+ * checks, the reserved space is used.
  */
 export const DISK_POLL_MS = 1000;
 
 /**
- * How long after its start a node begins to write the file that reserves disk space, ms. A start is busy
+ * How many ms after its start a node begins to write the file that reserves disk space. A start is busy
  * enough.
  */
 export const RESERVE_AFTER_MS = 10_000;
 
 /**
- * The pause after each write to the file that reserves disk space, ms. So 64 MiB take half a minute, and the
- * journal's syncs stay short.
+ * The pause in ms after each write to the file that reserves disk space. So 64 MiB take half a minute, and
+ * the journal's syncs stay short.
  */
 export const RESERVE_STEP_MS = 500;
 
 /**
- * Pause before archiving a file is tried again, ms: soon after somebody has freed space, and not too often
- * for a disk that takes long to fail.
+ * The pause in ms before archiving a file is retried. So a retry comes soon after somebody has freed space,
+ * and not too often for a disk that takes long to fail.
  */
 export const ARCHIVE_RETRY_MS = 10_000;
 
 /**
- * Archiving a file of 16 MiB that takes longer than this, ms, is reported as a problem: the disk or the way
- * to it hangs.
+ * Archiving a file of 16 MiB that takes longer than this many ms is reported as a problem: the disk or the
+ * connection to it hangs.
  */
 export const ARCHIVE_SLOW_MS = 60_000;
 
 /**
- * The chunk size for comparing a file with its copy in the archive, bytes. It needs few reads and little
+ * The chunk size in bytes for comparing a file with its copy in the archive. It needs few reads and little
  * memory. The reads run on another thread.
  */
 export const ARCHIVE_COMPARE_BYTES = MiB;

@@ -1,6 +1,6 @@
 /**
- * The number of items at the beginning of a list that fulfil a condition, found by bisection. After the first
- * item that does not fulfil it, no other may.
+ * The number of items at the beginning of a list that fulfil a condition, found by binary search. After the
+ * first item that does not fulfil it, no other may.
  */
 export function countLeading<Item>(
   list: readonly Item[],

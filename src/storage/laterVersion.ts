@@ -18,9 +18,9 @@ import type { ReadableFile } from './StoreDisk';
  *    other JSON with new fields.
  * 3. New fields in JSON and new kinds of journal records need nothing more: the rule finds them. Never add
  *    content to an existing kind of record.
- * 4. Give a stamp to a journal file and to a closed segment if their layout is new. The stamp is the first 16
- *    bytes of a journal file, and the last 16 of a segment. A segment with entries of a new kind needs
- *    `needs` in its footer, since an archive has no marker.
+ * 4. Give a stamp (see below) to a journal file and to a closed segment if their layout is new. The stamp is
+ *    the first 16 bytes of a journal file, and the last 16 of a segment. A segment with entries of a new kind
+ *    needs `needs` in its footer, since an archive has no marker.
  * 5. Raise BACKUP_FORMAT for a new layout of backups, and for entries of a new kind. BackupHead.ts has the
  *    rest.
  *
@@ -29,10 +29,10 @@ import type { ReadableFile } from './StoreDisk';
  */
 const STAMP = Buffer.from('mokkaNEW');
 
-/** Length of the release's name in files that are not JSON, bytes. */
+/** The length in bytes of the field for a release number, in files that are not JSON. */
 export const RELEASE_BYTES = 8;
 
-/** Length of a stamp, bytes. */
+/** The length in bytes of a stamp: the magic bytes and release number that mark a file's layout as newer. */
 export const STAMP_BYTES = STAMP.length + RELEASE_BYTES;
 
 /** The first release that reads puts, deletes and copies. */
@@ -52,7 +52,9 @@ export function laterVersion(path: string, needs: string | null, cause?: unknown
   return new StartError('DATA_FOREIGN', `${path} ${writtenLater(needs)}`, { cause });
 }
 
-/** The end of a message about a file that a later version wrote. It continues the file's name. */
+/**
+ * The end of a message about a file that a later version wrote. It follows the file's path in the message.
+ */
 export function writtenLater(needs: string | null): string {
   const version = needs === null ? 'the version that wrote it' : `version ${needs}`;
   return `was written by a later version of mokka-cluster than this one: run ${version}, or a newer one`;

@@ -8,8 +8,8 @@ import { lacksDescriptors } from '../system/systemErrors';
  */
 
 /**
- * DATA_DAMAGED for a file of a data directory, or of one of its folders. `reason` continues the file's name:
- * "is empty".
+ * DATA_DAMAGED for a file of a data directory, or of one of its folders. `reason` follows the file's path in
+ * the message: "is empty".
  */
 export function damaged(
   file: string,
@@ -27,7 +27,7 @@ function howToRejoin(directory: string): string {
   );
 }
 
-/** Makes the error for a damaged file. `reason` continues the file's name. */
+/** Makes the error for a damaged file. `reason` follows the file's path in the message. */
 export type DamagedAs = (path: string, reason: string, cause?: unknown) => StartError;
 
 /** DATA_DAMAGED for a segment. The data directory is the parent of the segment's folder. */
@@ -35,7 +35,7 @@ export function damagedSegment(path: string, reason: string, cause?: unknown): S
   return damaged(path, reason, cause, dirname(dirname(path)));
 }
 
-/** DATA_DAMAGED for a file in an archive. `reason` continues the file's name. */
+/** DATA_DAMAGED for a file in an archive. `reason` follows the file's path in the message. */
 export const damagedArchive: DamagedAs = (path, reason, cause) =>
   new StartError(
     'DATA_DAMAGED',
@@ -67,8 +67,8 @@ export function isDiskFull(thrown: unknown): boolean {
 }
 
 /**
- * Makes a STORE_FAILED error with advice. Its message continues `what` ("cannot open the store in …"). Errors
- * of this program are returned unchanged.
+ * Makes a STORE_FAILED error with advice. Its message begins with `what` ("cannot open the store in …").
+ * Errors of this program are returned unchanged.
  */
 export function asStoreFailed(thrown: unknown, what: string): Error {
   for (const own of [StartError, FileError, InvariantError]) if (thrown instanceof own) return thrown;
@@ -86,8 +86,8 @@ export function writeFailed(thrown: unknown, place: string): StartError {
 }
 
 /**
- * For earlier releases: DATA_DAMAGED for a file of an earlier format. `reason` continues the file's name: "is
- * empty". The directory may hold the only copy of the log, so the advice is to keep it.
+ * For earlier releases: DATA_DAMAGED for a file of an earlier format. `reason` follows the file's path in the
+ * message: "is empty". The directory may hold the only copy of the log, so the advice is to keep it.
  */
 export function damagedEarlier(file: string, reason: string, cause?: unknown): StartError {
   return new StartError(

@@ -8,8 +8,8 @@ import { TRANSACTIONS_LEVEL, type HardState, type LogStore } from './LogStore';
 import { compareRegisters, NO_REGISTER, REGISTER_LEVEL, type MemberRegister } from './MemberRegister';
 
 /**
- * Checks that every LogStore makes before it writes. A failed check is a bug of the caller, and nothing is
- * written.
+ * The checks which every LogStore makes before it writes. A failed check is a bug of the caller, and nothing
+ * is written.
  */
 
 /** Checks a new membership: a node never returns to 'none'. */
@@ -29,7 +29,7 @@ export function checkIdentity(store: LogStore, next: string): void {
   );
 }
 
-/** Checks that a log may be marked as restored: its cluster's identity must not be known yet. */
+/** Checks that a store may be marked as restored: its cluster's identity must not be known yet. */
 export function checkRestored(store: LogStore): void {
   checkMarked(store);
   invariant(store.identity === null, () => `restored, and of the cluster ${String(store.identity)}`);
@@ -43,8 +43,8 @@ export function checkLevel(store: LogStore, next: number): void {
 }
 
 /**
- * Checks that a register of members is newer than the saved one. The store must have a level, because the
- * marker file of level 0 has no field for a register.
+ * Checks that a register of members is newer than the saved one. The store must have a level above 0, because
+ * the marker file of level 0 has no field for a register.
  */
 export function checkMemberRegister(store: LogStore, next: MemberRegister): void {
   checkMarked(store);
@@ -107,7 +107,7 @@ export function checkTrim(store: LogStore, floor: LogPoint): void {
   );
 }
 
-/** Checks the beginning of a new log: its floor is above all committed entries. */
+/** Checks a replacement of the whole Raft log (`beginAt`): the new floor is above all committed entries. */
 export function checkBegin(store: LogStore, floor: LogPoint, entries: readonly Entry[]): void {
   checkMarked(store);
   const { commitIndex } = store;
@@ -120,8 +120,8 @@ export function checkBegin(store: LogStore, floor: LogPoint, entries: readonly E
 }
 
 /**
- * The commitIndex of a log that begins with these entries. A floor is committed, and so is the rest of its
- * run.
+ * The commitIndex of a Raft log that begins with these entries. A floor is committed, and so is the rest of
+ * its run.
  */
 export function commitIndexAfter(floor: LogPoint, entries: readonly Entry[]): number {
   const [first] = entries;
@@ -143,7 +143,7 @@ export function orderFault(entry: Entry, previous: LogPoint | null): string | nu
   if (entry.term < term) return `term ${entry.term} follows ${term}`;
   if (entry.logNumber !== logNumber + (entry.kind === EntryKind.Log ? 1 : 0))
     return `index ${entry.logNumber} follows ${logNumber}`;
-  // A floor does not say whether it is inside a run.
+  // A floor does not say whether it is inside a run, so runs are checked only after a full entry.
   return previous !== null && isEntry(previous) ? runFault(entry, previous) : null;
 }
 

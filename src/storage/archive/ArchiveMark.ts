@@ -28,12 +28,13 @@ export class ArchiveMark {
     private readonly archive: string,
     /** The node's data directory, which must exist before the first check. */
     private readonly home: string,
-    /** Ends a check before it makes its next file. */
+    /** When it is aborted, a running check stops before it creates another file. */
     private readonly signal: AbortSignal,
   ) {}
 
   /**
-   * Checks the mark, and marks an archive that the node does not know yet.
+   * Checks that the archive has the mark file whose name the node has saved. At the node's first use of an
+   * archive, it creates that file if necessary, and saves the name.
    *
    * @throws MissingMarkError when a known archive lacks its mark
    */
@@ -54,7 +55,9 @@ export class ArchiveMark {
     return `its disk is not mounted, or it is another archive: the file ${mark} is missing. Mount the disk; or, for a new archive, run mkdir -p ${directory} && touch ${file}`;
   }
 
-  /** The remembered mark, if it is of this archive directory; else null. */
+  /**
+   * The name of the mark file that the node has saved for this archive directory; null if it has saved none.
+   */
   private async known(): Promise<string | null> {
     try {
       const content: unknown = JSON.parse(await readFile(join(this.home, KNOWN_ARCHIVE_NAME), 'utf8'));

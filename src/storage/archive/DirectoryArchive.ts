@@ -25,20 +25,22 @@ export interface ArchiveOptions {
 
 /**
  * `settings.archive`: a directory for trimmed segments, on any file system. It has a folder for each cluster,
- * and in it one for each node. While nothing can be written there, the node goes on, trimmed files stay with
- * its log, and it tries again. The same happens while the archive's disk is not mounted, see
+ * and in it one for each node. While nothing can be written there, the node goes on, trimmed files stay in
+ * its data directory, and the move is retried. The same happens while the archive's disk is not mounted, see
  * {@link ArchiveMark}.
  */
 export class DirectoryArchive implements SegmentArchive {
   private failure: string | null = null;
   private timer: NodeJS.Timeout | undefined;
   /**
-   * Aborted by `close`. Work in progress must then change no more files, because they may belong to the next
-   * store.
+   * Aborted by `close`. Work in progress must then change no more files, because they may belong to a store
+   * that has reopened the directory.
    */
   private readonly closing = new AbortController();
   private readonly mark: ArchiveMark | null;
-  /** Why the archive is not the one that this node knows; null while it is. */
+  /**
+   * Why the last check of the archive's mark file failed, as when its disk is not mounted; null if it passed.
+   */
   private markProblem: string | null = null;
   private pollTimer: NodeJS.Timeout | undefined;
   /** The folder that exists for certain and has no partial files of an earlier process. */
@@ -77,7 +79,8 @@ export class DirectoryArchive implements SegmentArchive {
   }
 
   /**
-   * Checks regularly whether this is the archive that the node knows. The data directory must exist already.
+   * Checks regularly that the archive still has its mark file, which shows that its disk is mounted. The data
+   * directory must exist already.
    */
   watch(): void {
     const { retryMs = ARCHIVE_RETRY_MS } = this.options;

@@ -2,7 +2,10 @@ import { type Entry, entryHash } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { StartError } from '../../errors';
 
-/** A source of {@link joinedLog}: a part of a log whose entries are read in order, from its first one on. */
+/**
+ * A source of {@link joinedLog}: a part of the Raft log whose entries are read in order, from its first one
+ * on.
+ */
 export interface ArchiveSource {
   /** The path for messages. */
   readonly path: string;
@@ -17,8 +20,10 @@ export interface ArchiveSource {
    */
   entryAt(index: number, previous: LogPoint | null): Entry;
   /**
-   * Checks the source's other data and closes it. Call this after reading the last entry. @throws StartError
-   * DATA_DAMAGED
+   * Checks the source's metadata, such as its index by key, and closes it. Call this after reading the last
+   * entry.
+   *
+   * @throws StartError DATA_DAMAGED
    */
   end(): void;
   /** Closes the source without a check. */
@@ -26,11 +31,12 @@ export interface ArchiveSource {
 }
 
 /**
- * Reads the entries of a log from several sources, which may overlap. In each source every entry must follow
- * the one before it, and overlapping sources must have the same entries.
+ * Reads the entries of a Raft log from several sources, which may overlap. In each source every entry must
+ * follow the one before it, and overlapping sources must have the same entries.
  *
  * @param previous the point before the first entry; null when it is not known
- * @throws StartError DATA_DAMAGED: a source is damaged, two sources differ, or entries are missing in all
+ * @throws StartError DATA_DAMAGED: a source is damaged, two sources differ, or entries are missing from every
+ * source
  */
 export function* joinedLog(sources: readonly ArchiveSource[], previous: LogPoint | null): Generator<Entry> {
   const waiting = sources

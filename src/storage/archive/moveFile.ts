@@ -12,7 +12,7 @@ export type Rename = (from: string, to: string) => Promise<void>;
 
 /**
  * Moves a file into a folder. It keeps its name, or gets a number if another file has that name: nothing is
- * ever overwritten. The file is removed here only after it is on disk there, and it has its final name there
+ * ever overwritten. The source is removed only after the copy is synced, and the copy gets its final name
  * only when it is complete. The move may be repeated after a crash at any moment. If the file no longer
  * exists, it was moved before.
  *

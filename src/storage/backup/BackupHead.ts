@@ -21,7 +21,7 @@ import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
  * | --- | --- |
  * | 8 | `MOKKABAK` |
  * | 2 | version of this format |
- * | 8 | from version 3 on: the release that can read it, as in a stamp of laterVersion.ts |
+ * | 8 | from version 3 on: the release that can read it, in ASCII, padded with zeros |
  * | 6 | number of entries |
  * | 6 | number of logs among them |
  * | 32 | fingerprint of the cluster that was backed up |
@@ -50,13 +50,13 @@ export interface BackupHead {
   readonly headHash: string;
   /** The last trimmed entry, after which the backup begins; {@link GENESIS} when nothing is trimmed. */
   readonly floor: LogPoint;
-  /** The cluster's identity, in hex; null: the file's head does not contain it. */
+  /** The cluster's identity, in hex; null: the file's header does not contain it. */
   readonly identity: string | null;
   /** Receipts of trimmed entries, up to the floor. Left out when there are none. */
   readonly receipts?: Receipts;
-  /** Set if the cluster has the level of pairs. */
+  /** Set if the cluster has used pairs: its level is at least PAIRS_LEVEL. */
   readonly hasPairs?: true;
-  /** Set if the cluster has the level of transactions, which includes that of pairs. */
+  /** Set if the cluster's level is at least TRANSACTIONS_LEVEL, which implies `hasPairs`. */
   readonly hasTransactions?: true;
 }
 
@@ -76,7 +76,7 @@ const FORMAT_WITHOUT_RECEIPTS = 2;
 /** The first release that reads version 3. */
 const RELEASE_OF_RECEIPTS = '0.3.0';
 
-/** The version whose heads end after the head hash. */
+/** The format version without floor and identity: its header ends after the last entry's hash. */
 const FORMAT_OF_WHOLE_LOGS = 1;
 
 /** Length of the sha256 at the end of a backup, bytes. */
@@ -93,12 +93,12 @@ const FLOOR_AT = HASH_AT + HASH_BYTES;
 const IDENTITY_AT = FLOOR_AT + POINT_BYTES;
 const NO_IDENTITY = '0'.repeat(2 * IDENTITY_BYTES);
 
-/** Length of an encoded head, bytes. */
+/** Length of an encoded header, bytes. */
 export const HEAD_BYTES = IDENTITY_AT + IDENTITY_BYTES;
 
 /**
  * The largest accepted size of the receipts: as many as a store keeps, and half a MiB for their header and
- * for a higher number in the future.
+ * for a higher RECEIPTS_MAX in the future.
  */
 const RECEIPTS_BYTES_MAX = RECEIPTS_MAX * RECEIPT_BYTES + 512 * 1024;
 
@@ -140,7 +140,7 @@ export function encodeHead(head: BackupHead): Buffer {
   ]);
 }
 
-/** The lowest format version from 3 on that can hold this head, and the first release that reads it. */
+/** The lowest format version from 3 on that can hold this header, and the first release that reads it. */
 function namingFormatOf({ hasPairs, hasTransactions }: BackupHead): { format: number; needs: string } {
   if (hasTransactions === true) return { format: FORMAT_OF_TRANSACTIONS, needs: TRANSACTIONS_RELEASE };
   if (hasPairs === true) return { format: FORMAT_OF_PAIRS, needs: PAIRS_RELEASE };
@@ -161,10 +161,10 @@ function encodePlainHead({ entries, logs, clusterId, headHash, floor, identity }
 }
 
 /**
- * Reads the head at the beginning of a file.
+ * Reads the header at the beginning of a file.
  *
  * @throws FileError BACKUP_FOREIGN when the file is no backup, or of a later version; BACKUP_DAMAGED when it
- * is cut, or its head is impossible.
+ * is truncated, or its header is invalid.
  */
 export function decodeHead(file: HeadSource): BackupHead {
   const { path } = file;
@@ -245,7 +245,7 @@ function decodeBeginning(file: HeadSource): Pick<BackupHead, 'floor' | 'identity
   }
 }
 
-/** BACKUP_DAMAGED. `reason` continues the file's name. */
+/** BACKUP_DAMAGED. `reason` follows the file's path in the message. */
 export function damagedBackup(path: string, reason: string, cause?: unknown): FileError {
   return new FileError(
     'BACKUP_DAMAGED',

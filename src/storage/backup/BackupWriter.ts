@@ -54,7 +54,7 @@ export class BackupWriter {
     }
   }
 
-  /** Writes the head. Call this first. @throws FileError FILE_FAILED */
+  /** Writes the header. Call this first. @throws FileError FILE_FAILED */
   begin(head: BackupHead): void {
     this.head = head;
     this.put(encodeHead(head));

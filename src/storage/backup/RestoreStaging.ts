@@ -67,13 +67,13 @@ export class RestoreStaging {
     refuseForeign(building);
     const made = inside ? [] : makeDirectory(building);
     const lock = await acquire(inside ? directory : building).catch((error: unknown) => {
-      // With DATA_LOCKED, the folder is that of the other restore.
+      // With DATA_LOCKED, the folder belongs to another running restore, and must stay.
       if (!(error instanceof StartError && error.code === 'DATA_LOCKED')) removeWhileEmpty(made);
       throw error;
     });
     const staging = new RestoreStaging(directory, inside, building, lock, made);
     try {
-      // Checked again: both may have changed before the lock was taken.
+      // Checked again: both directories may have changed before the lock was taken.
       refuseData(directory, building);
       refuseForeign(building);
     } catch (error) {
@@ -183,7 +183,7 @@ function removeEmpty(directory: string): boolean {
   }
 }
 
-/** @throws StartError DATA_LOCKED, also when the other restore has just ended and removed its folder. */
+/** @throws StartError DATA_LOCKED, also when a concurrent restore has just ended and removed its folder. */
 async function acquire(directory: string): Promise<DirectoryLock> {
   try {
     return await DirectoryLock.acquire(directory);
@@ -216,10 +216,7 @@ function refuseData(directory: string, building: string): void {
   if (!readdirSync(directory).every(isFree)) throw targetExists(directory);
 }
 
-/**
- * @throws FileError TARGET_EXISTS when something that no restore made has the name of the folder for
- * building.
- */
+/** @throws FileError TARGET_EXISTS when something that no restore made has the name of the staging folder. */
 function refuseForeign(building: string): void {
   const stats = lstatSync(building, { throwIfNoEntry: false });
   if (stats === undefined) return;
@@ -234,7 +231,7 @@ function refuseForeign(building: string): void {
   );
 }
 
-/** Whether a folder has a restore's mark. A crash may have cut the mark short. */
+/** Whether a folder has the file MARK_NAME, which a restore writes. A crash may have truncated that file. */
 function isMarked(building: string): boolean {
   const mark = join(building, MARK_NAME);
   return isThere(mark) && lstatSync(mark).isFile() && MARK.startsWith(readFileSync(mark, 'utf8'));

@@ -36,7 +36,7 @@ export interface RestoreOptions {
   readonly sameCluster: boolean;
   /** The members of the restored cluster. Left out or null: those that founded it. */
   readonly members?: RestoredMembers | null;
-  /** Called after each step with the number of restored entries, and of all entries. */
+  /** Called after each batch of entries with the number of restored entries, and of all entries. */
   readonly onProgress?: OnProgress;
 }
 
@@ -99,8 +99,8 @@ async function fill(
       await nextTurn();
     }
     store.append([], lastIndexOf(head));
-    // The node knows no vote of its own in this term. It votes only in later ones, and candidates always
-    // begin a later one.
+    // The node's vote in this term is lost. It still cannot vote twice, because every candidate begins a
+    // later term.
     store.saveHardState({ term: store.last?.term ?? 0, votedFor: null });
     if (members !== null) {
       store.setLevel(Math.max(store.level, REGISTER_LEVEL));

@@ -47,7 +47,7 @@ export type OnProgress = (done: number, total: number) => void;
  * is checked. If the backup fails, no file remains. `onProgress` is called after each page.
  *
  * @throws FileError TARGET_EXISTS, FILE_FAILED; RequestError TRIMMED when the log is trimmed before the copy
- * is complete, BUSY when its end is replaced; the errors of the source.
+ * is complete, BUSY when a leader replaces its last entries; the errors of the source.
  */
 export async function takeBackup(
   source: BackupSource,

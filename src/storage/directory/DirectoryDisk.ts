@@ -142,7 +142,7 @@ class DirectoryFile implements StoreFile {
   }
 
   close(): void {
-    // By now the descriptor's number may be that of another file.
+    // A second close must do nothing: by now the descriptor's number may be that of another file.
     if (this.closed) return;
     this.closed = true;
     this.closeUnused();

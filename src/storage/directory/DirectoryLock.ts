@@ -24,7 +24,7 @@ const ownNames = new Set<string>();
  * Each process listens on a socket with a unique name in the directory, and then checks the other sockets
  * there. If a connection succeeds, that process lives. If it is refused, that process is dead, and its socket
  * is removed. Names are never reused, so the socket of a living process cannot be removed by mistake. If two
- * processes start at once, at least one sees the other and steps back. If both do, each tries again after a
+ * processes start at once, at least one sees the other and backs off. If both do, each tries again after a
  * random pause.
  */
 export class DirectoryLock {

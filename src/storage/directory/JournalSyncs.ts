@@ -8,8 +8,8 @@ import { SyncThread } from './SyncThread';
 /**
  * Chooses the thread for each sync of appended entries, by the duration of recent syncs. On a slow disk,
  * syncs run on a {@link SyncThread}, so that the node and its program go on meanwhile. On a fast disk they
- * run on the calling thread, because waking two threads would slow them down. They also run there while no
- * SyncThread is ready.
+ * run on the calling thread, because waking two threads would slow the syncs down. They also run on the
+ * calling thread while no SyncThread is ready.
  */
 export class JournalSyncs {
   /** How many more of the last syncs were slow than quick: 0 to SLOW_SYNCS_LEAD. */

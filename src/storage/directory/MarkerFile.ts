@@ -20,8 +20,8 @@ import { earlierFormat } from './earlierFormats';
 const STORE_FORMAT = 6;
 
 /**
- * The format of the marker in a cluster whose {@link LogStore.level} is above 0, and of a restored log whose
- * cluster has no identity yet. Release 0.2.0 refuses it, and names the release that is needed.
+ * The format of the marker in a cluster whose {@link LogStore.level} is above 0, and of a restored store
+ * whose cluster has no identity yet. Release 0.2.0 refuses it, and names the release that is needed.
  */
 const LEVEL_FORMAT = 7;
 

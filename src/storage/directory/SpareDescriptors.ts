@@ -3,8 +3,8 @@ import { devNull } from 'node:os';
 import { lacksDescriptors } from '../../system/systemErrors';
 
 /**
- * File descriptors that are set aside for a store. Connections can use up all the others, and a store that
- * cannot open a file ends its node.
+ * File descriptors that are set aside for a store. Connections can use up all the others, and a node stops if
+ * its store cannot open a file.
  */
 export class SpareDescriptors {
   private readonly held: number[] = [];

@@ -7,8 +7,8 @@ import { SYNC_LOOP, type SyncError, type SyncLoopData } from './syncLoop';
 type Done = (error: Error | null) => void;
 
 /**
- * A thread that syncs one file at a time. Node's thread pool cannot do that for the journal: the program
- * around a node may fill the pool, and a synchronous call cannot wait for it.
+ * A thread that syncs one file at a time. Node's thread pool cannot do that for the journal: a program that
+ * embeds the node may fill the pool, and a synchronous call cannot wait for a task of the pool.
  *
  * The threads communicate through shared memory, which takes half as long as messages. This thread keeps the
  * process alive only during a sync.
@@ -98,7 +98,8 @@ export class SyncThread {
    */
   private async reportEnd(count: number): Promise<void> {
     const { requested, ended } = this.data;
-    // The signal of the previous sync may come late.
+    // The `Atomics.notify` of the previous sync may arrive only now, so the counter is checked after each
+    // wake-up.
     while (Atomics.load(ended, 0) === count) await Atomics.waitAsync(ended, 0, count).value;
     if (this.done === null || requested[0] !== ((count + 1) | 0)) return;
     const error = this.takeResult();

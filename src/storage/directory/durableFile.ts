@@ -54,8 +54,8 @@ export function isMissing(error: unknown): boolean {
 
 /**
  * Makes a directory and all missing ones above it, for their owner only. Returns the paths of the new ones,
- * the innermost last. Their names are on disk on return. They are made one by one, since mkdir's recursive
- * option never returns below /proc.
+ * the innermost last. The parent of each new directory is synced on return. They are made one by one, since
+ * mkdir's recursive option hangs for a path in /proc.
  */
 export function makeDirectory(path: string, sync = syncDirectory): readonly string[] {
   const missing: string[] = [];
@@ -82,8 +82,8 @@ function makeOne(directory: string): void {
 }
 
 /**
- * Replaces the content of a file next to the marker. After a crash at any moment the file has the old or the
- * new content, complete.
+ * Replaces the content of a file in the store's top directory. After a crash at any moment the file has the
+ * old or the new content, complete.
  */
 export function replaceFile(disk: StoreDisk, name: string, content: string): void {
   const bytes = Buffer.from(content);

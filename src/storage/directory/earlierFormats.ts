@@ -1,9 +1,9 @@
 import { StartError } from '../../errors';
 
 /**
- * For earlier releases: the last commit that can read each format that no start converts. Restoring backups
- * of these commits with this version was tested. Release 0.1.0 wrote format 3. The other formats before 6
- * were never released.
+ * For earlier releases: the last Git commit that can read each store format that this version cannot convert.
+ * Restoring backups made by these commits with this version was tested. Release 0.1.0 wrote format 3. The
+ * other formats before 6 were never released.
  */
 const LAST_COMMITS: Readonly<Record<number, string>> = { 1: '139eb7f', 2: '83a2991', 5: 'a0aa368' };
 

@@ -38,7 +38,7 @@ export class CheckpointFile implements StoredCheckpoint {
     private readonly owner: CheckpointOwner,
   ) {}
 
-  /** The disk space that the files take. */
+  /** The disk space that the saved checkpoint and an unfinished one take. */
   get bytes(): number {
     return this.savedBytes + this.writtenBytes;
   }

@@ -263,8 +263,8 @@ export class DurableLogStore implements LogStore {
   }
 
   /**
-   * Whether the disk is too full even for logs that a quorum needs. For earlier releases: a program's own
-   * store that wraps this one may forward it.
+   * Whether the disk is too full even for logs that cannot be committed unless this node stores them. For
+   * earlier releases: a program's own store that wraps this one may forward it.
    */
   get isExhausted(): boolean {
     return this[SPACE].freeBytes <= 2 * this.limits.JOURNAL_BYTES;
@@ -502,8 +502,8 @@ export class DurableLogStore implements LogStore {
   }
 
   /**
-   * Writes the node's first data. They must be on disk before the marker, because a marker without data
-   * counts as damage.
+   * Creates the folder of segments and the journal's first record. They must be on disk before the marker,
+   * because a marker without data counts as damage.
    */
   private beginData(): void {
     const { journal } = this.parts;
@@ -516,7 +516,7 @@ export class DurableLogStore implements LogStore {
     if (!journal.hasRoomFor(entries)) {
       this.awaitsSync = true;
       this.writeCommitted();
-      // In a full store, the space of another journal file is needed for copies and deletes.
+      // In a full store, the space of another journal file is needed for copies and deletes of pairs.
       const mayGrow = !journal.isLong && this.room === 'some';
       if (!mayGrow && segments.lastIndex > segments.stored.index) segments.sync();
       journal.rotate(this.state);
@@ -531,11 +531,12 @@ export class DurableLogStore implements LogStore {
 
   /**
    * Removes the trimmed segments that were not closed yet, and the extra files that the journal made in a
-   * burst. Normally later appends do that, but a full store gets none.
+   * burst of appends. Normally later appends do that, but a full store gets none.
    */
   private [FREE_SPACE](): void {
     const { journal, segments } = this.parts;
-    // The last entries and a segment's index must fit, or the node would end.
+    // The writes below need space for the last entries and a segment's index. If they failed, the node would
+    // exit.
     if (this[SPACE].freeBytes < this.limits.JOURNAL_BYTES / 2) return;
     this.writing(() => {
       this.writeCommitted();
@@ -577,7 +578,7 @@ export class DurableLogStore implements LogStore {
     if (copyAt < 0 || this.storeRoom.hasRoomAfterCopies(this.takenBytes)) segments.append(committed);
     else {
       segments.append(committed.slice(0, copyAt));
-      // If copies shared a segment with their originals, the trim could not remove that segment.
+      // If copies of pairs shared a segment with their originals, the trim could not remove that segment.
       segments.closeOnlySegment();
       segments.append(committed.slice(copyAt));
     }
@@ -626,7 +627,10 @@ export class DurableLogStore implements LogStore {
     );
   }
 
-  /** Syncs the segments on another thread, if enough was written, or if a journal file waits for it. */
+  /**
+   * Syncs the segments on another thread, if enough was written, or if a journal file cannot be reused until
+   * then.
+   */
   private syncSegments(): void {
     const { journal, segments } = this.parts;
     if (!this.awaitsSync && segments.unsyncedBytes < this.syncBytes) return;
@@ -682,7 +686,7 @@ export class DurableLogStore implements LogStore {
 
   private fail(thrown: unknown): StartError {
     this.failure = writeFailed(thrown, this.place);
-    // The first error is the one to report.
+    // An error of the close is ignored, so that the write's error is reported.
     errorOf(() => this.closeParts());
     return this.failure;
   }

@@ -5,7 +5,7 @@ import type { CheckedEntries } from './CheckedEntries';
 
 /**
  * Finds logs by key, in steps. A step searches one closed segment, or all entries that no closed segment has.
- * The index knows only hashes, so the entry that it names may have another key.
+ * The index by key has only hashes, so the entry that it names may have another key.
  */
 export class KeySearch {
   constructor(

@@ -49,8 +49,8 @@ export function openParts(
   limits: StoreLimits,
   archive: SegmentArchive | null,
 ): { readonly parts: Parts; readonly loaded: Loaded } {
-  // Syncs the names of files. A killed process may have left new names that are not on disk. This process
-  // would build on them, and a power failure would remove them.
+  // Syncs the directory. A killed process may have created or renamed files without doing so. This process
+  // would rely on those files, and a power failure would then lose them.
   disk.syncNames('');
   const marker = new MarkerFile(disk, owner);
   const marked = marker.read();
@@ -141,7 +141,7 @@ function load(segments: Segments, marked: Marked, content: JournalContent): Load
  * Replays the appends of a journal, and returns the entries after the last one in segments, whose index is
  * `storedIndex`.
  *
- * An append may follow entries that are missing here, if a later append replaces both. The generation with
+ * An append may follow entries that are missing here, if a later append replaces both. The journal file with
  * the missing entries was no longer needed. Example: the file with the entries 101 to 110 has been reused. An
  * append of 111 follows them here, and then the 101 of a new leader replaces all.
  *

@@ -32,8 +32,8 @@ export async function openStore(config: NodeConfig, conversion?: ConversionListe
 
 function openArchive({ archive, dataDirectory, index }: NodeConfig): DirectoryArchive | null {
   if (archive === null) return null;
-  // A user may remove the data directory so that the node rejoins. That must not remove the archive. On
-  // Windows, `relative` returns an absolute path for another drive.
+  // A user may remove the data directory so that the node rejoins. That must not remove the archive, so the
+  // archive must be outside it. On Windows, `relative` returns an absolute path for another drive.
   const way = relative(resolve(dataDirectory), archive);
   if (way.split(sep)[0] !== '..' && !isAbsolute(way))
     throw unusable(archive, 'it is in the data directory of this node');

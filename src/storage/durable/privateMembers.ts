@@ -1,6 +1,6 @@
 /**
  * The keys of the private members that DurableLogStore has gained since 0.5.0. They are symbols, so that no
- * member of a program's own can overwrite them.
+ * member that a user's program adds can overwrite them.
  */
 
 export const UNSYNCED = Symbol('unsynced');

@@ -21,7 +21,7 @@ import { asStoreFailed, damaged } from '../storeErrors';
 import { knownFault, lastIndex } from '../storeRules';
 import { DurableLogStore } from './DurableLogStore';
 
-/** The result of a check of a whole log. */
+/** The result of a check of a whole Raft log. */
 export interface VerifiedStore extends CheckedPairs {
   /** The point before the first entry. Earlier entries are trimmed, or in no archive that was given. */
   readonly floor: Pick<LogPoint, 'index' | 'logNumber'>;
@@ -45,8 +45,9 @@ export interface VerifyProgress {
 }
 
 /**
- * Checks every entry in the store of a stopped node, and the store's other data. With archives, the check
- * begins at their first entry. Without a store, it ends at the last entry of the archives.
+ * Checks every entry in the store of a stopped node, and the store's metadata and indexes by key. With
+ * archives, the check begins at their first entry. Without a store, it ends at the last entry of the
+ * archives.
  *
  * @param directories the node's data directory, and archives; in any order
  * @throws StartError DATA_LOCKED (the node is running), DATA_DAMAGED (names the first bad entry, or the
@@ -112,7 +113,7 @@ function waitingFiles({ place, firstHeld }: DurableLogStore): ArchivedFile[] {
   return archivedFiles(`${place}/${SEGMENTS_FOLDER}`).filter(({ name }) => name < segmentName(firstHeld));
 }
 
-/** Reads and checks every entry, and the other data of each source. */
+/** Reads and checks every entry, and the footers and indexes by key of each source. */
 async function walk(
   archived: readonly ArchiveSource[],
   store: DurableLogStore | null,
@@ -166,7 +167,7 @@ function logNumberBefore({ kind, logNumber }: Entry): number {
   return logNumber - (kind === EntryKind.Log ? 1 : 0);
 }
 
-/** The entries of a store as a part of a log. The first one may be below the store's floor. */
+/** The entries of a store as a source for {@link joinedLog}. The first one may be below the store's floor. */
 class StoreSource implements ArchiveSource {
   readonly path: string;
   readonly last: number;

@@ -42,7 +42,7 @@ export interface KeptFiles {
  *    to the earlier store, and afterwards to the new one.
  * 4. The earlier files are moved to a folder of their own, the copy of their marker last.
  *
- * After a crash, the copy and the marker show which step was the last.
+ * After a crash, the marker and the copy from step 1 show which step was completed last.
  */
 export class ConversionStaging {
   constructor(private readonly disk: StoreDisk) {}
@@ -59,7 +59,7 @@ export class ConversionStaging {
     replaceFile(this.disk, COPY_NAME, readContent(this.disk, MARKER_NAME)?.toString() ?? '');
   }
 
-  /** The disk as the new store sees it: the only marker is its own. */
+  /** The disk as the new store sees it: the marker's usual name leads to the new store's marker. */
   get built(): StoreDisk {
     const { disk } = this;
     const named = (name: string): string => (name === MARKER_NAME ? BUILT_NAME : name);
@@ -88,7 +88,7 @@ export class ConversionStaging {
       this.disk.remove(COPY_NAME);
       this.disk.syncNames('');
     } catch {
-      // The first error says what is wrong with the disk.
+      // Ignored: the caller reports the error that ended the conversion.
     }
   }
 
@@ -116,7 +116,8 @@ export class ConversionStaging {
 
   /**
    * Moves files to a folder that has no files of these names, so that the files of an earlier conversion are
-   * kept. If something else has the folder's name, and takes no files, the next name is tried.
+   * kept. If the folder's name is taken by something into which no files can be moved, the next name is
+   * tried.
    */
   private moveToFolder(format: number, moves: readonly (readonly [from: string, to: string])[]): string {
     const { disk } = this;
@@ -148,8 +149,8 @@ export class ConversionStaging {
   }
 
   /**
-   * Removes the files of the new store. Does nothing unless a conversion has begun, because otherwise they
-   * belong to a store that is in use.
+   * Removes the files of the new store. Does nothing unless a conversion has begun, because files with these
+   * names would otherwise be a node's real data.
    */
   private removeBuilt(): void {
     if (!this.isBegun) return;

@@ -15,16 +15,16 @@ export const EARLIER_JOURNAL_NAME = 'journal';
 const JOURNAL_BYTES = 1024 * 1024;
 
 /**
- * A record begins at a multiple of a sector:
+ * The layout of a journal record, which begins at a sector boundary:
  *
  * | offset | bytes | field |
  * | --- | --- | --- |
- * | 0 | 16 | generation |
+ * | 0 | 16 | generation: the id of this use of the journal file |
  * | 16 | 4 | number in the generation: 0, 1, 2, … |
  * | 20 | 4 | bytes of the body |
  * | 24 | 6 | commitIndex |
  * | 30 | 32 | sha256 over the bytes before, and the body |
- * | 62 | n | the body: entries, each after its length |
+ * | 62 | n | the body: entries, each with a length prefix |
  */
 const GENERATION_BYTES = 16;
 const NUMBER_AT = 16;
@@ -40,12 +40,13 @@ export interface EarlierAppend {
   readonly commitIndex: number;
 }
 
-/** The records of the journal, all of one generation. */
+/** The records of the journal, all from one use (generation) of its file. */
 export interface EarlierJournal {
   readonly path: string;
   readonly appends: readonly EarlierAppend[];
   /**
-   * Whether LMDB has these records already. Then its state names a later generation, which has no record yet.
+   * Whether LMDB has these records already. Then the state in LMDB has the id of the journal's next use,
+   * which has no record yet.
    */
   readonly isTakenIn: boolean;
 }

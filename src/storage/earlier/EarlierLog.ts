@@ -14,15 +14,16 @@ import { LmdbFile } from './LmdbFile';
 export const LMDB_NAME = 'data.mdb';
 
 /**
- * The default for a store without a saved state. A store of format 3 wrote its marker before its first state.
+ * The term, vote and commitIndex of a store that has saved none. A store of format 3 wrote its marker before
+ * it first saved them.
  */
 const NEW_STATE = { hardState: { term: 0, votedFor: null }, commitIndex: 0 };
 const NO_JOURNAL: EarlierJournal = { path: '', appends: [], isTakenIn: false };
 
 /**
- * The log of a store of format 3 or 4. LMDB has the state and the entries, except the latest appends, which
- * are in the journal. Blocks are read one at a time, so that a long log needs no more memory than a short
- * one.
+ * The Raft log of a store of format 3 or 4. LMDB has term, vote, commitIndex and the entries, except the
+ * latest appends, which are in the journal. Blocks of entries are read one at a time, so that a long log
+ * needs no more memory than a short one.
  */
 export class EarlierLog {
   private constructor(
@@ -107,11 +108,12 @@ export class EarlierLog {
   }
 
   /**
-   * The last entry of the journal, if LMDB has taken in its appends. That entry must be in the log, unless a
-   * leader of a later term has replaced it.
+   * The last entry of the journal, if the saved state says that the journal's appends were copied to LMDB.
+   * That entry must be in the log, unless a leader of a later term has replaced it.
    *
-   * This is checked because no checksum covers the state of format 3. One wrong digit in the journal's
-   * generation would mean that the latest appends are in LMDB.
+   * This is checked because no checksum covers the state of format 3. The state has the id of the journal's
+   * current records. With one wrong digit there, the latest appends would seem to be in LMDB already, and the
+   * conversion would drop them.
    */
   private lastTakenIn(): Entry | null {
     const { appends, isTakenIn } = this.journal;
@@ -139,8 +141,8 @@ function readState(lmdb: LmdbFile, { count }: EarlierBlocks, { format }: Earlier
 }
 
 /**
- * The end of an earlier log: entries of the journal that come after those in LMDB, or replace the last of
- * them.
+ * The end of a Raft log of format 3 or 4: entries of the journal that come after those in LMDB, or replace
+ * LMDB's last entries.
  */
 interface EarlierTail {
   /** The index of the first entry. If there are no entries, the index that it would have. */
@@ -150,7 +152,7 @@ interface EarlierTail {
 }
 
 /**
- * Repeats the appends of a journal after the last entry in LMDB.
+ * Replays the appends of a journal after the last entry in LMDB.
  *
  * @throws StartError DATA_DAMAGED when an append leaves a gap, or replaces committed entries.
  */

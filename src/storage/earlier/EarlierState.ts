@@ -26,11 +26,14 @@ const state4 = z.strictObject({
 export interface EarlierState {
   readonly hardState: HardState;
   readonly commitIndex: number;
-  /** The generation of the journal's records that come after this state. */
+  /**
+   * The id (generation) in the journal records that were written after this state. Each reuse of the journal
+   * file has a new id.
+   */
   readonly generation: string;
   /**
-   * The journal's generation before {@link generation}. Null: there was none. Undefined: the format does not
-   * name it.
+   * The id that the journal's records had before {@link generation}. Null: there was none. Undefined: the
+   * format does not name it.
    */
   readonly previousGeneration: string | null | undefined;
   /** How many blocks of entries there are. */

@@ -19,7 +19,7 @@ export interface LmdbRecord {
   read(bytesMax: number): Buffer;
 }
 
-/** The meta record of a commit. */
+/** The fields of a meta page, which LMDB writes at each commit. */
 interface Meta {
   readonly pageSize: number;
   readonly lastPage: number;
@@ -28,7 +28,7 @@ interface Meta {
   readonly mainRoot: number | null;
 }
 
-/** A page of a tree, and where in it the nodes begin. */
+/** A page of a B-tree, with the offsets of its nodes. A node is LMDB's word for an item in a page. */
 interface TreePage {
   readonly number: number;
   readonly bytes: Buffer;
@@ -70,25 +70,26 @@ const DEPTH_MAX = 32;
 /**
  * Reads the file of LMDB (data version 2, 64 bit, little-endian) without LMDB, a page at a time.
  *
- * The first two pages hold a meta record each. Commits write them in turn, and the later one counts. A page
- * of a tree has a header, the offsets of its nodes, and the nodes:
+ * The first two pages hold a meta record each. Commits write them alternately, and the newer one is valid. A
+ * page of a tree has a header, the offsets of its nodes, and the nodes. A node is LMDB's word for an item in
+ * a page: a key with its value or child page.
  *
- * | of a page | bytes | field |
+ * | offset in a page | bytes | field |
  * | --- | --- | --- |
- * | 0 | 8 | its number |
+ * | 0 | 8 | page number |
  * | 8 | 8 | the transaction that wrote it |
  * | 18 | 2 | flags |
- * | 20 | 2 | bytes of the offsets, 2 each; in overflow pages how many there are, 4 |
+ * | 20 | 2 | length of the list of offsets, 2 bytes per node. In an overflow page: page count, 4 bytes |
  *
- * | of a node | bytes | field |
+ * | offset in a node | bytes | field |
  * | --- | --- | --- |
- * | 0 | 4 | length of the value; in a branch the lower half of the child's number |
- * | 4 | 2 | flags; in a branch the child's number goes on |
+ * | 0 | 4 | length of the value; in a branch page, the low 32 bits of the child's page number |
+ * | 4 | 2 | flags; in a branch page, the high 16 bits of the child's page number |
  * | 6 | 2 | length of the key |
  * | 8 | n | the key, then in a leaf the value, or a pointer to its overflow pages |
  *
- * LMDB has no checksums. This class checks that pages and nodes are where they can be; its callers check the
- * values.
+ * LMDB has no checksums. This class checks that pages and nodes have valid positions and headers; its callers
+ * check the values.
  */
 export class LmdbFile {
   private readonly meta: Meta;
@@ -97,7 +98,7 @@ export class LmdbFile {
   constructor(private readonly file: ReadableFile) {
     const first = this.readMeta(0, 0);
     const second = this.readMeta(first.pageSize, 1);
-    // Commits are numbered without gaps, so the two numbers follow each other.
+    // Commits are numbered without gaps, so the transaction ids of the two meta pages differ by at most 1.
     if (first.pageSize !== second.pageSize || Math.abs(first.transaction - second.transaction) > 1)
       throw this.damaged('its first pages disagree');
     this.meta = first.transaction > second.transaction ? first : second;
@@ -121,7 +122,7 @@ export class LmdbFile {
   }
 
   /**
-   * The value with this name that is in no table; null when there is none.
+   * The value of this key in LMDB's main database, outside all named tables; null when there is none.
    *
    * @throws StartError DATA_DAMAGED
    */
@@ -149,8 +150,8 @@ export class LmdbFile {
     const { mainRoot, transaction } = this.meta;
     if (mainRoot === null) return null;
     const page = this.treePage(mainRoot);
-    // Each commit wrote the state, which is on this page. So the page must be of the same transaction as the
-    // meta record.
+    // The earlier store rewrote its record `state` (term, vote, commitIndex) in every LMDB commit, and that
+    // record is on this page. So the page must have the same transaction id as the meta record.
     if (!page.isLeaf || numberAt(page.bytes, 8) !== transaction) throw this.badPage(mainRoot);
     const node = page.nodes.find((at) => keyOf(page, at).equals(Buffer.from(name)));
     if (node === undefined) return null;

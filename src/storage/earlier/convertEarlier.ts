@@ -120,7 +120,8 @@ async function build(
     async (done) => {
       const { format } = marker;
       listener?.onProgress?.({ directory: disk.place, format, step, done, entries: earlier.lastIndex });
-      // Between two steps, the process handles signals, and the store's work on other threads can finish.
+      // Between two batches of entries, the process handles signals, and the store's work on other threads
+      // can finish.
       await nextTurn();
     };
   let last: Entry | null;
@@ -198,8 +199,8 @@ function unreadable({ place }: LogStore, cause?: unknown): StartError {
 }
 
 /**
- * Refuses a disk that cannot hold both logs, since the earlier files stay. If the disk fills up later, the
- * system reports an error.
+ * Refuses a disk that cannot hold the old and the converted store together, since the earlier files stay. If
+ * the disk fills up later, the system reports an error.
  *
  * @throws StartError STORE_FAILED
  */
@@ -213,8 +214,8 @@ function checkRoom({ bytes }: EarlierLog, freeBytes: number): void {
 }
 
 /**
- * The error for a failed conversion. It says that the earlier data can still be used, unless `thrown` is
- * about those data.
+ * The error for a failed conversion. It says that the earlier data can still be used, unless `thrown` reports
+ * a fault in those data.
  */
 function notConverted(thrown: unknown, place: string, { format }: EarlierMarker): Error {
   const error = asStoreFailed(thrown, `cannot write to ${place}`);

@@ -42,8 +42,8 @@ function checkCurrentMarker(disk: StoreDisk, path: string): void {
 }
 
 /**
- * Whether LMDB's file may have entries or a vote. A node that never met the other members has no state. In
- * format 4 it may have the state that was written just before the marker.
+ * Whether LMDB's file may have entries or a vote. A node that never met the other members has saved no term.
+ * In format 4 it may have a state with term 0, which was written just before the marker.
  */
 function holdsLog(disk: StoreDisk): boolean {
   const file = disk.open(LMDB_NAME);

@@ -12,7 +12,10 @@ import type { StoreLimits } from '../StoreLimits';
 import { JournalFile, type FoundGeneration, type NeededGeneration } from './JournalFile';
 import type { FoundRecord } from './JournalRecord';
 
-/** The part of a store's state that each record, or each generation, contains beside entries. */
+/**
+ * The state that a journal saves beside entries. Each record has `commitIndex` and `stored`, and the first
+ * record in a file has all fields.
+ */
 export interface JournalState {
   readonly hardState: HardState;
   readonly commitIndex: number;
@@ -38,12 +41,12 @@ interface OlderGeneration {
   highest: number;
 }
 
-/** A file whose generation is no longer needed. */
+/** A journal file whose records are no longer needed, so that it can be reused. */
 interface SpareFile {
   readonly file: JournalFile;
   /**
-   * The number of records that the current generation had when the file became spare. A later record says on
-   * disk that the file is spare.
+   * The number of records that the current file had when this file became spare. A later record says on disk
+   * that this file is spare.
    */
   readonly knownAt: number;
 }
@@ -52,8 +55,8 @@ interface SpareFile {
 export const JOURNAL_NAME = /^journal-\d+$/;
 
 /**
- * The least number of files. Two are used in turn, and a third while a sync of segments is slow. They are
- * kept, because making a file takes as long as a hundred records.
+ * The least number of files. Two are used alternately, and a third while a sync of segments is slow. They are
+ * kept, because making a file takes as long as writing a hundred records.
  */
 const FILES_MIN = 3;
 
@@ -61,8 +64,8 @@ const FILES_MIN = 3;
  * The latest changes of a store, until its segments have the entries: term and vote, commitIndex, and
  * appends, in order. Each change is one write and one sync.
  *
- * The journal has files of a fixed length, which are used in turn. Each use of a file is a generation. When a
- * file is full, the next generation begins. It starts with the current state, and a list of the older
+ * The journal has files of a fixed length, which are used in rotation. Each use of a file is a generation.
+ * When a file is full, the next generation begins. It starts with the current state, and a list of the older
  * generations that are still needed because some of their entries are not in segments. Nothing is copied from
  * one generation to the next. A file is reused when its generation is no longer needed, and a record on disk
  * says so.
@@ -73,13 +76,13 @@ const FILES_MIN = 3;
  */
 export class Journal {
   private current: JournalFile | null = null;
-  /** The highest index of an entry in the current generation. */
+  /** The highest index of an entry in the current file. */
   private highest = 0;
   private older: OlderGeneration[] = [];
   private spare: SpareFile[] = [];
-  /** The previous generation, until a record of the current one is on disk. */
+  /** The previous file. It gets its `closing` record only after a record of the current file is synced. */
   private unclosed: JournalFile | null = null;
-  /** Whether the last record has no seal after it. */
+  /** Whether the last record still lacks the end marker that {@link seal} writes. */
   private isOpenEnded = false;
   /** The state in the last record, while another thread syncs it. Nothing may be written meanwhile. */
   private syncing: JournalState | null = null;
@@ -99,7 +102,7 @@ export class Journal {
     }
   }
 
-  /** Whether the journal has begun its first generation, so that it can write records. */
+  /** Whether the journal has its first record, so that it can take further ones. */
   get hasBegun(): boolean {
     return this.current !== null;
   }
@@ -122,7 +125,7 @@ export class Journal {
     while (this.files().length < FILES_MIN) this.makeFile();
   }
 
-  /** Begins the first generation, which is on disk on return. */
+  /** Writes and syncs the first record of a new journal. */
   begin(state: JournalState): void {
     invariant(this.current === null, () => 'a journal begins twice');
     this.rotate(state);
@@ -151,16 +154,15 @@ export class Journal {
     return this.files().length > FILES_MIN;
   }
 
-  /**
-   * Whether a record of these entries fits into the current generation. If not, call {@link rotate} first.
-   */
+  /** Whether a record of these entries fits into the current file. If not, call {@link rotate} first. */
   hasRoomFor(entries: readonly Entry[]): boolean {
     return this.currentFile().hasRoomFor(entries);
   }
 
   /**
-   * Whether these entries need a {@link rotate} that would first write and sync a record about spare files.
-   * The caller can avoid that blocking sync with an empty append, which records the same.
+   * Whether these entries need a {@link rotate} that would first write and sync a record that says which
+   * files may be reused. The caller can avoid that blocking sync with an empty append, which records the same
+   * fact.
    */
   needsRecordBefore(entries: readonly Entry[]): boolean {
     return this.hasUnrecordedSpares && !this.hasRoomFor(entries) && this.hasRoomFor([]);
@@ -221,8 +223,8 @@ export class Journal {
   }
 
   /**
-   * Writes a seal after the last record, unless there is one. From then on, damage to that record is
-   * reported.
+   * Writes an end marker (a `seal` record) after the last record, unless there is one. From then on, damage
+   * to that record is reported, and not mistaken for a torn write.
    */
   seal(state: JournalState): void {
     if (!this.isOpenEnded) return;
@@ -230,13 +232,16 @@ export class Journal {
     this.isOpenEnded = false;
   }
 
-  /** Begins the next generation, with this state. It is on disk after the next record. */
+  /**
+   * Switches to the next journal file, and writes this state as its first record. That is synced with the
+   * next record.
+   */
   rotate(state: JournalState): void {
     const { current } = this;
     this.retire(state.stored.index);
     if (current !== null) this.recordSpares(current, state);
     const next = this.firstSpare();
-    // The current generation is always listed as needed. The reader decides by `stored` whether it still is.
+    // The current generation is always listed as needed. Recovery decides by `stored` whether it still is.
     if (current !== null) this.older.push({ file: current, highest: this.highest });
     next.begin(
       {
@@ -256,8 +261,8 @@ export class Journal {
   }
 
   /**
-   * Frees the files of older generations that have no entries after `storedIndex`. The segments must be
-   * synced up to that index.
+   * Marks as reusable the older files that have no entries after `storedIndex`. The segments must be synced
+   * up to that index.
    */
   retire(storedIndex: number): void {
     const isNeeded = ({ highest }: OlderGeneration): boolean => highest > storedIndex;
@@ -305,7 +310,8 @@ export class Journal {
       ({ file }) => file !== newest && !this.older.some((generation) => generation.file === file),
     );
     const state = { hardState, commitIndex, floor, stored };
-    // A crash may have come after the first record of a generation, and before the previous one was closed.
+    // A crash may have come after the first record of the newest file, and before the `closing` record of the
+    // previous file. Then that record is written now.
     const previous = files.find(({ generation }) => generation === opening.previous);
     if (previous !== undefined && (found.get(previous) ?? previous.read()).next === null)
       previous.close(newest.generation, state);
@@ -313,8 +319,7 @@ export class Journal {
   }
 
   /**
-   * Notes that the current generation has these entries. They replace all entries from the first one's index
-   * on.
+   * Notes that the current file has these entries. They replace all entries from the first one's index on.
    */
   private noteEntries(entries: readonly Entry[]): void {
     const [first] = entries;
@@ -334,8 +339,8 @@ export class Journal {
   }
 
   /**
-   * Writes a short record to disk. If there is no room for it, a new generation begins, whose opening has the
-   * whole state.
+   * Writes a short record to disk. If it does not fit, the journal switches to the next file, whose first
+   * record has the whole state.
    */
   private save(state: JournalState, write: (file: JournalFile) => void): void {
     if (!this.currentFile().hasRoomFor([])) this.rotate(state);
@@ -355,7 +360,7 @@ export class Journal {
   }
 
   /**
-   * Records on disk that the generations of spare files are no longer needed. This must happen before such a
+   * Records on disk that the content of the spare files is no longer needed. This must happen before such a
    * file is reused or removed.
    */
   private recordSpares(current: JournalFile, state: JournalState): void {
@@ -412,8 +417,8 @@ export class Journal {
 }
 
 /**
- * Bytes of entries that fit into one record, in a journal file of this length. The rest is for the opening, a
- * floor and the final records.
+ * Bytes of entries that fit into one record, in a journal file of this length. The rest is for the file's
+ * first record, a floor, and the records that end the file.
  */
 export function entryRoomOf(journalBytes: number): number {
   return Math.floor(journalBytes / 2) - LENGTH_BYTES;
@@ -457,7 +462,7 @@ function decoding<Content>({ path }: JournalFile, decode: () => Content): Conten
     return decode();
   } catch (error) {
     if (!(error instanceof MalformedEntryError)) throw error;
-    // The record's hash is correct, so a later version wrote it.
+    // The record's hash is correct, so it is not damaged. A later version wrote it, in a form unknown here.
     throw laterVersion(path, null, error);
   }
 }

@@ -35,7 +35,7 @@ const neededSchema = z.strictObject({
 const openingSchema = z.strictObject({
   /** The generation's number: 1, 2, 3, … The one with the highest number is the current one. */
   sequence: count,
-  /** The previous generation. */
+  /** The id of the previous generation; null for the first one. */
   previous: generationName.nullable(),
   /** Older generations whose entries are not all in segments yet, in order. */
   needed: z.array(neededSchema),
@@ -45,21 +45,24 @@ const openingSchema = z.strictObject({
 });
 const closingSchema = z.strictObject({ next: generationName });
 
-/** An older generation that has entries which segments lack. */
+/**
+ * An older generation (one use of a journal file) that recovery needs, because the segments lack some of its
+ * entries.
+ */
 export type NeededGeneration = z.infer<typeof neededSchema>;
 
-/** The content of a generation's first record. */
+/** The content of the first record in a journal file, which is the file's header. */
 export type Opening = z.infer<typeof openingSchema>;
 
 /** The part of the store's state that is in every record. */
 type RecordedState = Pick<JournalRecord, 'commitIndex' | 'stored'>;
 
-/** A generation read from a file. */
+/** A generation as read from disk: the records that were written since the journal file was last reused. */
 export interface FoundGeneration {
   readonly opening: Opening;
-  /** The opening's record and those after it, in order. */
+  /** The header record and the records after it, in order. */
   readonly records: readonly [FoundRecord, ...FoundRecord[]];
-  /** The next generation, if this one was closed. */
+  /** The id of the next generation, from this one's `closing` record; null if it has no such record. */
   readonly next: string | null;
   /**
    * The offset of a damaged record that has later records of the generation after it; null: there is none.
@@ -68,9 +71,11 @@ export interface FoundGeneration {
 }
 
 /**
- * One file of a journal. Its length and blocks never change, so a record is one write and one sync. All its
- * records are of one generation. Records of earlier uses of the file may remain after them, and are never
- * read.
+ * One file of a journal. It is preallocated, so a record costs one write and one sync.
+ *
+ * The file is reused. Each use is called a generation, and has a random id that is in all its records. Its
+ * first record is a header, called the opening. Records of earlier generations may remain after the current
+ * ones, and are never read.
  */
 export class JournalFile {
   private position: RecordPosition | null = null;
@@ -91,7 +96,7 @@ export class JournalFile {
     return this.file.path;
   }
 
-  /** The generation's name in hex. The file must have a generation. */
+  /** The random id of this use of the file, in hex. The header record must have been read or written. */
   get generation(): string {
     return this.nextPosition().generation.toString('hex');
   }
@@ -105,12 +110,12 @@ export class JournalFile {
     return Buffer.from(this.nextPosition().hash, 'latin1').toString('hex');
   }
 
-  /** The number of records in the generation. */
+  /** The number of records since the file was last reused. */
   get records(): number {
     return this.position?.number ?? 0;
   }
 
-  /** Gives the file its length and its blocks, which are on disk on return. */
+  /** Preallocates the file: fills it with zeros to its full length, and syncs it. */
   allocate(): void {
     const zeros = Buffer.alloc(ALLOCATE_STEP_BYTES);
     for (let at = 0; at < this.bytes; at += zeros.length)
@@ -119,10 +124,13 @@ export class JournalFile {
   }
 
   /**
-   * Overwrites the beginning of a file without a valid opening. Otherwise this could happen: the file has an
-   * opening that a crash left incomplete. While the next one is written, another crash leaves the first
-   * sector of the old opening, followed by a sector that is the same in both. The old generation would then
-   * be valid after all, with a record whose call never returned.
+   * Zeroes the first sector of a file that has no valid header record. That prevents this failure:
+   *
+   * A crash tears a header of two sectors, and only the first sector reaches the disk. After the restart a
+   * new header is written there. A second crash tears that too, and only its second sector reaches the disk.
+   * If the two headers have equal second sectors, the old header is now complete. Recovery would accept it
+   * and the record after it, although that write was never reported as durable, and the node has gone on
+   * without it.
    */
   clear(): void {
     const begin = this.readBytes(SECTOR_BYTES);
@@ -131,15 +139,15 @@ export class JournalFile {
     this.file.sync();
   }
 
-  /** Reads the opening; false when the file has none. @throws StartError DATA_FOREIGN */
+  /** Reads the header record; false when the file has none. @throws StartError DATA_FOREIGN */
   readOpening(): boolean {
     refuseStamped(this.file, 0);
     return this.openingIn(this.readBytes(Math.min(OPENING_BYTES_MAX, this.bytes))) !== null;
   }
 
   /**
-   * Reads the file's generation, which must have an opening. New records are written after its last complete
-   * one.
+   * Reads the records of the file's current use. The file must have a header record. New records are then
+   * written after the last complete record.
    */
   read(): FoundGeneration {
     const content = this.readBytes(this.bytes);
@@ -176,7 +184,7 @@ export class JournalFile {
 
   /**
    * Writes and syncs the last record found by {@link read} again. A killed process may not have synced it.
-   * And after a failed sync, the system may treat data as written that are not.
+   * And after a failed sync, the system may treat unwritten data as written, so a sync alone would skip them.
    */
   rewriteLast(): void {
     const last = Buffer.allocUnsafe(this.end - this.lastAt);
@@ -185,9 +193,12 @@ export class JournalFile {
     this.file.sync();
   }
 
-  /** Begins a generation. It is on disk with its first record, after a {@link sync}. */
+  /**
+   * Begins a new use (generation) of the file: writes a header record with a new random id at offset 0. It is
+   * on disk after a {@link sync}.
+   */
   begin(opening: Opening, state: RecordedState): void {
-    // The file was cut, or its process was killed before it set the length.
+    // The file was truncated, or the process that created it was killed before it set the length.
     if (this.file.size !== this.bytes) this.allocate();
     this.position = { generation: randomBytes(GENERATION_BYTES), number: 0, hash: NO_HASH };
     this.end = 0;
@@ -209,7 +220,7 @@ export class JournalFile {
 
   /**
    * Writes a record, which is on disk after a {@link sync}. The sync must come before the next record, except
-   * after an opening.
+   * after the header record.
    */
   write(kind: RecordKind, body: Buffer | readonly Entry[], state: RecordedState): void {
     const position = this.nextPosition();
@@ -227,14 +238,17 @@ export class JournalFile {
   }
 
   /**
-   * Writes a seal after the last record. Without a seal, damage to the last record is taken for an incomplete
-   * write. The next record overwrites the seal.
+   * Writes an end marker (a `seal` record) after the last record. Without it, recovery would mistake damage
+   * to the last record for a torn write, and drop that record. The next record overwrites the end marker.
    */
   seal(state: RecordedState): void {
     this.put('seal', NO_BODY, state);
   }
 
-  /** Ends this generation with a record that names the next one. The record overwrites the seal. */
+  /**
+   * Ends this use of the file with a `closing` record, which overwrites the end marker. `next` is the
+   * generation id of the journal's next file.
+   */
   close(next: string, state: RecordedState): void {
     this.put('closing', asJson({ next } satisfies z.infer<typeof closingSchema>), state);
   }
@@ -257,7 +271,7 @@ export class JournalFile {
     this.file.close();
   }
 
-  /** The first bytes of the file; null when its length is wrong. */
+  /** The first bytes of the file; null when the file's length is wrong. */
   private readBytes(count: number): Buffer | null {
     if (this.file.size !== this.bytes) return null;
     const content = Buffer.allocUnsafe(count);
@@ -265,8 +279,8 @@ export class JournalFile {
   }
 
   /**
-   * The opening at the beginning of the content; null when there is none. Further records will be written
-   * after it.
+   * Parses the header record at the beginning of the file's content; null when there is none. Further records
+   * will be written after it.
    */
   private openingIn(content: Buffer | null): { first: FoundRecord; opening: Opening } | null {
     if (content === null) return null;
@@ -297,22 +311,22 @@ export class JournalFile {
 
 /**
  * Bytes at the end of a file that records of entries leave free: for a record of term and vote, and for a
- * seal or a closing.
+ * `seal` or `closing` record.
  */
 const KEPT_BYTES = 2 * SECTOR_BYTES;
 
 /**
- * The size of each write that fills a new journal file, bytes. Linux caches a file in pieces as large as the
- * writes that made it. Each later write and sync walks through its whole piece, which costs 50 % more CPU if
- * the piece is the whole file.
+ * The size in bytes of each write that fills a new journal file. Linux caches a file in pieces as large as
+ * the writes that made it. Each later write and sync walks through its whole piece, which costs 50 % more CPU
+ * if the piece is the whole file.
  */
 const ALLOCATE_STEP_BYTES = 32 * 1024;
 
 const NO_BODY = Buffer.alloc(0);
 
 /**
- * The largest opening, bytes. It needs 200 bytes for each needed generation, and there are at most 100 of
- * them.
+ * The largest size in bytes of a header record. It takes 200 bytes for each older file that it lists as
+ * needed, and it lists at most 100.
  */
 const OPENING_BYTES_MAX = 64 * 1024;
 

@@ -7,8 +7,7 @@ import type { StoredExtent } from '../segments/Segment';
 import { SECTOR_BYTES } from '../StoreDisk';
 
 /**
- * A record of a journal. Records begin at multiples of a sector, so writing one cannot damage the one before
- * it.
+ * A record of a journal. Records begin at sector boundaries, so writing one cannot damage the one before it.
  *
  * | offset | bytes | field |
  * | --- | --- | --- |
@@ -18,7 +17,7 @@ import { SECTOR_BYTES } from '../StoreDisk';
  * | 21 | 4 | length of the body |
  * | 25 | 6 | commitIndex |
  * | 31 | 6 | the last index in the segments that is known to be on disk |
- * | 37 | 6 | the first index of the last segment that counts |
+ * | 37 | 6 | the first index of the last segment that is known to be on disk |
  * | 43 | 4 | the bytes of that segment's entries that are known to be on disk |
  * | 47 | 32 | sha256 over the bytes before, the previous record's hash in this field (zeros: none), and the body |
  * | 79 | n | body. `append`: entries, see {@link writeEntries}. `floor`: a point, see {@link encodePoint}. `begin`: a point, then entries. Else JSON, or nothing |
@@ -31,7 +30,8 @@ export interface JournalRecord {
 }
 
 /**
- * The kinds of records. A record contains the kind's index in this list:
+ * The kinds of records. A generation is one use of a journal file. A record contains the kind's index in this
+ * list:
  * - `opening`: the first record of a generation, with term, vote, floor, and the older generations that are
  *   needed;
  * - `append`: entries, which replace all from the first one's index on. It may have none, and then only
@@ -46,7 +46,7 @@ export interface JournalRecord {
 const KINDS = ['opening', 'append', 'hardState', 'floor', 'begin', 'seal', 'closing'] as const;
 export type RecordKind = (typeof KINDS)[number];
 
-/** Length of a generation's name, bytes. */
+/** The length in bytes of the random id of a generation, which is one use of a journal file. */
 export const GENERATION_BYTES = 16;
 
 const NUMBER_AT = 16;
@@ -59,7 +59,7 @@ const STORED_BYTES_AT = 43;
 const HASH_AT = 47;
 const BODY_AT = HASH_AT + HASH_BYTES;
 
-/** The hash before the first record of a generation. */
+/** The value that the first record in a journal file uses as its previous record's hash. */
 export const NO_HASH = '\0'.repeat(HASH_BYTES);
 
 /** Bytes that a record with this body takes in its journal: whole sectors. */
@@ -68,7 +68,8 @@ export function recordBytes(body: Buffer | readonly Entry[]): number {
 }
 
 /**
- * A record's position: its generation, and its number there. `hash`: the previous record's hash, in latin1.
+ * A record's position: the id of this use of the journal file (`generation`), and the record's number in it.
+ * `hash`: the previous record's hash, in latin1.
  */
 export interface RecordPosition {
   readonly generation: Buffer;

@@ -16,7 +16,7 @@ interface Batch {
   readonly count: number;
 }
 
-/** The store around the journal. */
+/** The calls that {@link UnsyncedAppends} needs from the store that owns the journal. */
 export interface AppendingStore {
   /**
    * Makes room in the journal for a record of these entries. Returns the state on disk before that record.
@@ -66,8 +66,8 @@ export class UnsyncedAppends {
   }
 
   /**
-   * Begins to write the appends. Waits only while they exceed UNSYNCED_BYTES_MAX, or if the disk syncs in the
-   * call.
+   * Begins to write the appends. Waits only while they exceed UNSYNCED_BYTES_MAX, or if the disk syncs on the
+   * calling thread.
    */
   begin(): void {
     this.writeUntilSyncRuns();
@@ -112,8 +112,8 @@ export class UnsyncedAppends {
   }
 
   /**
-   * Takes the next batch. If the journal would first block on the sync of a record of its own, this returns
-   * an empty batch, which serves as that record.
+   * Takes the next batch. If the journal would first block on the sync of a record that says which files may
+   * be reused, this returns an empty batch, which serves as that record.
    */
   private takeBatchWithoutWait(): Batch {
     const batch = this.takeBatch();

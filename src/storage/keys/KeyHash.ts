@@ -8,12 +8,12 @@ const UNUSED_BITS = 32 - KEY_HASH_BITS;
 
 /**
  * Hashes keys by multiplying each byte with a factor for its offset. The factors come from a random seed, so
- * nobody can choose keys with equal hashes: for any two keys, few factors lead to that (Dietzfelbinger: the
- * upper 24 bits of such a sum are universal). Each entry's key is hashed, and a cryptographic hash would take
- * too long.
+ * nobody can choose keys with equal hashes: for any two keys, few factors lead to a collision
+ * (Dietzfelbinger: the upper 24 bits of such a sum are universal). Each entry's key is hashed, and a
+ * cryptographic hash would take too long.
  */
 export class KeyHash {
-  /** A factor for each byte of the longest key, and one to start with. */
+  /** A factor for each byte of the longest key, and the initial value of the sum. */
   private readonly factors: Int32Array;
 
   /** @param seed 32 hex digits */

@@ -4,10 +4,10 @@ import { countLeading } from '../countLeading';
 import { KEY_HASH_BITS } from './KeyHash';
 
 /**
- * The index of a segment by key, which is stored after the entries. It has a pair for each log: the hash of
- * its key, and its ordinal, which counts the segment's entries from 0. The pairs are sorted, and stored in
- * pages with a SHA-256 each. So a start reads no page, and a search reads one. A pair is a whole number of
- * five bytes: the hash in the upper bits, the ordinal in the lower ones.
+ * The index of a segment by key, which is stored after the entries. It has a (hash, ordinal) pair for each
+ * log: the hash of its key, and its ordinal, which counts the segment's entries from 0. The pairs are sorted,
+ * and stored in pages with a SHA-256 each. So a start reads no page, and a search reads one. A pair is a
+ * whole number of five bytes: the hash in the upper bits, the ordinal in the lower ones.
  */
 
 /**
@@ -36,7 +36,7 @@ export interface KeyPagesInfo {
   readonly keyFirsts: readonly number[];
 }
 
-/** The size of an index of this number of logs, bytes. */
+/** The size in bytes of an index by key with this many logs. */
 export function keyPagesBytes(count: number): number {
   return count * PAIR_BYTES + Math.ceil(count / PAGE_PAIRS) * HASH_BYTES;
 }

@@ -25,7 +25,7 @@ interface Pass {
 }
 
 /**
- * Makes a segment's index by key in steps, so that nothing has to wait for the whole work. The (hash,
+ * Makes a segment's index by key incrementally, so that nothing has to wait for the whole work. The (hash,
  * ordinal) pairs get a radix sort: by the lower half of the hash, then by the upper half. Pairs with the same
  * hash stay in the order of their ordinals. This takes a tenth of the time of sorting by comparison. Each
  * entry of the log passes these loops once.
@@ -66,7 +66,7 @@ export class KeyPagesWriter {
     ];
   }
 
-  /** Does a part of the work, from 0 to 1 (all). Returns whether the work is done. */
+  /** Does this fraction of the whole work, from 0 to 1 (all). Returns whether the work is done. */
   step(part: number): boolean {
     let left = Math.ceil(part * this.passes.reduce((sum, { length }) => sum + length, 0));
     for (;;) {

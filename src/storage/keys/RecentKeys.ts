@@ -9,9 +9,9 @@ export const NO_KEY = 2 ** KEY_HASH_BITS;
 const INITIAL_CAPACITY = 1024;
 
 /**
- * Finds entries by key at the end of a log, in the part that no closed segment has: a few ten thousand
- * entries. Each entry of the log passes here, so only one number is kept for it. A search reads all of these
- * numbers, which is quicker than a read from disk.
+ * Finds entries by key at the end of the Raft log, in the part that no closed segment has: a few ten thousand
+ * entries. Each entry of the log passes here, so only the hash of its key is kept. A search reads all of
+ * these hashes, which is quicker than a read from disk.
  */
 export class RecentKeys {
   private hashes = new Int32Array(INITIAL_CAPACITY);

@@ -14,7 +14,7 @@ interface HeldEntries {
   read(from: number, to: number, maxBytes: number, maxCount: number, after: LogPoint | null): Entry[];
 }
 
-/** The log to which the receipts belong. */
+/** The Raft log to which the receipts belong. */
 interface ReceiptedLog {
   readonly floor: LogPoint;
   readonly last: LogPoint | null;
@@ -22,8 +22,8 @@ interface ReceiptedLog {
 
 /**
  * The receipts of a store's trimmed entries. While a segment still has an entry, its receipt is made from the
- * entry. Before a segment is removed, the receipts of its entries are collected here in steps, and written to
- * a file.
+ * entry. Before a segment is removed, the receipts of its entries are collected here incrementally, and
+ * written to a file.
  *
  * Example: segments have the entries 1 to 5000, 5001 to 9000, and 9001 on. After a trim to 6000, the receipts
  * of 1 to 5000 are in a file. Those of 5001 to 6000 are made from the second segment.
@@ -36,7 +36,9 @@ export class KeptReceipts implements StoredReceipts {
    * gaps.
    */
   private collected: Receipts[] = [];
-  /** The floor whose preparation has begun, and is not complete. */
+  /**
+   * The floor of the trim whose receipts {@link prepare} has only partly collected; null if there is none.
+   */
   private preparing: LogPoint | null = null;
   /** Receipts that are not on disk, because the disk is or was full. */
   private unwritten: Receipts | null = null;
@@ -122,7 +124,7 @@ export class KeptReceipts implements StoredReceipts {
     if (batch !== null) this.writeNow(batch);
   }
 
-  /** Writes the receipts for which there was no space before. `done` as for {@link save}. */
+  /** Writes the receipts for which there was no space before. `done` is called as in {@link save}. */
   writeAgain(done: (error: Error | null) => void): void {
     const batch = this.unwritten;
     if (batch === null || !this.fits(batch)) return;
@@ -131,8 +133,8 @@ export class KeptReceipts implements StoredReceipts {
   }
 
   /**
-   * Replaces all receipts, before the log begins again after a floor. These are the receipts of the entries
-   * up to that floor. They are on disk on return, as with {@link saveNow}.
+   * Replaces all receipts, before the Raft log is replaced by one that begins after a new floor. These are
+   * the receipts of the entries up to that floor. They are on disk on return, as with {@link saveNow}.
    */
   replace(receipts: Receipts | null): void {
     this.collected = [];
@@ -173,7 +175,7 @@ export class KeptReceipts implements StoredReceipts {
         return;
       }
     } catch (error) {
-      // The disk may be full, which was not known yet.
+      // The disk may have filled up since it was last measured. The receipts then stay in memory.
       if (!isDiskFull(error)) throw error;
     }
     this.unwritten = batch;

@@ -11,14 +11,15 @@ import { reserveOf, type DiskLook } from './StoreRoom';
 /** The store whose disk is watched. */
 export interface MonitoredStore {
   readonly room: Room;
-  /** Reports a check of the disk to the store. Returns the size that its reserve should have, bytes. */
+  /** Reports a check of the disk to the store. Returns how many bytes of disk space should be reserved. */
   lookedAt(disk: DiskLook): number;
 }
 
 /**
- * Regularly reports the free space of the disk to the store, and maintains the reserve. The reserve grows in
- * small steps while the disk has space, but not right after the start. It is removed as soon as the disk is
- * full. All this runs on other threads. A failed check is ignored: if the disk is gone, the next write fails.
+ * Regularly reports the free space of the disk to the store, and maintains the reserve: a file that keeps
+ * disk space free for emergencies. The reserve grows in small steps while the disk has space, but not right
+ * after the start. It is removed as soon as the disk is full. All this runs on other threads. A failed check
+ * is ignored: if the disk is gone, the next write fails.
  */
 export class DiskSpaceMonitor {
   private readonly reserve: ReserveFile;
@@ -76,13 +77,16 @@ export function freeBytes(directory: string): number {
   return diskSpaceNow(directory).freeBytes;
 }
 
-/** Removes the reserve if the disk has no space for a start. Call this before opening the store. */
+/**
+ * Removes the file that reserves disk space, if the disk has no space for a start. Call this before opening
+ * the store.
+ */
 export function releaseReserveIfFull(directory: string): void {
   const disk = diskSpaceNow(directory);
   if (disk.freeBytes < reserveOf(disk.sizeBytes)) new ReserveFile(directory).removeNow();
 }
 
-/** The name of the reserve in a data directory. */
+/** The name of the file that reserves disk space, in a data directory. */
 export const RESERVE_NAME = 'reserve';
 
 /**
@@ -112,7 +116,7 @@ export class ReserveFile {
     return (await sizeOf(this.path)) ?? 0;
   }
 
-  /** Adds one step, up to `sizeMax` bytes in all. The file is on disk when this resolves. */
+  /** Appends at most STEP_BYTES, up to a file size of `sizeMax`. The file is synced when this resolves. */
   async grow(sizeMax: number, signal?: AbortSignal): Promise<void> {
     const size = await this.size();
     signal?.throwIfAborted();

@@ -9,34 +9,34 @@ const MiB = 1024 * 1024;
  */
 export const RESERVE_BYTES_MAX = 64 * MiB;
 
-/** The reserve is at most this part of the disk, or of `storeBytesMax`. */
+/** The largest size of the reserved disk space, as a fraction of the disk or of `storeBytesMax`. */
 const RESERVE_PART = 1 / 10;
 
 /**
- * The last part of the reserve is for indispensable writes. A node that has only this part left takes entries
- * from a leader only if the cluster has no quorum without it.
+ * The fraction of the reserved disk space that is kept for indispensable writes. A node that has only this
+ * part left takes entries from a leader only if the cluster has no quorum without this node.
  */
 const OWN_PART = 1 / 4;
 
 /**
  * The extra disk space that entries may need, as a multiple of their bytes. It covers a new file of the
- * journal, and the index of a segment that they close.
+ * journal, and the index of a segment that these entries fill.
  */
 const OVERHEAD_FACTOR = 2;
 /** The most extra disk space that entries may need, in journal files. */
 const OVERHEAD_FILES = 2;
 
 /**
- * The space that a store with pairs reserves beyond the bytes of the next copies, in journal files. It covers
- * the copies' overhead, a next segment that is longer by one entry, and the deletes that every full store
- * accepts after a trim.
+ * The space that a store with pairs reserves beyond the bytes of the pairs that the next trim must copy, in
+ * journal files. It covers the copies' overhead, a next segment that is longer by one entry, and the deletes
+ * that every full store accepts after a trim.
  */
 const COPY_MARGIN_FILES = 2 * OVERHEAD_FILES;
 
-/** When this part of the allowed space is used, `info` reports that the store fills up. */
+/** When this fraction of the allowed space is used, `info` reports that the store fills up. */
 export const FILLS_UP_FROM = 0.8;
 
-/** The result of a check of the disk, bytes. */
+/** The free and total bytes of a disk, from one measurement. */
 export interface DiskLook {
   /** The space that the node can still write to, including its reserve. */
   readonly freeBytes: number;
@@ -44,7 +44,7 @@ export interface DiskLook {
   readonly sizeBytes: number;
 }
 
-/** The size of the reserve for a disk or limit of this size, bytes. */
+/** The bytes of disk space to reserve, for a disk or a `storeBytesMax` of this size. */
 export function reserveOf(bytes: number): number {
   return Math.min(RESERVE_BYTES_MAX, Math.floor(bytes * RESERVE_PART));
 }
@@ -82,8 +82,8 @@ export class StoreRoom {
   ) {}
 
   /**
-   * Takes the result of a check of the disk. `takenBytes`: the bytes that the store used then. Returns the
-   * size that its reserve should have.
+   * Takes the result of a check of the disk. `takenBytes`: the bytes that the store used then. Returns how
+   * many bytes of disk space should be reserved.
    */
   update({ freeBytes, sizeBytes }: DiskLook, takenBytes: number, isRemoving = false): number {
     this.wasRemoving = isRemoving;
@@ -111,7 +111,8 @@ export class StoreRoom {
     if (used >= this.usersEnd) return 'none';
     // A trim gives room at once, but its files are removed later.
     if (takenBytes + this.trimmedBytes >= this.usersEnd + this.copyMargin / 2) return 'none';
-    // Copies may exceed the limit in the settings, so deletes need not leave room for them there.
+    // Copies of pairs may exceed `bytesMax`. So the bytes reserved for copies do not count against deletes
+    // here.
     if (bytesMax !== null && takenBytes >= bytesMax + reserveOf(bytesMax)) return 'none';
     return used >= this.fullAt ? 'full' : 'some';
   }
@@ -122,7 +123,7 @@ export class StoreRoom {
     return { freeBytes, keptBytes: this.keptBytes, isFreeing: this.wasRemoving || this.trimmedBytes > 0 };
   }
 
-  /** Whether the store would still take logs if the next copies freed nothing. */
+  /** Whether the store would still accept logs if the next trim copied its pairs, and freed no space. */
   hasRoomAfterCopies(takenBytes: number): boolean {
     return this.of(takenBytes + this.keptBytes) === 'some';
   }
@@ -146,7 +147,7 @@ export class StoreRoom {
       : Math.max(0, takenBytes + this.keptBytes - this.bytesMax + this.limits.SEGMENT_BYTES);
   }
 
-  /** The used part of the space for logs of users: 0 to 1. */
+  /** The used fraction of the space for logs of users: 0 to 1. */
   fillOf(takenBytes: number): number {
     const { fullAt } = this;
     const used = takenBytes + this.keptBytes;

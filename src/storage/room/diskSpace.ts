@@ -25,7 +25,9 @@ interface Blocks {
  */
 const SHARED_FOLDER_TYPES = [0x65735546, 0x6a656a63];
 
-/** The block sizes that `stat` has returned, by directory. A process is started only once for each. */
+/**
+ * The block sizes that `stat` has returned, by directory. So that program runs only once for each directory.
+ */
 const queriedSizes = new Map<string, number | null>();
 
 /** The space of the disk of a directory. */
@@ -44,7 +46,7 @@ function spaceOf(directory: string, disk: Blocks): DiskSpace {
 }
 
 /**
- * The size of the blocks that statfs counts, bytes. That is `frsize`, if Node.js reports it. `bsize` is the
+ * The size in bytes of the blocks that statfs counts. That is `frsize`, if Node.js reports it. `bsize` is the
  * best size of a transfer, and mostly the same. A large `bsize` is unreliable: it is 256 blocks on a shared
  * folder of Docker Desktop, but one block on NFS and ZFS.
  */

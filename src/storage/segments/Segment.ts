@@ -209,8 +209,8 @@ export function segmentName(first: number): string {
 }
 
 /**
- * Closes a full segment. Its index by key is made in steps, and written with the footer at the end. Until
- * then its keys are found through the recent keys.
+ * Closes a full segment. Its index by key is made incrementally, and written with the footer at the end.
+ * Until then its keys are found in memory, in {@link RecentKeys}.
  */
 export class SegmentClosing {
   private readonly pages: KeyPagesWriter;
@@ -223,7 +223,10 @@ export class SegmentClosing {
     this.pages = new KeyPagesWriter(keys.hashesTo(segment.last), keys.hash.seed);
   }
 
-  /** Does a part of the work, from 0 to 1 (all). Returns whether {@link end} only has to write. */
+  /**
+   * Builds this fraction (0 to 1) of the index by key. Returns whether the index is complete, so that
+   * {@link end} only has to write it.
+   */
   step(part: number): boolean {
     return this.pages.step(part);
   }

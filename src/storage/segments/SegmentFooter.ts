@@ -60,7 +60,7 @@ export function encodeFooter(footer: SegmentFooter): Buffer {
   return Buffer.concat([json, trailer]);
 }
 
-/** The length of the JSON before a trailer, bytes; null when these bytes are not a trailer. */
+/** The length in bytes of the JSON before a trailer; null when these bytes are not a trailer. */
 export function footerBytes(trailer: Buffer): number | null {
   if (trailer.length < TRAILER_BYTES || !trailer.subarray(MAGIC_AT).equals(MAGIC)) return null;
   return trailer.readUInt32BE(LENGTH_AT);

@@ -77,7 +77,7 @@ export class SegmentKeys {
     const hash = this.hashOf(keys.keySeed).of(key, 0, key.length);
     const bound = pairOf(hash, index - first);
     const page = keyPageOf(keys, bound);
-    // After a page's last pair comes the first one of the next page, which the footer has.
+    // After a page's last (hash, ordinal) pair comes the first one of the next page, which the footer has.
     const [before, after = keys.keyFirsts[page + 1]] =
       page === -1 ? [] : pairsAround(this.read(segment, file, page), bound);
     const indexOf = (ordinal: number): number => (ordinal === -1 ? 0 : first + ordinal);

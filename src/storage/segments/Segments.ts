@@ -17,8 +17,8 @@ import { SegmentKeys } from './SegmentKeys';
 export const SEGMENTS_FOLDER = 'log';
 
 /**
- * The committed entries of a log, in files. Data are only written at the end of the last file. They can be
- * read at once, but count as stored only after the sync that {@link StoredExtent} describes.
+ * The committed entries of the Raft log, in files. Data are only written at the end of the last file. They
+ * can be read at once, but count as stored only after a sync: see {@link StoredExtent}.
  */
 export class Segments {
   private readonly list: Segment[] = [];
@@ -37,8 +37,8 @@ export class Segments {
   private unsyncedSum = 0;
   private namesChanged = false;
   /**
-   * The closing of a full segment, which is the last one or the one before it; null when none is being
-   * closed.
+   * The unfinished work on the index and footer of a full segment. That segment is the last one or the one
+   * before it; null when none is being closed.
    */
   private closing: SegmentClosing | null = null;
 
@@ -52,8 +52,8 @@ export class Segments {
   }
 
   /**
-   * Opens the stored part of a log that begins after the floor. Files after that part are removed. Files
-   * before the floor are trimmed.
+   * Opens the synced part (`extent`) of the Raft log after the floor. Files after that part are removed.
+   * Files before the floor are trimmed.
    *
    * @param archive for trimmed files; null: they are removed
    * @throws StartError DATA_DAMAGED when a segment is missing, or its footer or length is wrong.
@@ -86,7 +86,7 @@ export class Segments {
     return this.list[0]?.first ?? this.extent.first;
   }
 
-  /** The disk space of all segments without their footers, bytes. */
+  /** The disk space of all segments in bytes, not counting their footers. */
   get bytes(): number {
     return this.sum;
   }
@@ -136,7 +136,7 @@ export class Segments {
   }
 
   /**
-   * Trims the log to this index. A segment is trimmed if all its entries are, and if all of it is stored.
+   * Trims the log to this index. A segment is trimmed if all its entries are, and if all of it is synced.
    * Entries that are only safe in the journal may have to be read from the segment again.
    */
   trimTo(floorIndex: number): void {
@@ -177,8 +177,8 @@ export class Segments {
   }
 
   /**
-   * The log begins again after this index, so all segments are trimmed. Call this before that is recorded on
-   * disk: segments for an archive are closed and synced first.
+   * Trims all segments, because the Raft log is replaced by one that begins after this index. Call this
+   * before that is recorded on disk: segments for an archive are closed and synced first.
    */
   beginAt(floorIndex: number): void {
     if (this.isArchived) this.closeAll();
@@ -254,7 +254,7 @@ export class Segments {
     if (namesChanged) this.disk.syncNamesLater(SEGMENTS_FOLDER, ended);
   }
 
-  /** Syncs all writes, and returns when they are stored. */
+  /** Syncs all writes, and blocks until they are on disk. */
   sync(): void {
     this.endClosing();
     const extent = this.writtenExtent();
@@ -505,7 +505,8 @@ export class Segments {
   }
 
   private writtenExtent(): StoredExtent {
-    // Segments after one that is not closed yet do not count.
+    // A segment counts as stored only if all earlier ones have their footers. So the extent ends at a segment
+    // that is still being closed.
     const last = this.closing?.segment ?? this.list.at(-1);
     return last === undefined ? this.extent : { index: last.last, first: last.first, bytes: last.bytes };
   }

@@ -5,7 +5,7 @@ import type { StoreDisk } from '../StoreDisk';
 export interface SegmentArchive {
   /**
    * Moves a file to the archive, on another thread, and retries until that succeeds. `done` is called in a
-   * later turn of the event loop, when the file is on disk there and removed here.
+   * later turn of the event loop, when the file is synced in the archive and removed from the store.
    *
    * @param path the file's current path
    * @param identity of the log's cluster, 32 hex digits
@@ -67,7 +67,7 @@ export class TrimmedSegments {
 
   /**
    * Removes or archives the first file on another thread, and then calls `done`, which should start the next
-   * one. It is one file at a time, since a trim may free thousands. If the process ends before, the next
+   * removal. It is one file at a time, since a trim may free thousands. If the process ends before, the next
    * start finds the rest.
    *
    * @param identity the cluster's identity, if it is known: before that nothing is archived

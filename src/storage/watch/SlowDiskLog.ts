@@ -20,8 +20,8 @@ export class SlowDiskLog {
   constructor(private readonly warn: (fields: object, message: string) => void) {}
 
   /**
-   * Warns once if a sync hangs. `ms` is how long appends have waited without any `onDurable`. A node inside a
-   * program needs this warning, because it has no `watchedStore`.
+   * Warns once if a sync hangs. `ms` is how long appends have waited without any `onDurable`. A node that is
+   * embedded in a program needs this warning, because it has no `watchedStore`.
    */
   waits(place: string, ms: number): void {
     const hangs = ms > SLOW_WRITE_MS_MAX;

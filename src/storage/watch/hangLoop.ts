@@ -44,8 +44,8 @@ export const HANG_LOOP = `(${String(watchCalls)})(require, ${String(openStderr)}
 
 /**
  * The worker's loop, which reports a hanging write and finally kills the process. It runs even if the main
- * thread waits for the disk for ever. Time is measured in timer ticks. So a process that was stopped (Ctrl-Z)
- * during a write is not mistaken for one whose write hangs.
+ * thread waits for the disk for ever. Time is measured in timer ticks. So a process that was suspended
+ * (Ctrl-Z) during a write is not mistaken for one whose write hangs.
  */
 function watchCalls(
   load: Load,
@@ -143,7 +143,7 @@ function reporter({ directory, node, hostname, pid, terminal }: HangLoopData, wr
 }
 
 /**
- * Opens stderr again without blocking if it is a pipe. If nobody reads the pipe, a line is lost, but nothing
+ * Reopens stderr in non-blocking mode if it is a pipe. If nobody reads the pipe, a line is lost, but nothing
  * waits.
  */
 function openStderr(load: Load): Write {

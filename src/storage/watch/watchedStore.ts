@@ -18,8 +18,8 @@ export interface WatchedStoreOptions {
  * the watcher reports it on stderr. After HUNG_WRITE_MS_MAX it writes a STORE_FAILED message and ends the
  * process by SIGKILL.
  *
- * Use it only in a process that is a node: a program that wraps its store in this allows it to end the
- * process. Watching ends when the store is closed.
+ * Use it only in a process that is a node: the watcher would also kill a program that embeds the node.
+ * Watching ends when the store is closed.
  */
 export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreOptions): LogStore {
   const counts: WriteCounts = {
