@@ -80,7 +80,7 @@ async function withNode(
 
 /**
  * The output of a backup with --unconfirmed or --all. It adds the last term and index, by which users choose
- * among the backups of several nodes, and how many logs are in doubt.
+ * among the backups of several nodes, and how many logs may be uncommitted, or are left out.
  */
 function withoutLeader(
   head: TakenBackup,
@@ -93,7 +93,8 @@ function withoutLeader(
   const uncertain = all ? Math.max(0, lastIndex - held.committedIndex) : 0;
   const leftOut = all ? 0 : Math.max(0, held.index - lastIndex);
   const end = `last term ${lastTerm}, last index ${lastIndex}`;
-  // For earlier releases: without --all, programs take the rest of the line on stdout as the path.
+  // For earlier releases: without --all, programs take the rest of the line on stdout as the path. So nothing
+  // may follow the path there.
   const doubt = all ? `; ${end}; ${uncertain} of the logs may never have been acknowledged` : '';
   const { lines, result, warnings } = backupOutput(head, made, `written to ${made}${doubt}`);
   if (!all && !json) warnings.unshift(end);

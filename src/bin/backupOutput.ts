@@ -1,4 +1,4 @@
-/** How `backup`, `restore` and `verify` describe a log. */
+/** How `backup`, `restore` and `verify` describe the Raft log that they have read. */
 import type { LogPoint } from '../entry/LogPoint';
 import type { BackupHead } from '../storage/backup/BackupHead';
 import type { CheckedPairs } from '../storage/PairCheck';
@@ -21,7 +21,7 @@ export function backupOutput(
   };
 }
 
-/** The warning for a log that may lack pairs. */
+/** The warning for a backup or store that may lack pairs. */
 export function pairWarnings({ pairsMayBeMissing }: CheckedPairs): string[] {
   return pairsMayBeMissing === true
     ? [

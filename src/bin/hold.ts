@@ -62,7 +62,9 @@ export const program = defineProgram(USAGE, {
   },
 });
 
-/** Resolves with the lock, or with the signal that has ended the wait. */
+/**
+ * Resolves with the lock, or with the name of the process signal, such as SIGINT, that has ended the wait.
+ */
 async function take(
   client: LogClient,
   { key, ttlMs, waitMs }: HoldWords,

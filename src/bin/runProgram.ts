@@ -90,7 +90,8 @@ function checkNpm(
   // releases: the script names that they checked are still checked in any package.
   const checked = isOurs || listed?.local === undefined ? ['cli', listed?.script] : [listed.script];
   if (!checked.includes(script)) return;
-  // For earlier releases: local programs ran without a --json that npm took, and a nightly backup must go on.
+  // For earlier releases: local programs still ran if npm had consumed their --json. That stays allowed, or
+  // an existing nightly backup would begin to fail.
   const harmless = listed?.local === undefined ? npmMayTake : [...npmMayTake, 'json'];
   const missing = Object.keys(options).filter(
     (option) => !hasOption(args, option) && !harmless.includes(option),

@@ -1,7 +1,7 @@
 /**
  * `mokka-cluster start`: runs three nodes with the demo keys in three processes, and one prompt.
  *
- * In a terminal this process has the prompt. It sends commands to the current node, through that node's
+ * In a terminal this process has the prompt. It sends commands to the selected node, through that node's
  * socket. `use`, `kill` and `start` choose, kill and start nodes. Without a terminal, node 0 has the prompt.
  *
  * This process starts, watches and stops the nodes. `exit`, the end of the input, SIGTERM and SIGINT stop all
@@ -179,8 +179,8 @@ class StartedCluster {
     }
     const how = signalCode === null ? `ended with status ${exitCode ?? 1}` : `was killed by ${signalCode}`;
     const words = node.lastErrors.map((line) => `\n  ${line}`).join('');
-    // All nodes are stopped if the node had the prompt, or if the cluster had not formed yet and cannot
-    // without it.
+    // All nodes are stopped if the node had the prompt, or if the cluster had not formed yet and cannot form
+    // without this node.
     if (hasPrompt || !this.formed) void this.giveUp(`node ${node.index} ${how}${words}`, exitCode ?? 1);
     else {
       const others = this.hasMajority() ? 'the others go on' : 'too few are left for a majority';
@@ -201,9 +201,10 @@ class StartedCluster {
 
   private onStderr(index: number, line: string, record: LogRecord): void {
     if (!this.inTerminal) this.stderr.writeLine(line);
-    // The nodes mostly have the same reason, so it is shown once.
+    // The nodes mostly have the same reason for serving no HTTP, so it is shown once.
     else if (record?.event === 'no_http') this.showOnce(record.event, escapeControls(record.msg));
-    // All nodes warn of the demo keys. `onMessage` shows that warning once, below the address of the page.
+    // All nodes warn of the demo keys. `onMessage` shows that warning once, below the address of the web
+    // page.
     else if (record?.event !== 'demo_keys')
       this.show(`node ${index}: ${escapeControls(record?.msg ?? line)}`);
   }

@@ -1,6 +1,6 @@
 /**
  * `mokka-cluster verify DATA_DIR/node-0`: checks the whole log of a stopped node. With archives it also
- * checks the trimmed logs. Status 0: the log is whole; 1: it is damaged, the node runs, or there is no log;
+ * checks the trimmed logs. Status 0: the log is intact; 1: it is damaged, the node runs, or there is no log;
  * 2: wrong usage. `mokka-cluster verify BACKUP` checks a backup, with the exit statuses of `restore`.
  */
 import { statSync } from 'node:fs';

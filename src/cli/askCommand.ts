@@ -25,7 +25,7 @@ export async function askCommand(
   const { stdin, stdout } = process;
   if (!stdin.isTTY || !stdout.isTTY)
     return new PipePrompt(context, { input: stdin, output: stdout, unexpected });
-  // Imported late, so that a service without a terminal does not load these modules.
+  // Imported on demand, so that a service without a terminal does not load these modules.
   const { watchCatchUp } = await import('./terminal/CatchUp');
   const { PromptHistory } = await import('./terminal/PromptHistory');
   const { TerminalPrompt } = await import('./terminal/TerminalPrompt');

@@ -8,8 +8,8 @@ import type { SocketKind } from './SocketKind';
 import { unshared } from './unshared';
 
 /**
- * The file of a pipe has three random parts of this length: the pipe's name, the client's secret, the
- * server's.
+ * The file of a pipe has three random parts of this length: the pipe's name, the client's secret, and the
+ * server's secret.
  */
 const PART_BYTES = 16;
 const FILE_BYTES = 3 * PART_BYTES;
@@ -23,7 +23,7 @@ interface Pipe {
 /**
  * The sockets of Windows. A named pipe is in no directory: every user can list it, and can take its name
  * after its process has died. So the file in the directory holds the pipe's name and two secrets. The client
- * sends the first. The server checks it, and answers with the second.
+ * sends the first secret. The server checks it, and answers with the second.
  */
 export class NamedPipes implements SocketKind {
   /** @param prefix of the path of each pipe */

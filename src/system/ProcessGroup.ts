@@ -4,15 +4,15 @@ import { IS_WINDOWS } from './platform';
 import { isRunning } from './processes';
 import { statusOfSignal } from './signals';
 
-/** Reads the number of a group, and kills that group when its input ends. */
+/** A shell script that reads the id of a process group, and kills that group when the script's stdin ends. */
 const GUARD_SCRIPT = 'read group && { read end; kill -s KILL -- "-$group"; }';
 
 /**
- * A command with the processes that it starts. It shares stdin, stdout and stderr with this process. A guard
- * kills the group if this process dies, even by SIGKILL.
+ * A command with the processes that it starts. It shares stdin, stdout and stderr with this process. A
+ * watchdog process (the guard) kills the group if this process dies, even by SIGKILL.
  *
- * Windows has no such groups. There the command's descendants are found only while it runs, and Node.js is
- * the guard of the command alone.
+ * Windows has no such groups. There the command's descendants are found only while it runs, and if this
+ * process dies, Node.js kills only the command itself.
  */
 export class ProcessGroup {
   /** Resolves with the command's exit status. Rejects if it cannot be started. */
@@ -58,7 +58,7 @@ export class ProcessGroup {
     }
   }
 
-  /** Kills all that is left, and the guard. */
+  /** Kills the remaining processes of the group, and the watchdog process. */
   end(): void {
     this.send('SIGKILL');
     this.guard?.kill('SIGKILL');

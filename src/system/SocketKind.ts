@@ -7,7 +7,8 @@ import type { Server, Socket } from 'node:net';
  */
 export interface SocketKind {
   /**
-   * Makes the file, and lets the server listen. `serve` gets the connection of each client that is admitted.
+   * Makes the socket file, and lets the server listen. `serve` gets the connection of each client that is
+   * admitted.
    */
   listen(server: Server, directory: string, name: string, serve: (client: Socket) => void): Promise<void>;
 
@@ -20,7 +21,7 @@ export interface SocketKind {
   connect(directory: string, name: string): Promise<Socket>;
 
   /**
-   * Connects and closes at once. The server's process need not take part, so it may be stopped or busy.
+   * Connects and closes at once. The server's process need not take part, so it may be suspended or busy.
    *
    * @throws the system's error. Its code is ECONNREFUSED or ENOENT when no process listens.
    */

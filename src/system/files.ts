@@ -3,8 +3,8 @@ import { open } from 'node:fs/promises';
 import { IS_WINDOWS } from './platform';
 
 /**
- * Whether directories can be synced. Windows has no documented way to do so. NTFS writes names to its own
- * journal.
+ * Whether directories can be synced. Windows has no documented way to do so. NTFS writes directory entries to
+ * its own journal.
  */
 const SYNCS_DIRECTORIES = !IS_WINDOWS;
 
@@ -27,7 +27,7 @@ export function isPrivate({ uid, mode }: Stats): boolean {
   return !HAS_FILE_MODES || (uid === process.geteuid?.() && (mode & GROUP_AND_OTHERS) === 0);
 }
 
-/** Writes a directory's names to disk. */
+/** Syncs a directory, so that the creation, renaming and removal of its files survive a crash. */
 export function syncDirectory(path: string): void {
   if (!SYNCS_DIRECTORIES) return;
   const directory = openSync(path, 'r');
@@ -38,18 +38,18 @@ export function syncDirectory(path: string): void {
   }
 }
 
-/** Writes an open directory's names to disk, in the background. */
+/** Syncs an open directory, in the background. */
 export function syncOpenDirectory(descriptor: number, done: (error: Error | null) => void): void {
   if (SYNCS_DIRECTORIES) fsync(descriptor, done);
   else setImmediate(done, null);
 }
 
-/** Writes a directory's names to disk, in the background. */
+/** Syncs a directory, in the background. */
 export async function syncDirectoryLater(path: string): Promise<void> {
   if (SYNCS_DIRECTORIES) await syncFileLater(path);
 }
 
-/** Writes a file's content to disk, in the background. */
+/** Syncs a file, in the background. */
 export async function syncFileLater(path: string): Promise<void> {
   const handle = await open(path, FLAGS_TO_SYNC);
   try {

@@ -11,7 +11,8 @@ export const localSockets: SocketKind = IS_WINDOWS ? new NamedPipes() : unixSock
 
 /**
  * Whether a socket that has refused a connection may still have its server. macOS also refuses when too many
- * connections wait for a process that is stopped. A pid from before the last boot says nothing.
+ * connections wait for a process that is suspended. A socket from before the last boot does not count, since
+ * its pid may now be another process's.
  */
 export function mayBeOverloaded(path: string, pid: number): boolean {
   if (!IS_MACOS || !isRunning(pid)) return false;

@@ -1,8 +1,9 @@
 /**
  * Default ports, which no user chose. The demo cluster serves HTTP on such ports, and a user may give the
- * same ports to another cluster. Then the choice of the user counts. A process that listens on a default port
- * offers the port, on a Unix socket in a folder of this user. A process that finds its own port taken claims
- * the port there. A port that a user chose is never offered.
+ * same ports to another cluster. Then the demo cluster gives them up. A process that listens on a default
+ * port "offers" the port: it also listens on a Unix socket in a folder of this user. A process that finds its
+ * own port taken "claims" the port: it connects to that socket, and the first process frees the port. A port
+ * that a user chose is never offered.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -18,13 +19,14 @@ import { unshared } from './unshared';
 
 /**
  * The mode of the folder with the sockets of offered ports. Only its owner may enter, because any process
- * that enters can claim ports.
+ * that enters can make a node give up its default port.
  */
 const FOLDER_MODE = 0o700;
 
 /**
- * Offers a port until another process claims it, or until the returned function is called. `leave` must stop
- * listening on the port before it resolves. Nothing is offered where the folder cannot be made.
+ * Lets another process take over this port with {@link claimPort}, until the returned function is called.
+ * `leave` must stop listening on the port before it resolves. This does nothing if the user's folder for the
+ * sockets cannot be made.
  */
 export async function offerPort(port: number, leave: () => Promise<void>): Promise<() => void> {
   const folder = sharedFolder();
@@ -56,8 +58,8 @@ export async function offerPort(port: number, leave: () => Promise<void>): Promi
 }
 
 /**
- * Claims a port from all processes that offer it. Returns whether an offer has ended: then another try to
- * listen may succeed.
+ * Requests all processes that have called {@link offerPort} for this port to free it. Returns whether one has
+ * freed it or is dead: then another try to listen may succeed.
  */
 export async function claimPort(port: number): Promise<boolean> {
   const folder = sharedFolder();
@@ -73,8 +75,8 @@ export async function claimPort(port: number): Promise<boolean> {
 }
 
 /**
- * Claims one offer. Returns true when its process has left the port or is dead, false when it does not answer
- * in time.
+ * Requests the process behind this socket to free its port. Returns true when that process has freed the port
+ * or is dead, false when it does not answer in time.
  */
 async function endOffer(path: string): Promise<boolean> {
   const socket = connect(path);
@@ -109,7 +111,7 @@ function removeOffersOfTheDead(folder: string): void {
  */
 function sharedFolder(): string | null {
   const user = process.geteuid?.();
-  // Windows has no Unix sockets, and no numbers for users.
+  // Windows has no Unix sockets, and no numeric user ids.
   if (user === undefined) return null;
   const folder = join(tmpdir(), `mokka-cluster-${user}`);
   try {

@@ -29,7 +29,7 @@ export function ownCommandLine(): Buffer | null {
  * free file descriptors.
  */
 export function parentOf(pid: number): number | null {
-  // Windows keeps the number of a parent that has ended.
+  // Windows keeps the pid of a parent that has ended.
   if (pid === process.pid) return IS_WINDOWS && !isRunning(process.ppid) ? 0 : process.ppid;
   const stat = readOr(pid, 'stat', (code) => (code === 'ENOENT' || code === 'ESRCH' ? 'ended' : null));
   if (stat === null) return null;

@@ -9,8 +9,8 @@ const THREAD_LIMITS = {
 };
 
 /**
- * Starts a thread for a short piece of code. It does not keep the process alive, and gets none of its flags,
- * variables or streams.
+ * Starts a thread for a short piece of code. It does not keep the process alive, and gets none of the
+ * process's flags, environment variables or streams.
  *
  * @param failed called when the thread could not start after this call, or has ended early
  * @param ports the message ports in `workerData`

@@ -7,7 +7,7 @@ import { StartError, toError } from '../errors';
 import type { SocketKind } from './SocketKind';
 import { unshared } from './unshared';
 
-/** The longest path of a Unix socket that all systems accept, bytes (Linux 107, macOS 103). */
+/** The greatest length in bytes of a Unix socket's path that all systems accept (Linux 107, macOS 103). */
 const SOCKET_PATH_BYTES_MAX = 100;
 
 /** The sockets of Linux and macOS. The kernel checks a client's access to the file. */
@@ -33,8 +33,8 @@ export const unixSockets: SocketKind = {
 };
 
 /**
- * Passes `use` a path to a socket in a directory that is short enough for the system. If the direct path is
- * too long, this is a path through a temporary link to the directory, which is removed when `use` has ended.
+ * Passes `use` a socket's path in a form that fits the system's length limit. If the direct path is too long,
+ * this is a path through a temporary link to the directory, which is removed when `use` has ended.
  */
 async function withShortPath<T>(
   directory: string,

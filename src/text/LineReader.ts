@@ -44,8 +44,8 @@ export class LineReader {
   private readonly keptMax: number;
 
   /**
-   * `lineMax`: the limit, bytes. Infinity is for input from a trusted program, such as one of this project's
-   * own nodes.
+   * `lineMax`: the greatest length of a line in bytes. Infinity is for input from a trusted program, such as
+   * one of this project's own nodes.
    */
   constructor(private readonly lineMax = LINE_BYTES_MAX) {
     this.keptMax = lineMax + 1;

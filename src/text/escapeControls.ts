@@ -6,7 +6,7 @@
  *   characters, or hide text (zero-width and tag characters, fillers).
  * - The marks of annotations hide text too.
  *
- * The two selectors between text and emoji are allowed, since they only choose a character's picture.
+ * The two variation selectors for text and emoji are allowed, since they only choose a character's picture.
  */
 const UNSEEN = /(?![\ufe0e\ufe0f])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
 

@@ -15,9 +15,10 @@ const SHARED_FILE_MODE = 0o644;
 
 /**
  * Writes a cluster.json with these members. Its settings are those of the file itself, or, if that does not
- * exist yet or is empty, those of the cluster.json in use. Readers see the old or the new file, never a part.
+ * exist yet or is empty, those of the file that CLUSTER_CONFIG names. Readers see the old or the new file,
+ * never a part.
  *
- * @param inUse the path of the cluster.json in use; undefined: CLUSTER_CONFIG is not set
+ * @param inUse the value of CLUSTER_CONFIG; undefined: it is not set
  * @returns the absolute path of the written file
  * @throws StartError BAD_CONFIG when there is no cluster.json to take the settings from, or it has faults, or
  * is of another cluster; FileError FILE_FAILED when the file cannot be written.
@@ -38,7 +39,7 @@ export function writeClusterFile(path: string, members: ClusterMembers, inUse: s
   return replaceText(path, text, SHARED_FILE_MODE);
 }
 
-/** The text of the cluster.json in use; null: the demo cluster runs without one. */
+/** The text of the cluster.json that CLUSTER_CONFIG names; null: the demo cluster runs without one. */
 function textInUse(path: string, members: ClusterMembers, inUse: string | undefined): string | null {
   if (inUse !== undefined) return valid(inUse, textOf(inUse), members);
   if (isDemoCluster(members.founders.fingerprint)) return null;

@@ -4,7 +4,7 @@ import { escapeControlsInJson } from '../../text/escapeControls';
 import { JoinedTexts } from '../../text/JoinedTexts';
 import type { PromptTurns } from './CommandLoad';
 
-/** The environment of a writer. */
+/** The callbacks of an {@link AnswerWriter}, and the scheduler that limits its time on the event loop. */
 export interface WriterEnvironment {
   /** Called when the writer is writable again. */
   readonly onDrain: () => void;
@@ -26,13 +26,13 @@ export class AnswerWriter {
       // Text with one byte a character is ASCII. Written as latin1, it takes less time.
       if (!this.closed) this.output.write(text, Buffer.byteLength(text) === text.length ? 'latin1' : 'utf8');
     },
-    // Answers that complete together are all added before the next tick. So they are written before the node
-    // continues, which may mean a sync to disk.
+    // Answers that complete together are all added before `process.nextTick` fires. So they are written
+    // before the node continues, and perhaps blocks on a sync to disk.
     (write) => process.nextTick(write),
   );
   /** The rest of a long answer. */
   private pieces: Iterator<string> | null = null;
-  /** Whether the long answer will be continued in a later turn. */
+  /** Whether the long answer will be continued in a later turn of the event loop. */
   private isResumeScheduled = false;
   private closed = false;
   private onIdle: () => void = () => undefined;
@@ -62,7 +62,7 @@ export class AnswerWriter {
     }
   }
 
-  /** Resolves when the system has all answers so far, or the reader is gone. */
+  /** Resolves when all answers so far are passed to the operating system, or the reader is gone. */
   async flush(): Promise<void> {
     while (this.pieces !== null) await new Promise<void>((resolve) => (this.onIdle = resolve));
     this.texts.flush();

@@ -1,6 +1,9 @@
 import { COMMAND_BYTES_IN_FLIGHT_MAX, COMMAND_BYTES_OWN, COMMANDS_TURN_MS } from '../../limits/prompt';
 
-/** Limits that all prompts of a process share. Together they cost the node no more than a single one may. */
+/**
+ * Limits that all prompts of a process share. So many prompts together get no more of the node's time and
+ * shared memory budget than a single prompt could use.
+ */
 export class CommandLoad {
   readonly budget = new AnswerBudget();
   readonly turns = new PromptTurns();
@@ -17,7 +20,8 @@ export class AnswerBudget {
   private readonly waiting = new Set<() => void>();
 
   /**
-   * Makes a prompt's part of the budget. After a refusal, `onDrain` is called once when bytes are released.
+   * Makes a prompt's part of the budget. After its `tryTake` has failed, `onDrain` is called once when bytes
+   * are released.
    */
   open(onDrain: () => void): BudgetPart {
     return new BudgetPart(
@@ -68,7 +72,7 @@ export class BudgetPart {
     return false;
   }
 
-  /** Takes bytes even if there are too few. This is for a command that all others wait for. */
+  /** Takes bytes even if that exceeds the budget. This is for a command that all others wait for. */
   take(bytes: number): void {
     if (this.tryTake(bytes)) return;
     this.held += bytes;
@@ -99,7 +103,8 @@ export class PromptTurns {
   private endsAt: number | null = null;
 
   /**
-   * Whether the prompts have used up their time in this turn. Work that cannot be divided may exceed it once.
+   * Whether the prompts have used up their time in this turn of the event loop. Work that cannot be divided
+   * may exceed it once.
    */
   get over(): boolean {
     this.schedule();
@@ -107,7 +112,7 @@ export class PromptTurns {
     return performance.now() >= this.endsAt;
   }
 
-  /** Runs work in the next turn that has time for it. */
+  /** Runs work in the next turn of the event loop that has time for it. */
   soon(work: () => void): void {
     this.waiting.push(work);
     this.schedule();

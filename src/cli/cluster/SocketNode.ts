@@ -6,7 +6,7 @@ import type { WatchedNode } from './ClusterWatch';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
 import type { Effect } from '../commands/Command';
 
-/** Pause between two tries to connect to a node that is starting, ms. */
+/** The pause in ms between two tries to connect to a node that is starting. */
 const CONNECT_AGAIN_MS = 50;
 
 /** Errors for a node that does not answer, with advice. */
@@ -57,7 +57,8 @@ export class SocketNode implements WatchedNode {
    */
   async send(line: string, effect: Effect): Promise<unknown> {
     if (line.includes('\n')) throw new RequestError('BAD_ARGUMENT', 'a command must be one line');
-    // The node drops one CR at the end. Without this one, it would drop a CR that ends the value.
+    // The node drops one CR at the end of a line. Without this extra CR, it would drop a CR that ends the
+    // value.
     const sent = `${line}\r`;
     if (effect === 'write' || effect === 'control') return this.writes.request(sent, { writes: true });
     return (effect === 'inspect' ? this.polls : this.reads).request(sent);

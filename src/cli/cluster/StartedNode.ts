@@ -12,8 +12,8 @@ const PROGRAM = join(__dirname, '..', '..', 'cluster_node.js');
 const LAST_ERRORS_MAX = 5;
 
 /**
- * A node that has not ended this long after SIGTERM is killed, ms. It should cut its own stop short before
- * that.
+ * A node that has not exited this many ms after SIGTERM is killed. That is before this process cuts its own
+ * shutdown short, at STOP_MS_MAX.
  */
 const KILL_MS = STOP_MS_MAX - 500;
 
@@ -22,7 +22,7 @@ const ERROR = 50;
 
 const logRecord = z.object({ level: z.number(), msg: z.string(), event: z.string().optional() });
 
-/** A line of a node's log; null when the line is no log record. */
+/** A line of a node's stderr; null when the line is no log record. */
 export type LogRecord = z.infer<typeof logRecord> | null;
 
 /** Callbacks for the events of a node's process. */

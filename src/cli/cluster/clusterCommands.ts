@@ -61,7 +61,7 @@ export function clusterCommands(control: ClusterControl): readonly Command[] {
   ];
 }
 
-/** Sends each line to the node that is in use when the line's turn has come. */
+/** Sends each line to the node that is selected (by `use N`) at the moment when the line's command starts. */
 export function clusterTarget(
   commands: readonly Command[],
   inUse: () => Pick<SocketNode, 'send'>,

@@ -8,7 +8,7 @@ import { z } from 'zod';
 /**
  * A node's messages. `leads`: the node leads, so the cluster has formed. `input-ended`: the input of its
  * prompt has ended, and all lines are answered. `serves`: it accepts commands; `page` is the line with the
- * address of its page, or null without HTTP.
+ * address of its web page, or null without HTTP.
  */
 const nodeMessage = z.discriminatedUnion('event', [
   z.object({ event: z.enum(['leads', 'input-ended']) }),

@@ -49,7 +49,8 @@ export interface CommandContext {
  * - `write`: waits until all earlier writes have started, so that adds overlap.
  * - `read`: waits until all earlier writes are answered, so that it sees their logs.
  * - `lookup`: as `read`, and later writes wait for its answer, since they could replace what it reads.
- * - `inspect`: waits until its own answer is due, since it shows the current state. Nothing waits for it.
+ * - `inspect`: waits until all earlier answers are delivered, since it shows the current state. Nothing waits
+ *   for it.
  * - `control` and `exit`: wait for all earlier commands, and all later ones wait for them.
  */
 export type Effect = 'write' | 'read' | 'lookup' | 'inspect' | 'control' | 'exit';

@@ -6,8 +6,8 @@ import { listLogs, type TailedLog } from './logLists';
 /** The node that runs a prompt's commands, in this process or in another one. */
 export interface CommandTarget extends Pick<CommandContext, 'commands' | 'load'> {
   /**
-   * Returns the function that runs a command when its turn has come. The prompt keeps only this function, so
-   * a long text stays in memory only if the target needs it.
+   * Returns the function that runs a command when the prompt's queue starts it. The prompt keeps only this
+   * function, so a long text stays in memory only if the target needs it.
    *
    * @param text the line after the command's name, from which `given` was parsed
    */
@@ -28,8 +28,8 @@ export function localTarget(context: CommandContext): CommandTarget {
 }
 
 /**
- * Follows the log of a prompt's node, or one key of it. A prompt follows only new logs, so it can read them
- * all.
+ * Follows the log of a prompt's node, or one key of it. A prompt follows only new logs, so it can afford to
+ * read them all and filter by key itself.
  */
 export function sourceOf(target: CommandTarget, key?: string): TailedLog {
   return {

@@ -12,21 +12,24 @@ export interface AddWords {
   readonly condition: AddCondition;
 }
 
-/** A dummy id, for checks that only concern key and value. */
+/** A dummy push id, for checks that only concern key and value. */
 export const NO_PUSH = { session: '0'.repeat(16), nonce: 0 };
 
-/** Commands with the index of a last log before the key. */
+/**
+ * The conditional adds. Their first argument is the index that the last log, or the key's last log, must
+ * have.
+ */
 const CONDITIONAL = ['add_log_if', 'add_log_if_key'] as const;
 
 /** The name of a command that adds a log under a condition. */
 export type ConditionalAdd = (typeof CONDITIONAL)[number];
 
-/** Whether a command stores its words without changes. */
+/** Whether a command is an add, whose arguments are stored as they are, even if they look like options. */
 export function storesItsWords(name: string | undefined): boolean {
   return name === 'add_log' || isConditionalAdd(name);
 }
 
-/** Whether a command stores its words without changes, after an index. */
+/** Whether a command is an add that takes an index as its condition, before the key and value. */
 export function isConditionalAdd(name: string | undefined): name is ConditionalAdd {
   return CONDITIONAL.some((each) => each === name);
 }

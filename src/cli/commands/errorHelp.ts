@@ -160,7 +160,7 @@ const ERRORS: readonly ErrorHelp[] = Object.entries(ROWS).map(([code, [status, h
   advice,
 }));
 
-/** The longest word that is compared with the error codes for a suggestion, in characters. */
+/** The greatest length in characters of a word that is compared with the error codes for a suggestion. */
 const CODE_LENGTH_MAX = 32;
 
 /**

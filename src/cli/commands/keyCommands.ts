@@ -50,7 +50,7 @@ export const history: Command<HistoryWords, LogHistory> = {
   note: ({ next }) => (next === null ? null : `older ones: --before ${next}`),
 };
 
-/** The line below the logs of a key, if the log is trimmed. */
+/** The note that is shown below the logs of a key, if the Raft log is trimmed. */
 export function trimmedNote(floor: number | undefined): string[] {
   return floor === undefined
     ? []

@@ -18,7 +18,7 @@ export interface LogSource {
   /**
    * At most `count` logs from an index on. They end at a trimmed log.
    *
-   * @throws TrimmedError if that is the first one
+   * @throws TrimmedError if the log at `from` is trimmed
    */
   upwards(from: number, count: number): AsyncIterable<LogEntry>;
   /** At most `count` logs from a committed one back. They end at a trimmed log. */
@@ -69,7 +69,7 @@ export function bytesOf({ log }: LogEntry): number {
   return Buffer.byteLength(log.key) + Buffer.byteLength(log.value.value);
 }
 
-/** The log that a `tail` follows. */
+/** The source of the logs that a `tail` follows. */
 export interface TailedLog {
   /** Index of the last committed log. */
   committedIndex(): Promise<number>;
@@ -102,7 +102,7 @@ export async function followLogs(
   }
 }
 
-/** The first logs, as many as fit into a list. */
+/** The first logs, as many as fit into LIST_BYTES_MAX, but at least one. */
 async function fittingLogs(all: AsyncIterable<LogEntry>): Promise<LogEntry[]> {
   const logs: LogEntry[] = [];
   let bytes = 0;

@@ -22,8 +22,8 @@ const changeSchema = z.discriminatedUnion('type', [
 ]);
 
 /**
- * Commands that `mokka-cluster members` and the programs beside it send to a node's socket. Prompts do not
- * have them, and help does not show them.
+ * Commands that `mokka-cluster members` and the programs that change members send to a node's socket. Prompts
+ * do not have them, and help does not show them.
  */
 export function memberCommands(api: MemberApi): readonly Command[] {
   const show = {

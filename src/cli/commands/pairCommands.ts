@@ -71,8 +71,8 @@ export const kvList: Command<PairWords, PairPage> = {
 };
 
 /**
- * @throws RequestError BAD_COMMAND for a node without pairs, such as a program's own implementation. It would
- * store a put as a plain append.
+ * @throws RequestError BAD_COMMAND for a node that does not support pairs, such as a program's own
+ * implementation. It would store a put as a plain append.
  */
 function pairsOf({ pairs }: CommandNode): PairReader {
   if (pairs !== undefined) return pairs;

@@ -1,4 +1,4 @@
-/** The syntax of the `kv` commands, in a line and in the words of a shell. */
+/** The syntax of the `kv` commands, in a line at the prompt and as command-line arguments. */
 import { IDENTITY } from '../../client/arguments/checkArguments';
 import { RequestError } from '../../errors';
 import { isTtl, PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
@@ -48,9 +48,14 @@ export interface PairWords {
   readonly ttlMs?: number | undefined;
   readonly after?: string | undefined;
   readonly limit?: number | undefined;
-  /** Set if the value of a line has the word --ttl, which was probably meant as the option. */
+  /**
+   * Set if the value of a put at the prompt contains the word --ttl, which was probably meant as the option.
+   */
   readonly storesTtl?: true;
-  /** Set if the value of a line has the word --identity, which was probably meant as the option. */
+  /**
+   * Set if the value of a put at the prompt contains the word --identity, which was probably meant as the
+   * option.
+   */
   readonly storesIdentity?: true;
 }
 
@@ -84,7 +89,8 @@ export function parsePairLine(name: PairCommandName, text: string): PairWords {
   const options: PairOptions = {};
   const words: string[] = [];
   let takesOptions = true;
-  // A second word is a value, or a mistake.
+  // Parsing ends at the second positional argument. It is the value of a put, and an error in any other
+  // command.
   for (let rest = text; words.length < 2 && /[^ ]/.test(rest);) {
     const [found, option = ''] = (takesOptions ? /^ *--([^ =]*)/.exec(rest) : null) ?? [];
     if (found === undefined) {
@@ -107,7 +113,8 @@ export function parsePairLine(name: PairCommandName, text: string): PairWords {
       `put options before the key: ${usageOf(name)}; to store an option as text, put -- before the key`,
     );
   const given = pairWords(name, words, options);
-  // For earlier releases: they stored a value with --ttl or --identity in it, so that only gets a warning.
+  // For earlier releases: they stored a value with --ttl or --identity in it, so such a value is still
+  // accepted, with a warning.
   return takesOptions ? { ...given, ...storedOptions(words[1]) } : given;
 }
 
@@ -141,7 +148,7 @@ export function pairWords(name: PairCommandName, words: readonly string[], optio
   };
 }
 
-/** A line with exactly these arguments, whatever characters they contain. */
+/** Builds the line for a node's socket. Keys and values are in base64, so they may contain any character. */
 export function exactPairLine(
   name: PairCommandName,
   { key, value = '', ifIndex, identity, ttlMs, after, limit }: PairWords,
@@ -156,7 +163,10 @@ export function exactPairLine(
   return [...words, `"${toBase64(key)}"`, toBase64(value)].join(' ').trimEnd();
 }
 
-/** Adds an option to `options`. `text` follows its name. Returns the text after its value. */
+/**
+ * Adds an option to `options`. `text` is the rest of the line after the option's name. Returns the rest after
+ * the option's value.
+ */
 function readOption(name: PairCommandName, option: string, text: string, options: PairOptions): string {
   if (option === 'prefix' && name === 'kv delete')
     throw bad('--prefix only works at a shell: npx mokka-cluster kv delete --prefix PREFIX');

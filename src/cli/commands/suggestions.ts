@@ -45,7 +45,10 @@ function editDistance(one: string, other: string): number {
   return distance(one.length, other.length);
 }
 
-/** The programs of `mokka-cluster`. They run at a shell; a prompt only knows their names, to say so. */
+/**
+ * The programs of `mokka-cluster`. They run at a shell; a prompt only knows their names, so that it can
+ * advise a user who types one there.
+ */
 const PROGRAM_NAMES = [
   'start',
   'node',

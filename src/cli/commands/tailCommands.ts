@@ -53,7 +53,7 @@ export const exactTail: Command<TailWords, TailedList> = {
   },
 };
 
-/** A line for the last logs of exactly this key. `words` are those after `tail`. */
+/** A line for the last logs of exactly this key. `words` are the arguments after `tail`. */
 export function exactTailLine(key: string, words: readonly string[]): string {
   return ['tail_base64', ...words, '--key', key === '' ? '""' : toBase64(key)].join(' ');
 }

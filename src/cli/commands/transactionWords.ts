@@ -25,7 +25,7 @@ export interface TransactionWords {
   readonly options: TransactionOptions;
 }
 
-/** Whether a word of the shell is the JSON itself, and not the name of a file. */
+/** Whether a command-line argument is the JSON itself, and not the name of a file. */
 export function isJsonObject(text: string): boolean {
   return /^\s*\{/.test(text);
 }
@@ -55,8 +55,8 @@ export function parseTransactionLine(text: string): TransactionWords {
  * @throws RequestError as a node would
  */
 export function exactTransactionLine(transaction: Transaction, options: TransactionOptions = {}): string {
-  // The node could not report these faults. Base64 would replace half a surrogate pair, and a transaction
-  // that is too large might only be refused as a long line.
+  // Checked before sending, because the node could not report all faults. Base64 would replace half a
+  // surrogate pair, and a transaction that is too large might only be refused as a long line.
   checkTransaction(transaction);
   return `${TRANSACTION} ${BASE64}${JSON.stringify({ ...withTexts(transaction, toBase64), ...options })}`;
 }

@@ -21,18 +21,18 @@ import { FileError, toError } from '../../errors';
 import { isMissing } from '../../storage/directory/durableFile';
 import { syncDirectory } from '../../system/files';
 
-/** A draft has the name of its file, followed by this ending. */
+/** The suffix of a draft, which is the temporary file with a file's next content. */
 const DRAFT_ENDING = /^\.[0-9a-f]{16}\.new$/;
 
 const PERMISSIONS = 0o777;
 
 /**
  * The next content of a file that people and nodes share: tokens, cluster.json, the prompt's history. It is
- * written to a draft beside the file, which then takes the file's name. So readers see the old or the new
- * content, never a part, also after a crash.
+ * written to a temporary file (the draft) in the same directory, which is then renamed over the file. So
+ * readers see the old or the new content, never a part, also after a crash.
  *
- * The file keeps its owner, group and mode, so that a node can still read what root has changed. A link
- * stays, and its target is replaced. A new file that root makes belongs to the owner of its directory.
+ * The file keeps its owner, group and mode, so that a node can still read what root has changed. A symbolic
+ * link stays, and its target is replaced. A new file that root makes belongs to the owner of its directory.
  */
 export class Replacement {
   /** The path of the draft. No other Replacement ever has it. */
@@ -75,7 +75,7 @@ export class Replacement {
     return true;
   }
 
-  /** Removes the draft, unless it has become the file. */
+  /** Removes the temporary file, unless {@link commit} has renamed it. */
   discard(): void {
     this.close();
     rmSync(this.draft, { force: true });
@@ -115,7 +115,7 @@ export function targetOf(path: string): string {
   return targetOf(resolve(realpathSync(dirname(path)), readlinkSync(path)));
 }
 
-/** The paths of all drafts of a file, also those that killed processes have left. */
+/** The paths of all temporary files for replacing a file, also those that killed processes have left. */
 export function draftsOf(target: string): string[] {
   const [directory, name] = [dirname(target), basename(target)];
   return readdirSync(directory)

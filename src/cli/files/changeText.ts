@@ -8,9 +8,9 @@ import { draftsOf, Replacement, targetOf, writing } from './Replacement';
  * reads the file and returns its new text. It may be called more than once.
  *
  * The lock is the draft, which is the temporary file of a {@link Replacement}. A process reads the file only
- * after it has made its draft and seen no other. A draft that stays for FILE_LOCK_HELD_MS is removed, since
- * its process may have been killed. If that process was only slow, it has no draft left to rename, and begins
- * again. So no clock and no process id has to be trusted.
+ * after it has made its draft and seen no other. Another process's draft that stays for FILE_LOCK_HELD_MS is
+ * removed, since its process may have been killed. If that process was only slow, it has no draft left to
+ * rename, and begins again. So no clock and no process id has to be trusted.
  *
  * @param mode the permissions of the file if it does not exist yet
  * @throws the errors of `next`; FileError FILE_FAILED
@@ -27,7 +27,8 @@ export async function changeText(path: string, mode: number, next: () => string)
         if (writing(path, () => draftsOf(target)).every((draft) => draft === replacement.draft)) {
           const text = next();
           if (writing(path, () => replacement.commit(text))) return;
-          // On a slow disk, two processes would otherwise take the lock from each other for ever.
+          // Another process removed this draft as stale, so wait longer before removing one in return. On a
+          // slow disk, two processes would otherwise take the lock from each other for ever.
           heldMs *= 2;
         }
       } finally {
@@ -42,7 +43,10 @@ export async function changeText(path: string, mode: number, next: () => string)
   });
 }
 
-/** Whether the file has no draft. Removes those that this process has seen for `heldMs`. */
+/**
+ * Whether no draft (a writer's temporary file) locks the file. Removes drafts that this process has seen for
+ * `heldMs`.
+ */
 function isFree(target: string, firstSeen: Map<string, number>, heldMs: number): boolean {
   const drafts = draftsOf(target);
   const now = performance.now();

@@ -5,10 +5,10 @@ import { STOP_SIGNALS } from '../../system/signals';
 const PASSED_SIGNALS = [...STOP_SIGNALS, 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 
 /**
- * Starts a command, and waits until its whole group has ended. It passes signals on to the group, and kills
- * it if the lock is lost.
+ * Starts a command, and waits until its whole process group has ended. It passes signals on to the group, and
+ * kills it if the lock is lost.
  *
- * @param lost the signal of the lock, which is not aborted yet
+ * @param lost is aborted when the lock is lost; it must not be aborted yet
  * @returns the command's exit status, or null if the lock was lost before it ended
  * @throws the error of a command that cannot be started
  */

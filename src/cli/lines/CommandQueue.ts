@@ -17,7 +17,7 @@ export type CommandAnswer =
     }
   | { readonly name: string; readonly command: Command | null; readonly error: RequestError };
 
-/** The environment of a queue. */
+/** The callbacks of a {@link CommandQueue}. */
 export interface QueueEnvironment {
   /** Called with the answers, in the order of the lines. */
   readonly deliver: (answer: CommandAnswer) => void;
@@ -44,7 +44,7 @@ interface Task {
 
 /** A line whose answer is not delivered yet. */
 class Line {
-  /** Bytes that the line takes from the budget. */
+  /** Bytes that the line takes from the prompt's memory budget. */
   bytes = 0;
   started = false;
   answer: CommandAnswer | null = null;
@@ -78,7 +78,10 @@ export class CommandQueue {
   private readonly lines = new Deque<Line>();
   private readonly before = new LinesBefore();
   private unstarted = 0;
-  /** Bytes of delivered answers. They count against the budget until the output accepts another answer. */
+  /**
+   * Bytes of delivered answers. They count against the prompt's memory budget until the output accepts
+   * another answer.
+   */
   private deliveredBytes = 0;
   private lacksBytes = false;
   /** Whether `exit` was taken. */
@@ -92,7 +95,7 @@ export class CommandQueue {
     this.budget = this.load.budget.open(() => environment.progress());
   }
 
-  /** Whether a line can be offered now. */
+  /** Whether the queue accepts another line now. */
   get hasCapacity(): boolean {
     return !this.exiting && !this.lacksBytes && this.lines.length < COMMANDS_IN_FLIGHT_MAX;
   }
@@ -297,7 +300,7 @@ const CHARACTER_BYTES = 2;
 /** The approximate memory of any value in addition to its text. */
 const VALUE_BYTES = 16;
 
-/** The approximate memory of a result, bytes. In a log it is nearly all text. */
+/** The approximate memory of a result, bytes. For a log, nearly all of that is its strings. */
 function heldBytes(result: unknown): number {
   if (typeof result === 'string') return VALUE_BYTES + CHARACTER_BYTES * result.length;
   if (typeof result !== 'object' || result === null) return VALUE_BYTES;

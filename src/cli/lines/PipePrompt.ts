@@ -12,7 +12,7 @@ import { ONLY_CR } from '../commands/suggestions';
 import { CommandQueue, type CommandAnswer } from './CommandQueue';
 import type { Prompt, PromptEnd } from './Prompt';
 
-/** The environment of a pipe's prompt. */
+/** The streams and the error callback of a {@link PipePrompt}. */
 export interface PipeEnvironment {
   readonly input: Readable;
   readonly output: Writable;
@@ -101,9 +101,9 @@ export class PipePrompt implements Prompt {
   }
 
   /**
-   * Runs `pump` once for all answers that come together. It runs before the node continues, which may mean a
-   * sync to disk. When the prompts have used up their time in this turn of the event loop, it runs in a later
-   * one.
+   * Runs `pump` once for all answers that come together. It runs before the node continues, and perhaps
+   * blocks on a sync to disk. When the prompts have used up their time in this turn of the event loop, it
+   * runs in a later one.
    */
   private pumpSoon(): void {
     if (this.pumpScheduled) return;
@@ -128,7 +128,7 @@ export class PipePrompt implements Prompt {
     else this.input.resume();
   }
 
-  /** Takes lines. Returns whether the reader may have more. */
+  /** Passes input lines to the queue while it accepts them. Returns whether more lines may be buffered. */
   private offerLines(): boolean {
     while (this.state === 'reading' || this.state === 'input-ended') {
       if (!this.queue.hasCapacity || !this.writer.isWritable) return true;
@@ -145,7 +145,7 @@ export class PipePrompt implements Prompt {
 
   private async finish(): Promise<void> {
     await this.writer.flush();
-    // Lets the queue give its bytes back: all answers are written.
+    // Lets the queue release its memory budget: all answers are written.
     this.queue.advance();
     if (this.queue.exited) this.resolveEnded('exit');
     else this.resolveEnded(this.state === 'output-closed' ? 'output-closed' : 'input-ended');
@@ -153,8 +153,9 @@ export class PipePrompt implements Prompt {
 }
 
 /**
- * Checks an input that has no LF at all. If commands follow its CRs, these are its line ends, and it is
- * refused: an add would store all later commands as its value, for ever. Any other CR is part of a value.
+ * Checks an input that has no LF at all. If commands follow its CRs, the CRs were meant as line ends, and the
+ * input is refused: an add would store all later commands as its value, for ever. Any other CR is part of a
+ * value.
  */
 function onlyLine(line: InputLine): InputLine {
   const text = typeof line === 'string' ? line : line.head;

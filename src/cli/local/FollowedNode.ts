@@ -15,7 +15,7 @@ import { otherNodesAdvice } from './runningNodes';
 interface Position {
   /** Index or time of the first log; null: begin with the last logs. */
   readonly from: number | Date | null;
-  /** The cluster that the logs before `from` were read from; null: not known. */
+  /** The identity of the cluster that the logs before `from` were read from; null: not known. */
   readonly identity: string | null;
   /** Only the logs of this key are read. */
   readonly key?: string | undefined;
@@ -41,8 +41,8 @@ export class FollowedNode implements TailedLog {
   private last: { readonly index: number; readonly hash: string | null };
 
   /**
-   * `notify` is called once each time the node is lost, and also if it is not running at the start. When
-   * `signal` is aborted, requests reject.
+   * `notify` is called once each time the node stops answering, and also if it is not running at the start.
+   * When `signal` is aborted, requests reject.
    */
   constructor(
     private readonly directory: string,

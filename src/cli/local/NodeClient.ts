@@ -205,8 +205,8 @@ function whySilent(directory: string): string {
 
 /**
  * Whether a node reacts within CLIENT_PROBE_MS_MAX. A refusal or a closed connection counts too. The time is
- * measured in steps. A pause of this process counts as only one of them, since a machine that was suspended
- * says nothing about the node.
+ * measured in timer ticks. A suspension of this process counts as only one tick, since a machine that was
+ * suspended says nothing about the node.
  */
 async function answersAnything(directory: string): Promise<boolean> {
   let socket: Socket | undefined;

@@ -3,7 +3,7 @@ import { connectToChosen } from './runningNodes';
 
 /**
  * Sends lines to a node of this machine. Lines that overlap share a connection, since a node accepts only a
- * few.
+ * few connections.
  */
 export class SharedConnection {
   private client: Promise<NodeClient> | null = null;

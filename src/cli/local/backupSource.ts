@@ -18,7 +18,7 @@ import {
 import type { NodeClient } from './NodeClient';
 
 /**
- * Which entries a backup has. Only the first needs a leader.
+ * Which entries a backup has. Only `confirmed` needs a leader.
  * - `confirmed`: the committed ones. The leader confirms first that none is missing.
  * - `unconfirmed`: those that the node knows to be committed.
  * - `all`: the node's whole log.
@@ -56,7 +56,7 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
 }
 
 /**
- * Requests the head of a backup, and lists the features that this program supports. For earlier releases:
+ * Requests the header of a backup, and lists the features that this program supports. For earlier releases:
  * their nodes refuse the names of later features. So each retry leaves out the newest feature.
  */
 async function requestHead(client: NodeClient, line: string, features: readonly string[]): Promise<unknown> {

@@ -22,8 +22,8 @@ export async function connectToChosen(directory: string): Promise<NodeClient> {
 }
 
 /**
- * The end of a message: the other nodes that run in the same DATA_DIR, and the option for one. Empty if none
- * does.
+ * The end of a message: the other nodes that run in the same DATA_DIR, and the --node option that selects one
+ * of them. Empty if no other node runs.
  */
 export async function otherNodesAdvice(directory: string): Promise<string> {
   const numbers = (await runningNodesIn(dirname(directory)))

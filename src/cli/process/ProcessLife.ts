@@ -6,20 +6,20 @@ import { environmentOf, parentOf } from '../../system/processes';
 import { Stderr } from './Stderr';
 
 /**
- * A second signal within this time is part of the same key press, ms: both the terminal and npm pass on a
+ * A second signal within this many ms counts as the same key press: both the terminal and npm pass on a
  * Ctrl-C.
  */
 const SAME_SIGNAL_MS = 500;
 
-/** A step that undoes something when the process stops. */
+/** A cleanup function that runs when the process shuts down. */
 type StopStep = () => Promise<void> | void;
 
 /**
  * Ends the process, in one of two ways.
  *
  * A clean stop ends with status 0. It begins on SIGTERM or SIGINT, when npm or `npm start` has ended, or with
- * {@link stop}. The steps run in reverse order. A stop that takes longer than STOP_MS_MAX is cut short, with
- * status
+ * {@link stop}. The cleanup functions given to {@link beforeExit} run in reverse order. A stop that takes
+ * longer than STOP_MS_MAX is cut short, with status
  * 1. A second signal ends the process at once, also with status 1.
  *
  * {@link fail} ends the process at once, with the error's status and one line on stderr.
@@ -49,7 +49,7 @@ export class ProcessLife {
     this.report = report;
   }
 
-  /** Adds a step for a clean stop. It runs before the steps that were added earlier. */
+  /** Adds a cleanup function for a clean shutdown. It runs before those that were added earlier. */
   beforeExit(step: StopStep): void {
     this.steps.unshift(step);
   }

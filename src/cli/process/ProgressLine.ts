@@ -1,7 +1,7 @@
-/** The line is drawn at most once in this time, ms. */
+/** The shortest interval in ms between two draws of the progress line. */
 const DRAW_MS = 100;
 
-/** No count is shown during this time after the start, ms. It is too short to estimate the remaining time. */
+/** No count is shown for this many ms after the start. It is too short to estimate the remaining time. */
 const QUIET_MS = 500;
 
 const MINUTE_S = 60;

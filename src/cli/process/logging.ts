@@ -49,7 +49,10 @@ export function boundedStream(stderr: Writable): Writable {
   });
 }
 
-/** A record with the number of dropped records. It has the process and time of the next one. */
+/**
+ * A record with the number of dropped records. It copies the process fields and the time from the record
+ * `next`.
+ */
 function droppedRecord(dropped: number, next: string): object {
   const { name, node, hostname, pid, time, v } = JSON.parse(next) as Record<string, unknown>;
   const msg = `${dropped} log records were dropped here: the reader of stderr was too slow`;

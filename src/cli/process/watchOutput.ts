@@ -1,9 +1,9 @@
 import { FileError } from '../../errors';
 
 /**
- * Ends the process when its output cannot be written. If the reader is gone, as with head, it ends silently.
- * Otherwise it ends with FILE_FAILED, so that a full disk is not taken for success. This is for programs that
- * print a result and end, not for nodes.
+ * Ends the process when its output cannot be written. If the reader is gone, as with `| head`, it ends
+ * silently. Otherwise it ends with FILE_FAILED, so that a full disk is not taken for success. This is for
+ * programs that print a result and end, not for nodes.
  */
 export function watchOutput({ stdout, stderr } = process): void {
   stdout.on('error', (error: NodeJS.ErrnoException) => {

@@ -26,11 +26,12 @@ if (!process.connected) process.kill(process.pid, 'SIGKILL');
 `;
 
 /**
- * Looks names up in a child process, with the system's resolver. Such a look-up cannot be cancelled, and even
- * `process.exit` waits for it. So in this process a name that hangs would delay the end of a command by 10 s
- * or more.
+ * Looks host names up in a child process, with the system's resolver. Such a look-up cannot be cancelled, and
+ * even `process.exit` waits for it. So in this process a look-up that hangs would delay the end of a command
+ * by 10 s or more.
  *
- * The child starts with the first name, and keeps no process alive: the time limit of the request does that.
+ * The child starts at the first look-up, and does not keep this process alive: the timeout timer of the HTTP
+ * request does that.
  */
 export class LookupProcess {
   private child: ChildProcess | null = null;

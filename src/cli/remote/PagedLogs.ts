@@ -6,7 +6,7 @@ import { bytesOf, type LogSource } from '../commands/logLists';
 /**
  * Reads the logs of `list` and `tail` in pages. Each request may be answered by another node, after a failure
  * or behind a proxy. So it relies only on answers that are true for the whole cluster: a committed log, or a
- * miss that a quorum confirmed.
+ * quorum's confirmation that a log does not exist.
  */
 export class PagedLogs implements LogSource {
   constructor(

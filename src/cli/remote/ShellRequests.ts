@@ -34,7 +34,7 @@ export interface RemoteCluster {
  * the start.
  */
 export interface Patience {
-  /** From this long after the start, ms, a failed request is only repeated if a node is ready. */
+  /** From this many ms after the start, a failed request is only repeated if a node is ready. */
   readonly retryMs?: number;
   /**
    * Called once each time that no node answers any more. If it is given, requests wait for a node at the
@@ -43,7 +43,10 @@ export interface Patience {
   readonly onWait?: (why: string) => void;
 }
 
-/** Begins with the first address, and notes when the node in use has failed. */
+/**
+ * The cluster's addresses, of which the first is selected at the start. If the selected node fails,
+ * `isChecked` is cleared, so that all addresses are probed again.
+ */
 class ShellEndpoints extends Endpoints {
   isChecked = false;
 
@@ -142,7 +145,7 @@ export class ShellRequests extends NodeRequests {
     return new Fault(error, false);
   }
 
-  /** The error for an answer that other options would avoid; null for all other answers. */
+  /** The error for an answer that other command-line options would avoid; null for all other answers. */
   private refusalIn(head: AnswerHead, node: string): RequestError | null {
     if (head.status === 401)
       return new RequestError(

@@ -48,8 +48,8 @@ export class TransactionsOverHttp {
     const content = { path: '/v1/transaction', method: 'POST', headers, body, doubt: IN_DOUBT } as const;
     const result = await this.request(content, (answer) => {
       const refusal = refusalIn(answer);
-      // A final refusal holds for all tries. An error that is thrown here would become UNKNOWN_OUTCOME after
-      // a lost answer.
+      // A final refusal holds for all tries. It is returned, because an error thrown here would become
+      // UNKNOWN_OUTCOME after a lost answer.
       return refusal?.final === true ? refusal : resultIn(answer, logsSchema);
     });
     if (result instanceof TransactionRefusedError) throw result;

@@ -1,4 +1,4 @@
-/** The shapes of the answers that only the shell requests. */
+/** Validators for the HTTP responses that only command-line programs request: status and members. */
 import type { ClusterMember, ClusterMembers, MemberStatus } from '../../api';
 import {
   flag,

@@ -92,7 +92,7 @@ export function nonEmpty(variable: string | undefined): string | undefined {
 
 function endpointsOf(urls: string, source: string): readonly string[] {
   const example = 'http://10.0.0.1:2100,http://10.0.0.2:2100';
-  // These parts of an address may hold a secret, so the address is not quoted.
+  // The user info, query or fragment of a URL may hold a secret, so the error does not repeat the URL.
   if (/[@?#]/.test(urls))
     throw badArgument(
       `${source} takes addresses without @, ? and #, like ${example}: a token goes in MOKKA_TOKEN or --token-file`,

@@ -7,7 +7,7 @@ import { escapeControls } from '../../text/escapeControls';
 
 /** The properties of a terminal. */
 export interface Style {
-  /** Width of the terminal, characters. */
+  /** The width of the terminal in characters. */
   readonly columns: number;
   readonly color: boolean;
   /** Called for each key or value that is cut. */

@@ -5,7 +5,7 @@ import type { MemberStatus, ClusterMember, ClusterMembers, Pair } from '../../ap
 import type { LogEntry } from '../../entry/Entry';
 import { fitColumns, hostAndPort, levelWords, localTime, paint, wrap, type Style } from './render';
 
-/** The least width of a terminal in which a log's time is shown, columns. */
+/** The least terminal width, in columns, at which a log's time is shown. */
 const TIME_COLUMNS_MIN = 60;
 
 /** The result of `list` and `tail`. */
@@ -35,7 +35,10 @@ export function renderLogs(logs: readonly LogEntry[], style: Style): string {
     .join('\n');
 }
 
-/** Formats pairs as logs are. No pair has an index above `lastIndex`. */
+/**
+ * Formats pairs, with one line for each: index, time, key and value. `lastIndex` sets the width of the index
+ * column, so no pair may have a higher index.
+ */
 export function renderPairs(pairs: readonly Pair[], lastIndex: number, style: Style): string {
   const width = String(lastIndex).length;
   return pairs
@@ -104,8 +107,8 @@ function renderRows(rows: readonly MemberRow[], style: Style): string {
 }
 
 /**
- * Fits a member's row into the terminal. The reason, and then the address, which is the last cell, move below
- * the row if necessary.
+ * Fits a member's row into the terminal. The reason why it is unreachable, and then the address, which is the
+ * last cell, move below the row if necessary.
  */
 function fitMember(cells: readonly string[], reason: string, columns: number): string {
   const line = cells.join('  ');

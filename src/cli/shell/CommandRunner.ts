@@ -13,7 +13,7 @@ export interface ParsedCommand {
 export interface Following {
   /** Index or time of the first log; null: begin with the result of the `tail`. */
   readonly from: number | Date | null;
-  /** The cluster that the logs before `from` were read from; null: not given. */
+  /** The identity of the cluster that the logs before `from` were read from; null: not given. */
   readonly identity: string | null;
   /** Only the logs of this key are shown. */
   readonly key: string | undefined;

@@ -136,7 +136,7 @@ export class PrefixDeletion {
 
   /**
    * Yields the pairs with the prefix, in at least one page. It checks that the pages for the count and for
-   * the deletes all come from one cluster, so that their indexes can be compared.
+   * the deletes all come from one cluster, so that the pairs' indexes can be compared.
    */
   private async *pages(): AsyncGenerator<PairPage> {
     await this.checkCluster();
@@ -203,7 +203,7 @@ export class PrefixDeletion {
       deleted + uncertain === 0
         ? 'nothing was deleted'
         : `${grouped(deleted)} of ${pairsInWords(counted)} deleted${perhaps}: the same command counts and deletes the rest`;
-    // The advice for a single write does not apply: the command can be repeated.
+    // Removes the warning that a single write may be committed, since this whole command can be repeated.
     const cause = withoutOutcome(error.message).replace(/; it may or may not be committed.*/, '');
     const message = `${cause}; ${outcome}`;
     return new PartialFailure(error, message, { counted, deleted, uncertain });
@@ -211,8 +211,8 @@ export class PrefixDeletion {
 }
 
 /**
- * For earlier releases: a node before 0.6.0 refuses a delete with an identity, and a request may move to any
- * member.
+ * For earlier releases: a node before 0.6.0 refuses a delete with an identity, and a request may fail over to
+ * any member.
  */
 function knowsIdentity({ version }: Pick<NodeInfo, 'version'>): boolean {
   return typeof version === 'string' && !/^0\.[0-5]\./.test(version);

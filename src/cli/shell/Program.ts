@@ -41,9 +41,12 @@ export interface Program<O extends Options = Options> {
   readonly options: O;
   /** Whether the program accepts arguments other than options. */
   readonly takesWords?: true;
-  /** Options that npm has too, and that it may take without harm. */
+  /** Options that npm has too, and that npm may consume instead of passing them on, without harm. */
   readonly npmMayTake?: readonly string[];
-  /** For earlier releases: the error for an option that npm took, if that is not BAD_ARGUMENT. */
+  /**
+   * For earlier releases: the error for an option that npm consumed instead of passing it on, if that is not
+   * BAD_ARGUMENT.
+   */
   readonly npmError?: (message: string) => Error;
   /** For earlier releases: errors are text on stderr even with --json. */
   readonly hasTextErrors?: true;
@@ -73,7 +76,7 @@ export function defineProgram<const O extends Options>(
   return { ...program, help: [usage, '', ...lines].join('\n').trimEnd() };
 }
 
-/** The rows of help for the options that have one. */
+/** The rows of help for the options that have a `help` text. */
 export function optionRows(options: Options): { usage: string; summary: string }[] {
   return Object.entries(options).flatMap(([name, { value = '', help }]) =>
     help === undefined ? [] : { usage: `--${name} ${value}`.trim(), summary: help },

@@ -2,8 +2,8 @@ import { SHORTENED, type Style } from '../render/render';
 import type { Shell } from './Program';
 
 /**
- * Prints the results of one command for people. After the first that shortens a key or value, it says so on
- * stderr.
+ * Prints the results of one command for people. After the first result that shortens a key or value, it says
+ * so on stderr.
  */
 export class ResultPrinter {
   private isShortened = false;

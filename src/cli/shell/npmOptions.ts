@@ -24,7 +24,7 @@ const OF_NPM = /^(null|@[\w.-]+)?$|-----BEGIN /;
  * The message for the first of these options that npm took; null if it took none, or does not run this
  * script.
  *
- * @param words those that the user must type before the option
+ * @param words the arguments that the user must type before the option
  */
 export function whyNpmTookOptions(
   script: string,

@@ -47,7 +47,7 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   const plain =
     storesItsWords(name) || isPairCommand(name) || name === TRANSACTION ? null : parseCommand(shot);
   if (plain?.command.name === 'help') return helpHere(plain, shell, programs);
-  // The next two steps read files, and may block on a pipe. So signals are caught only afterwards, or Ctrl-C
+  // The next two calls read files, and may block on a pipe. So signals are caught only afterwards, or Ctrl-C
   // would do nothing.
   const chosen = chosenNode(shot.choice, shell.env);
   const transaction = name === TRANSACTION ? await readTransaction(shot) : null;
@@ -152,7 +152,10 @@ function parseCommand({ words, key }: Pick<OneShot, 'words' | 'key'>): ParsedCom
   return { command, line, given: parseArguments(command, split.text) };
 }
 
-/** Makes a line of these words. A key is always one word of the shell, whatever characters it contains. */
+/**
+ * Joins command-line arguments into a line for the prompt's parser. A key is always one argument, whatever
+ * characters it contains.
+ */
 function lineOf([name = '', key, ...rest]: readonly string[]): string {
   const byKey = name === 'get' || name === 'history';
   if (byKey && key !== undefined && !key.startsWith('--'))
@@ -161,7 +164,7 @@ function lineOf([name = '', key, ...rest]: readonly string[]): string {
 }
 
 /**
- * Makes an add of the words from the shell. The first word is the key. The others, or stdin, are the value.
+ * Makes an add from command-line arguments. The first one is the key. The others, or stdin, are the value.
  */
 async function parseAdd(
   { words: [name = '', ...words], choice }: OneShot,
@@ -209,7 +212,10 @@ async function waitFor(
   }
 }
 
-/** Shows existing and new logs, one line for each, until the signal ends it. Waits for the node. */
+/**
+ * Shows existing and new logs, one line for each, until Ctrl-C or SIGTERM. It keeps waiting while the node
+ * does not answer.
+ */
 async function follow(
   runner: CommandRunner,
   parsed: ParsedCommand,

@@ -23,8 +23,9 @@ export type Values<O extends Options> = {
 };
 
 /**
- * Splits arguments into options and other words. Knows -h and --help by itself. An option with a value may
- * only be given once, since nobody knows which of two values is meant. One with `multiple` takes them all.
+ * Splits arguments into options and positional arguments. Knows -h and --help by itself. An option with a
+ * value may only be given once, since nobody knows which of two values is meant. One with `multiple` takes
+ * them all.
  *
  * @throws RequestError BAD_ARGUMENT
  */
@@ -83,7 +84,11 @@ export function hasOption(args: readonly string[], name: string): boolean {
   return optionWords(args).some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
 }
 
-/** The only word of a program that takes a file. @throws RequestError BAD_ARGUMENT; StartError BAD_CONFIG */
+/**
+ * The only positional argument of a program that takes a file.
+ *
+ * @throws RequestError BAD_ARGUMENT; StartError BAD_CONFIG
+ */
 export function oneFile([file = '', ...others]: readonly string[], usage: string): string {
   if (file === '' || others.length > 0)
     throw badArgument(`expected one file name: npx mokka-cluster ${usage}`);

@@ -1,4 +1,4 @@
-/** Advice for a token with prefixes, after a command that reads all keys. */
+/** Advice by command, for when a token that is limited to key prefixes is refused a read of all keys. */
 import { ForbiddenKeyError } from '../../errors';
 
 const WITH_PREFIX: Readonly<Partial<Record<string, string>>> = {

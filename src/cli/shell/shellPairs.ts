@@ -13,8 +13,8 @@ import type { OneShot } from './shellWords';
 import { valueFromInput } from './valueFromInput';
 
 /**
- * Parses the arguments of a `kv` command. The first word after the name is the key. The others, or stdin, are
- * the value of a put.
+ * Parses the arguments of a `kv` command. The first argument after the command's name is the key. The others,
+ * or stdin, are the value of a put.
  */
 export async function readPairWords(
   name: PairCommandName,

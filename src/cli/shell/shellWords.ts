@@ -25,7 +25,8 @@ export interface OneShot {
   /** Index or time of the first log for a `tail` that follows; null: it begins with the last logs. */
   readonly from: number | Date | null;
   /**
-   * The cluster that the logs before `from` were read from, or that a write of pairs is for; null: not given.
+   * The identity of the cluster that the logs before `from` were read from, or that a write of pairs is for;
+   * null: not given.
    */
   readonly identity: string | null;
   /** The value of --key, which limits a `tail` to one key. */
@@ -62,7 +63,10 @@ export interface Call {
   readonly name: string | undefined;
   /** The arguments before the name. */
   readonly leading: readonly string[];
-  /** All arguments but the name. The words that a command stores follow `--`, since they are no options. */
+  /**
+   * All arguments but the name. A `--` is inserted before the key and value of an add, so that they are not
+   * parsed as options.
+   */
   readonly args: readonly string[];
 }
 

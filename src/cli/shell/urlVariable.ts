@@ -13,8 +13,8 @@ import { programFailure } from './programFailure';
 
 /**
  * Chooses the node as {@link chosenNode} does, and compares MOKKA_URL with the nodes that run on this
- * machine. A MOKKA_URL without a token that names the local cluster leads to the socket. An irreversible
- * command is refused if DATA_DIR or INDEX names another cluster than MOKKA_URL.
+ * machine. If MOKKA_URL names the local cluster and no token is given, the command uses the local node's
+ * socket. An irreversible command is refused if DATA_DIR or INDEX names another cluster than MOKKA_URL.
  *
  * @param isIrreversible whether the command is a trim, a delete by prefix, or a change of members
  * @param chosen the result of `chosenNode`, if the caller has it already

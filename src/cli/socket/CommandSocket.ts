@@ -87,7 +87,7 @@ export class CommandSocket {
   }
 
   private async serve(socket: Socket): Promise<void> {
-    // A client that was being admitted when the stop began.
+    // This client was still in its handshake when `stop` was called.
     if (!this.listens) {
       socket.destroy();
       return;

@@ -12,8 +12,8 @@ const SOCKET_MODE = 0o600;
 /**
  * Makes a server listen on a socket, in a directory that this process has locked. As soon as a socket is
  * bound, every user may connect whom the umask allows. So it is bound in a separate directory that only the
- * owner may enter. It is moved to its name after its mode has been set. The socket of a dead process is
- * replaced. Anything else with that name is kept.
+ * owner may enter. It is renamed to its final path after its mode has been set. The socket of a dead process
+ * is replaced. Anything else with that name is kept.
  *
  * @throws StartError STORE_FAILED when something else has the name, or the system refuses.
  */

@@ -26,7 +26,7 @@ export class StatusTerminal extends Writable {
   private drawn: { readonly text: string; readonly down: number } | null = null;
   private scheduled = false;
 
-  /** `cursor` is called after each turn in which something was written. */
+  /** `cursor` is called after each turn of the event loop in which something was written. */
   constructor(
     private readonly terminal: TerminalOutput,
     private readonly cursor: () => CursorPosition,

@@ -26,12 +26,12 @@ const PROMPT = 'enter command > ';
 const LEADER_POLL_MS = 250;
 
 /**
- * The delay after Ctrl-Z before the terminal is set up again, ms. The process must be suspended by then, so
+ * The delay in ms after Ctrl-Z before the terminal is set up again. The process must be suspended by then, so
  * that the timer only fires when the job continues.
  */
 const TAKE_BACK_MS = 50;
 
-/** The environment of a terminal's prompt. */
+/** The streams, settings and callbacks of a {@link TerminalPrompt}. */
 export interface TerminalEnvironment {
   readonly input: Readable & { setRawMode?(raw: boolean): unknown };
   readonly output: TerminalOutput;
@@ -45,7 +45,7 @@ export interface TerminalEnvironment {
    * node's `info` is used.
    */
   readonly currentInfo?: () => NodeInfo | null;
-  /** Stops the terminal's current job until the shell continues it. If left out, SIGTSTP is sent. */
+  /** Suspends the terminal's current job until the shell continues it. If left out, SIGTSTP is sent. */
   readonly stopJob?: () => void;
 }
 
@@ -64,7 +64,8 @@ type State =
 /**
  * The prompt for people. Answers, notices and log records are written above the line being typed. That line
  * is then drawn again, so it is always the last one; only a status line may be below it. Ctrl-C ends the wait
- * for adds, or clears the line. Ctrl-C twice, or Ctrl-D on an empty line, means `exit`. Ctrl-Z stops the job.
+ * for adds, or clears the line. Ctrl-C twice, or Ctrl-D on an empty line, means `exit`. Ctrl-Z suspends the
+ * job.
  */
 export class TerminalPrompt implements Prompt {
   readonly ended: Promise<PromptEnd>;
@@ -244,7 +245,7 @@ export class TerminalPrompt implements Prompt {
   }
 
   private interrupt(): void {
-    // A Ctrl-C that ends a wait does nothing else.
+    // A Ctrl-C that ends the wait for unanswered writes does nothing else.
     if (this.writes.interrupt()) return;
     if (this.state.is === 'interrupted') {
       this.takeNoMore();
@@ -257,15 +258,15 @@ export class TerminalPrompt implements Prompt {
   }
 
   /**
-   * Stops all processes of the job, including npm. readline would only stop this one. The shell waits for
-   * npm, so it would not notice, and the user could type nothing.
+   * Suspends all processes of the job, including npm. readline would only suspend this one. The shell waits
+   * for npm, so it would not notice, and the user could type nothing.
    */
   private suspend(): void {
     const { input, stopJob = stopProcessGroup } = this.environment;
     this.eraseLine();
     input.setRawMode?.(false);
     stopJob();
-    // Runs when the job continues. It runs at once if the signal stopped nothing, because no shell controls
+    // Runs when the job continues. It runs at once if SIGTSTP suspended nothing, because no shell controls
     // jobs here.
     setTimeout(() => {
       if (!this.open) return;

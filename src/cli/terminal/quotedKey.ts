@@ -10,9 +10,9 @@ const BETWEEN_MARKS = new RegExp(`^[${MARKS}](.+?)[${MARKS}] (.+)$`, 's');
 const VALUE_SHOWN_MAX = 40;
 
 /**
- * A warning for a line whose key begins with a quotation mark; null for other lines. The terminal shows it
- * before it stores the log. The mark would be part of the key, the key would end at the first space, and a
- * log cannot be changed.
+ * A warning for a line whose key begins with a quotation mark; null for other lines. The terminal shows the
+ * warning, and runs the line only if it is entered again. The mark would be part of the key, the key would
+ * end at the first space, and a log cannot be changed.
  */
 export function keyWarning(line: string): string | null {
   const split = splitLine(line);

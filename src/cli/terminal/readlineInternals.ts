@@ -1,17 +1,17 @@
 /**
  * All used parts of node:readline that are not documented. Tested with Node.js 20.20, 22.23, 24.21 and 26.10.
- * If a member is missing, its function is left out, and the prompt works without it.
+ * If a member is missing, the feature that needs it is skipped, and the prompt works without it.
  */
 import type { Interface } from 'node:readline';
 
-/** A key in the form of node:readline. */
+/** A key press, as node:readline reports it. */
 export interface Key {
   readonly name?: string;
   readonly ctrl?: boolean;
 }
 
 interface Internals {
-  /** Handles a key. */
+  /** Handles a key press. */
   _ttyWrite?: (text: string | undefined, key?: Key) => void;
   /** Inserts text at the cursor. */
   _insertString?: (text: string) => void;

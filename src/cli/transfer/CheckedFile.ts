@@ -8,8 +8,8 @@ import type { InputLog } from './logOfLine';
 import { readLogs } from './readLogs';
 
 /**
- * A file whose lines are all good. It is read a second time for its logs, and yields none that the check has
- * not seen.
+ * An import file whose lines have all been validated. It is read a second time for its logs, and yields no
+ * log from a block that has changed since then.
  */
 export class CheckedFile {
   /** The size of the file. Only this class may set it, and the other public fields. */

@@ -164,9 +164,9 @@ export class FileImport {
   /**
    * Resends logs with the `since` of their first try, and returns how many it has sent.
    *
-   * For each log that it lacks, a node searches all logs of that key after `since`. So the logs go in small
-   * batches, until one of them is stored after the position `fresh`. The remaining logs can only be stored
-   * later still, so the caller can send them with `fresh`.
+   * For each log that it lacks, a node searches all logs of that key after `since`. That is slow, so the logs
+   * go in small batches, until one of them is stored after `fresh`, which is a `since` that was just fetched.
+   * The remaining logs can only be stored later still, so the caller can send them with `fresh`.
    */
   private async repeat(
     client: ImportClient,

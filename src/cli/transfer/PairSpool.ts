@@ -6,7 +6,7 @@ import type { Pair } from '../../api';
 import { FileError, toError } from '../../errors';
 import { EXPORT_MEMORY_BYTES_MAX } from '../../limits';
 
-/** The offset and length of a page in the temporary file, bytes. */
+/** The offset and length in bytes of a page in the temporary file. */
 interface Place {
   readonly position: number;
   readonly length: number;
@@ -61,7 +61,7 @@ export class PairSpool {
       if (this.file === null) {
         const path = join(this.directory, `mokka-export-${randomUUID()}`);
         this.file = await open(path, 'wx+', 0o600);
-        // Values may be secrets. A file without a name is gone with the process, however that ends.
+        // Values may be secrets. An unlinked file is gone with the process, however that ends.
         await unlink(path);
       }
       return await use(this.file);

@@ -26,8 +26,8 @@ const progressSchema = z
     /** The number of the last line that may have been sent. */
     sentTo: z.int().nonnegative(),
     /**
-     * A position in the log from before the first try of any line after `storedTo`. It begins with the
-     * cluster's identity.
+     * A position in the log from before the first try of any line after `storedTo`. Nodes search from there
+     * for earlier tries of resent lines. It begins with the cluster's identity.
      */
     since: z.string().regex(/^[0-9a-f]{32}-\d{1,15}$/),
     isComplete: z.boolean(),

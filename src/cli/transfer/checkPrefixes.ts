@@ -5,7 +5,7 @@ import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import type { CheckedFile } from './CheckedFile';
 
 /**
- * Refuses a file with a key beyond the prefixes of the client's token.
+ * Refuses a file with a key that has none of the prefixes to which the client's token is limited.
  *
  * @param storedTo the lines up to this one are stored, perhaps with another token
  * @throws ForbiddenKeyError; the errors of the file; the signal's reason

@@ -37,7 +37,7 @@ export interface ExportOutput {
 /**
  * Writes the selected logs among those that are committed when it begins, oldest first, and all from one
  * cluster. Without a range, the pairs whose puts are trimmed come first, and the logs go on to the moment at
- * which the last of them was read.
+ * which the last of these pairs was read.
  *
  * @throws RequestError, whose message says how far the export has come
  */

@@ -29,9 +29,9 @@ export function pairsOverHttp(client: LogClient, keys: KeyOptions): ReadPairs {
  * Writes the pairs whose puts are at or below a floor. Returns the index up to which the logs after that
  * floor must follow.
  *
- * Each page is as of its own moment. A pair that does not change is in its page. Every change up to the last
- * page is among these logs, and an import applies it after the pairs. So the import ends with the pairs as of
- * the last log.
+ * Each page of pairs is a snapshot at its own index. A pair that does not change is in its page. Every change
+ * up to the last page is among these logs, and an import applies it after the pairs. So the import ends with
+ * the pairs as of the last log.
  */
 export async function exportPairs(
   read: ReadPairs,

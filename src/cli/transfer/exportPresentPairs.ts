@@ -29,8 +29,8 @@ type Changes = Map<string, Pair | null>;
 /**
  * Writes each present pair once, sorted by key, and all as of one index.
  *
- * Each page is as of its own index, and the logs up to the last page's index correct the earlier pages. So
- * nothing can be written before all is read.
+ * Each page of pairs is a snapshot at its own index, and the puts and deletes up to the last page's index
+ * correct the earlier pages. So nothing can be written before all is read.
  *
  * @throws RequestError or FileError, whose message says how far the export has come
  */

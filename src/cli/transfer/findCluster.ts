@@ -42,7 +42,7 @@ export async function findCluster(values: RemoteValues, env: NodeJS.ProcessEnv):
   const mayBeLocal = values.url === undefined && existsSync(join(directory, SHARED_TOKEN_NAME));
   if (remote !== null && !(mayBeLocal && (await meansLocalCluster(remote, env)))) return remote;
   const addresses = await addressesIn(directory);
-  // The file of an option may be a pipe, which can only be read once.
+  // The file of --token-file or --ca may be a pipe, which can only be read once.
   const local = remote ?? remoteClusterOf({ ...values, url: addresses.join() }, env);
   return { endpoints: addresses, ca: local?.ca, token: local?.token ?? sharedTokenIn(directory) };
 }

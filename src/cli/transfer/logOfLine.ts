@@ -38,7 +38,7 @@ const OF_LOG = ['key', 'value'];
 const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt', 'transaction'];
 const OF_ENTRY_VALUE = ['value', 'nonce'];
 
-/** Fields of a line in a request over HTTP. */
+/** Fields that a line may have in an append over HTTP, but that an import refuses. */
 const OF_APPEND = ['ifLast', 'ifKeyLast', 'ifIndex', 'idempotencyKey', 'session', 'nonce', 'since'];
 
 /** A character of a string has at most this many bytes in UTF-8, and as JSON. */
@@ -71,7 +71,8 @@ export function newLogOf({ key, value, kv, ttlMs }: InputLog): NewLog {
 }
 
 /**
- * Reads the two usual forms of a line in less than half the time. null: the line has another form, or is bad.
+ * Reads the two usual forms of a line in less than half the time of the general parser. null: the line has
+ * another form, or is bad.
  */
 function usualLog(text: string): Content | null {
   const match = USUAL_LOG.exec(text) ?? USUAL_ENTRY.exec(text);

@@ -2,7 +2,7 @@
 export async function* readAhead<T>(source: AsyncIterator<T>): AsyncGenerator<T> {
   for (let item = await source.next(); item.done !== true;) {
     const following = source.next();
-    // A failure is reported when its item is due.
+    // Prevents an unhandled rejection. The error is thrown below, when the caller requests that item.
     following.catch(() => undefined);
     yield item.value;
     item = await following;
