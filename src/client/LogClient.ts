@@ -78,8 +78,8 @@ const TRIM = {
 } as const;
 
 /**
- * The nodes that have just responded late. All clients of a process share the list, because a new client has
- * no responses of its own to judge by.
+ * The nodes that have just answered more slowly than usual. All clients of a process share the list, because
+ * a new client has no responses of its own to judge by.
  */
 const busyNodes = new BusyNodes();
 
@@ -100,7 +100,10 @@ export class LogClient {
 
   /** Makes a client, as `connect` does. It sends nothing yet. @throws RequestError BAD_ARGUMENT */
   constructor(options: ConnectArguments);
-  /** @internal For the shell and `startNode`, which send requests through a NodeRequests of their own. */
+  /**
+   * @internal For the command-line programs and `startNode`, which send requests through a NodeRequests of
+   * their own.
+   */
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- the build leaves this one out of the declarations
   constructor(options: ConnectArguments, requests: NodeRequests);
   constructor(options: ConnectArguments, requests?: NodeRequests) {
@@ -269,9 +272,9 @@ export class LogClient {
   }
 
   /**
-   * Returns a marker of the log's present position: the `since` for an append with an `idempotencyKey` or a
-   * `nonce`. Call it before the first try, keep the result with the data, and pass the same `since` with each
-   * try. Then no retry stores the data again, however late it comes.
+   * Returns a text that records the log's present position: the `since` for an append with an
+   * `idempotencyKey` or a `nonce`. Call it before the first try, keep the result with the data, and pass the
+   * same `since` with each try. Then no retry stores the data again, however late it comes.
    *
    * @throws RequestError; the signal's reason.
    */

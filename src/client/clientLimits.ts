@@ -1,8 +1,8 @@
 /** Every limit of the client, with its unit and its reason. */
 
 /**
- * How long a request is retried, over all nodes, unless its caller sets a deadline, ms: enough for a restart,
- * or several elections.
+ * How long, in ms, a request is retried, over all nodes, unless its caller sets a deadline: enough for a
+ * restart, or several elections.
  */
 export const CLIENT_DEADLINE_MS = 60_000;
 
@@ -13,8 +13,8 @@ export const CLIENT_DEADLINE_MS = 60_000;
 export const CLIENT_IDLE_MS = 20_000;
 
 /**
- * The longest extension of a timeout, ms. If the process was stopped past a timeout, the wait is extended by
- * that delay, so that responses which arrived meanwhile can be read.
+ * The longest extension of a timeout, ms. If a timeout has passed while the process was suspended or blocked,
+ * the wait is extended by that delay, so that responses which arrived meanwhile can be read.
  */
 export const CLIENT_WAKE_MS_MAX = 1_000;
 
@@ -49,14 +49,14 @@ export const CLIENT_LATE_MS = 150;
 export const CLIENT_BUSY_MS = 500;
 
 /**
- * A late request waits at most this long for a busy node, ms, because its connection may be lost. A thousand
+ * A late request waits at most this many ms for a busy node, because its connection may be lost. A thousand
  * clients start in this time.
  */
 export const CLIENT_BUSY_WAIT_MS_MAX = 3_000;
 
 /**
  * An answer that is overdue by this time, ms, counts as lost, even if its node seems healthy. A node's search
- * for keys takes less.
+ * for keys takes less time.
  */
 export const CLIENT_LOST_MS = 1_000;
 
@@ -100,8 +100,8 @@ export const CLIENT_POLL_START_MS = 100;
 export const CLIENT_WAITING_MAX = 16_384;
 
 /**
- * How long a `since` from a node may be used for pushes, ms. If it is more than 131,072 logs old, the node
- * must search its log for each push. At full speed that many logs take 1.5 s.
+ * How long, in ms, a `since` from a node may be used for pushes. If the log has since grown by more than
+ * 131,072 logs, the node must search its log for each push. At full speed that many logs take 1.5 s.
  */
 export const CLIENT_SINCE_MS = 1_000;
 
@@ -121,9 +121,9 @@ export const CLIENT_BATCH_LOGS_MAX = 4096;
 export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
 
 /**
- * Requests for gets that are in flight at once, at a node that lets gets share one. Further gets wait, and
- * share the next. With four, that wait is a small part of a round trip, and one slow answer holds up no other
- * get.
+ * Requests for gets that are in flight at once, at a node that lets gets share a request. Further gets wait,
+ * and share the next. With four, that wait is a small part of a round trip, and one slow answer holds up no
+ * other get.
  */
 export const CLIENT_GET_REQUESTS_MAX = 4;
 
@@ -143,8 +143,8 @@ export const CLIENT_GETS_ALONE_MIN = 16;
 export const CLIENT_GETS_ALONE_MAX = 65_536;
 
 /**
- * How long `appendMany` reads its iterable without yielding to the event loop, ms. A request needs several
- * turns of the loop.
+ * How long, in ms, `appendMany` reads its iterable without yielding to the event loop. A request needs
+ * several turns of the loop.
  */
 export const CLIENT_READ_SOURCE_MS = 10;
 
@@ -157,18 +157,21 @@ export const CLIENT_BATCH_LENGTH_FIRST = 64 * 1024;
 /** Characters that a batch of appends may have even on the slowest link. */
 export const CLIENT_BATCH_LENGTH_MIN = 4 * 1024;
 
-/** Batches grow until one takes this part of `idle`, and shrink if one takes twice as long. */
+/**
+ * Batches grow until one takes this fraction of the client's timeout `idle`, and shrink if one takes twice as
+ * long.
+ */
 export const CLIENT_BATCH_SHARE_OF_IDLE = 0.25;
 
 /**
- * The lowest limit on the appends in the batch after a refusal. Above it, the limit is twice the number that
- * the refused batch stored.
+ * After a refused append, the next batch is limited to twice the number of appends that the refused batch
+ * stored. That limit is never lower than this.
  */
 export const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
 
 /**
  * A batch is sent when no call has joined it for this many microtasks. A result passes each async function of
- * its caller in one to three microtasks. All of them together take about a µs.
+ * its caller in one to three microtasks. All these microtasks together take about a µs.
  */
 export const CLIENT_GATHER_STEPS = 16;
 
@@ -176,14 +179,14 @@ export const CLIENT_GATHER_STEPS = 16;
 export const CLIENT_FIND_LEADER_MS = 2_000;
 
 /**
- * Idle connections of a process to one node: as many as the node keeps. With Node's 256, a thousand clients
- * would keep reconnecting.
+ * Idle connections of a process to one node: as many as the node keeps. With Node.js's default of 256, a
+ * thousand clients would keep reconnecting.
  */
 export const CLIENT_IDLE_CONNECTIONS_MAX = 1100;
 
 /**
- * A stream of appends ends when the log has grown by this many logs. After twice as many, a node must search
- * for each push.
+ * A stream of appends ends when the log has grown by this many logs. Its pushes share one `since`. After
+ * twice as many logs, a node would have to search its log for each push.
  */
 export const CLIENT_STREAM_LOG_GROWTH_MAX = 65_536;
 
@@ -192,8 +195,8 @@ export const CLIENT_READ_AHEAD_LENGTH = 64 * 1024;
 
 /**
  * The pause after a transaction's conflict is random. Its maximum is this many times the duration of the
- * attempt, so it grows with the load. It does not grow with each conflict, or the transactions that have lost
- * most often would wait longest.
+ * attempt, so it grows with the load. It does not grow with each conflict, or the transactions that have had
+ * the most conflicts would wait longest.
  */
 export const CLIENT_CONFLICT_PAUSE_ATTEMPTS = 16;
 
@@ -204,8 +207,8 @@ export const CLIENT_CONFLICT_PAUSE_ATTEMPTS = 16;
 export const CLIENT_CONFLICT_PAUSE_MS_MAX = 1_000;
 
 /**
- * How long a retried transaction may hold up others of its client that had a conflict on the same key, ms.
- * Without a limit, a function that hangs would block them all.
+ * How long, in ms, a retried transaction may hold up others of its client that had a conflict on the same
+ * key. Without a limit, a function that hangs would block them all.
  */
 export const CLIENT_TURN_MS_MAX = 1_000;
 
@@ -238,8 +241,8 @@ export const CLIENT_LOCK_RENEW_SHARE = 0.2;
 export const CLIENT_LOCK_RETRY_SHARE = 0.1;
 
 /**
- * A lock checks the clock at least this often, ms. Timers do not count the time in which a machine was
- * suspended.
+ * A lock checks whether its renewal is overdue at least this often, ms. Timers do not count the time in which
+ * a machine was suspended.
  */
 export const CLIENT_LOCK_CHECK_MS = 1_000;
 
@@ -250,13 +253,13 @@ export const CLIENT_LOCK_CHECK_MS = 1_000;
 export const CLIENT_LOCK_REFUSALS_MAX = 3;
 
 /**
- * When one client takes a lock again and again, one in this many holds reads the key before its put. The
- * delay gives waiters of other clients a chance.
+ * When one client takes a lock again and again, one in this many calls of `hold` reads the key before its
+ * put. The delay gives waiters of other clients a chance.
  */
 export const CLIENT_LOCK_TURNS_MAX = 4;
 
 /**
- * A cancelled `hold` waits this long for its put in flight, ms, so that it can delete the pair. If the put
+ * A cancelled `hold` waits this many ms for its put in flight, so that it can delete the pair. If the put
  * takes longer, the pair is left to expire.
  */
 export const CLIENT_ABANDONED_PUT_MS = 1_000;
@@ -268,7 +271,7 @@ export const CLIENT_ABANDONED_PUT_MS = 1_000;
 export const CLIENT_LOST_LOCKS_MAX = 16_384;
 
 /**
- * The wall clock may gain this much on the monotonic one, ms, before a suspension is suspected. The wall
+ * The wall clock may gain this many ms on the monotonic clock before a suspension is suspected. The wall
  * clock counts only whole ms.
  */
 export const CLIENT_CLOCK_NOISE_MS = 20;

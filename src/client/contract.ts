@@ -93,7 +93,7 @@ export interface PairPage {
   readonly next: string | null;
   /**
    * The page shows the pairs as they were after the log with this index. No log that was committed before the
-   * call is later.
+   * call has a higher index.
    */
   readonly index: number;
 }
@@ -277,7 +277,7 @@ export interface AppendOptions extends RequestOptions {
   readonly nonce?: number;
   /**
    * With `idempotencyKey` or `nonce`: the result of `since()` from before the first try, the same for each
-   * try. Without it an idempotency key is remembered for 131,072 logs.
+   * try. Without it an idempotency key is remembered only until 131,072 more logs are stored.
    */
   readonly since?: string;
 }
@@ -365,7 +365,7 @@ export interface EntriesOptions extends RequestOptions, KeyOptions {
   /** The most logs to return, up to 1000; 100 by default. */
   readonly limit?: number;
   /**
-   * If there is no selected log yet, waits this long for one, ms, rounded up to whole seconds. Then the page
+   * If there is no selected log yet, waits this many ms for one, rounded up to whole seconds. Then the page
    * may be empty. The time is added to the deadline.
    */
   readonly wait?: number;

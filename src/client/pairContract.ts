@@ -153,8 +153,9 @@ export interface Pairs<Value = string> {
    */
   hold(key: string, value: Value, options: HoldOptions): Promise<Lock>;
   /**
-   * Yields the pairs, sorted by the UTF-8 bytes of their keys. Each page of up to 1000 pairs and 1 MiB is as
-   * of its own moment. So a pair that changes during the loop comes in its old or its new state.
+   * Yields the pairs, sorted by the UTF-8 bytes of their keys. Each page of up to 1000 pairs and 1 MiB shows
+   * the state at the time of its own request. So a pair that changes during the loop comes in its old or its
+   * new state.
    *
    * Later pages also have the pairs that the loop itself has put. A loop that puts new keys under the listed
    * prefix must skip them, or collect the pairs before it writes. Otherwise it may never end.

@@ -26,7 +26,7 @@ export const PAGE_WAIT_S_MAX = 50;
  */
 export const TRANSACTION_LOGS_MAX = 256;
 
-/** Conditions of one transaction. A leader checks all of them in one step. */
+/** Conditions of one transaction. A leader checks all of them without yielding to the event loop. */
 export const TRANSACTION_CONDITIONS_MAX = 256;
 
 /**
@@ -50,7 +50,10 @@ export const TTL_MS_MAX = 3653 * 86_400_000;
  */
 export const RENEWABLE_MS_MAX = 300_000;
 
-/** Pairs of one renewal. A leader restarts their timers in one step, which takes about 2 ms. */
+/**
+ * Pairs of one renewal. A leader restarts their timers without yielding to the event loop, which takes about
+ * 2 ms.
+ */
 export const RENEWED_PAIRS_MAX = 1000;
 
 /** Whether a value is a valid TTL: a whole number of ms, from {@link TTL_MS_MIN} to `max`. */

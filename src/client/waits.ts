@@ -34,8 +34,8 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
 }
 
 /**
- * Calls `giveUp` after this time. If the timer comes late, the process was blocked or stopped, and an answer
- * may have arrived meanwhile. So the wait then goes on for a moment.
+ * Calls `giveUp` after this time. If the timer comes late, the process was blocked or suspended, and an
+ * answer may have arrived meanwhile. So the wait then goes on for a moment.
  */
 export function onTimeout(ms: number, giveUp: () => void): Cancel {
   if (!(ms <= TIMER_MS_MAX)) return NOTHING;
@@ -63,8 +63,8 @@ function unreferenced<Timer extends { unref?(): unknown } | undefined>(timer: Ti
 }
 
 /**
- * How long to extend a timeout that was due at `dueAt`, ms. A process that was stopped can then read what has
- * arrived meanwhile.
+ * How long, in ms, to extend a timeout that was due at `dueAt`. A process that was suspended can then read
+ * what has arrived meanwhile.
  */
 export function timeToWake(dueAt: number): number {
   return Math.max(0, Math.min(CLIENT_WAKE_MS_MAX, Math.floor(performance.now() - dueAt)));

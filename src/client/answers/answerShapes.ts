@@ -23,7 +23,9 @@ import {
   type FieldShapes,
 } from './shapes';
 
-/** The entry in the answer to an append. With `return=minimal` it has no log. */
+/**
+ * The entry in the answer to an append. With the header `Prefer: return=minimal` it lacks the field `log`.
+ */
 export type AppendResult = Omit<LogEntry, 'log'> & Partial<Pick<LogEntry, 'log'>>;
 
 /** A page of logs as a node sends it. A full page may lack `upToDate`. */

@@ -17,9 +17,9 @@ const TRIED_AGAIN = [503, 504];
 const TRIED_AGAIN_CODES = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'HISTORIES_DIFFER', 'UNKNOWN_OUTCOME'];
 /** The only retried status after which a node may have carried out the request. */
 const MAY_BE_DONE = 504;
-/** The request came too slowly, for instance because this program was blocked. */
+/** The status for a request that arrived too slowly, for instance because this program was blocked. */
 const TOO_SLOW = 408;
-/** A proxy limits the rate of requests, and has not passed this one on. */
+/** The status with which a proxy's rate limit refuses a request. The proxy has not passed the request on. */
 const TOO_MANY = 429;
 /** From this status on, the failure came after the server got the request. */
 const SERVER_FAULT = 500;
@@ -43,7 +43,8 @@ export interface NodeAnswer {
   /** The node's address, for messages. */
   readonly url: string;
   /**
-   * Whether a response with missing fields is refused. The shell needs that, because it prints all fields.
+   * Whether a response with missing fields is refused. The command-line programs need that, because they
+   * print all fields.
    */
   readonly isStrict?: boolean;
 }
@@ -61,8 +62,8 @@ export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswe
     );
     throw new Fault(error, false, retryAfterOf(head));
   }
-  // The head of a long poll with keep-alives leaves before its result is known. An error has its true status
-  // in its body.
+  // A long poll with keep-alives sends the status 200 before its result is known. An error has its true
+  // status in its body.
   const late = head.header('mokka-keep-alive') === null ? null : /^\s*\{"type":.*?"status":(\d+)/.exec(text);
   return {
     status: Number(late?.[1] ?? head.status),
@@ -74,10 +75,11 @@ export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswe
 }
 
 /**
- * For how long a node offers to keep a request open, ms; 0: not at all.
+ * How long, in ms, a node lets a client keep a request open for further batches; 0: not at all.
  *
- * The offer names the client port that the node sees. If that is not our port, a proxy is in between, and the
- * offer is ignored. A proxy may have only a few connections to the node, and idle requests would block them.
+ * The header Mokka-Keep-Open has that time, and the client port that the node sees. If that is not our port,
+ * a proxy is in between, and the header is ignored. A proxy may have only a few connections to the node, and
+ * idle requests would block them.
  */
 export function keepOpenMsOf(head: AnswerHead): number {
   const [, ms = 0, port] = /^(\d+); port=(\d+)/.exec(head.header('mokka-keep-open') ?? '') ?? [];
@@ -141,14 +143,14 @@ function forbiddenOf({ prefixes, index, createdAt }: Record<string, unknown>, me
   return new ForbiddenKeyError(prefixes, message, log);
 }
 
-/** Whether another try may succeed after this error in a line. */
+/** Whether another try may succeed after this error in a line of NDJSON. */
 export function isTemporary({ code }: RequestError): boolean {
   return TRIED_AGAIN_CODES.includes(code);
 }
 
 /**
- * Whether a node's error says that `ifIndex` has failed while another try is in flight. A retry would find
- * out no more.
+ * Whether a node's error says that `ifIndex` has failed while another try is in flight. A retry could not
+ * find out whether that try will be stored.
  */
 export function staysInDoubt(content: object | null): boolean {
   const { code, lastIndex } = (content ?? {}) as Record<string, unknown>;
@@ -170,7 +172,12 @@ export function parse(text: string): object | null {
   }
 }
 
-/** The `since` in the answer to a request without lines. @throws RequestError or Fault */
+/**
+ * Reads the header Mokka-Since from the answer to an empty append request. Later appends send its value, so
+ * that a node can find their earlier tries.
+ *
+ * @throws RequestError or Fault
+ */
 export function sinceIn(answer: NodeAnswer): string {
   if (answer.status !== 200) throw refusalOf(answer);
   if (answer.since !== null) return answer.since;

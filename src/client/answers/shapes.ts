@@ -40,7 +40,7 @@ export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
 /** A shape for each field of a type. The compiler reports a field that has none. */
 export type FieldShapes<T> = { readonly [Name in keyof Required<T>]: Shape<T[Name]> };
 
-/** @param needed the fields that even a mock must have */
+/** @param needed the fields that even a program's mock of `fetch` must have */
 export function objectOf<T>(fields: FieldShapes<T>, needed: readonly (keyof T)[] = []): Shape<T> {
   const checks = Object.entries<Shape<unknown>>(fields).map(([name, shape]) => ({
     name,

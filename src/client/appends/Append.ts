@@ -22,7 +22,8 @@ export interface AppendState extends WaitingCall {
 }
 
 /**
- * Makes the queue item that commits a transaction. Without an idempotency key, its sequence is its nonce.
+ * Makes the queue item that commits a transaction. Without an idempotency key, its sequence number is its
+ * nonce.
  *
  * @param conditions the fields of the request's JSON other than `logs`
  */

@@ -163,7 +163,8 @@ export class AppendQueue {
       if (sendsThem) this.batchLogs = Math.min(CLIENT_BATCH_LOGS_MAX, 2 * this.batchLogs);
       return null;
     }
-    // INTERNAL says by itself that the append may be stored.
+    // An append that fails with INTERNAL is not marked as in doubt: that code already says that it may be
+    // stored.
     const firstInDoubt = results.length + (failure instanceof Fault ? 0 : 1);
     if (sendsThem && mayHaveStoredMore)
       for (const append of appends.slice(firstInDoubt)) append.isInDoubt = true;
@@ -211,8 +212,8 @@ export class AppendQueue {
   }
 
   /**
-   * Whether a waiting append is in the batch in flight. A batch has the oldest appends, so comparing
-   * sequences is enough.
+   * Whether a waiting append is in the batch in flight. A batch has the oldest appends, so comparing sequence
+   * numbers is enough.
    */
   private isCurrent({ sequence }: Append): boolean {
     return sequence <= (this.current?.appends.at(-1)?.sequence ?? 0);

@@ -21,8 +21,8 @@ import { AppendStream } from './AppendStream';
 import { BatchLength, lengthOf } from './BatchLength';
 
 /**
- * Sends one batch of appends at a time, in the cheapest way: a single log as JSON, several as lines, and
- * batches that follow each other closely in an AppendStream. Meanwhile it looks for the leader among the
+ * Sends one batch of appends at a time, in the cheapest way: a single log as JSON, several as NDJSON lines,
+ * and batches that follow each other closely in an AppendStream. Meanwhile it looks for the leader among the
  * endpoints.
  */
 export class AppendSender {
@@ -34,7 +34,7 @@ export class AppendSender {
   private isClosed = false;
   /** True until the first `since` is fetched. */
   private isNew = true;
-  /** Ends the search for the leader; null: there was none since the last pause. */
+  /** Ends the search for the leader; null: no search has begun since the last call of {@link pause}. */
   private searching: AbortController | null = null;
   private readonly times = new AnswerTimes();
 
@@ -46,8 +46,8 @@ export class AppendSender {
   }
 
   /**
-   * Ends a pause. Returns the `since` for first tries at the current node; null if {@link fetchSince} must
-   * get one.
+   * Undoes {@link pause}. Returns the `since` for first tries at the current node; null if {@link fetchSince}
+   * must get one.
    */
   since(): string | null {
     const { endpoints } = this.requests;
@@ -133,10 +133,10 @@ export class AppendSender {
 
   /**
    * The request for a batch's first try: the open stream, or a new request. A stream begins at a node that
-   * offers one, when a batch follows a stored one closely.
+   * lets requests stay open, when a batch follows a stored one closely.
    *
    * Conflicts are usual for transactions, so their stream continues after a conflict. A conditional log of
-   * `appendMany` needs a stream that stops there.
+   * `appendMany` needs a stream that stops at a conflict.
    */
   private firstRequest(logs: readonly NamedWrite[], signal: AbortSignal): HttpRequest {
     const skipsConflicts = logs.some((write) => write.logs !== undefined) && maySkipConflicts(logs);
@@ -161,8 +161,8 @@ export class AppendSender {
     const session = await this.session();
     if (stream?.request === request) return await stream.append(logs, session, ms);
     const [first] = logs;
-    // A node that may keep no order gets only the first log. A longer batch reaches such a node only by a
-    // failover.
+    // A node that is not known to store a batch in order gets only the first log. A longer batch reaches such
+    // a node only by a failover.
     if (first !== undefined && (logs.length === 1 || !knowsPrefer)) {
       const content = await requestForOne(first, session, knowsPrefer);
       return outcomeOfOne(first, await requests.answerTo(request, content, () => ms));

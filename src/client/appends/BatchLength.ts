@@ -15,8 +15,8 @@ export function lengthOf(write: NamedWrite): number {
 }
 
 /**
- * Fits the length of batches to the link. Behind some proxies a batch gets no answer before it has arrived,
- * so it must arrive well within `idle`.
+ * Fits the length of batches to the speed of the network. Behind some proxies a batch gets no answer before
+ * all of the batch has arrived, so it must arrive well within the client's timeout `idle`.
  */
 export class BatchLength {
   /** The most characters in the next batch. Only this class sets it. */

@@ -18,8 +18,8 @@ export type AppendOf = (
 
 /**
  * One call of `appendMany`. It takes logs from their source while fewer than two batches of them wait: one is
- * in flight, and the next is ready. The first failure cancels all later logs in the same step, so none of
- * them is sent without it.
+ * in flight, and the next is ready. The first failure cancels all later logs synchronously, so none of them
+ * is sent without the failed log.
  */
 export class ManyAppends {
   private endSource: (late: NewLog | null) => void = () => undefined;
@@ -44,7 +44,7 @@ export class ManyAppends {
   /**
    * Appends all logs. A failure rejects at once, even while the source waits for its next log.
    *
-   * @param gone aborted when the client's only node has ended for good
+   * @param gone aborted when the embedded node of `node.log` has ended for good
    */
   async run(
     logs: Iterable<NewLog> | AsyncIterable<NewLog>,
@@ -130,7 +130,8 @@ export class ManyAppends {
     this.waiting.clear();
     this.waitingLength = 0;
     this.wake();
-    // A later log can only be stored after the failed one.
+    // A later log can only be stored if the failed one is. So if that log is definitely not stored, no log is
+    // uncertain.
     const uncertain = code === 'UNKNOWN_OUTCOME' ? inDoubt : code === 'INTERNAL' ? Math.max(1, inDoubt) : 0;
     const message = `${storedInWords(this.count, uncertain)}: ${withoutOutcome(describeCause(cause))}`;
     this.reject(

@@ -72,21 +72,24 @@ export interface Outcome {
 }
 
 /**
- * A request of lines was refused as a whole, so no single append is to blame. The node may run an earlier
- * release by now, or a proxy may take no long request. The first append is then tried alone.
+ * A request of NDJSON lines was refused as a whole, so no single append is to blame. The node may run an
+ * earlier release by now, or a proxy may take no long request. The first append is then tried alone.
  */
 export class LinesRefused extends Fault {}
 
 const POST = { path: '/v1/log', method: 'POST' } as const;
 const NDJSON = { 'content-type': 'application/x-ndjson' };
 
-/** A request without any line. It stores nothing. Its answer has a fresh `since`, and the node's role. */
+/**
+ * An append request with an empty body. It stores nothing. Its answer has a fresh `since`, and the node's
+ * role.
+ */
 export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '', isShared: true };
 
 /**
  * The request for one log, which nodes of all releases accept.
  *
- * For earlier releases: their nodes do not allow a browser to send Prefer, so it is only sent if
+ * For earlier releases: their nodes do not allow a browser to send the header Prefer, so it is only sent if
  * `knowsPrefer`. They ignore unknown headers, but refuse unknown fields. So `kv` and `ttlMs` are in the body.
  */
 export async function requestForOne(
@@ -114,8 +117,8 @@ export async function requestForOne(
 
 /**
  * Whether the node should continue with these writes after a conflict. A conflict is a condition that has
- * failed for good, because a committed log is past its index. No try can store such a write, so the order
- * holds even if the response is lost.
+ * failed for good, because a committed log has a higher index than the condition requires. No try can store
+ * such a write, so the order holds even if the response is lost.
  */
 export function maySkipConflicts(writes: readonly NamedWrite[]): boolean {
   const mayConflict = writes.some((write) => write.logs !== undefined || passableIndex(write) !== undefined);
@@ -134,8 +137,8 @@ export function isFinal(refusal: RequestError, write: NamedWrite): boolean {
 }
 
 /**
- * The request for lines. A node stores each only after all earlier ones. A node that cannot promise this
- * refuses the whole request, because of its header Mokka-Session.
+ * The request for several writes, as NDJSON lines. A node stores each line only after all earlier ones. A
+ * node that cannot promise this refuses the whole request, because of its header Mokka-Session.
  */
 export function requestForLines(
   body: string,
@@ -145,7 +148,8 @@ export function requestForLines(
 ): RequestContent {
   const headers = {
     ...NDJSON,
-    // Some proxies damage a body whose answer has begun. A request stays open only where there is no proxy.
+    // Some proxies damage a body whose answer has begun, which `answers=late` avoids. A request stays open
+    // only where there is no proxy.
     prefer: `ordered, return=minimal${staysOpen ? '' : ', answers=late'}${skipsConflicts ? ', conflicts=skip' : ''}`,
     'mokka-session': session,
     'mokka-since': since,
@@ -216,7 +220,7 @@ export function outcomeOfMany(
     const reported = reportedError(error ?? null, 'message');
     if (reported === null) return { results, failure: noAnswer(answer), mayHaveStoredMore: true };
     const isConflict = reported.code === 'CONDITION_FAILED' && isFinal(reported, write);
-    // For earlier releases: a node of 0.4.0 ignores the preference, and answers the next line with BUSY.
+    // For earlier releases: a node of 0.4.0 ignores `conflicts=skip`, and answers the next line with BUSY.
     if (skipsConflicts && isConflict && lineAt(results.length + 1).error?.code !== 'BUSY') {
       results.push(reported);
       continue;

@@ -88,8 +88,8 @@ export function textOf(name: 'key' | 'value', given: unknown): string {
 }
 
 /**
- * Continues "value must be a string, " for an object or binary data; null for anything else. Nodes use it
- * too.
+ * Advice that ends the error message "value must be a string, " for an object or binary data; null for
+ * anything else. Nodes use it too.
  */
 export function conversionAdvice(given: unknown): string | null {
   if (typeof given !== 'object' || given === null) return null;
@@ -118,7 +118,7 @@ export function checkKey(key: string): void {
     throw badArgument('a key must not be empty or contain half a surrogate pair');
 }
 
-/** The path of a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
+/** The URL path for reading a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
 export function keyPathOf(given: unknown): string {
   const key = askedKeyOf(given);
   if (key === '' || key === '.' || key === '..' || /\p{Surrogate}/u.test(key))
@@ -162,7 +162,8 @@ export function headerText(name: string, given: unknown): string {
 }
 
 /**
- * Returns an idempotency key. It must name the same append in a header and in a line.
+ * Returns an idempotency key. It must identify the same append whether it is sent in a header or in a line of
+ * NDJSON.
  *
  * @throws RequestError BAD_ARGUMENT
  */
@@ -210,7 +211,7 @@ export function wrongType(rule: string, given: unknown): RequestError {
   return badArgument(`${rule}, not ${type}`);
 }
 
-/** Whether a value is meant as a number, also a wrong one. */
+/** Whether a value is meant as a number, even if it is out of range. */
 export function isNumber(value: unknown): boolean {
   if (typeof value === 'string') return /^\s*\d+\s*$/.test(value);
   return typeof value === 'number' || typeof value === 'bigint';

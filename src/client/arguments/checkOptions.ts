@@ -118,8 +118,8 @@ const OPTIONS = {
 } satisfies Record<string, CallOptions>;
 
 /**
- * The calls that refuse a misplaced lock in their options. A read may get a lock as its options, for the
- * signal.
+ * The calls that refuse a misplaced lock in their options. A read may get a lock as its options, so that it
+ * uses the lock's `signal`.
  */
 const WRITES: ReadonlySet<keyof typeof OPTIONS> = new Set([
   'append',
@@ -223,8 +223,8 @@ function isSignal(value: unknown): boolean {
 }
 
 /**
- * Whether a value that is not an object counts as "no options". `cond && { … }` may be false, 0 or ''. `map`
- * passes a number to a function like `get`, where it cannot have a meaning.
+ * Whether a value that is not an object counts as "no options". `cond && { … }` may be false, 0 or ''.
+ * `Array.map` passes an index to a function like `get`, where it cannot have a meaning.
  */
 function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
   if (call === 'connect' || call === 'hold' || call === 'a log of appendMany' || options === null)

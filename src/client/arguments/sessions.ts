@@ -8,9 +8,13 @@ export function randomSession(): string {
   return hex(crypto.getRandomValues(new Uint8Array(SESSION_BYTES)));
 }
 
-/** The session of a name: the first 16 hex digits of its SHA-256. @throws RequestError BAD_ARGUMENT */
+/**
+ * Derives a session from a text: the first 16 hex digits of its SHA-256.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
 export async function namedSession(name: string): Promise<string> {
-  // Browsers offer it only to pages with https and to those of this machine.
+  // Browsers provide `crypto.subtle` only to pages with https and to those of this machine.
   const { subtle } = crypto as Partial<typeof crypto>;
   if (subtle === undefined)
     throw badArgument(

@@ -64,7 +64,7 @@ export class ClientCalls {
    * once, and limits its own logs.
    */
   private waitingAppends = 0;
-  /** New appends wait here, in order, while a reader searches the end of the log. */
+  /** New appends wait here, in order, while a reader with `from: 'end'` searches for the end of the log. */
   private readonly gate = new RequestSlots(1);
   private readonly closing = new AbortController();
   /** The result of `close`; null before its call. */
@@ -108,8 +108,8 @@ export class ClientCalls {
   }
 
   /**
-   * Aborted by {@link giveUp}, when the client's only node has ended for good. The reason is the error for
-   * calls.
+   * Aborted by {@link giveUp}, when the embedded node of `node.log` has ended for good. The reason is the
+   * error for calls.
    */
   get gone(): AbortSignal {
     return this.givingUp.signal;
@@ -191,8 +191,8 @@ export class ClientCalls {
       this.gone.throwIfAborted();
       limit.signal?.throwIfAborted();
       const sequence = ++this.lastSequence;
-      // In a named session the program chooses the nonces, so the commit gets a random idempotency key
-      // instead.
+      // With the option `session` of `connect`, the program chooses the nonces, so the commit gets a random
+      // idempotency key instead.
       const idempotencyKey =
         this.settings.session === undefined ? undefined : randomSession() + randomSession();
       this.add(commitOf(logs, conditions, { sequence, idempotencyKey }, limit, resolve, reject));
@@ -235,7 +235,8 @@ export class ClientCalls {
   }
 
   private addLater(append: Append): Promise<void> {
-    // Sequences rise in the queue, and a running `appendMany` may have added logs meanwhile.
+    // The append gets a new sequence number. These numbers must rise along the queue, and a running
+    // `appendMany` may have added logs meanwhile.
     const add = (): void => {
       this.gone.throwIfAborted();
       this.appends.add({ ...append, sequence: ++this.lastSequence });
@@ -300,8 +301,8 @@ export class ClientCalls {
     const ms = msOf(given) + waitMs;
     const deadline = new Deadline(ms, signal, this.gone);
     if (spentMs > 0) deadline.restart(spentMs);
-    // A long poll has a slot only for its start, or idle readers would hold up other calls. Nodes limit their
-    // number, as that of streams.
+    // A long poll has a slot only for its start, or idle readers would hold up other calls. Nodes limit the
+    // number of long polls and streams themselves.
     let slots: RequestSlots | null = waitMs > 0 ? this.pollStarts : this.slots;
     await slots.take(ms - spentMs, signal);
     const release = (): void => {

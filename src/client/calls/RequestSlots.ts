@@ -18,9 +18,9 @@ export class RequestSlots {
   }
 
   /**
-   * Resolves when it is the caller's turn. The caller must then call {@link end}.
+   * Resolves when the caller has a slot. The caller must then call {@link end}.
    *
-   * @throws RequestError BUSY when too many wait, or no turn came within `ms`; the signal's reason.
+   * @throws RequestError BUSY when too many wait, or no slot became free within `ms`; the signal's reason.
    */
   async take(ms: number, signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted();
@@ -32,7 +32,7 @@ export class RequestSlots {
     await this.wait(ms, signal);
   }
 
-  /** Ends a turn: the next caller may go. */
+  /** Frees a slot, and passes it to the next waiting caller. */
   end(): void {
     const [next] = this.waiting;
     if (next === undefined) this.inFlight--;

@@ -14,7 +14,10 @@ export interface LockPut {
   readonly ttlMs: number;
 }
 
-/** Why a lock has ended. After `late` and `released`, its pair may still exist. */
+/**
+ * Why a lock has ended. `late` means that it was not renewed in time. After `late` and `released`, its pair
+ * may still exist.
+ */
 export type LockEnd = 'late' | 'changed' | 'released';
 
 const ENDS: Readonly<Record<LockEnd, string>> = {
@@ -26,7 +29,7 @@ const ENDS: Readonly<Record<LockEnd, string>> = {
 /** The locks that callers have got, from any client. */
 const given = new WeakMap<object, HeldLock>();
 
-/** A pair that a `hold` has put, and its signal. It sends nothing itself. */
+/** A pair that a `hold` has put, and the signal that aborts when this lock ends. It sends nothing itself. */
 export class HeldLock {
   readonly key: string;
   readonly ttlMs: number;
@@ -64,12 +67,15 @@ export class HeldLock {
     return { key: this.key, ifIndex: this.index };
   }
 
-  /** The time until the signal aborts, unless a renewal is confirmed. */
+  /** The time until the lock's signal aborts, unless a renewal is confirmed. */
   get leftMs(): number {
     return CLIENT_LOCK_LIVE_SHARE * this.ttlMs - this.confirmed.ageMs;
   }
 
-  /** From now on, the lock ends unless it is renewed in time. The timer keeps the process alive. */
+  /**
+   * From now on, the lock ends unless it is renewed in time. The timer that checks this keeps the process
+   * alive.
+   */
   begin(): void {
     this.isLive = true;
     this.check();
@@ -135,8 +141,8 @@ export function lockLost(key: string, what: string, cause: Error | null): Reques
 }
 
 /**
- * Makes a signal call `check` whenever its state is read. A timer alone would abort it too late: none fires
- * during synchronous work, and other code may run first after the process was stopped.
+ * Makes a signal call `check` whenever its state is read. A timer alone would abort it too late: no timer
+ * fires during synchronous work, and other code may run first after the process was suspended.
  */
 function checkedOnUse(signal: AbortSignal, check: () => void): AbortSignal {
   const inherited = Object.getPrototypeOf(signal) as object;

@@ -21,7 +21,7 @@ import type { HeldLock, LockPut } from './HeldLock';
 import type { Claim, LockWrites } from './LockWrites';
 import { Moment } from './Moment';
 
-/** The parts of its client that a hold uses. */
+/** The parts of its client that a call of `hold` uses. */
 interface HoldParts {
   readonly calls: ClientCalls;
   readonly gets: GetQueue;
@@ -68,13 +68,13 @@ export class Hold {
     this.limit = { deadline: ms, endsAt: performance.now() + ms, signal: this.signal };
     const late = (): void => {
       this.isLate = true;
-      // A read fails by itself at the deadline, and can say why.
+      // A read in flight times out by itself at the deadline, and its error names the cause.
       if (this.step !== 'reading') this.late();
     };
     this.cancels = [parts.calls.link(this.stop, signal), onTimeout(ms, late)];
   }
 
-  /** Removes the deadline's timer and the abort listeners. */
+  /** Removes the timer for the deadline of the `hold` call, and the abort listeners. */
   end(): void {
     for (const cancel of this.cancels) cancel();
   }
@@ -87,7 +87,8 @@ export class Hold {
   /**
    * Takes the lock, and retries after temporary errors.
    *
-   * @param known a claim that is tried first, without a read
+   * @param known a condition from this client's previous lock of the key. A put with it is tried first,
+   * without a read.
    * @throws RequestError; the signal's reason.
    */
   async take(known: Claim | undefined): Promise<HeldLock> {
@@ -101,7 +102,8 @@ export class Hold {
         if (!mayReadAgain(thrown)) throw thrown;
         this.failure = thrown;
         this.step = 'waiting';
-        // After a stop of the process the timer waits a moment more, but another read would have no time.
+        // Check the clock too. After a suspension of the process, `onTimeout` sets `isLate` a moment after
+        // the deadline, and a read that began in that moment would have no time.
         if (this.isLate || performance.now() >= this.limit.endsAt) throw this.lateError();
         await wait(pauseAfter(faults++, CLIENT_LOCK_RETRY_SHARE * this.put.ttlMs), this.signal);
       }
@@ -125,12 +127,16 @@ export class Hold {
     if (this.isLate) this.late();
     if (found !== null) return this.follow(index + 1, identity, freeAfter);
     if (this.refusals < CLIENT_LOCK_REFUSALS_MAX || since == null) return this.tryPut(freeAfter(index));
-    // Plain appends to the key would keep failing `ifNoLogAfter`, so use `ifIndex: 0`. Its refusal is not
-    // final, but a try that is stored late only leaves a pair that expires.
+    // Plain appends to the key would keep failing `ifNoLogAfter`, so use `ifIndex: 0`. That condition holds
+    // again after a delete, so a delayed try may be stored even after the put was refused. The harm is small:
+    // nobody renews that pair, so it blocks the lock only until it expires.
     return this.tryPut({ condition: { key: this.put.key, ifIndex: 0 }, identity, since });
   }
 
-  /** Follows the key, and puts the pair as soon as it is deleted. null: the key must be read again. */
+  /**
+   * Follows the key's logs, and puts this call's pair as soon as the other holder's pair is deleted. Returns
+   * null if the key must be read again.
+   */
   private async follow(
     from: number,
     identity: string,
@@ -146,8 +152,8 @@ export class Hold {
     this.mustWait();
     try {
       this.signal.throwIfAborted();
-      // A node may have no slot for another stream. The deadline ensures that the key is then read once in a
-      // while.
+      // A node with too many readers refuses the stream. The stream's retries therefore end after one TTL, so
+      // that the key is read again and a free lock is noticed.
       const options = { key, from, identity, deadline: ttlMs, signal: following.signal };
       for await (const logs of followTogether(this.parts.calls, options)) {
         cancelEnd();
@@ -157,7 +163,8 @@ export class Hold {
         const lock = await this.tryPut(freeAfter(logs.at(-1)?.index ?? 0));
         if (lock !== null) return lock;
         if (this.refusals >= CLIENT_LOCK_REFUSALS_MAX) break;
-        // The winner's put comes next. But if a trim has caused the refusal, no log may come.
+        // The put was refused, so the stream should next bring the put of the new holder. But if a trim has
+        // caused the refusal, no log may come. So stop following after a while, and read the key again.
         cancelEnd = onTimeout(CLIENT_LOST_MS, end);
       }
       return null;
@@ -167,7 +174,7 @@ export class Hold {
     }
   }
 
-  /** Puts the lock's pair. Returns null if the claim's condition fails, or the pair is gone already. */
+  /** Puts the lock's pair. Returns null if the condition in `claim` fails, or the pair is gone already. */
   private async tryPut(claim: Claim): Promise<HeldLock | null> {
     this.signal.throwIfAborted();
     const [givingUp, sent] = [new AbortController(), new Moment()];
@@ -191,9 +198,11 @@ export class Hold {
   }
 
   /**
-   * Returns the lock once it has enough time left; null if it has ended before. If the put was confirmed
-   * late, this waits for renewals until half of the signal's time is left. Otherwise the caller would lose
-   * the lock at once. After two renewals any time left is enough, since the link may always be that slow.
+   * Returns the lock once it has enough time left; null if it has ended before. The TTL counts from the
+   * sending of the put, so after a slow put the lock's signal may be about to abort. This then waits for
+   * renewals, until the time before that abort is more than half of its maximum. Otherwise the caller would
+   * lose the lock at once. After two renewals any time left is enough, since the network may always be that
+   * slow.
    */
   private async whenFresh(lock: HeldLock): Promise<HeldLock | null> {
     let wake: HeldLock['onRenewal'] = NOTHING;

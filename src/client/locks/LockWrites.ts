@@ -21,14 +21,17 @@ const IF_ABSENT = { logs: undefined, ifLast: undefined, ifKeyLast: undefined, if
 export interface Claim {
   readonly condition: Condition;
   readonly identity: string;
-  /** A recent `since`, which saves the request for one. `ifIndex: 0` needs it. */
+  /**
+   * A recent `since` for the write, which saves the request that fetches one. A put with `ifIndex: 0` must
+   * have it.
+   */
   readonly since?: string | undefined;
 }
 
 /**
  * Puts and deletes the pairs of a client's locks. A write is a transaction, so its refusal is final, and its
- * retries share one id. The writes have their own queue and session. Queued behind the client's appends, a
- * takeover could come too late.
+ * retries share one id. The writes have their own queue and session. Queued behind the client's appends, the
+ * put that takes a freed lock could come too late.
  */
 export class LockWrites {
   private readonly sender: AppendSender;
@@ -78,8 +81,8 @@ export class LockWrites {
       const name = { sequence: ++this.lastSequence, since };
       const stored = (entries: Stored): void => resolve([entries].flat()[0]?.index ?? 0);
       const commit = commitOf([log], { conditions: [condition], identity }, name, limit, stored, reject);
-      // No transaction takes `ifIndex: 0`, so that is a plain put. A node of another cluster refuses its
-      // `since`.
+      // No transaction takes `ifIndex: 0`, so a write with that condition is a plain put. A node of another
+      // cluster refuses its `since`.
       const isPlain = 'ifIndex' in condition && condition.ifIndex === 0;
       this.queue.add(isPlain ? { ...commit, ...log, ...IF_ABSENT } : commit);
     });

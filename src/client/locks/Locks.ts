@@ -19,8 +19,8 @@ class Turns extends RequestSlots {
 }
 
 /**
- * The locks of one client. Its holds of one key take turns. A turn lasts from the first request to the end of
- * the lock.
+ * The locks of one client. Its calls of `hold` for the same key take turns. A turn lasts from the call's
+ * first request to the end of the lock.
  */
 export class Locks {
   /** The queue of each key that a `hold` is using. Idle queues are removed. */
@@ -29,7 +29,7 @@ export class Locks {
   private readonly locks = new Map<string, { readonly lock: HeldLock; readonly ended: Promise<void> }>();
   /**
    * For each key, the condition with which its next `hold` can put without a read. It has the index of a lost
-   * lock, or of a release. The oldest claim is first.
+   * lock's put, or of the delete that released a lock. The oldest condition is first.
    */
   private readonly claims = new Map<string, Claim>();
   /** A promise for each `hold`, which resolves at the end of its turn. */
@@ -46,8 +46,8 @@ export class Locks {
   }
 
   /**
-   * Implements {@link Pairs.hold}. An aborted call rejects at once, but keeps its turn until a put in flight
-   * is undone.
+   * Implements {@link Pairs.hold}. An aborted call rejects at once, but the next `hold` of the key waits
+   * until the aborted call's put in flight is undone.
    */
   hold(put: LockPut, options: HoldOptions): Promise<HeldLock> {
     return new Promise((resolve, reject) => {
@@ -99,7 +99,8 @@ export class Locks {
 
   private forget(key: string): void {
     this.turns.delete(key);
-    // The index of a release is soon out of date.
+    // Another client may soon take a released lock, so the condition that was saved at the release is
+    // dropped.
     this.forgetRelease(key);
   }
 
@@ -135,7 +136,8 @@ export class Locks {
     try {
       this.remember({ condition: { key, ifNoLogAfter: await writes.delete(lock) }, identity });
     } catch (thrown) {
-      // The pair may still exist, until it expires.
+      // The delete has failed, so the pair may exist until it expires. The next `hold` may replace it at
+      // once.
       if (!(thrown instanceof TransactionRefusedError)) this.remember(lock);
     }
   }

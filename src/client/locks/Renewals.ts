@@ -25,12 +25,12 @@ interface Plan {
 }
 
 /**
- * Renews the locks of one client, in shared requests. They take no slot of the client, and wait for no other
- * call.
+ * Renews the locks of one client, in shared requests. These do not count towards the client's limit
+ * `underWay`, and wait for no other call.
  *
- * A renewal is safe to repeat, and a node holds it until there is a leader. So it needs no probes, which
- * would cost a short lock too much time. If one is late, the next goes to the next node. The earlier one
- * stays open, and each answer counts.
+ * A renewal is safe to repeat, and a node lets it wait until there is a leader. So nodes are not probed
+ * first, which would cost a lock with a short TTL too much time. If the answer to a renewal is overdue, the
+ * next renewal goes to the next node. The earlier one stays open, and each answer counts.
  */
 export class Renewals {
   private readonly plans = new Map<HeldLock, Plan>();

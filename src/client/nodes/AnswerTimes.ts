@@ -6,7 +6,7 @@ import { CLIENT_LATE_MS, CLIENT_LOST_MS, CLIENT_SLOWEST_LENGTH_PER_MS } from '..
  */
 export class AnswerTimes {
   private usualMs = 0;
-  /** Characters of a body that the link carries before its answer would count as lost. */
+  /** The length of a body, in characters, that the network is known to carry within CLIENT_LOST_MS. */
   private carried = 0;
 
   /** An answer is late after this time. */
@@ -14,7 +14,7 @@ export class AnswerTimes {
     return CLIENT_LATE_MS + 2 * Math.round(this.usualMs);
   }
 
-  /** The extra time that a request with a body of this length may take, ms. */
+  /** The extra time, in ms, that a request with a body of this length may take. */
   extraMs(length: number): number {
     return slowestMs(Math.max(0, length - this.carried));
   }
@@ -26,13 +26,14 @@ export class AnswerTimes {
    */
   took(ms: number, msMax: number, length: number): void {
     this.usualMs = (this.usualMs + Math.min(ms, msMax)) / 2;
-    // A link may carry a short burst faster than a long one, so it is trusted with at most twice as much.
+    // A link may carry a short burst faster than a long one, so the estimate is at most twice the length that
+    // it has carried.
     if (2 * ms <= CLIENT_LOST_MS) this.carried = Math.max(this.carried, 2 * length);
     else this.carried = Math.min(this.carried, (length * CLIENT_LOST_MS) / ms);
   }
 }
 
-/** The time of this many characters on the slowest link. */
+/** How many ms it takes to send this many characters over the slowest supported network. */
 export function slowestMs(length: number): number {
   return Math.floor(length / CLIENT_SLOWEST_LENGTH_PER_MS);
 }

@@ -1,11 +1,12 @@
 import { CLIENT_BUSY_MS } from '../clientLimits';
 
 /**
- * The nodes that have just answered a request late. Their other late requests probably wait in the same
- * queue, and probes and further tries would make that longer.
+ * The nodes that have just answered a request, but much more slowly than usual. Other overdue requests to
+ * such a node probably wait in its queue. Probes and further tries would make that queue longer, so they are
+ * put off.
  */
 export class BusyNodes {
-  /** When each node last responded late, monotonic ms. */
+  /** When each node last answered an overdue request, monotonic ms. */
   private readonly answeredAt = new Map<string, number>();
 
   answeredLate(node: string): void {

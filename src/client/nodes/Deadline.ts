@@ -13,13 +13,16 @@ export class Deadline {
   constructor(
     private readonly ms: number,
     private readonly signal: AbortSignal | undefined,
-    /** Aborted when the client's only node has ended for good. */
+    /** Aborted when the embedded node of `node.log` has ended for good. */
     private readonly gone?: AbortSignal,
   ) {
     this.endsAt = performance.now() + msOf(ms);
   }
 
-  /** Time until the deadline, ms. A process that was stopped past it gets a moment more, once. */
+  /**
+   * Time until the deadline, ms. If the deadline has passed while the process was suspended or blocked, it is
+   * extended briefly, once.
+   */
   get left(): number {
     if (!this.hasWoken && performance.now() >= this.endsAt) {
       this.hasWoken = true;
@@ -52,7 +55,7 @@ export class Deadline {
    * Pauses after a Fault, until the next try may begin.
    *
    * @throws the signal's reason, any other error, and the Fault's error at the deadline. An error becomes
-   * UNKNOWN_OUTCOME if a try is in doubt.
+   * UNKNOWN_OUTCOME if an earlier try may have taken effect.
    */
   async pause(thrown: unknown, msMin: number, doubtText?: string): Promise<void> {
     this.signal?.throwIfAborted();

@@ -6,16 +6,18 @@ import { CLIENT_SINCE_MS } from '../clientLimits';
 interface NodeState {
   /**
    * `leader` or `follower`; null: the node has not sent its role. Releases before 0.4.0 never do, and do not
-   * know Prefer.
+   * know the header Prefer.
    */
   role: string | null;
-  /** The `since` in the node's last response to a POST. */
+  /**
+   * The header Mokka-Since of the node's last response to a POST. New pushes send its value as their `since`.
+   */
   since: string | null;
   /** When `since` arrived, monotonic ms. */
   sinceAt: number;
   /**
-   * How long the node offers to keep a request for appends open (Mokka-Keep-Open), ms; 0: no offer for this
-   * client. Releases before 0.5.0 make none.
+   * For how many ms the node lets a request for appends stay open (the header Mokka-Keep-Open); 0: not at all
+   * for this client. Releases before 0.5.0 do not send that header.
    */
   keepOpenMs: number;
   /** Whether the node's long polls have keep-alives that arrive in time; null: not known yet. */
@@ -98,7 +100,7 @@ export class Endpoints {
     return Math.max(0, this.stateOf(url).retryAt - performance.now());
   }
 
-  /** The error for a call that has reached its deadline. A node in the same process can add why. */
+  /** The error for a call that has reached its deadline. The subclass for an embedded node adds the cause. */
   explain(error: RequestError): RequestError {
     return error;
   }

@@ -33,12 +33,12 @@ export interface Work<T> {
 }
 
 /**
- * The client's one way to leave a bad node. When an answer is late, it searches for a node that can serve,
- * and tries there too. The earlier try stays open, and the first result wins. A refusal is a result too. So a
- * wrong suspicion costs only a request.
+ * The client's one way to switch away from a bad node. When an answer is overdue, the client searches for a
+ * node that can serve, and tries there too. The earlier try stays open, and the first result wins. A refusal
+ * is a result too. So a wrong suspicion costs only a request.
  *
- * If the late node itself can serve, it is slow, or the connection is lost. Then the next try waits longer.
- * If no node can serve, there is no further try.
+ * If the suspected node itself passes a probe, it is only slow, or the request's connection is lost. Then the
+ * next try waits longer. If no node can serve, there is no further try.
  */
 export class Failover<T> {
   /** The tries without a result, the oldest first. */
@@ -77,7 +77,8 @@ export class Failover<T> {
     // Drop the second try and keep the first, which has come furthest.
     if (open.length > CLIENT_OPEN_TRIES_MAX) this.giveUp(open.splice(1, 1));
     // V8 puts a function that is directly assigned to a property into the old generation. There it would keep
-    // the whole batch alive until a full collection, which costs an append half as much CPU again.
+    // the whole batch alive until a full collection, which costs an append half as much CPU again. So the
+    // function is assigned to a constant first.
     const watch = (): void => this.watch(request, request.quietMs);
     request.onProgress = watch;
     this.watch(request, request.quietMs + extraMs);
@@ -122,7 +123,7 @@ export class Failover<T> {
   }
 
   /**
-   * Searches for another node, once the late one no longer counts as busy.
+   * Searches for another node, once the node of the overdue request no longer counts as busy.
    *
    * @param latestAt when the search begins in any case, monotonic ms
    */
@@ -142,29 +143,31 @@ export class Failover<T> {
     if (signal.aborted) return;
     this.endpoints.prefer(node);
     // After a slow search, the whole cluster may be slow. A third node would then only get the same request
-    // again.
+    // again, so this try gets more time.
     this.begin(late.another(node), Math.min(performance.now() - from, CLIENT_LOST_MS));
   }
 
   /**
    * Chooses the node for the next try. Another node is taken as soon as it passes a probe.
    *
-   * In two cases the open tries first get more time. One is that only the late node passes. The other is that
-   * two tries are open: the second node has just passed a probe, so the whole cluster is probably slow.
+   * In two cases the open tries first get more time. One is that only the node of the overdue request passes.
+   * The other is that two tries are open: the second node has just passed a probe, so the whole cluster is
+   * probably slow.
    */
   private async nextNode(late: HttpRequest, signal: AbortSignal): Promise<string> {
     const { times, length, waitMs = 0 } = this.work;
     const { lateMs } = times;
     const patience = (CLIENT_LOST_MS + lateMs) * 2 ** Math.max(0, this.count - 2) + times.extraMs(length);
     // A long poll without keep-alives is silent on purpose. A probe below may show that this node should have
-    // sent some.
+    // sent keep-alives.
     const silentMs = (): number => (this.endpoints.stateOf(late.node).keepsAlive === true ? 0 : waitMs);
     for (let left = patience; left + silentMs() > 0 && !signal.aborted; left -= CLIENT_PAUSE_MS_MAX) {
       const node = await this.search.find(late.node, lateMs, signal);
       if (this.open.length === 1 && node !== late.node) return node;
       await wait(Math.min(Math.max(0, left + silentMs()), CLIENT_PAUSE_MS_MAX), signal);
     }
-    // Behind a balancer, a probe proves only its own connection. So each try needs its own probe.
+    // Behind a balancer, a probe tests only the node behind its own connection. So each try needs its own
+    // probe.
     const next = this.endpoints.after(late.node);
     return (next === late.node ? this.search.unshared() : this.search).find(next, lateMs, signal);
   }

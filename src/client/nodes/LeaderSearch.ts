@@ -4,7 +4,7 @@ import type { Endpoints } from './Endpoints';
 
 /**
  * Moves a client from a follower to the leader, if that is among its endpoints. There a request takes one
- * step less.
+ * network hop less.
  */
 export class LeaderSearch {
   private nextAt = -Infinity;

@@ -5,8 +5,8 @@ import { inBackground, NOTHING } from '../waits';
 import type { NodeRequests, RequestContent } from './NodeRequests';
 
 /**
- * A request that stays open, and takes one batch of lines after the other. For a single call, a new request
- * costs a third of the whole time or more.
+ * A request that stays open, and takes one batch of NDJSON lines after the other. For a single call, a new
+ * request costs a third of the whole time or more.
  */
 export class LineStream {
   private readonly openedAt = performance.now();
@@ -23,7 +23,7 @@ export class LineStream {
    * Whether the stream may take another batch. Between two batches, a node sends something only to end the
    * stream.
    *
-   * @param keepOpenMs how long the node last offered to keep a request open
+   * @param keepOpenMs how long the node lets a request stay open, by its last Mokka-Keep-Open header
    */
   isFresh(keepOpenMs: number): boolean {
     const { request } = this;

@@ -12,8 +12,8 @@ import { LeaderSearch } from './LeaderSearch';
 import { NodeSearch } from './NodeSearch';
 
 /**
- * The header that makes a node send fast keep-alives, and end the response when the node cannot get new logs.
- * Releases before 0.5.0 ignore it.
+ * The header that makes a node send frequent keep-alives, and end the response when the node cannot get new
+ * logs. Releases before 0.5.0 ignore it.
  */
 export const KEEP_ALIVE = { accept: '*/*; keep-alive=fast, */*' };
 
@@ -27,7 +27,7 @@ export interface RequestContent {
   readonly staysOpen?: boolean;
   /** Whether other clients of this process may share the response. Only for requests that change nothing. */
   readonly isShared?: boolean;
-  /** How long the node may wait on purpose before it answers, ms. */
+  /** How long, in ms, the node may wait on purpose before it answers. */
   readonly waitMs?: number;
   /**
    * Only for requests that change the log: the text of the error when an earlier try without an answer may
@@ -94,7 +94,12 @@ export class NodeRequests {
     }
   }
 
-  /** Does the work with this request, and at other nodes if it is late. @throws RequestError or Fault */
+  /**
+   * Makes a try of `work` with the request `first`, and further tries at other nodes if the answer is
+   * overdue.
+   *
+   * @throws RequestError or Fault
+   */
   failOver<T>(first: HttpRequest, work: Work<T>): Promise<T> {
     return new Failover(this.endpoints, this.search, this.busy, work).run(first);
   }
@@ -131,14 +136,14 @@ export class NodeRequests {
     }
   }
 
-  /** Sends a request of a call, and resolves with the head of its answer. @throws Fault */
+  /** Sends a request of a call, and resolves with the status and headers of its answer. @throws Fault */
   async begin(request: HttpRequest, content: RequestContent, ms: number): Promise<AnswerHead> {
     const { path, method, waitMs = 0 } = content;
     const sentAt = performance.now();
     const head = await this.send(request, content, ms);
     const state = this.endpoints.stateOf(request.node);
     const now = performance.now();
-    // An answer to GET may come from a cache, and its since is as old as that answer.
+    // An answer to GET may come from a cache, and its Mokka-Since header is as old as that answer.
     const since = method === 'POST' ? head.header('mokka-since') : null;
     if (since !== null) Object.assign(state, { since, sinceAt: now });
     if (since !== null && path === '/v1/log') state.keepOpenMs = keepOpenMsOf(head);
@@ -178,17 +183,19 @@ export class NodeRequests {
     if (this.endpoints.retryAfter(node) > 0) return false;
     const request = this.newRequest(signal, node);
     const statusOf = async (path: string): Promise<number> => {
-      // A single address may be a balancer's, where a probe proves only its own connection.
+      // A single address may be a balancer's. A probe then tests only the node behind its own connection, so
+      // clients do not share it.
       const head = await this.send(
         request,
         { path, isShared: this.endpoints.urls.length > 1 },
         CLIENT_PROBE_MS,
       );
       const { status } = head;
-      // Only releases with keep-alives name their role here. A long poll shows later whether a proxy holds
-      // them back.
+      // Only releases that support keep-alives name their role here. A long poll shows later whether a proxy
+      // holds the keep-alives back.
       if (head.header('mokka-role') !== null) this.endpoints.stateOf(node).keepsAlive ??= true;
-      // The next try takes this connection, so behind a balancer it reaches the same node.
+      // Read the body, so that the next try can reuse this connection. Behind a balancer that try then
+      // reaches the same node.
       if (status < 500) await request.readAll(() => CLIENT_PROBE_MS);
       return status;
     };

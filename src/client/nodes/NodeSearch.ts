@@ -12,8 +12,8 @@ interface Search {
 
 /**
  * Finds a node that can serve. It probes one node after the other, and the first to pass wins. Earlier probes
- * stay open, so a slow node passes too. All late requests of a node share one search, which ends with the
- * last of them.
+ * stay open, so a slow node passes too. All overdue requests to one node share one search, which ends with
+ * the last of them.
  */
 export class NodeSearch {
   private readonly searches = new Map<string, Search>();

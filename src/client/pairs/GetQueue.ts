@@ -32,18 +32,18 @@ interface Batch {
   readonly gets: Get[];
   /** The position of each key in the request. A key is sent once, however many gets want it. */
   readonly positions: Map<string, number>;
-  /** How many of the gets have not ended. Without any, the request is given up. */
+  /** How many of the gets have not ended. At 0 the request is aborted. */
   waiting: number;
   readonly lane: Lane;
   isSent: boolean;
 }
 
 /**
- * Sends the gets of one client. At a node that offers it, concurrent ones share a request. A batch is
- * complete before its request is sent, so a quorum confirms each result after its call began.
+ * Sends the gets of one client. At a node that supports batches, concurrent gets share a request. No get
+ * joins a batch whose request is already sent, so a quorum confirms each result after its call began.
  *
  * A batch is not retried. If it fails, the next gets are sent alone, with the retries and errors of any read.
- * So they also pass a proxy that refuses the request, and a balancer that leads to a node of 0.5.0.
+ * So they also pass a proxy that refuses batches, and a balancer that leads to a node of 0.5.0.
  */
 export class GetQueue {
   private readonly waiting = new WaitingCalls<Get>({

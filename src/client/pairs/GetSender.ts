@@ -9,7 +9,7 @@ import { NO_RESULTS, requestForKeys, resultsIn, type KeyResults } from './pairRe
 /** The request that searches for the leader. It needs no token, and its response has the node's role. */
 const ROLE_PROBE = { path: '/readyz?quorum', isShared: true };
 
-/** A node's latest offer for gets. */
+/** The support for batches of gets that a node has announced in the headers of its latest answer. */
 interface Offer {
   readonly head: AnswerHead;
   /** The most keys in one request; 0: the node does not support batches of gets. */
@@ -19,7 +19,7 @@ interface Offer {
 
 /** How one batch travels to a node: in the open stream, or in a request of its own. */
 export interface Lane {
-  /** Gives the batch up. */
+  /** Aborts the batch's request. */
   readonly ending: AbortController;
   /** The stream that carries the batch; null: the batch gets a request of its own. */
   readonly stream: LineStream | null;
@@ -31,8 +31,9 @@ export function ownLane(): Lane {
 }
 
 /**
- * Sends batches of gets in the cheapest way that a node offers. Batches that follow each other closely share
- * a LineStream, as long as they do not overlap. Meanwhile it looks for the leader among the endpoints.
+ * Sends batches of gets in the cheapest way that a node supports. Batches that follow each other closely
+ * share a LineStream, as long as they do not overlap. Meanwhile the sender looks for the leader among the
+ * endpoints.
  */
 export class GetSender {
   private readonly offers = new Map<string, Offer>();
@@ -43,7 +44,7 @@ export class GetSender {
   /** Whether a batch is using the open stream. */
   private isOpenTaken = false;
   private isClosed = false;
-  /** Ends the search for the leader; null: there was none since the last pause. */
+  /** Ends the search for the leader; null: no search has begun since the last call of {@link pause}. */
   private searching: AbortController | null = null;
 
   constructor(private readonly requests: NodeRequests) {}
@@ -53,7 +54,7 @@ export class GetSender {
     return this.offerAt(this.requests.endpoints.current)?.keysMax ?? 0;
   }
 
-  /** Notes the offer in an answer to a get. */
+  /** Records from the headers of an answer to a get whether the node supports batches, and open requests. */
   answered({ url, status, head }: NodeAnswer): void {
     if (status !== 200 || head === undefined) return;
     this.answeredAt = performance.now();
@@ -62,7 +63,10 @@ export class GetSender {
     this.offers.set(url, { head, keysMax: keysMax > 0 ? keysMax : 0, keepOpenMs: keepOpenMsOf(head) });
   }
 
-  /** The lane for a batch of this many gets, until {@link release}; null if a single get is cheaper alone. */
+  /**
+   * Chooses how a batch of this many gets is sent. The result is reserved until {@link release}; null if a
+   * single get is cheaper alone.
+   */
   laneFor(count: number): Lane | null {
     this.searchLeader();
     return this.takeStream() ?? (count > 1 ? ownLane() : null);
@@ -74,7 +78,8 @@ export class GetSender {
 
   /**
    * Sends keys to the current node, and to other nodes if the response is late. Returns the results of the
-   * first keys. There are no results if the failover has led to a node that has not offered batches.
+   * first keys. There are no results if the failover has led to a node that has not announced support for
+   * batches.
    *
    * @throws RequestError or Fault
    */
@@ -138,7 +143,10 @@ export class GetSender {
     return this.open;
   }
 
-  /** A node's offer, if it is still valid. A failure of the node resets its role, and so ends its offer. */
+  /**
+   * The support for batches that a node has announced; undefined if it is unknown. A failure of the node
+   * clears its recorded role, and what it announced before then no longer counts.
+   */
   private offerAt(node: string): Offer | undefined {
     return this.requests.endpoints.stateOf(node).role === null ? undefined : this.offers.get(node);
   }

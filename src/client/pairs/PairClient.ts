@@ -66,7 +66,8 @@ export class PairClient implements Pairs<unknown> {
     let after = this.wholeAfter(options.after);
     let left = limitOf(options);
     do {
-      // A program may abandon a list between two pairs. So the list has abort listeners only while it waits.
+      // A program may abandon a list between two pairs. To leak no listener, the list has abort listeners
+      // only while it waits.
       const { pairs, next } = await calls.linked(stop, signal, () =>
         pages.read(after, Math.min(left, PAGE_LOGS_MAX)),
       );
@@ -86,7 +87,7 @@ export class PairClient implements Pairs<unknown> {
   }
 
   /**
-   * The whole key after which a list begins; null: it begins with the first.
+   * The key, with its prefix, after which a list begins; null: it begins with the first.
    *
    * @throws RequestError BAD_ARGUMENT
    */

@@ -27,7 +27,7 @@ export class PairPages {
   /**
    * Reads one page.
    *
-   * @param after the `next` of the last page; null for the first one
+   * @param after the key after which the page begins: the previous page's `next`, or null for the first page
    * @throws RequestError; the signal's reason.
    */
   async read(after: string | null = null, limit = PAGE_LOGS_MAX): Promise<PairPage> {

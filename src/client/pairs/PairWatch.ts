@@ -13,12 +13,15 @@ type Change = Exclude<PairChange, { type: 'ready' }>;
 
 /**
  * One call of `watch`. It reads the pairs as of one index, and follows the log from there. After TRIMMED it
- * begins again. Reads are linearizable, and all of one cluster. So it never goes back, and an index stands
- * for one value.
+ * begins again. Reads are linearizable, and all of one cluster. So the watch never returns to an older state,
+ * and a pair with the same index has the same value.
  */
 export class PairWatch {
   private readonly pages: PairPages;
-  /** The index of each pair that the caller has. The cluster limits their number. */
+  /**
+   * The index of each pair that was yielded to the caller, and not deleted since. The cluster limits their
+   * number.
+   */
   private readonly reported = new Map<string, number>();
   private hasBeenReady = false;
 
@@ -47,11 +50,15 @@ export class PairWatch {
       }
   }
 
-  /** Brings the caller's pairs up to the present ones. Returns their index. */
+  /**
+   * Yields the changes between the pairs that the caller has got and the present ones. Returns the index as
+   * of which the present ones were read.
+   */
   private async *catchUp(): AsyncGenerator<PairChange, number, undefined> {
     const { pairs, index } = await this.readAll();
     const differences = this.differences(pairs, index);
-    // Pairs do not show their transactions. So the differences after a trim all belong together.
+    // A pair does not show which transaction wrote it. So all differences after a trim are yielded as one
+    // group, which splits no transaction.
     yield* this.hasBeenReady ? this.together(differences) : differences;
     this.hasBeenReady = true;
     return index;
@@ -76,7 +83,7 @@ export class PairWatch {
     if (held !== undefined) yield held;
   }
 
-  /** The caller's keys that these pairs lack. */
+  /** The keys of the pairs that the caller has got, and that `pairs` lacks. */
   missingIn(pairs: ReadonlyMap<string, Pair>): string[] {
     return [...this.reported.keys()].filter((key) => !pairs.has(key));
   }

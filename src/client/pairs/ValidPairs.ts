@@ -29,7 +29,11 @@ export class ValidPairs {
     }
   }
 
-  /** Calls `onInvalid`, and waits for its promise until the signal is aborted. @throws its error */
+  /**
+   * Calls `onInvalid`, and waits for its promise until the signal is aborted.
+   *
+   * @throws the error of `onInvalid`
+   */
   async report({ key }: Pair, error: RequestError, signal: AbortSignal): Promise<void> {
     const { onInvalid, codec } = this;
     const result = Promise.resolve(onInvalid?.(codec.shortKey(key), error));
@@ -58,7 +62,7 @@ export class ValidPairs {
     items: AsyncIterable<PairChange>,
     signal: AbortSignal,
   ): AsyncGenerator<PairChange<unknown>> {
-    // The whole keys of which the caller has a value. The cluster limits their number.
+    // The keys, with their prefix, for which a value was yielded. The cluster limits their number.
     const yielded = new Set<string>();
     const hasEnded = (): boolean => signal.aborted;
     let held: Change | null = null;

@@ -16,7 +16,10 @@ export type KeyResult = NodePair | null | RequestError;
 export interface AsOf {
   readonly index: number;
   readonly identity: string | null;
-  /** The `since` in the answer to a get. */
+  /**
+   * The header Mokka-Since of the answer. A write that follows the read can send its value as `since`, and so
+   * saves the request for one.
+   */
   readonly since?: string | null;
 }
 
@@ -32,8 +35,8 @@ const JSON_BODY = { 'content-type': 'application/json' };
 const NDJSON_BODY = { 'content-type': 'application/x-ndjson' };
 
 /**
- * The request for one key, which all nodes with pairs know. The key is in the query: in a path, `fetch` and
- * proxies would change keys like `..` and `a//b`.
+ * The request that reads one key. Every node that supports pairs accepts this request. The key is in the
+ * query: in a path, `fetch` and proxies would change keys like `..` and `a//b`.
  */
 export function requestForKey(key: string): RequestContent {
   return { path: `/v1/kv?limit=${PAGE_LOGS_MAX}&key=${encodeURIComponent(key)}` };
@@ -48,8 +51,8 @@ export function pairIn(answer: NodeAnswer, key: string): [NodePair | null, AsOf]
 }
 
 /**
- * The request for many keys. Send it only to a node that has offered it by Mokka-Read-Keys. If it stays open,
- * `body` is the first of several lines.
+ * The request for many keys. Send it only to a node that has announced its support with the header
+ * Mokka-Read-Keys. If the request stays open, `body` is the first of several lines.
  */
 export function requestForKeys(body: string, staysOpen: boolean): RequestContent {
   return { path: '/v1/read', method: 'POST', headers: staysOpen ? NDJSON_BODY : JSON_BODY, body, staysOpen };

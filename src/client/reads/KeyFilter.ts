@@ -5,8 +5,9 @@ import type { KeyOptions, LogEntry } from '../contract';
 /**
  * The `key` or `keyPrefix` of a read. Nodes apply it.
  *
- * For earlier releases: their nodes refuse it, and a proxy or a program's own node may ignore it. So the
- * client checks each log again, and repeats a refused request without the filter.
+ * For earlier releases: their nodes refuse it, and a proxy or a node object that a program has implemented
+ * itself may ignore it. So the client checks each log again, and repeats a refused request without the
+ * filter.
  */
 export class KeyFilter {
   /** The filter as a part of a query; empty if all logs are selected. */

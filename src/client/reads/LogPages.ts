@@ -21,7 +21,7 @@ export class LogPages {
   /** The node of the last page. */
   private url = '';
   private readonly filter: KeyFilter;
-  /** The cluster that the caller has named; null: none. */
+  /** The identity that the caller requires of the cluster; null: none. */
   private readonly identity: string | null;
 
   /**
@@ -109,8 +109,8 @@ export class LogPages {
 }
 
 /**
- * A request that may wait at the node. Each try reads its fields anew, and so waits only for the time that is
- * left.
+ * The request for a page, which may be a long poll. Each try reads the request's getters anew, and so waits
+ * only for the time that is left.
  */
 function pageRequest(path: string, seconds: number): RequestContent {
   const begunAt = performance.now();
@@ -127,7 +127,8 @@ function pageRequest(path: string, seconds: number): RequestContent {
 }
 
 /**
- * Reads a page of a key's history. For the shell, its `next` must move below `before`.
+ * Reads a page of a key's history. With `isStrict`, as in command-line programs, a page is refused unless its
+ * `next` is below `before`.
  *
  * @throws RequestError or Fault
  */

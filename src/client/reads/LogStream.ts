@@ -38,7 +38,7 @@ export class LogStream {
   private connection: HttpRequest | null = null;
   /** How many chunks the present connection has delivered. */
   private pieces = 0;
-  /** Whether no node has sent anything since the last fault. The deadline then runs. */
+  /** Whether no node has sent anything since the last fault. Only then does the deadline of `follow` run. */
   private isFailing = false;
   private readonly times = new AnswerTimes();
   private text = '';
@@ -46,7 +46,7 @@ export class LogStream {
   private next: number;
   /** The cluster that the logs are read from; null until a node has named it. */
   private identity: string | null;
-  /** Whether the caller named the cluster. */
+  /** Whether the caller gave the option `identity`. */
   private readonly isNamed: boolean;
   /** Whether `next` has moved since the start. */
   private hasMoved = false;
@@ -115,7 +115,10 @@ export class LogStream {
     return this.signal?.aborted === true;
   }
 
-  /** Handles a fault like that of any request. When the signal ends the pause, that is no error. */
+  /**
+   * Handles a fault like that of any request. When the caller's signal aborts the pause before the retry,
+   * that is no error.
+   */
   private async recover(thrown: unknown): Promise<void> {
     const { connection, deadline } = this;
     if (connection !== null && thrown instanceof Fault && !this.ended)
@@ -129,8 +132,8 @@ export class LogStream {
   }
 
   /**
-   * Gives up the connection. The deadline counts from when the connection fell silent, without any time in
-   * which this process was stopped.
+   * Gives up the connection. The deadline for reconnecting counts from when the connection fell silent, not
+   * counting any time in which this process was suspended.
    */
   private lose(): void {
     if (this.connection !== null && !this.isFailing) this.deadline.restart(this.connection.timedOutMs);
@@ -156,7 +159,7 @@ export class LogStream {
     return line;
   }
 
-  /** Waits for the next piece, or for a new connection. */
+  /** Waits for the next chunk of the response, or for a new connection. */
   private async read(): Promise<void> {
     const { requests, deadline, connection, times } = this;
     if (!this.isFailing) deadline.restart();
@@ -185,7 +188,7 @@ export class LogStream {
     this.readFrom = 0;
     if (this.text.length > CLIENT_ANSWER_LENGTH_MAX && !this.text.includes('\n'))
       throw new Fault(unreachable(node, 'it sent a line longer than any log'), false);
-    // The first piece comes at once, even from a node that can send no logs.
+    // The first chunk does not count as a recovery: it comes at once, even from a node that can send no logs.
     if (++this.pieces === 1) return;
     this.isFailing = false;
     if (piece.trim() === '') this.deadline.succeeded();

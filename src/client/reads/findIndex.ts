@@ -15,8 +15,9 @@ export type GetLog = (index: number) => Promise<LogTime | null>;
  * Finds the end of the log: the index of a committed log, or 0. No later log was committed before the call.
  *
  * The `committedIndex` of a node may be stale, but a quorum confirms each missing log. So this searches on
- * from a known log until the next one is missing. That takes one step if the node is up to date and nobody
- * adds. The steps double and then halve, so that the search ends while logs are being added.
+ * from a known log until the next one is missing. That takes one read if the node is up to date and nobody
+ * adds. The distances between the reads double and then halve, so that the search ends while logs are being
+ * added.
  *
  * @param known the index of a committed log, or 0
  * @param max is the result if the log goes that far
@@ -56,8 +57,8 @@ export async function indexAt(time: number, known: number, get: GetLog): Promise
 
 /**
  * Handles the error for a log that cannot be read. Returns its `createdAt` if it is outside the token's
- * prefixes, or the error if it is trimmed. Throws any other error. It checks the code, because the shell's
- * errors are of another class.
+ * prefixes, or the error if it is trimmed. Throws any other error. It checks `code`, because the errors of
+ * the command-line programs are of another class.
  */
 function hiddenLog(thrown: unknown): LogTime | Error {
   if (!(thrown instanceof Error && 'code' in thrown)) throw thrown;

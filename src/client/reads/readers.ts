@@ -48,12 +48,12 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
   const pages = new LogPages(calls, options, request, true);
   if (from === 'end') return;
   let to = toOf('scan', options);
-  // A program may abandon a scan between two logs. So the scan has abort listeners only while it waits for a
-  // node.
+  // A program may abandon a scan between two logs. To leak no listener, the scan has abort listeners only
+  // while it waits for a node.
   let page = await calls.linked(stop, signal, async () => {
     const first = await pages.read(await firstIndex(calls, from ?? 1, request), to, PAGE_LOGS_MAX);
-    // For earlier releases: a program's mock may answer nothing but pages. Unlike a node, it names no
-    // cluster.
+    // For earlier releases: a program's mock may answer nothing but pages. Unlike a node, it sends no
+    // identity, and then the end of the log is not searched.
     if (!first.upToDate && pages.cluster !== null)
       to = await lastIndex(...(await searchOf(calls, request, pages)), to);
     return first;
@@ -70,8 +70,8 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
 }
 
 /**
- * Implements {@link LogClient.follow}. The first index is searched at once, but errors wait for the first
- * `next`.
+ * Implements {@link LogClient.follow}. The first index is searched at once, but errors are not thrown until
+ * the first call of `next`.
  */
 export function followLogs(calls: ClientCalls, options: StreamOptions): Logs {
   return follow(calls, options, (stream) => stream.take());

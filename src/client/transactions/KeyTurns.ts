@@ -7,11 +7,11 @@ import { NOTHING, onTimeout, type Cancel } from '../waits';
  * retried together, all but one would fail again, and n of them would take n² attempts.
  */
 export class KeyTurns {
-  /** The queue of each key whose turn is taken. Idle queues are removed. */
+  /** The queue of each key on which a transaction is retrying. Idle queues are removed. */
   private readonly turns = new Map<string, RequestSlots>();
 
   /**
-   * Waits for the key's turn, and resolves with the function that ends it.
+   * Waits until it is the caller's turn to retry on this key. Resolves with the function that ends the turn.
    *
    * @throws RequestError BUSY if no turn came within `ms`; the signal's reason.
    */

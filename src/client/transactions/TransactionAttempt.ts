@@ -9,7 +9,7 @@ import { NOTHING } from '../waits';
 import type { Conditions, Latest, Read, TransactionReads } from './TransactionReads';
 import { TransactionSize } from './TransactionSize';
 
-/** How a function has ended. */
+/** How a transaction's function has ended: it returned, or it threw. */
 export type Ending<Result> = { readonly result: Result } | { readonly thrown: unknown };
 
 /**
@@ -68,7 +68,7 @@ export class TransactionAttempt implements WaitingCall {
     return this.reads.every(({ from }) => from <= first);
   }
 
-  /** @throws RequestError BAD_COMMAND if the function has ended */
+  /** @throws RequestError BAD_COMMAND if the transaction's function has ended */
   checkOpen(): void {
     if (this.hasEnded)
       throw new RequestError(
@@ -119,8 +119,8 @@ export class TransactionAttempt implements WaitingCall {
   }
 
   /**
-   * Fails the attempt at its deadline. If a read is in flight, it is left to fail by itself, because its
-   * error can say why.
+   * Fails the attempt at its deadline. If a read is in flight, that read is left to time out by itself,
+   * because its error names the cause.
    */
   late(): void {
     this.isLate = true;
@@ -128,9 +128,10 @@ export class TransactionAttempt implements WaitingCall {
   }
 
   /**
-   * Call it when the function has ended. Returns how the transaction ends if the reads are current.
+   * Call it when the transaction's function has ended. Returns how the transaction ends if the reads are
+   * current.
    *
-   * @throws RequestError BAD_COMMAND if it has left a read open; BUSY after the deadline
+   * @throws RequestError BAD_COMMAND if the function has not awaited a read; BUSY after the deadline
    */
   judge<Result>(ending: Ending<Result>): Ending<Result> {
     if (performance.now() >= this.endsAt) throw this.lateError();

@@ -44,7 +44,8 @@ export class TransactionReads {
 
   pair(key: string): Promise<Read<NodePair | null>> {
     return new Promise((resolve, reject) => {
-      // `ifIndex: 0` would hold again after a put and a delete. A refusal could then never be final.
+      // A missing pair gets `ifNoLogAfter`, because `ifIndex: 0` would hold again after a put and a delete. A
+      // refusal could then never be final.
       const got = (found: NodePair | null, asOf: AsOf): void =>
         resolve({
           found,

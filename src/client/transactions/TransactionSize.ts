@@ -9,12 +9,12 @@ import {
 } from '../sharedLimits';
 
 /**
- * Checks each read and write of an attempt as a node would. So a mistake is thrown in the line that makes it,
- * and a function that writes without end is stopped.
+ * Checks each read and write of one attempt of a transaction as a node would. So a mistake throws at the call
+ * that makes it, and a function that writes without end is stopped.
  */
 export class TransactionSize {
   /**
-   * The error of the first limit that was passed. The attempt is not stored, even if its function catches
+   * The error of the first limit that was exceeded. The attempt is not stored, even if its function catches
    * that.
    */
   exceeded: RequestError | null = null;

@@ -62,8 +62,8 @@ export class Transactions {
   }
 
   /**
-   * Calls the function once, and commits its writes. The commit is queued as soon as the function ends, so it
-   * comes before the client's later writes.
+   * Calls the transaction's function once, and commits its writes. The commit is queued as soon as the
+   * function ends, so it comes before the client's later writes.
    */
   private attemptOnce<Result>(
     work: Work<Result>,
@@ -145,7 +145,10 @@ function withLock(cause: unknown, lock: HeldLock | null): unknown {
   return lockLost(lock.key, 'is of another cluster, or this one was restored', cause);
 }
 
-/** Calls a function. `ended` is called at once if it returns no promise. */
+/**
+ * Calls a transaction's function, and passes its result or error to `ended`. That happens synchronously if
+ * the function returns no promise.
+ */
 function whenEnded<Result>(
   work: Work<Result>,
   tx: Transaction,
@@ -165,7 +168,7 @@ function isPromise<Result>(given: Result | PromiseLike<Result>): given is Promis
   return typeof (given as Partial<PromiseLike<Result>> | null | undefined)?.then === 'function';
 }
 
-/** The pause after an attempt that took this time, and had a conflict, ms. */
+/** The pause, in ms, after an attempt that took `attemptMs` and had a conflict. */
 function pauseAfter(attemptMs: number): number {
   return Math.random() * Math.min(CLIENT_CONFLICT_PAUSE_MS_MAX, CLIENT_CONFLICT_PAUSE_ATTEMPTS * attemptMs);
 }

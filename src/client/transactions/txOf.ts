@@ -51,7 +51,7 @@ function pairsOf(attempt: TransactionAttempt, codec: PairCodec): TransactionPair
 
 /**
  * Refuses all options but `own`, because a condition such as `ifIndex` would be ignored silently. A number is
- * allowed, since `map` passes one.
+ * allowed, since `keys.map(tx.latest)` passes the array index as the options.
  */
 function refuseOptions(call: string, options: unknown, own?: string): void {
   if (typeof options === 'object' && options !== null && Object.keys(options).some((name) => name !== own))

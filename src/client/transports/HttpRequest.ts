@@ -4,7 +4,10 @@ import { CLIENT_ANSWER_LENGTH_MAX } from '../clientLimits';
 import { NOTHING, onAbort, onTimeout, type Cancel } from '../waits';
 import { NotSent, reasonOf, type OutgoingRequest, type Transfer, type Transport } from './Transport';
 
-/** One request to one node. Each wait has a time limit, ends with the signal, and fails with a Fault. */
+/**
+ * One request to one node. Each wait has a time limit, ends when the constructor's `signal` is aborted, and
+ * fails with a Fault.
+ */
 export class HttpRequest {
   /** The response's status and headers; null until they have come. Only this class sets it. */
   head: AnswerHead | null = null;
@@ -12,7 +15,10 @@ export class HttpRequest {
   timedOutMs = 0;
   /** How long a healthy node may pause between two pieces of this answer, ms. */
   quietMs = 0;
-  /** Called when the head or a piece has come, and the wait for the next piece begins. */
+  /**
+   * Called when the response's headers or a chunk of its body have come, and the wait for the next chunk
+   * begins.
+   */
   onProgress: () => void = NOTHING;
   private transfer: Transfer | null = null;
   /** Whether the answer was read to its end. */
@@ -42,7 +48,8 @@ export class HttpRequest {
   }
 
   /**
-   * Sends the request, and resolves with the head of the answer. After a whole answer it may be called again.
+   * Sends the request, and resolves with the status and headers of the answer. After a whole answer it may be
+   * called again.
    */
   async open(path: string, request: OutgoingRequest, ms: number): Promise<AnswerHead> {
     this.whole = false;
@@ -104,7 +111,7 @@ export class HttpRequest {
     if (!this.whole || this.isBodyOpen) this.transfer?.abort();
   }
 
-  /** Waits for a step of this request. */
+  /** Runs one operation of this request, such as a read, with a timeout of `ms`. */
   async within<T>(ms: number, step: () => Promise<T>): Promise<T> {
     if (this.isClosed || this.signal?.aborted === true) throw this.faultOf(GIVEN_UP);
     let cancel = NOTHING;

@@ -2,11 +2,12 @@ import { CLIENT_LATE_MS } from '../clientLimits';
 import type { OutgoingRequest, Transfer, Transport } from './Transport';
 
 /**
- * Lets the clients of a process share their probes. Clients start together, and notice a late node together.
- * With a request and a connection for each, a thousand clients would be busy for seconds.
+ * Lets the clients of a process share their probes: the requests that only check a node's state. Clients
+ * start together, and notice a slow node together. With a request and a connection for each, a thousand
+ * clients would be busy for seconds.
  *
- * A probe joins an equal one that has no answer yet, and is not late. So no client gets an old answer, and no
- * retry joins the request that it replaces.
+ * A probe joins an equal one that has no answer yet, and is younger than CLIENT_LATE_MS. So no client gets an
+ * old answer, and no retry joins the request that it replaces.
  */
 export class SharedRequests {
   private readonly joinable = new Map<string, SharedRequest>();

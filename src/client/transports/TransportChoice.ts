@@ -15,7 +15,7 @@ const LIVEZ: OutgoingRequest = {
   isShared: true,
 };
 
-/** The transport of one client. @param own the option `fetch` */
+/** The transport of one client. @param own the option `fetch` of `connect` */
 export function transportOf(urls: readonly string[], own: typeof fetch | undefined): Transport {
   const byFetch = fetchTransport(own ?? ((input, init) => fetch(input, init)));
   const direct = own === undefined ? nodeTransport(byFetch) : null;
@@ -25,11 +25,11 @@ export function transportOf(urls: readonly string[], own: typeof fetch | undefin
 /**
  * Chooses between direct connections (`node:http`) and `fetch`.
  *
- * For earlier releases: up to 0.3.0 the client sent all by `fetch`, where a program may have its proxy, its
- * certificates or a mock. Since 0.4.0 it connects directly, and a program's proxy may be meant for other
- * hosts.
+ * For earlier releases: up to 0.3.0 the client sent all requests by `fetch`, where a program may have its
+ * proxy, its certificates or a mock. Since 0.4.0 it connects directly, and a program's proxy may be meant for
+ * other hosts.
  *
- * So requests go directly. They turn to `fetch` only if no endpoint has ever answered directly, and one
+ * So requests go directly. They switch to `fetch` only if no endpoint has ever answered directly, and one
  * answers a request without the token through `fetch`.
  */
 class TransportChoice {
@@ -38,7 +38,7 @@ class TransportChoice {
   private readonly failed = new Set<string>();
   /** The direct requests that have no answer yet. */
   private readonly waiting = new Set<Transfer>();
-  /** Ends the requests and timers of the present probe; null: there is none. */
+  /** Ends the requests and timers of the running test of both transports; null: there is none. */
   private probing: AbortController | null = null;
 
   constructor(
@@ -53,10 +53,11 @@ class TransportChoice {
   private tryDirect(url: string, request: OutgoingRequest): Transfer {
     const transfer = this.direct(url, request);
     const node = this.urls.find((each) => url.startsWith(`${each}/v1/`)) ?? '';
-    // The probes of NodeSearch have a path that no mock knows.
+    // A mock of `fetch` does not know the path of NodeSearch's probes, so these must not start a test of the
+    // transports.
     if (node === '') return transfer;
     const probe = (): void => void this.probe(url.slice(node.length), request);
-    // A firewall may drop direct connections in silence.
+    // A firewall may drop direct connections in silence, so a request without an answer starts a test too.
     const timer = setTimeout(probe, CLIENT_LOST_MS);
     const stopWaiting = (): boolean => {
       clearTimeout(timer);
@@ -81,11 +82,12 @@ class TransportChoice {
     return { ...transfer, abort };
   }
 
-  /** Chooses a transport, if an endpoint answers through either. */
+  /** Tests both transports, and chooses one through which an endpoint answers. */
   private async probe(path: string, { method, headers, body }: OutgoingRequest): Promise<void> {
     if (this.probing !== null || this.chosen !== null) return;
     this.probing = new AbortController();
-    // A mock knows only the paths that its program uses. Without a body, a request changes nothing.
+    // The test repeats the request's path, because a mock knows only the paths that its program uses. It
+    // drops the body, so that it changes nothing.
     const type = headers['content-type'];
     const bare = {
       method,
@@ -107,8 +109,8 @@ class TransportChoice {
   }
 
   /**
-   * Whether no endpoint answers directly within CLIENT_LOST_MS. Slower requests go on until the probe ends,
-   * and their answers count too.
+   * Whether no endpoint answers directly within CLIENT_LOST_MS. Slower requests go on until {@link probe}
+   * ends, and their answers count too.
    */
   private async noneAnswersDirectly(): Promise<boolean> {
     const answered = (): void => void (this.chosen ??= this.direct);

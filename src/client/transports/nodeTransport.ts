@@ -91,7 +91,8 @@ export class NodeTransfer implements Transfer {
     const { protocol, hostname, port, pathname, search, username, password } = new URL(url);
     const host = hostname.startsWith('[') ? hostname.slice(1, -1) : hostname;
     if (reconnects === true) closeIdle(agent, `${host}:${port || (protocol === 'https:' ? 443 : 80)}:`);
-    // Node.js is slow to make these options of a URL, and to spread headers.
+    // The options are built by hand, because Node.js is slow to derive them from a URL, and to spread
+    // headers.
     const all = Object.assign({}, USER_AGENT, headers);
     const options = { protocol, hostname: host, port, path: pathname + search, method, headers: all, agent };
     const outgoing = username + password === '' ? http.request(options) : http.request(url, options);
@@ -101,8 +102,8 @@ export class NodeTransfer implements Transfer {
     let isConnecting = false;
     if (!outgoing.reusedSocket)
       outgoing.once('socket', (socket) => {
-        // Node.js 20 has no listener while it frees a socket. An error in the last write of an open request
-        // would end the process.
+        // Node.js 20 has no error listener while it frees a socket. Without this one, an error in the last
+        // write of an open request would end the process.
         socket.on('error', NOTHING);
         isConnecting = socket.connecting;
         socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => (isConnecting = false));
