@@ -138,8 +138,9 @@ export class TCPMokka extends ReplicatedMokka {
     // If a request of this peer is being handled, its answer takes the packet along. That halves the number
     // of frames.
     if (this.listener?.reply(publicKey, packet) === true) return;
-    // A packet that did not fit into the answer is encoded for the answer's protocol version. A link with
-    // another version leads to a process that has ended, so the packet is dropped.
+    // A packet that did not fit into the answer to the peer's request is encoded for the answer's protocol
+    // version. A link with another version leads to a process of the peer that has ended, so the packet is
+    // dropped.
     if (link.protocolVersion === version) link.send(packet);
   }
 
@@ -195,13 +196,16 @@ export class TCPMokka extends ReplicatedMokka {
     else this.listener?.reject(publicKey, error.message);
   }
 
-  /** Sends the identity to the peers that are connected already. */
+  /** Sends the cluster's identity to the peers that are connected already. */
   protected override identityLearned(): void {
     this.listener?.sendHello();
     for (const link of this.sockets.values()) link.sendHello();
   }
 
-  /** Closes links of nodes that do not know the features of this level. Their next connection is refused. */
+  /**
+   * Closes links of nodes that do not know the features of the cluster's new level. Their next connection is
+   * refused.
+   */
   protected override levelRaised(): void {
     const lowest = lowestVersionAt(this.store.level ?? 0);
     const reason = 'the cluster uses features that its release does not know';

@@ -27,8 +27,8 @@ export type {
 } from './client/contract';
 
 /**
- * One member of the cluster, as this node sees it. A follower gets from its leader the fields that only the
- * leader knows.
+ * One member of the cluster, as this node sees it. Some fields are known only to the leader, and a follower
+ * fetches them from there.
  */
 export interface MemberStatus extends MemberProgram {
   /** The member's number in the cluster: its setting INDEX. */
@@ -136,8 +136,8 @@ export interface PushApi {
 /** The part of a node's `logApi` that makes late retries safe. */
 export interface PushMarks {
   /**
-   * A marker of the log's present position. Pass it as {@link PushOptions.since} to pushes that are first
-   * made from now on. null before the cluster has formed.
+   * A text that records the log's present position. Pass it as {@link PushOptions.since} to pushes that are
+   * first made from now on. null before the cluster has formed.
    */
   readonly since: string | null;
 }
@@ -152,7 +152,8 @@ export interface TransactionLog {
 }
 
 /**
- * A condition of a transaction. If it is false after the log has reached its index, it stays false for ever.
+ * A condition of a transaction. If the condition is false after the log has reached the index in the
+ * condition, it stays false for ever.
  * - `ifIndex`: the key's pair has this index, above 0.
  * - `ifNoLogAfter`: the key has no log after this index, and the log is not trimmed past it.
  */
@@ -199,7 +200,10 @@ export interface TransactionApi {
 export interface LatestLog {
   /** The key's last log. null: the key has no log. A TrimmedError: the key has no log after the floor. */
   readonly found: Entry | TrimmedError | null;
-  /** The result is as of the log with this index. No log that was committed before the call is later. */
+  /**
+   * The result is as of the log with this index. No log that was committed before the call has a higher
+   * index.
+   */
   readonly index: number;
 }
 
@@ -223,7 +227,7 @@ export interface NodeTransactions extends TransactionApi {
 export interface OrderedPushes {
   /**
    * Begins a sequence of pushes. Each is stored only if all earlier ones are in the log before it. After a
-   * failure the later ones fail with BUSY, or with UNKNOWN_OUTCOME if that is the failure.
+   * failure the later ones fail with BUSY, or with UNKNOWN_OUTCOME if the failed push had that code.
    *
    * @param skipsConflicts whether the sequence continues after a conflict: a push whose condition has failed
    * for good, because a committed log is past the required index
@@ -335,13 +339,14 @@ export interface StoredHistory extends Omit<LogHistory, 'logs'> {
 /** How pages of stored logs are followed. */
 export interface PageFollowOptions extends FollowOptions {
   /**
-   * The caller has already called {@link StoredLogs.takePlace}. Otherwise a slot is taken while the generator
-   * runs.
+   * The caller has already called {@link StoredLogs.takePlace}. Otherwise one of the node's slots for live
+   * readers is taken while the generator runs.
    */
   readonly hasPlace?: boolean;
   /**
    * Called when logs of other keys were skipped: all selected logs before `next` have been yielded. While the
-   * reader waits for a log, it is called only now and then, before `onTrim`, and when the wait ends.
+   * reader waits for a log, this callback is called only now and then, before `onTrim`, and when the wait
+   * ends.
    */
   readonly onSkip?: (next: number) => void;
   /** Called when the log was trimmed up to this index, before the trim is answered. */
@@ -422,7 +427,7 @@ export interface PairsOfKeys {
   readonly results: readonly (Pair | null | RequestError)[];
   /**
    * The results show the pairs as they were after the log with this index. No log that was committed before
-   * the call is later.
+   * the call has a higher index.
    */
   readonly index: number;
 }
@@ -534,7 +539,7 @@ export interface ClusterMember extends MemberProgram {
    * - `leaving`: a voter that the leader removes as soon as possible.
    */
   readonly role: 'voter' | 'learner' | 'leaving';
-  /** The number of the member that this learner replaces; null: none, or it has left already. */
+  /** The number of the member that this learner replaces; null: none, or that member is removed already. */
   readonly replaces: number | null;
   /** Whether the member is the leader. */
   readonly leads: boolean;
@@ -575,13 +580,14 @@ export interface ChangedCluster {
   readonly numbers: readonly number[];
 }
 
-/** Lists and changes the members of the cluster. Any node accepts these calls, and turns to its leader. */
+/** Lists and changes the members of the cluster. Any node accepts these calls, and contacts its leader. */
 export interface MemberApi {
   /** Lists the members. @throws RequestError NODE_UNREACHABLE */
   getMembers(): Promise<ClusterMembers>;
   /**
-   * Begins a change of members, and resolves when a quorum has saved the plan. The leader then carries it out
-   * step by step, and a later leader continues it. Repeating a change that is done or running has no effect.
+   * Begins a change of members, and resolves when a quorum has saved the requested change. The leader then
+   * carries it out step by step, and a later leader continues it. Repeating a change that is done or running
+   * has no effect.
    *
    * @throws RequestError Nothing was changed: BAD_ARGUMENT, NOT_FOUND (there never was such a member),
    * CHANGE_REFUSED (with the reason), NO_LEADER, BUSY, NODE_UNREACHABLE. It may be changed: UNKNOWN_OUTCOME.
@@ -594,22 +600,24 @@ export interface ServedNode extends ClusterNode {
   readonly logApi: PushApi & PushMarks;
   readonly storedLogs: StoredLogs;
   /**
-   * Lists and changes members. If a program's own node object lacks it, members cannot be shown or changed
-   * over HTTP.
+   * Lists and changes members. If a program implements this interface itself and omits the field, members
+   * cannot be shown or changed over HTTP.
    */
   readonly memberApi?: MemberApi;
   /**
-   * @internal Reads pairs. Missing in a program's own node object, which has no pairs and would store a put
-   * as a plain append.
+   * @internal Reads pairs. Missing in a node object that a program has implemented itself. That object has no
+   * pairs and would store a put as a plain append.
    */
   readonly pairs?: NodePairs;
-  /** @internal Stores and checks transactions. Missing in a program's own node object. */
+  /**
+   * @internal Stores and checks transactions. Missing in a node object that a program has implemented itself.
+   */
   readonly transactions?: NodeTransactions;
-  /** @internal Restarts the TTLs of pairs. Missing in a program's own node object. */
+  /** @internal Restarts the TTLs of pairs. Missing in a node object that a program has implemented itself. */
   readonly renewals?: RenewalApi;
   /**
-   * @internal Stores pushes in order. Missing in a program's own node object, for which `Prefer: ordered` is
-   * not applied.
+   * @internal Stores pushes in order. Missing in a node object that a program has implemented itself. The
+   * header `Prefer: ordered` is then not applied.
    */
   readonly orderedApi?: OrderedPushes & { readonly leads: boolean };
 }

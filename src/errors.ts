@@ -59,8 +59,8 @@ export interface UnmetCondition {
 
 /**
  * CONDITION_FAILED of a transaction. In a final refusal, `lastIndex` is the pair's index or 0, the index of a
- * later log of the key, or a floor above the condition's index. In any other, it is the index of the last
- * log.
+ * later log of the key, or a floor above the condition's index. In any other refusal, it is the index of the
+ * last log.
  */
 export class TransactionRefusedError extends ConditionFailedError implements UnmetCondition {
   readonly condition: number;
@@ -76,8 +76,8 @@ export class TransactionRefusedError extends ConditionFailedError implements Unm
 }
 
 /**
- * UNKNOWN_OUTCOME of a put or delete: its `ifIndex` failed, but another try is in flight. A retry cannot find
- * out more.
+ * UNKNOWN_OUTCOME of a put or delete: its `ifIndex` failed, but another try is in flight. That try may still
+ * be stored, and a retry cannot find out whether it will be.
  */
 export class PairInDoubtError extends RequestError {
   /** @param lastIndex index of the pair when the condition was checked, 0 when there was none */
@@ -90,8 +90,8 @@ export class PairInDoubtError extends RequestError {
 }
 
 /**
- * Whether a push failed because a committed log is past the one that it requires. No try of it is ever stored
- * then.
+ * Whether a push failed because a committed log has a higher index than the push's condition requires. No try
+ * of the push is ever stored then.
  *
  * For earlier releases: TRIMMED does not count, because a leader of 0.4.0 or before may still store such a
  * push.
@@ -114,8 +114,8 @@ export class TrimmedError extends RequestError {
 
 export { ForbiddenKeyError } from './client/clientErrors';
 
-// `mokka-cluster` and `mokka-cluster/client` both export these names, and an editor imports either.
-// For earlier releases they stay separate classes, because their errors differ in `name`.
+// `mokka-cluster` and `mokka-cluster/client` both export these names, and an editor may auto-import them from
+// either. For earlier releases they stay separate classes, because their errors differ in `name`.
 matchEachOther(RequestError, client.RequestError);
 matchEachOther(ConditionFailedError, client.ConditionFailedError);
 matchEachOther(TrimmedError, client.TrimmedError);
@@ -123,7 +123,8 @@ matchEachOther(TrimmedError, client.TrimmedError);
 type ErrorClass<Fields = object> = new (...given: never[]) => Fields;
 
 /**
- * Makes `instanceof` of either class true for the errors of both. The types require the same fields in both.
+ * Makes `instanceof` of either class true for the errors of both. The types require the same fields in both
+ * classes.
  */
 function matchEachOther<Own extends Omit<Other, 'name'>, Other>(
   own: ErrorClass<Own>,
@@ -191,7 +192,10 @@ export type StartErrorCode =
   | 'DATA_FOREIGN'
   | 'STORE_FAILED';
 
-/** The process cannot start or go on. Exit status 2: its configuration is wrong. 1: its environment is. */
+/**
+ * The process cannot start or go on. Exit status 2: its configuration is wrong. 1: its environment is at
+ * fault, as with a taken port.
+ */
 export class StartError extends Error {
   override readonly name = 'StartError';
   readonly exitStatus: 1 | 2;

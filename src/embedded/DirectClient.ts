@@ -30,9 +30,9 @@ export class DirectClient implements Input {
   }
 
   /**
-   * The first call refuses new calls, ends the readers, and waits for the other calls. The next one must come
-   * after the node has left. It passes on the node's last answers, and ends the remaining calls. Each waits
-   * for `deadline` ms at most.
+   * Stops the client in two phases, so call it twice. The first `stop` refuses new calls of `log`, ends the
+   * readers, and waits for the other calls. The second must come after the node has disconnected. It passes
+   * on the node's last answers, and ends the remaining calls. Each phase waits for `deadline` ms at most.
    */
   async stop(deadline: number): Promise<void> {
     const { server } = this;

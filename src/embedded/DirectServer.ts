@@ -25,8 +25,8 @@ export class DirectServer {
     private readonly mokka: ReplicatedMokka,
     private readonly unexpected: (error: Error) => void,
   ) {
-    // No limit is needed: the only client limits its requests, and a slow reader holds only a few pages. With
-    // a limit, a slow reader could block the other calls.
+    // No memory limit is needed: the only client limits its requests, and a slow reader holds only a few
+    // pages. With a limit, a slow reader could block the other calls.
     const bytes = new MemoryBudget(Infinity);
     const node = mokka.served;
     const keepAlives = new KeepAlives(node);
@@ -94,7 +94,7 @@ export class DirectServer {
   private admitReader(exchange: HttpExchange): void {
     const refusal = this.mokka.pushRefusal;
     // A removed member gets no more logs. Other clients go on at another node, but this one would wait for
-    // ever.
+    // ever. So its reader is refused.
     if (refusal?.code === 'NODE_UNREACHABLE') throw refusal;
     exchange.holdUntilClosed(this.context.node.storedLogs.takePlace());
   }

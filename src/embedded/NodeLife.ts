@@ -2,11 +2,11 @@ import { RequestError, StartError, toError } from '../errors';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 
 /**
- * Ends a node without ending its process, as ProcessLife does for a process. A failure leads to a whole stop
- * too.
+ * Runs the shutdown of an embedded node, and leaves the process running. ProcessLife does that job for a node
+ * with its own process. A failure also runs the whole shutdown.
  */
 export class NodeLife {
-  /** Settles when all steps of the stop have run. It rejects with the first failure. */
+  /** Settles when all callbacks of {@link onStop} have run. It rejects with the first failure. */
   readonly closed: Promise<void>;
   private readonly steps: (() => Promise<void> | void)[] = [];
   private stopping: Promise<void> | null = null;
@@ -21,12 +21,12 @@ export class NodeLife {
     this.closed.catch(() => undefined);
   }
 
-  /** Adds a step of the stop. It runs before the steps that were added earlier. */
+  /** Adds a callback for the shutdown. It runs before those that were added earlier. */
   onStop(step: () => Promise<void> | void): void {
     this.steps.unshift(step);
   }
 
-  /** Runs the steps once, however often it is called. Never rejects. */
+  /** Runs the callbacks of {@link onStop} once, however often it is called. Never rejects. */
   stop(): Promise<void> {
     return (this.stopping ??= this.runSteps());
   }

@@ -80,7 +80,7 @@ async function onDisk(config: NodeConfig, logger: ElectionLogger, life: NodeLife
   return mokka;
 }
 
-/** Connects the node, and opens its inputs. @param config null: the node is in memory */
+/** Connects the node, and opens its client and servers. @param config null: the node is in memory */
 async function serve(
   mokka: TCPMokka,
   config: NodeConfig | null,

@@ -115,8 +115,8 @@ function readPair({ cert, key }: TlsFiles): TlsPair {
   try {
     pair = { cert: readFileSync(cert), key: readFileSync(key) };
     createSecureContext(pair);
-    // OpenSSL compares only keys of one kind: a certificate for EC with a key of RSA would fail at each
-    // handshake.
+    // OpenSSL checks that key and certificate match only if they have the same algorithm. Without this check,
+    // a certificate for EC with a key of RSA would fail at each handshake.
     if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
       throw new Error('key values mismatch');
     return pair;

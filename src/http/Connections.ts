@@ -99,7 +99,7 @@ export class Connections {
 
 /**
  * Probes a client that has closed its half of the connection. It may still read, or may be gone, and only
- * sending shows which. The system of a client that is gone refuses the first bytes. That closes the
+ * sending shows which. The operating system of a client that is gone refuses the first bytes. That closes the
  * connection, at the latest with the next bytes.
  */
 function watchReader(socket: Socket, { unanswered }: Use): void {
@@ -114,8 +114,8 @@ function watchReader(socket: Socket, { unanswered }: Use): void {
 }
 
 /**
- * Node reports a closed connection only to its first answer. The other answers are closed here, because they
- * would keep their slots for ever.
+ * Of the pipelined requests on a connection, Node.js reports its closing only to the first one's answer. The
+ * other answers are closed here, because they would count as requests in progress for ever.
  */
 function closePipelined({ unanswered }: Use): void {
   for (const { outgoing } of [...unanswered])

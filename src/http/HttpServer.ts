@@ -312,9 +312,9 @@ class ActiveRequests {
 }
 
 /**
- * The reader slots that streams and long polls occupy. A client that has closed its half of the connection is
- * usually gone, but it takes a second or more to find that out. So if all slots are taken, such a client
- * loses its slot to a new reader.
+ * Counts streams and long polls towards the node's limit of live readers: each occupies one slot. A client
+ * that has closed its half of the connection is usually gone, but it takes a second or more to find that out.
+ * So if all slots are taken, such a client loses its slot to a new reader.
  */
 export class ReaderSlots {
   /** The function that releases each slot. */
@@ -394,9 +394,9 @@ export class TlsHandshakes {
 }
 
 /**
- * Answers input that Node does not report as a request: CONNECT, and heads that are malformed, too long or
- * too slow. The client gets a problem, as with every refusal. Then the connection is closed, since nobody
- * knows where the next request would begin.
+ * Answers input that Node does not report as a request: CONNECT, and headers that are malformed, too long or
+ * too slow. The client gets a JSON error body, as with every refusal. Then the connection is closed, since
+ * nobody knows where the next request would begin.
  */
 function refuseMalformed(server: Server, connections: Connections): void {
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {

@@ -2,8 +2,8 @@ import { Deque } from '../collections/Deque';
 import { HTTP_ACCEPT_MS_MAX, HTTP_ACCEPT_TURN_MS, HTTP_TURN_MS, HTTP_TURN_WAITING_MAX } from '../limits/http';
 
 /**
- * How many turns in a row must accept a connection to count as a burst. A single connection is no burst, and
- * its request must not wait.
+ * How many turns of the event loop in a row must accept a connection to count as a burst. A single connection
+ * is no burst, and its request must not wait.
  */
 const BURST_TURNS_MIN = 2;
 
@@ -12,24 +12,28 @@ const BURST_TURNS_MIN = 2;
  * connections before it runs a timer. So a leader would send no heartbeat while it begins hundreds of
  * requests, and its followers would elect another.
  *
- * During a burst of new connections, requests wait. Node.js may accept only one connection in a turn. So the
- * requests of the first clients would make the turns long, and the last clients would wait for seconds.
+ * During a burst of new connections, requests wait. Node.js may accept only one connection in a turn. If they
+ * were served at once, the requests of the first clients would make the turns long, and the last clients
+ * would wait for seconds.
  */
 export class RequestTurns {
   /** The requests that have not begun yet. HTTP_PIPELINED_MAX limits them for each connection. */
   private readonly waiting = new Deque<() => void>();
   /** Urgent requests that have not begun yet. They begin before all of `waiting`. */
   private readonly urgent = new Deque<() => void>();
-  /** When this turn began its first request, monotonic ms; null: it has begun none. */
+  /** When this turn of the event loop began its first request, monotonic ms; null: it has begun none. */
   private firstAt: number | null = null;
   private isEndScheduled = false;
   private hasAccepted = false;
-  /** Turns in a row that have accepted a connection, without this one. */
+  /** Turns of the event loop in a row that have accepted a connection, not counting the current turn. */
   private acceptingTurns = 0;
   /** When the present burst of connections began, monotonic ms. */
   private burstAt = 0;
 
-  /** Calls `begin` now, or in a later turn. An urgent request waits only for other urgent ones. */
+  /**
+   * Calls `begin` now, or in a later turn of the event loop. An urgent request waits only for other urgent
+   * ones.
+   */
   add(begin: () => void, isUrgent = false): void {
     this.scheduleEnd();
     const ahead = isUrgent ? this.urgent.length : this.waitingCount;
@@ -66,16 +70,16 @@ export class RequestTurns {
     this.planAccepts();
     this.firstAt = null;
     this.isEndScheduled = this.hasAccepted = false;
-    // Each request gets its own immediate. Promises run between two immediates, so their time counts too.
-    // Spare immediates are for requests that come meanwhile.
+    // Each request gets its own immediate. Promises run between two immediates, so their time counts towards
+    // HTTP_TURN_MS too. Spare immediates are for requests that come meanwhile.
     if (waitingCount > 0 && !this.onlyAccepts)
       for (let at = 0; at < HTTP_TURN_WAITING_MAX; at++) setImmediate(this.beginNext);
     if (waitingCount > 0 || this.acceptingTurns > 0) this.scheduleEnd();
   };
 
   /**
-   * Counts the turns of a burst of connections. If the burst lasts too long, or too many requests wait, the
-   * count restarts so that requests can begin.
+   * Counts the turns of the event loop in a burst of connections. If the burst lasts too long, or too many
+   * requests wait, the count restarts so that requests can begin.
    */
   private planAccepts(): void {
     this.acceptingTurns = this.hasAccepted ? this.acceptingTurns + 1 : 0;

@@ -3,8 +3,8 @@
  * the real one. So a new route cannot forget the check, and a new call of the node is missing for such a
  * token until it is added here.
  *
- * A call beyond the prefixes throws at once, and returns no rejected promise. So an ordered request stops
- * before its next line.
+ * A call beyond the prefixes throws at once, and returns no rejected promise. So an NDJSON request with
+ * `Prefer: ordered` stops before its next line.
  */
 import type {
   Db,

@@ -21,7 +21,10 @@ export interface HttpOptions {
   readonly metrics?: HttpMetrics;
   /** Called when the certificate has expired or soon will, and then once a day. `problem` says what to do. */
   readonly expires?: (problem: string) => void;
-  /** Called when the server has closed because another process claimed its default port. */
+  /**
+   * Called when the server has closed because it had its port only by default, and another process is
+   * configured to use that port.
+   */
   readonly portLeft?: () => void;
 }
 
@@ -130,9 +133,9 @@ function warnOf(node: HttpNode, warnings: readonly (() => string | null)[]): () 
 }
 
 /**
- * Makes the HTTP server listen on its port. A port that a user chose is claimed from a process that has it
- * only by default. A default port is offered: when another process claims it, this server closes. The
- * returned function ends the offer.
+ * Makes the HTTP server listen on its port. If a user chose the port, a process that has it only by default
+ * is asked to release it. If this server has the port only by default, it listens for such a request, and
+ * then closes. The returned function ends that listening.
  *
  * @throws StartError PORT_TAKEN or CANNOT_LISTEN
  */
@@ -157,11 +160,12 @@ async function takeClaimed(server: HttpServer, port: number): Promise<() => void
 
 async function takeOffered(server: HttpServer, port: number, portLeft: () => void): Promise<() => void> {
   let listening: Promise<void> | null = null;
-  // The offer comes first, so that a process which finds the port taken also finds the offer.
+  // Listen for requests to release the port before binding it. So a process that finds the port taken can
+  // always ask for it.
   const endOffer = await offerPort(port, async () => {
     await listening;
-    // The first call frees the port before it returns. The second one ends requests that were not answered in
-    // time.
+    // The first call of `stop` frees the port before it returns. The second one ends requests that were not
+    // answered in time.
     void server.stop(STOP_ANSWERS_MS_MAX).then(() => server.stop(0));
     portLeft();
   });

@@ -18,8 +18,8 @@ export const MEMBERS_LISTED_MAX = 2 * MEMBERS_MAX;
 export const MEMBER_NUMBER_MAX = 99_999;
 
 /**
- * The size of cluster.json or a key file, bytes. It is many times what seven members need. So a large file at
- * a wrong path is not read whole.
+ * The size, in bytes, of cluster.json or a key file. It is many times what seven members need. So a large
+ * file at a wrong path is not read whole.
  */
 export const CONFIG_FILE_BYTES_MAX = 64 * KiB;
 
@@ -28,10 +28,13 @@ export const CONFIG_FILE_BYTES_MAX = 64 * KiB;
  */
 export const PIPE_WAIT_MS_MAX = 60_000;
 
-/** The pause between two reads of a pipe given as --token-file or --ca, ms. Nobody notices it. */
+/** The pause, in ms, between two reads of a pipe given as --token-file or --ca. Nobody notices it. */
 export const PIPE_POLL_MS = 10;
 
-/** Faults in one start message. The message is one line, and nobody corrects more at once. */
+/**
+ * Faults of the configuration that the error of a failed start lists. The message is one line, and nobody
+ * corrects more at once.
+ */
 export const CONFIG_FAULTS_SHOWN_MAX = 20;
 
 /** Shortest heartbeat, ms. Below it, timers and the sync of a vote take as long as the heartbeat itself. */
@@ -50,17 +53,17 @@ export const ELECTION_TIMEOUT_MS_MAX = 60_000;
 export const ELECTION_TIMEOUT_HEARTBEATS_MIN = 3;
 
 /**
- * How long a process may hold the lock of the token file before another one takes it, ms. A change takes one
- * sync. A process that was only slow loses nothing, so this can be as short as a person likes to wait after a
- * killed one.
+ * How long, in ms, a process may hold the lock of the token file before another one takes it. A change takes
+ * one sync. A process that was only slow loses nothing, so this can be as short as a person likes to wait
+ * after a process was killed with the lock.
  */
 export const FILE_LOCK_HELD_MS = 2000;
 
-/** The longest pause between two checks of the token file's lock, ms: about as long as a change takes. */
+/** The longest pause, in ms, between two checks of the token file's lock: about as long as a change takes. */
 export const FILE_LOCK_POLL_MS = 40;
 
 /**
- * How long a command waits for the token file's lock in all, ms. It is enough to fill the file with tokens
- * that are all created at once.
+ * How long, in ms, a command waits for the token file's lock in all. It is enough to fill the file with
+ * tokens that are all created at once.
  */
 export const FILE_LOCK_WAIT_MS_MAX = 60_000;

@@ -9,14 +9,14 @@ import { KiB, MiB } from './bytes';
 export const FRAME_BYTES_MAX = 4 * MiB;
 
 /**
- * The size limit of the first frame on a link, bytes: that of a hello. So a peer that is no member cannot
- * make the node allocate memory.
+ * The size limit, in bytes, of the first frame on a link: that of the hello message, with which a peer
+ * introduces itself. So a peer that is no member cannot make the node allocate memory.
  */
 export const HELLO_FRAME_BYTES_MAX = 64;
 
 /**
- * Packets in one answer. An axon frame has at most 15 arguments, of which axon itself uses two: an error and
- * an id.
+ * Packets in one answer to a peer's request. An axon frame has at most 15 arguments, of which axon itself
+ * uses two: an error and an id.
  */
 export const ANSWER_PACKETS_MAX = 13;
 
@@ -64,14 +64,14 @@ export const KEEP_ALIVE_MS = 1000;
 export const CONNECT_MS_MAX = 2000;
 
 /**
- * Pause between two look-ups of a peer's name, ms: short, since a name may move, and long enough to spare its
- * server.
+ * Pause between two look-ups of a peer's host name, ms: short, since a name may get another address, and long
+ * enough to spare the DNS server.
  */
 export const NAME_LOOKUP_PAUSE_MS = 1000;
 
 /**
- * A look-up that takes longer than this, ms, is reported as the reason why a peer is away. Normal ones take a
- * fraction of it.
+ * A DNS look-up that takes longer than this, ms, is reported as the reason why a peer is not connected.
+ * Normal ones take a fraction of it.
  */
 export const NAME_UNRESOLVED_REPORT_MS = 1000;
 
@@ -81,25 +81,26 @@ export const NAME_UNRESOLVED_REPORT_MS = 1000;
  */
 export const HANDSHAKE_MS_MAX = 5000;
 
-/** How long the rest of a member's frame may take after its beginning, ms. */
+/** How long, in ms, the rest of a member's frame may take after its beginning. */
 export const FRAME_MS_MAX = 5000;
 
 /**
  * A connection is closed when it has received this many bytes more than UNDECRYPTED_RATIO_MAX allows for its
- * decrypted data. TLS is then buffering the bytes, or they are no frames. For comparison: a record has 16
+ * decrypted data. TLS is then buffering the bytes, or they are no frames. For comparison: a TLS record has 16
  * KiB, and a handshake with its tickets less than 8 KiB.
  */
 export const UNDECRYPTED_BYTES_MAX = 256 * KiB;
 
 /**
- * Bytes that a connection may receive for each byte that TLS returns. The record of a small frame adds 22
- * bytes.
+ * Bytes that a connection may receive for each byte that TLS has decrypted. The TLS record of a small frame
+ * adds 22 bytes.
  */
 export const UNDECRYPTED_RATIO_MAX = 4;
 
 /**
- * How often each connection is checked against UNDECRYPTED_BYTES_MAX, ms. Strangers may be many, and leave
- * soon. A member has proven its key, and each check of its connections wakes an idle node.
+ * How often each connection is checked against UNDECRYPTED_BYTES_MAX, ms. Connections that have not proven a
+ * member's key may be many, and end soon. A member has proven its key, and each check of its connections
+ * wakes an idle node.
  */
 export const UNDECRYPTED_POLL_MS = { stranger: 50, member: 1000 };
 

@@ -9,8 +9,8 @@ import { KiB, MiB } from './bytes';
 export const LOCK_TRIES_MAX = 5;
 
 /**
- * The longest pause between two attempts to lock a data directory, ms; each pause is random. A process that
- * is just ending has this time to release the lock.
+ * The longest pause, in ms, between two attempts to lock a data directory; each pause is random. A process
+ * that is just ending has this time to release the lock.
  */
 export const LOCK_RETRY_MS_MAX = 100;
 
@@ -27,12 +27,13 @@ export const BACKUP_ROOM_BYTES_MIN = 64 * KiB;
 export const RESTORE_STEP_BYTES = 4 * MiB;
 
 /**
- * How often a node that converts its data logs its progress, ms: often enough that nobody thinks it hangs.
+ * How often, in ms, a node that converts its data logs its progress: often enough that nobody thinks it
+ * hangs.
  */
 export const CONVERSION_LOG_MS = 5000;
 
 /**
- * A sync that takes this long, ms, is slow. The way to another thread and back adds up to a tenth of that. A
+ * A sync that takes this long, ms, is slow. Handing a sync to another thread adds up to a tenth of that. A
  * local disk on a busy machine often needs 1 ms, and a disk behind a network several.
  */
 export const SLOW_SYNC_MS = 2;
@@ -56,8 +57,8 @@ export const THREAD_RETRY_SYNCS = 100;
 export const SLOW_WRITE_MS_MAX = 2000;
 
 /**
- * A write that hangs for this time, ms, ends the node. It is longer than disks that recover need, and as long
- * as a person's patience.
+ * A write that hangs for this time, ms, ends the node. It is longer than the stall of a disk that recovers,
+ * and as long as a person's patience.
  */
 export const HUNG_WRITE_MS_MAX = 20_000;
 
@@ -70,20 +71,25 @@ export const HANG_POLL_MS = 250;
  */
 export const WRITE_TIMES_REMEMBERED = 8;
 
-/** How long a node remembers the duration of a disk write, ms. So a single slow write soon stops counting. */
+/**
+ * How long, in ms, a node remembers the duration of a disk write. So a single slow write soon stops counting.
+ */
 export const WRITE_TIME_REMEMBERED_MS = 60_000;
 
 /** A slow disk is logged once in this time, ms, not at each write. */
 export const SLOW_DISK_LOG_MS = 60_000;
 
 /**
- * The largest `bsize` of a disk that is taken for its block size, bytes. ext4, XFS and Btrfs have no larger
- * blocks.
+ * The largest `bsize` from statfs, in bytes, that is trusted as a disk's block size. ext4, XFS and Btrfs have
+ * no larger blocks.
  */
 export const BLOCK_BYTES_TRUSTED_MAX = 64 * KiB;
 
-/** The block size of a shared folder that does not report its own, bytes. It is that of APFS and NTFS. */
+/** The block size, in bytes, of a shared folder that does not report its own. It is that of APFS and NTFS. */
 export const BLOCK_BYTES_ASSUMED = 4 * KiB;
 
-/** How long a node waits, once, for the program `stat` to print a block size, ms. It usually takes a few. */
+/**
+ * How long, in ms, a node waits, once, for the program `stat` to print a block size. It usually takes a few
+ * ms.
+ */
 export const BLOCK_QUERY_MS_MAX = 2000;

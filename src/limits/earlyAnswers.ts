@@ -5,11 +5,14 @@
 
 import { KiB, MiB } from './bytes';
 
-/** Go's server discards the rest of a body of known length only if it is shorter than this, bytes. */
+/**
+ * Once the response has begun, Go's HTTP server discards the rest of a request's body of known length, but
+ * only if fewer than this many bytes are left.
+ */
 export const GO_DISCARD_BYTES = 256 * KiB;
 
 /**
- * How often the progress of an NDJSON request's body is checked, ms. Without a proxy, a sender that waits
+ * How often, in ms, the progress of an NDJSON request's body is checked. Without a proxy, a sender that waits
  * gets its first answer this late.
  */
 export const ARRIVAL_POLL_MS = 50;
@@ -27,25 +30,30 @@ export const ARRIVAL_RATE_POLLS = 10;
 export const SLOW_BYTES_PER_MS = 250;
 
 /**
- * Without a known proxy, the response to an NDJSON request waits at most this long for the end of the body,
- * ms. That is less than the timeouts of senders.
+ * Without a known proxy, the response to an NDJSON request waits at most this many ms for the end of the
+ * body. That is less than the timeouts of senders.
  */
 export const EARLY_AFTER_MS = 1000;
 
 /**
- * Behind a proxy, a sender that pauses this long at the end of an NDJSON line is assumed to be waiting for
- * the response, ms.
+ * Behind a proxy, a sender that pauses this many ms at the end of an NDJSON line is assumed to be waiting for
+ * the response.
  */
 export const EARLY_AFTER_PAUSE_MS = {
-  /** The pause behind nginx, once a line has arrived. It is longer than a retransmission of TCP. */
+  /**
+   * The sender's pause that starts the response behind nginx, once a line has arrived. It is longer than a
+   * retransmission of TCP.
+   */
   short: 500,
   /**
-   * The pause behind a proxy in Go, or behind nginx before the first line. It is longer than the client's
-   * probe, so that the client keeps no request open through these proxies.
+   * The sender's pause that starts the response behind a proxy written in Go, or behind nginx before the
+   * first line. It is longer than the client's probe, so that the client keeps no request open through these
+   * proxies.
    */
   long: 2000,
   /**
-   * The pause for curl behind nginx. curl mostly waits for its own input, which may then come at full speed.
+   * The sender's pause that starts the response for curl behind nginx. curl mostly waits for its own input,
+   * which may then come at full speed.
    */
   curl: 10_000,
 } as const;
@@ -68,5 +76,5 @@ export const EARLY_AFTER_BATCH_MS = 15_000;
  */
 export const HELD_TEXT_LENGTH_MAX = 4 * MiB;
 
-/** The memory overhead of each buffered text or range of indexes of an NDJSON response, bytes. */
+/** The memory overhead, in bytes, of each buffered text or range of indexes of an NDJSON response. */
 export const HELD_PART_BYTES = 64;

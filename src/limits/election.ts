@@ -27,8 +27,8 @@ export const SLEEP_MS_MAX = 100;
 export const IDLE_AFTER_MS = 1000;
 
 /**
- * How long a leader may take to hand over during a clean stop, ms. If the election timeout is shorter, that
- * is the limit.
+ * How long, in ms, a leader may take to hand over during a clean stop. If the election timeout is shorter,
+ * that is the limit.
  */
 export const HANDOVER_MS_MAX = 1000;
 
@@ -51,7 +51,7 @@ export const MEMBER_ANSWERS_MAX = 256;
 export const LEARNER_BEHIND_MAX = 1000;
 
 /**
- * How long a node with a cluster.json and no data waits before it forms a new cluster, ms. If the cluster
+ * How long, in ms, a node with a cluster.json and no data waits before it forms a new cluster. If the cluster
  * exists already, its members connect within RETRY_MS_MAX, or NAME_LOOKUP_PAUSE_MS.
  */
 export const FORM_LISTEN_MS = 1000;
@@ -62,7 +62,7 @@ export const FORM_LISTEN_MS = 1000;
 export const FORM_LISTEN_HEARTBEATS = 3;
 
 /**
- * How long a node remembers that an unknown node with the same founders has connected, ms. A member retries
- * three times a second, and may restart in between.
+ * How long, in ms, a node remembers that an unknown node with the same founding members has connected. A
+ * member retries three times a second, and may restart in between.
  */
 export const STRANGER_CALL_MS = 10_000;

@@ -1,14 +1,14 @@
 /** Pairs that expire. */
 
 /**
- * Pairs whose renewals wait at one node. That is some seconds of retries by thousands of holders, while there
- * is no leader.
+ * Pairs whose renewals wait at one node. That is some seconds of retries by thousands of lock holders, while
+ * there is no leader.
  */
 export const RENEWED_PAIRS_WAITING_MAX = 65_536;
 
 /**
- * The most time between two responses of a quorum that counts towards the TTL of renewable pairs, ms.
- * QUORUM_GAP_HEARTBEATS_MAX may raise it.
+ * Of the time between two responses of a quorum to the leader, at most this many ms count towards the TTL of
+ * renewable pairs. QUORUM_GAP_HEARTBEATS_MAX may raise this limit.
  */
 export const QUORUM_GAP_MS_MAX = 150;
 

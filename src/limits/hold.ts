@@ -7,12 +7,14 @@ export const HOLD_TTL_MS_DEFAULT = 10_000;
 
 /**
  * The time between SIGTERM and SIGKILL when `hold` loses its lock, as a fraction of the TTL. The client
- * reports the loss a tenth of the TTL before the pair can expire. Half of that tenth is left for late timers.
+ * reports the loss a tenth of the TTL before the pair can expire. Half of that tenth is left for timers that
+ * fire late.
  */
 export const HOLD_KILL_PART = 1 / 20;
 
 /**
- * How long processes that outlive the command may take to end after SIGTERM, ms. The lock is held meanwhile.
+ * How long, in ms, processes that outlive the command may take to end after SIGTERM. The lock is held
+ * meanwhile.
  */
 export const HOLD_LEFT_MS_MAX = 2000;
 

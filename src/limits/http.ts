@@ -8,9 +8,9 @@ import { KiB, MiB } from './bytes';
 
 /**
  * Reads in progress at once, and as many requests that need no token. One more is refused (BUSY). A prompt
- * may have the same number of commands in flight. Each kind of request has its own slots. So reads cannot
- * starve appends, programs cannot starve probes, and requests without a token cannot starve programs. Streams
- * and long polls count towards READERS_MAX instead.
+ * may have the same number of commands in flight. Each kind of request has a separate limit. So reads cannot
+ * starve appends, programs cannot starve health probes, and requests without a token cannot starve programs.
+ * Streams and long polls count towards READERS_MAX instead.
  */
 export const HTTP_REQUESTS_MAX = 256;
 
@@ -21,46 +21,50 @@ export const HTTP_REQUESTS_MAX = 256;
 export const HTTP_CHANGES_MAX = 2048;
 
 /**
- * Requests for renewals in progress at once. They have their own slots, so that a backlog of other requests
+ * Requests for renewals in progress at once. They have a separate limit, so that a backlog of other requests
  * cannot get them refused. Each client of a large fleet may hold locks.
  */
 export const HTTP_RENEWALS_MAX = 2048;
 
 /**
- * How long a client may keep an NDJSON request open for later appends, ms: less than proxies allow a request.
+ * How long, in ms, a client may keep an NDJSON request open for later appends: less than proxies allow a
+ * request.
  */
 export const HTTP_KEEP_OPEN_MS = 10_000;
 
 /**
- * With more changes in progress than this, the node stops offering to keep their requests open. An open
- * request takes a slot even between two appends.
+ * With more changes in progress than this, the node stops sending the header Mokka-Keep-Open, which lets
+ * clients keep their requests open. An open request counts towards HTTP_CHANGES_MAX even between two appends.
  */
 export const HTTP_KEEP_OPEN_CHANGES_MAX = 1536;
 
 /**
- * Read requests that may stay open at once. They have their own slots, since they are mostly idle. Each holds
- * two times HTTP_BYTES_OWN at most. With the other reads they stay below KEY_READS_MAX.
+ * Read requests that may stay open at once. They have a separate limit, since they are mostly idle. Each
+ * holds two times HTTP_BYTES_OWN at most. With the other reads they stay below KEY_READS_MAX.
  */
 export const HTTP_OPEN_READS_MAX = 512;
 
-/** With more open read requests than this, the node stops offering to keep them open. */
+/**
+ * With more open read requests than this, the node stops sending the header Mokka-Keep-Open, which lets
+ * clients keep them open.
+ */
 export const HTTP_KEEP_OPEN_READS_MAX = 384;
 
 /**
  * Unanswered requests of one connection; their answers must be sent in order. One more closes the connection.
- * Otherwise one client that reads nothing could take all slots.
+ * Otherwise one client that reads nothing could use up the server's limit of requests in progress.
  */
 export const HTTP_PIPELINED_MAX = 32;
 
 /**
- * One body of JSON, or one line of NDJSON, bytes: the largest log, with a margin for the characters that JSON
+ * Bytes of one JSON body, or of one NDJSON line: the largest log, with a margin for the characters that JSON
  * escapes.
  */
 export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 
 /**
  * The JSON of one transaction, bytes. A transaction cannot be split, and JSON may escape each of its bytes
- * with six. The rest is for the names of its fields, and for indentation.
+ * with six bytes. The rest is for the names of its fields, and for indentation.
  */
 export const HTTP_TRANSACTION_BYTES_MAX = 6 * TRANSACTION_BYTES_MAX + 256 * KiB;
 
@@ -82,7 +86,7 @@ export const HTTP_DETAIL_LENGTH_MAX = 4096;
  */
 export const NDJSON_WINDOW_BYTES_MAX = 4 * MiB;
 
-/** A request reserves memory for its unanswered lines in steps of this size, bytes. */
+/** A request reserves memory for its unanswered lines in blocks of this many bytes. */
 export const NDJSON_WINDOW_STEP_BYTES = 128 * KiB;
 
 /** The memory overhead of an NDJSON line, bytes: the node's state for it, and its answer. */
@@ -109,17 +113,17 @@ export const HTTP_RENEWAL_BYTES_MAX = 2 * HTTP_BODY_BYTES_MAX;
 export const HTTP_UNREAD_BYTES_MAX = 64 * MiB;
 
 /**
- * Answers to lines up to this length, characters, go straight to the socket. Even in UTF-8 they cannot fill
- * its buffer of 16 KiB.
+ * An NDJSON response's chunks of up to this many characters go straight to the socket. Even in UTF-8 they
+ * cannot fill its buffer of 16 KiB.
  */
 export const HTTP_DIRECT_CHUNK_LENGTH_MAX = 4 * KiB;
 
-/** A request reserves memory for its unread answers in steps of this size, bytes. */
+/** A request reserves memory for its unread answers in blocks of this many bytes. */
 export const HTTP_UNREAD_STEP_BYTES = MiB;
 
 /**
- * Bytes that each request may hold in addition to the shared ones. So small requests run at full speed,
- * whatever others hold.
+ * Bytes that each request may hold without reserving them from the memory that all requests share. So small
+ * requests run at full speed, whatever other requests hold.
  */
 export const HTTP_BYTES_OWN = 64 * KiB;
 
@@ -127,8 +131,8 @@ export const HTTP_BYTES_OWN = 64 * KiB;
 export const HTTP_MEMORY_WAIT_MS_MAX = 10_000;
 
 /**
- * How often a reader without new logs is sent a comment or an empty line, ms. It shows that the connection
- * works. Proxies close a silent connection much later than this.
+ * How often, in ms, a reader without new logs is sent an SSE comment or an empty line. It shows that the
+ * connection works. Proxies close a silent connection much later than this.
  */
 export const FOLLOW_COMMENT_MS = 10_000;
 
@@ -140,8 +144,8 @@ export const FOLLOW_COMMENT_MS = 10_000;
 export const FOLLOW_CHECKS_WITHOUT_LEADER_MAX = 2;
 
 /**
- * The shortest interval of the fast keep-alives that a live reader can request, ms. It is one tick of their
- * timer.
+ * The shortest interval, in ms, of the fast keep-alives that a live reader can request. It is one tick of
+ * their timer.
  */
 export const KEEP_ALIVE_MS_MIN = 250;
 
@@ -153,7 +157,7 @@ export const KEEP_ALIVE_MS_PER_READER = 1;
 
 /**
  * Streams with fast keep-alives are ended when no quorum has confirmed the node's log for this many ticks of
- * KEEP_ALIVE_MS_MIN, if the node also reports a problem. Most elections take less.
+ * KEEP_ALIVE_MS_MIN, if the node also reports a problem. Most elections take less time.
  */
 export const UNCONFIRMED_TICKS_MIN = 2;
 
@@ -164,20 +168,21 @@ export const UNCONFIRMED_TICKS_MIN = 2;
 export const UNCONFIRMED_TICKS_MAX = 8;
 
 /**
- * The head of an answer to a reader waits until a leader confirms the reader's position, but at most this
- * long, ms.
+ * The headers of the answer to a resuming reader wait until a leader confirms that the reader's last log
+ * exists, but at most this many ms.
  */
 export const FOLLOW_POSITION_MS = 1000;
 
 /**
- * A stream with a filter sends its position when it has skipped this many logs, and otherwise instead of its
- * comments. So a reader that continues elsewhere repeats a few ms of scanning, and thousands of idle readers
- * cost few writes.
+ * A stream with a filter sends the index at which to continue when it has skipped this many logs, and
+ * otherwise instead of its keep-alives. So a reader that continues elsewhere repeats a few ms of scanning,
+ * and thousands of idle readers cost few writes.
  */
 export const FOLLOW_SKIPPED_MAX = 10_000;
 
 /**
- * A connection on which nothing is sent or received for this time, ms, is closed, since it occupies a slot.
+ * A connection on which nothing is sent or received for this time, ms, is closed, since it counts towards the
+ * limit of connections.
  */
 export const HTTP_IDLE_MS = 60_000;
 
@@ -194,38 +199,42 @@ export const HTTP_LINGER_MS = 2000;
  */
 export const HTTP_HALF_CLOSED_PROBE_MS = 500;
 
-/** How long the head of a request may take, ms, counted from its first byte or from connecting. */
+/**
+ * How long, in ms, the headers of a request may take to arrive, counted from its first byte or from
+ * connecting.
+ */
 export const HTTP_HEAD_MS = 10_000;
 
 /** How often connections are checked against the header timeout, HTTP_HEAD_MS, in ms. */
 export const HTTP_POLL_MS = 2000;
 
 /**
- * Size of a request's head, bytes: many times what a token, an Idempotency-Key and a browser's headers take.
+ * Size, in bytes, of a request's first line and headers: many times what a token, an Idempotency-Key and a
+ * browser's headers take.
  */
 export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
 
 /**
- * The longest entry whose JSON is made as text, bytes. The JSON of a longer one is made as bytes, when it is
- * sent.
+ * The size in bytes of the longest entry whose JSON is built as a string. The JSON of a longer entry is
+ * written straight into a Buffer, when it is sent.
  */
 export const LOG_TEXT_LENGTH_MAX = 4096;
 
 /**
- * Connections at once, without those of changes, renewals, open reads, streams and long polls. One more
+ * Connections at once, not counting those of changes, renewals, open reads, streams and long polls. One more
  * closes the connection that has been idle for longest. A thousand idle ones take about 20 MB, and over TLS
  * three times as much.
  */
 export const HTTP_CONNECTIONS_MAX = 1100;
 
 /**
- * Connections that the system keeps until the node accepts them. The readers of a node that has died all come
- * at once.
+ * Connections that the operating system keeps until the node accepts them. The readers of a node that has
+ * died all come at once.
  */
 export const HTTP_BACKLOG = 4096;
 
 /**
- * For how long a turn of the event loop begins requests, ms. Their commits and answers take as long again. A
+ * How long, in ms, a turn of the event loop begins requests. Their commits and answers take as long again. A
  * heartbeat is due every 50 ms.
  */
 export const HTTP_TURN_MS = 15;
@@ -237,14 +246,14 @@ export const HTTP_TURN_MS = 15;
 export const HTTP_TURN_WAITING_MAX = 512;
 
 /**
- * How long accepting a burst of connections has priority over requests, ms. A client considers a response
+ * How long, in ms, accepting a burst of connections has priority over requests. A client considers a response
  * late after 150 ms.
  */
 export const HTTP_ACCEPT_MS_MAX = 100;
 
 /**
  * A burst of connections keeps its priority over requests only while turns of the event loop average less
- * than this, ms. An accept takes less. If other work makes the turns long, requests would wait in vain.
+ * than this, ms. An accept takes less time. If other work makes the turns long, requests would wait in vain.
  */
 export const HTTP_ACCEPT_TURN_MS = 1.5;
 
@@ -254,27 +263,29 @@ export const HTTP_ACCEPT_TURN_MS = 1.5;
  */
 export const HTTPS_HANDSHAKES_MAX = 1100;
 
-/** How long a client should wait before it tries a refused request again, s. */
+/** How long, in seconds, a client should wait before it tries a refused request again. */
 export const RETRY_AFTER_S = 1;
 
 /**
- * A node that lacks this number of its cluster's entries, or more, is not ready. Fewer take a fraction of a
- * second.
+ * A node that lacks this number of its cluster's entries, or more, is not ready. Catching up on fewer takes a
+ * fraction of a second.
  */
 export const READY_BEHIND_ENTRIES = 10_000;
 
-/** How long a probe waits for the node, ms. A supervisor should wait longer. */
+/**
+ * How long, in ms, a request to `/livez` or `/readyz` waits for the node. A supervisor should wait longer.
+ */
 export const PROBE_MS_MAX = 1500;
 
 /**
- * An Authorization header up to this length, characters, is remembered for the connection's next request. The
+ * An Authorization header of up to this many characters is remembered for the connection's next request. The
  * tokens of this package fit, and many others.
  */
 export const AUTHORIZATION_KEPT_LENGTH_MAX = 256;
 
 /**
- * How often the files of tokens and certificates are checked for changes, ms. To a person, a new or removed
- * token takes effect at once.
+ * How often, in ms, the files of tokens and certificates are checked for changes. To a person, a new or
+ * removed token takes effect at once.
  */
 export const TOKENS_POLL_MS = 1000;
 
@@ -293,7 +304,7 @@ export const TOKENS_MAX = 256;
  */
 export const TOKEN_PREFIXES_BYTES_MAX = 2 * KiB;
 
-/** How long a browser may remember the methods and headers that other origins may use, s. */
+/** How long, in seconds, a browser may remember the methods and headers that other origins may use. */
 export const CORS_MAX_AGE_S = 600;
 
 /**

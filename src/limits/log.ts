@@ -19,7 +19,8 @@ export const FLUSH_ENTRIES_MAX = 512;
 
 /**
  * Uncommitted entries above which a leader makes no more entries of pushes, which then wait. This is many
- * times the number in flight at full speed, and few enough to commit all of them in one short step.
+ * times the number in flight at full speed, and few enough to commit all of them at once without blocking the
+ * event loop for long.
  */
 export const UNCOMMITTED_ENTRIES_MAX = 8192;
 
@@ -35,7 +36,7 @@ export const RECENT_BYTES_MAX = 8 * MiB;
 
 /**
  * Recent entries kept in memory. A leader makes 4,000 entries between two collections of V8's young
- * generation. Keeping that many would move them to the old one, and cost 50 MB.
+ * generation. Keeping that many would move them to the old generation, and cost 50 MB.
  */
 export const RECENT_ENTRIES_MAX = 1500;
 

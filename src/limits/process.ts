@@ -12,20 +12,20 @@ export const LOG_BYTES_WAITING_MAX = MiB;
 export const STOP_MS_MAX = 4500;
 
 /**
- * The part of a clean stop, ms, in which running commands may still be answered. Then the node leaves its
- * peers.
+ * The part of a clean stop, ms, in which running commands may still be answered. Then the node disconnects
+ * from its peers.
  */
 export const STOP_ANSWERS_MS_MAX = 1500;
 
 /**
- * How long a start waits for another process to release a port that it uses only by default, ms. That takes a
- * few ms.
+ * How long, in ms, a start waits for another process to release a port that it uses only by default. That
+ * takes a few ms.
  */
 export const PORT_LEFT_MS_MAX = 1000;
 
 /**
- * How often `npm start` in a terminal polls its nodes' states, ms: soon for a person, and next to no work for
- * the nodes.
+ * How often, in ms, `npm start` in a terminal polls its nodes' states: soon for a person, and next to no work
+ * for the nodes.
  */
 export const STATUS_POLL_MS = 250;
 
@@ -42,14 +42,14 @@ export const STATUS_SILENT_MS = 1500;
 export const CATCH_UP_SHOWN_ENTRIES = 10_000;
 
 /**
- * How long a command typed in `npm start` waits for its node to start, ms. A start takes one second, and
+ * How long, in ms, a command typed in `npm start` waits for its node to start. A start takes one second, and
  * twenty on a very busy machine.
  */
 export const NODE_START_MS_MAX = 60_000;
 
 /**
- * How long `startNode` waits for a timer to fire, to detect fake timers, ms. Fake timers that advance fire
- * within 20 ms.
+ * How long, in ms, `startNode` waits for a timer to fire, to detect fake timers. Fake timers that advance
+ * fire within 20 ms.
  */
 export const TIMERS_CHECK_MS = 250;
 

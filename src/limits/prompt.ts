@@ -4,8 +4,8 @@ import { KiB, MiB } from './bytes';
 import { VALUE_BYTES_MAX } from './log';
 
 /**
- * One line of input, bytes. The largest command (value, key, words) fits, and some more, so that a value that
- * is too long is reported as TOO_LARGE.
+ * One line of input, bytes. The largest command (value, key and other arguments) fits, and some more, so that
+ * a value that is too long is reported as TOO_LARGE.
  */
 export const LINE_BYTES_MAX = 2 * MiB;
 
@@ -23,8 +23,8 @@ export const COMMANDS_IN_FLIGHT_MAX = 256;
 export const COMMAND_BYTES_IN_FLIGHT_MAX = 16 * MiB;
 
 /**
- * Bytes that each prompt may hold in addition to the shared ones. So small commands run at full speed,
- * whatever other prompts hold.
+ * Bytes that each prompt may hold in addition to the shared COMMAND_BYTES_IN_FLIGHT_MAX. So small commands
+ * run at full speed, whatever other prompts hold.
  */
 export const COMMAND_BYTES_OWN = 256 * KiB;
 
@@ -41,7 +41,7 @@ export const READ_BYTES_RESERVED = 2 * VALUE_BYTES_MAX;
 export const ANSWER_PIECE_LENGTH = 16 * KiB;
 
 /**
- * How long all prompts together may work in one turn of the event loop, ms. The rest of the time is for
+ * How long, in ms, all prompts together may work in one turn of the event loop. The rest of the time is for
  * heartbeats and the log.
  */
 export const COMMANDS_TURN_MS = 5;
@@ -49,7 +49,7 @@ export const COMMANDS_TURN_MS = 5;
 /** Lines that the prompt keeps in its saved history. */
 export const HISTORY_LINES_MAX = 1000;
 
-/** The longest line that the prompt keeps in its history, characters. */
+/** Characters of the longest line that the prompt keeps in its history. */
 export const HISTORY_LINE_LENGTH_MAX = 4096;
 
 /** Recent keys that completion offers. */
@@ -65,7 +65,7 @@ export const FOLLOW_POLL_MS = 100;
 export const ADD_WAIT_NOTICE_MS = 1000;
 
 /**
- * How often a `tail` that follows tries to reach a lost node, ms: soon for a person, and next to no work
+ * How often, in ms, a `tail` that follows tries to reach a lost node: soon for a person, and next to no work
  * while the node is down.
  */
 export const FOLLOW_RETRY_MS = 250;
@@ -74,8 +74,8 @@ export const FOLLOW_RETRY_MS = 250;
 export const SOCKET_CLIENTS_MAX = 32;
 
 /**
- * A program that sends nothing to the socket for this time, ms, is disconnected: it occupies one of the
- * SOCKET_CLIENTS_MAX slots.
+ * A program that sends nothing to the command socket for this time, ms, is disconnected: it occupies one of
+ * the SOCKET_CLIENTS_MAX slots.
  */
 export const SOCKET_IDLE_MS_MAX = 60_000;
 
@@ -83,7 +83,7 @@ export const SOCKET_IDLE_MS_MAX = 60_000;
 export const CLIENT_ANSWER_MS_MAX = 20_000;
 
 /**
- * How long a shell command waits for the answer to a trim, ms, also with --url. The leader may first copy
+ * How long, in ms, a shell command waits for the answer to a trim, also with --url. The leader may first copy
  * PAIR_BYTES_MAX, which takes minutes on a busy cluster.
  */
 export const TRIM_ANSWER_MS_MAX = 600_000;
@@ -95,8 +95,8 @@ export const TRIM_ANSWER_MS_MAX = 600_000;
 export const CLIENT_SILENT_MS = 1500;
 
 /**
- * The timeout of a shell command's check whether a silent node answers at all, ms. With CLIENT_SILENT_MS it
- * is below the promised 5 s.
+ * The timeout, in ms, of a shell command's check whether a silent node answers at all. With CLIENT_SILENT_MS
+ * it is below the promised 5 s.
  */
 export const CLIENT_PROBE_MS_MAX = 3000;
 
@@ -104,20 +104,20 @@ export const CLIENT_PROBE_MS_MAX = 3000;
 export const CLIENT_PROBE_STEPS = 12;
 
 /**
- * On Windows, how long each end of a named pipe waits for the other's secret, ms: as long as a shell command
- * probes a silent node.
+ * On Windows, how long, in ms, each end of a named pipe waits for the other's secret: as long as a shell
+ * command probes a silent node.
  */
 export const PIPE_SECRET_MS_MAX = CLIENT_PROBE_MS_MAX;
 
 /**
- * How long the shell waits for an address of --url to answer whether its node is ready, ms: as long as it
- * takes to notice a silent node of this machine, and a little more for the way.
+ * How long, in ms, a shell command waits for an address of --url to answer whether its node is ready: as long
+ * as it takes to notice a silent node of this machine, and a little more for the network.
  */
 export const REMOTE_PROBE_MS_MAX = 5000;
 
 /**
- * When a node is ready, the addresses before it in --url get this much more time to answer, ms. So the same
- * node answers each command, and a machine that is off delays a command by at most this time.
+ * When a node is ready, the addresses that come before that node's in --url get this many ms more to answer.
+ * So the same node answers each command, and a machine that is off delays a command by at most this time.
  */
 export const REMOTE_ORDER_MS = 250;
 
@@ -141,7 +141,7 @@ export const REMOTE_RETRY_MS_MAX = 8000;
 export const REMOTE_DEADLINE_MS = 35_000;
 
 /**
- * After Ctrl-C, `kv delete --prefix` waits this long for the deletes that it has sent, ms. A working cluster
+ * After Ctrl-C, `kv delete --prefix` waits this many ms for the deletes that it has sent. A working cluster
  * answers them sooner.
  */
 export const DELETE_LAST_ANSWERS_MS = 2000;

@@ -5,18 +5,18 @@ import { KiB, MiB } from './bytes';
 
 /**
  * Bytes of pushes in one message from a follower to the leader; at least one push. The message must be made
- * and read in a short step.
+ * and read without blocking the event loop for long.
  */
 export const FORWARD_BYTES_MAX = 256 * KiB;
 
 /**
  * Pushes in one message from a follower to the leader, and answers in one message back. These messages must
- * be made and read in a short step.
+ * be made and read without blocking the event loop for long.
  */
 export const FORWARD_PUSHES_MAX = 512;
 
 /**
- * How long a push is retried unless its caller gives a deadline, ms: the time of several elections. While
+ * How long, in ms, a push is retried unless its caller gives a deadline: the time of several elections. While
  * other pushes of its node are answered, the time does not count.
  */
 export const PUSH_DEADLINE_MS = 10_000;
@@ -31,16 +31,16 @@ export const PUSH_CHECK_MS = 50;
 export const PUSH_CHECK_STEP = 1024;
 
 /**
- * Memory for the unanswered pushes of one node, bytes. Further pushes are refused (BUSY). A program that
+ * Memory, in bytes, for the unanswered pushes of one node. Further pushes are refused (BUSY). A program that
  * imports a table pushes all rows at once: 200,000 rows of 100 bytes fit, and a node with 512 MiB survives
  * that.
  */
 export const PUSHES_WAITING_BYTES_MAX = 256 * MiB;
 
 /**
- * Memory that an unanswered push takes in addition to its key and value, bytes: its promise, the node's notes
- * on it, its slots in lists. This is an estimate. It is counted for each push, so that tiny pushes cannot use
- * unlimited memory.
+ * Memory, in bytes, that an unanswered push takes in addition to its key and value: its promise, the node's
+ * notes on it, its slots in lists. This is an estimate. It is counted for each push, so that tiny pushes
+ * cannot use unlimited memory.
  */
 export const PUSH_BYTES_OWN = KiB;
 
@@ -75,50 +75,50 @@ export const UNANSWERED_PUSHES_MAX = 4 * FORWARDS_IN_FLIGHT_MAX;
 export const IF_PRESENT_TRIES_MAX = 32;
 
 /**
- * Committed entries that a follower searches for its own pushes in one step. They may have to be read from
+ * Committed entries that a follower searches for its own pushes at a time. They may have to be read from
  * disk.
  */
 export const ANSWER_STEP_ENTRIES = 512;
 
 /**
- * Keys whose last logs a leader watches for conditional pushes. That is many times the number of keys that
- * one source has in flight. The keys of further pushes are searched when it is their turn.
+ * Keys whose last logs a leader keeps track of for conditional pushes. That is many times the number of keys
+ * that one sender of pushes has in flight. The keys of further pushes are searched when it is their turn.
  */
 export const WATCHED_KEYS_MAX = 1024;
 
 /**
- * A leader remembers its position in at least this many sequences of pushes, and at most twice as many. That
- * is one for each push that a node may have in flight.
+ * A leader remembers how many pushes it has appended of at least this many ordered sequences, and at most
+ * twice as many. That is one sequence for each push that a node may have in flight.
  */
 export const SEQUENCES_MAX = FORWARDS_IN_FLIGHT_MAX;
 
 /**
- * Pushes of a sequence that are tried at once after a conflict. Another conflict makes the tries after it
- * useless.
+ * Pushes of an ordered sequence that are tried at once after one of them has failed its condition. Another
+ * such failure makes the tries after it useless.
  */
 export const PUSHES_AFTER_CONFLICT = 16;
 
 /**
- * Keys whose logs a node searches for old pushes at the same time, as for pages of reads by key. Others wait
- * for their turn.
+ * Keys whose logs a node searches at the same time for pushes that are too old to be remembered. The number
+ * is that of KEY_PAGES_MAX. Other searches wait for their turn.
  */
 export const PUSH_SEARCHES_MAX = 8;
 
 /**
- * A search for an old push goes through the log forwards, in ranges. Its first range has
- * REMEMBERED_PUSHES_MAX entries divided by this number.
+ * A search for a push that is too old to be remembered goes through the log forwards, in ranges. Its first
+ * range has REMEMBERED_PUSHES_MAX entries divided by this number.
  */
 export const SEARCH_RANGES_A_WINDOW = 8;
 
 /**
- * While a search for an old push finds no logs of its key, its range grows up to this factor. A range then
- * spans several files, and each file takes one step.
+ * While a search for a push that is too old to be remembered finds no logs of its key, its range grows up to
+ * this factor. A range then spans several files, and each file takes one step.
  */
 export const SEARCH_RANGE_GROWTH_MAX = 64;
 
 /**
- * Unfinished searches for old pushes that a node remembers, so that a retry of the push continues its search.
- * With the longest keys they take 8 MB.
+ * A node keeps this many unfinished searches for earlier tries of pushes, so that a retry of the push
+ * continues its search. With the longest keys they take 8 MB.
  */
 export const UNFINISHED_SEARCHES_MAX = FORWARDS_IN_FLIGHT_MAX;
 

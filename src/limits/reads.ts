@@ -3,7 +3,7 @@
 import { KiB } from './bytes';
 import { VALUE_BYTES_MAX } from './log';
 
-/** How long a read that found nothing locally waits for the leader's confirmation, ms. */
+/** How long, in ms, a read that found nothing locally waits for the leader's confirmation. */
 export const READ_DEADLINE_MS = 10_000;
 
 /**
@@ -13,8 +13,8 @@ export const READ_DEADLINE_MS = 10_000;
 export const READ_CONFIRM_RETRY_MS = 300;
 
 /**
- * How long `info` and `status` wait until this node holds the logs that it has acknowledged, ms. That is many
- * heartbeats, and less than a person's patience. Afterwards a node that lags reports by how much.
+ * How long, in ms, `info` and `status` wait until this node holds the logs that it has acknowledged. That is
+ * many heartbeats, and less than a person's patience. Afterwards a node that lags reports by how much.
  */
 export const OWN_LOG_MS_MAX = 1_000;
 
@@ -58,12 +58,12 @@ export const FOLLOW_SHARED_PAGES_MAX = 16;
 export const FOLLOW_SHARED_BYTES_MAX = 128 * KiB;
 
 /**
- * Logs that one step matches against the keys and prefixes of live readers: about a ms of work, even from
- * disk.
+ * Logs that a node matches without a break against the keys and prefixes of live readers: about a ms of work,
+ * even from disk.
  */
 export const LOOKUP_STEP_ENTRIES_MAX = 4096;
 
-/** Bytes of the logs that one step matches against the keys and prefixes of live readers. */
+/** Bytes of the logs that a node matches without a break against the keys and prefixes of live readers. */
 export const LOOKUP_STEP_BYTES_MAX = 1024 * KiB;
 
 /**
@@ -73,8 +73,8 @@ export const LOOKUP_STEP_BYTES_MAX = 1024 * KiB;
 export const LOOKUPS_A_POSITION = 100;
 
 /**
- * Ranges of matching logs that are kept for one key or prefix, of 50 bytes each. A reader that is further
- * behind also reads the logs between the older ones.
+ * Ranges of matching logs that are kept for one key or prefix of live readers. Each range takes 50 bytes. A
+ * reader that is further behind also reads the logs between the older ranges.
  */
 export const MATCHED_RANGES_MAX = 32;
 
@@ -84,7 +84,10 @@ export const MATCHED_RANGES_MAX = 32;
  */
 export const KEY_STEPS_A_TURN = 16;
 
-/** In a search for a key, reading this many bytes counts as one step. So a long log counts as several. */
+/**
+ * In a search for a key, reading this many bytes counts as one of the KEY_STEPS_A_TURN steps. So a long log
+ * counts as several.
+ */
 export const KEY_STEP_BYTES = 16 * KiB;
 
 /** Entries that one step of a search for a key reads in a store without an index by key. */
@@ -133,13 +136,13 @@ export const BACKUP_PAGE_ENTRIES_MAX = 4096;
 export const MEMBER_REPORT_MS = 5000;
 
 /**
- * How long `status` and `members` at a follower wait for the leader's part of the answer, ms: many round
- * trips, and a slow sync.
+ * How long, in ms, `status` and `members` at a follower wait for the leader to report how far each member
+ * lags: many round trips, and a slow sync.
  */
 export const LAGS_DEADLINE_MS = 1000;
 
 /**
- * Calls of `status` that may wait for the leader at one node. Further ones are answered without the leader's
- * part.
+ * Calls of `status` that may wait for the leader at one node. Further ones are answered without the members'
+ * lags, which only the leader knows.
  */
 export const LAGS_WAITING_MAX = 1024;

@@ -23,18 +23,21 @@ export const APPENDS_IN_FLIGHT_MAX = 8;
 export const APPEND_BYTES_IN_FLIGHT_MAX = 4 * MiB;
 
 /**
- * While logs keep coming, a follower that no commit and no user needs gets them this often, ms. So it wakes
- * and syncs once for many of them. A person does not notice this time.
+ * While logs keep coming, a follower that is not needed for a quorum, and has no waiting user, gets them this
+ * often, ms. So it wakes and syncs once for many of them. A person does not notice this time.
  */
 export const LATE_SEND_MS = 50;
 
 /**
- * Entries that the leader may hold back from a follower that no commit and no user needs. This is more than a
- * fast cluster makes in a tick, and less than the leader keeps in memory.
+ * Entries that the leader may hold back from a follower that is not needed for a quorum, and has no waiting
+ * user. This is more than a fast cluster makes in a tick, and less than the leader keeps in memory.
  */
 export const LATE_ENTRIES_MAX = 1000;
 
-/** Bytes of entries that the leader may hold back from a follower that no commit and no user needs. */
+/**
+ * Bytes of entries that the leader may hold back from a follower that is not needed for a quorum, and has no
+ * waiting user.
+ */
 export const LATE_BYTES_MAX = MiB;
 
 /**
@@ -56,8 +59,9 @@ export const CATCH_UP_FACTOR = 1.5;
 export const APPEND_RESEND_MS = 500;
 
 /**
- * APPEND_RESEND_MS and PUSH_RETRY_MS grow to this many heartbeats, up to ANSWER_MS_MAX. A heartbeat is longer
- * than a round trip. The slowest answer, a failed condition at a follower, takes four round trips.
+ * APPEND_RESEND_MS and PUSH_RETRY_MS grow to this many heartbeats, up to ANSWER_MS_MAX. The heartbeat
+ * interval is longer than a round trip. The slowest answer, a failed condition at a follower, takes four
+ * round trips.
  */
 export const ANSWER_HEARTBEATS = 4;
 
@@ -76,18 +80,18 @@ export const NO_ROOM_PAUSE_MS = 1000;
 export const SPACE_REPORT_MS = 200;
 
 /**
- * The least time between two probes of new processes of one follower, ms. No real process starts faster, and
- * each one that has lost its disk costs the log an empty entry.
+ * The least time, in ms, between a leader's probes of two successive incarnations of one follower. No real
+ * process starts faster, and each one that has lost its disk costs the log an empty entry.
  */
 export const PROCESS_MET_MS_MIN = 500;
 
 /**
- * Time between two probes of a follower whose committed entries differ from its leader's, ms. Short enough to
- * notice soon that a person has removed one of the histories, and next to no work until then.
+ * Time, in ms, between two probes of a follower whose committed entries differ from its leader's. Short
+ * enough to notice soon that a person has removed one of the histories, and next to no work until then.
  */
 export const DIVERGENCE_PROBE_MS = 1_000;
 
-/** How often a follower with live readers reports them to the leader, ms. */
+/** How often, in ms, a follower with live readers reports them to the leader. */
 export const READERS_REPORT_MS = 400;
 
 /**
@@ -97,14 +101,14 @@ export const READERS_REPORT_MS = 400;
 export const READERS_REPORT_VALID_MS = 1_000;
 
 /**
- * A new key or prefix of readers is reported this long after the last report, ms. With 10,000 of them, a
+ * A new key or prefix of readers is reported this many ms after the last report. With 10,000 of them, a
  * report has 40 KB.
  */
 export const NEW_FILTERS_REPORT_MS = 50;
 
 /**
- * A flush waits for a group of at most this many pushes. More gain nothing: while one part is synced, the
- * other is sent.
+ * A flush waits for a group of at most this many pushes. With more pushes, waiting gains nothing: while some
+ * of them are synced, the others are sent.
  */
 export const GROUP_PUSHES_MAX = 16;
 
@@ -114,7 +118,10 @@ export const GROUP_PUSHES_MAX = 16;
  */
 export const GROUP_WAIT_FLUSHES = 3;
 
-/** The longest wait of a group commit for more pushes, ms. A user in the same data centre is back sooner. */
+/**
+ * The longest wait of a group commit for more pushes, ms. A user in the same data centre sends its next push
+ * sooner.
+ */
 export const GROUP_WAIT_MS_MAX = 3;
 
 /**

@@ -22,7 +22,7 @@ export const IMPORT_HEAD_BYTES = 4 * KiB;
 
 /**
  * A file is read and hashed in blocks of this many bytes. The hashes of a file of 10 GB take 3 MB. A saved
- * fingerprint depends on this number, so another one would make an unfinished import refuse its file.
+ * fingerprint depends on this number, so another block size would make an unfinished import refuse its file.
  */
 export const IMPORT_BLOCK_BYTES = 256 * KiB;
 
@@ -39,30 +39,31 @@ export const IMPORT_PART_LOGS_MAX = 16_384;
 export const IMPORT_PART_LENGTH_MAX = 2 * MiB;
 
 /**
- * Logs that a continued import sends at a time while they may be stored already. Few enough to arrive
- * together and share a search.
+ * Logs that a resumed import sends at a time while they may be stored already. Few enough to arrive together
+ * and share one search of the node's log.
  */
 export const IMPORT_REPEAT_LOGS_MAX = 512;
 
 /**
- * How long a continued import retries the logs that may be stored already, ms. A node may have to read every
- * later log of their keys, and a million take some seconds.
+ * How long, in ms, a resumed import retries the logs that may be stored already. A node may have to read
+ * every later log of their keys, and a million take some seconds.
  */
 export const IMPORT_REPEAT_DEADLINE_MS = 1_800_000;
 
 /**
- * How long the first request of an import or export is retried, ms: enough for an election, and soon reported
- * at a terminal.
+ * How long, in ms, the first request of an import or export is retried: enough for an election, and soon
+ * reported at a terminal.
  */
 export const TRANSFER_FIRST_DEADLINE_MS = 10_000;
 
 /**
- * How long an import or export retries each request after its first, ms: enough for a restart of all nodes.
+ * How long, in ms, an import or export retries each request after its first: enough for a restart of all
+ * nodes.
  */
 export const TRANSFER_DEADLINE_MS = 60_000;
 
 /**
- * The heap is collected when it has grown by this percentage of its live data. V8 would wait for up to 300.
+ * The heap is collected when it has grown by this percentage of its live data. V8 would wait for up to 300 %.
  */
 export const TRANSFER_HEAP_GROWTH_PERCENT = 100;
 
@@ -73,8 +74,8 @@ export const TRANSFER_HEAP_GROWTH_PERCENT = 100;
 export const TRANSFER_YOUNG_BYTES = 12 * MiB;
 
 /**
- * How often an import or export checks the size of V8's young generation, ms. The generation takes longer to
- * fill and double.
+ * How often, in ms, an import or export checks the size of V8's young generation. The generation takes longer
+ * to fill and double.
  */
 export const TRANSFER_HEAP_CHECK_MS = 10;
 

@@ -26,21 +26,21 @@ export const CLOCK_PAUSES_KNOWN_MAX = 64;
  */
 export const CLOCK_SAME_JUMP_MS = 1000;
 
-/** How often a leader checks whether its log has more than the settings retain, ms. */
+/** How often, in ms, a leader checks whether its log has more than the settings retain. */
 export const RETAIN_POLL_MS = 60_000;
 
 /** The most files of its store that a leader examines in one check of `settings.retain`. */
 export const RETAIN_PARTS_A_POLL = 64;
 
 /**
- * For each uncommitted byte, disks must have this many to spare: one in the journal, one in a segment, and
- * one as a margin.
+ * For each byte of uncommitted entries, disks must have this many bytes to spare: one in the journal, one in
+ * a segment, and one as a margin.
  */
 export const SPARE_PER_UNCOMMITTED = 3;
 
 /**
- * A follower reports the space on its disk only below this, bytes. It is enough for the copies of one file,
- * and for UNCOMMITTED_BYTES_MAX.
+ * A follower reports the free space on its disk only below this many bytes. That is enough to copy the pairs
+ * of one file before a trim, and for UNCOMMITTED_BYTES_MAX.
  */
 export const AMPLE_SPACE_BYTES = 256 * MiB;
 
@@ -51,19 +51,19 @@ export const AMPLE_SPACE_BYTES = 256 * MiB;
 export const TRIMS_WAITING_MAX = 16;
 
 /**
- * How often a leader trims by `settings.retain` while disks are full, or by `retain.bytes` while the log
- * grows, ms. Each check is a walk over file names and the index of pairs in memory.
+ * How often, in ms, a leader trims by `settings.retain` while disks are full, or by `retain.bytes` while the
+ * log grows. Each check is a walk over file names and the index of pairs in memory.
  */
 export const RETAIN_FULL_POLL_MS = 1000;
 
 /**
- * How often a leader checks for a trim while its store is near the limit in its settings, ms: often enough
- * that the store does not fill up at 100 MiB a second.
+ * How often, in ms, a leader checks for a trim while its store is near the limit in its settings: often
+ * enough that the store does not fill up at 100 MiB a second.
  */
 export const RETAIN_EXCESS_POLL_MS = 100;
 
 /**
- * Entries that a leader reads in one step of its search for trims from before its start. Each may be a read
- * from disk.
+ * Entries that a leader reads at a time when it searches its log for trims that were not carried out before
+ * its restart. Each may be a read from disk.
  */
 export const TRIM_SEARCH_STEP_ENTRIES = 16;

@@ -15,16 +15,16 @@ const NS_PER_S = 1e9;
 const SAMPLE_S = EVENT_LOOP_SAMPLE_MS / 1000;
 
 /**
- * Measures how late the event loop is. While it is late, no heartbeat is sent or received. Quantiles cover
- * the time since the previous reading, but at least EVENT_LOOP_WINDOW_MS. So two readers at about the same
- * time get the same values. Sum and count cover all the time.
+ * Measures the delay of the event loop. While the loop is blocked, no heartbeat is sent or received.
+ * Quantiles cover the time since the previous scrape, but at least EVENT_LOOP_WINDOW_MS. So two scrapers at
+ * about the same time get the same values. Sum and count cover all the time.
  */
 export class EventLoopDelay {
   private readonly monitor: IntervalHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });
   private windowSince = performance.now();
-  /** The sum of all delays in earlier windows, s. */
+  /** The sum of all delays, in seconds, before the monitor's last reset. */
   private pastSum = 0;
-  /** The number of samples in earlier windows. */
+  /** The number of samples before the monitor's last reset. */
   private pastCount = 0;
 
   constructor() {
@@ -56,7 +56,7 @@ export class EventLoopDelay {
     this.monitor.disable();
   }
 
-  /** The sum of all delays in the window, s. */
+  /** The sum of all delays, in seconds, since the monitor's last reset. */
   private get windowSum(): number {
     const { count, mean } = this.monitor;
     return count === 0 ? 0 : delayOf(mean) * count;

@@ -60,7 +60,7 @@ const ADD_ERRORS = (Object.keys(ENDS_ADDS) as RequestErrorCode[]).filter((code) 
 
 const MS_PER_S = 1000;
 
-/** The disk space that a store uses, and the free space, bytes; null for a store without a directory. */
+/** The bytes that a store uses on its disk, and the free bytes; null for a store without a directory. */
 interface DiskUse {
   /**
    * The size of the store's files. null without a directory, and while the process has no free file
@@ -73,7 +73,7 @@ interface DiskUse {
 type Snapshot = NodeVitals & DiskUse;
 
 /**
- * The metrics of one node, for Prometheus (docs/metrics.md). Between two readings only the event loop is
+ * The metrics of one node, for Prometheus (docs/metrics.md). Between two scrapes only the event loop is
  * measured. Adds and writes are counted by the node itself. Reading the metrics needs no other node, so it
  * works in any state of the cluster.
  */
@@ -309,8 +309,8 @@ export async function diskUse(directory: string | null): Promise<DiskUse> {
 
 /**
  * The length of a file, or of all files in a directory. An unreadable one counts as 0, such as root's
- * `lost+found`, or a file that was removed in the meantime. `seen` has the directories so far, because links
- * may form a circle.
+ * `lost+found`, or a file that was removed in the meantime. `seen` has the directories so far, because
+ * symbolic links may form a cycle.
  *
  * @throws Error only when there is no free file descriptor.
  */

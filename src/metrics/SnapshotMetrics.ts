@@ -34,7 +34,7 @@ export class SnapshotMetrics<Snapshot> {
 
   /** All metrics, in Prometheus' text format. */
   text(snapshot: Snapshot): Promise<string> {
-    // All values are read before this returns.
+    // All values are read before this returns, so a concurrent call cannot replace the snapshot in between.
     this.snapshot = snapshot;
     return this.registry.metrics();
   }
@@ -63,7 +63,8 @@ export class SnapshotMetrics<Snapshot> {
       collect() {
         this.reset();
         const current = values();
-        // For a metric without labels, reset sets the value to 0.
+        // For a metric without labels, reset sets the value to 0. An unknown value must have no line, so
+        // remove it.
         if (current.length === 0 && named.labelNames.length === 0) this.remove();
         for (const { labels, value } of current) this.set(labels, value);
       },

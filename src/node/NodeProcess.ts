@@ -35,7 +35,9 @@ export class NodeProcess {
     this.logger = logger;
   }
 
-  /** Opens the store in the data directory. It is closed when the process stops, after the node has left. */
+  /**
+   * Opens the store in the data directory. It is closed when the process stops, after the node has shut down.
+   */
   async openStore(): Promise<LogStore> {
     const { config, logger } = this;
     const opened = await openStore(config, new ConversionLog(logger));

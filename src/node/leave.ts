@@ -6,8 +6,8 @@ import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 export type Input = Pick<Prompt, 'stop'>;
 
 /**
- * Answers the running requests, leaves the cluster, and then answers the requests that waited for the
- * cluster. A step that fails does not prevent the next.
+ * Answers the running requests, disconnects the node from its peers, and then answers the requests that
+ * waited for the cluster. A step that fails does not prevent the next.
  */
 export async function leave(mokka: ReplicatedMokka, inputs: readonly Input[]): Promise<void> {
   const stopInputs = (): Promise<unknown> =>

@@ -43,7 +43,7 @@ export async function openServers(
   // Opened last, so that `npm start` shows the address of the page before the node answers commands.
   const socket = await openCommandSocket(mokka, { ...options, dataDirectory, httpAddress, tokensFile }).catch(
     async (thrown: unknown) => {
-      // The second call ends requests that have come meanwhile.
+      // The second call of `stop` ends requests that have come meanwhile.
       await server?.stop(0).then(() => server.stop(0));
       throw thrown;
     },

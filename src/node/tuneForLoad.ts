@@ -10,7 +10,7 @@ interface Switch {
  * How much a function must run before V8 considers optimising it. Most of a node's code runs once for a batch
  * of adds, hundreds of times a second. With the defaults it is not optimised for minutes, and a single add
  * takes a third longer. The V8 of Node.js 20 counts bytes of executed bytecode. Later versions count calls.
- * With lower values, the compiler takes more than it gains.
+ * With lower values, the compiler costs more time than it saves.
  */
 const OPTIMISE_AFTER_BYTES: Switch = { on: '--interrupt-budget=4000', off: '--interrupt-budget=67584' };
 const OPTIMISE_AFTER_CALLS: Switch = {
@@ -26,14 +26,14 @@ const LOAD_LOGS_MIN = 50;
 const LOAD_WINDOW_MS = 500;
 
 /**
- * Keeps the young generation from growing. Nearly all objects of a start survive. V8 would conclude that the
+ * Keeps V8's young generation from growing. Nearly all objects of a start survive. V8 would conclude that the
  * young generation is too small, and an idle node would keep 20 MB more.
  */
 const NO_YOUNG_GROWTH: Switch = { on: '--semi-space-growth-factor=1', off: '--semi-space-growth-factor=2' };
 
 /**
- * How much the heap grows before V8 collects all of it, percent of the data that survived the last time. V8's
- * default is as low as 50 where collecting is quick.
+ * By how many percent the heap grows before V8 collects all of it. The base is the data that survived the
+ * last full collection. V8's default is as low as 50 where collecting is quick.
  *
  * A node under load has 20 MB of such data. With the default, V8 collects the whole heap up to three times a
  * second. If three nodes and their client share two cores, each collection keeps both cores busy for
@@ -43,14 +43,14 @@ const HEAP_GROWING = '--heap-growing-percent=300';
 
 /**
  * Keeps V8 from allocating new objects in the old generation. While adds are few, the recent entries survive
- * many collections. V8 would conclude that all entries live long, and allocate them there. Under a later load
- * that costs a node 45 MB.
+ * many collections. V8 would conclude that all entries live long, and allocate them in the old generation.
+ * Under a later load that costs a node 45 MB.
  */
 const NO_PRETENURING = '--no-allocation-site-pretenuring';
 
 /**
  * Bytes of the pool from which Node.js cuts small buffers. With Node.js 20's 8 KiB, a leader allocates a pool
- * for every 60 adds, and each message with more than 20 entries needs memory of its own.
+ * for every 60 adds, and each message with more than 20 entries needs an allocation outside the pool.
  */
 const BUFFER_POOL_BYTES = 65_536;
 
@@ -63,8 +63,8 @@ interface Commits {
 }
 
 /**
- * Keeps this process small and quiet. Call it before a node's modules are loaded, in a process that runs
- * little else.
+ * Keeps the memory and CPU use of this process low. Call it before a node's modules are loaded, in a process
+ * that runs little else.
  */
 export function tuneForIdle(): void {
   setFlags(flagsOf(process.versions.node).idle);

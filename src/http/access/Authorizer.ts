@@ -26,7 +26,8 @@ interface KnownHeader {
   readonly authorization: Buffer;
   readonly grant: Grant;
   /**
-   * The value of {@link Tokens.edition} when the header was checked. After a change it must be checked again.
+   * The value of {@link Tokens.edition} when the header was checked. After the tokens have changed, the
+   * header must be checked again.
    */
   readonly edition: number;
 }
@@ -59,7 +60,8 @@ export class Authorizer {
 
   /** Ends those requests in progress that the present tokens do not allow. */
   checkAgain(requests: Iterable<AdmittedRequest>): void {
-    // Thousands of readers may share a token, and each check compares it with all known ones.
+    // Thousands of readers may share a token, and each check compares it with all known tokens. So equal
+    // requests are checked only once.
     const refusals = new Map<string, StatusError | null>();
     for (const { exchange, scope, prefixes } of requests) {
       if (scope === null) continue;

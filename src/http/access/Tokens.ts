@@ -10,8 +10,8 @@ interface KnownToken {
 
 /**
  * The tokens that a node accepts: those in a file, and one that the constructor gets. The file is read again
- * when it changes. If it cannot be read then, the previous tokens stay valid until it can. If it is removed,
- * its tokens become invalid.
+ * when it changes. If it cannot be read then, the previous tokens stay valid until it is readable again. If
+ * it is removed, its tokens become invalid.
  */
 export class Tokens {
   /** Called after the tokens have changed. */

@@ -126,8 +126,8 @@ export function sharedToken(path: string): string {
 }
 
 /**
- * Makes the file whole or not at all: the token is written to a temporary file, which is then linked to
- * `path`. If another process was faster, its file stays.
+ * Makes the token file atomically: the token is written to a temporary file, which is then linked to `path`.
+ * If another process was faster, its file stays.
  */
 function makeToken(path: string): void {
   const temporary = `${path}.${process.pid}.new`;

@@ -24,11 +24,14 @@ const ENDED = new Error('the request has ended');
 export class HttpExchange {
   /** Whether the request had a token that allows it. */
   isAuthorized = false;
-  /** Whether the server has enough free slots to offer that requests of this kind stay open. */
+  /**
+   * Whether the server has so few requests of this kind that it lets clients keep theirs open for further
+   * batches. The answer then has the header Mokka-Keep-Open.
+   */
   mayStayOpen = false;
   /**
-   * Called by {@link probeClient}, if set. It is needed when the answer has begun, or when nothing may be
-   * sent before the answer.
+   * If set, {@link probeClient} calls this instead of sending 100 Continue. That is needed when the answer
+   * has begun, or when nothing may be sent before the answer.
    */
   onProbe: (() => void) | null = null;
   /**
@@ -120,8 +123,8 @@ export class HttpExchange {
   }
 
   /**
-   * The header with the value that pushes may use as their `since` from now on. Without a token there is no
-   * such header.
+   * The header Mokka-Since, with the value that pushes may use as their `since` from now on. Without a token
+   * there is no such header.
    */
   sinceHeader(): Readonly<Record<string, string>> {
     const { since } = this;
@@ -132,7 +135,7 @@ export class HttpExchange {
     return this.isAuthorized ? this.node.logApi.since : null;
   }
 
-  /** Sends a whole answer. After an early head, only its body is sent. */
+  /** Sends a whole answer. If the headers are sent already, only the body is sent. */
   answer({ status, headers, body }: HttpAnswer): void {
     const { outgoing } = this;
     if (this.gone) return;
@@ -152,8 +155,8 @@ export class HttpExchange {
   }
 
   /**
-   * Responds with the problem for an error, or breaks off a response that has begun. An INTERNAL error is
-   * also passed to `unexpected`.
+   * Responds with the status and JSON body for an error, or breaks off a response that has begun. An INTERNAL
+   * error is also passed to `unexpected`.
    */
   fail(thrown: unknown, unexpected: (error: Error) => void): void {
     const answer = problemAnswer(thrown);
@@ -171,8 +174,9 @@ export function expectsContinue({ expect = '' }: IncomingHttpHeaders): boolean {
 let due: { readonly outgoing: Outgoing; readonly body: string | Buffer }[] = [];
 
 /**
- * Ends an answer whose head is written, together with all others of this turn of the event loop. So a client
- * that waits for several answers wakes up once. To wake it takes longer than to write an answer.
+ * Ends an answer whose headers are written, together with all other answers of this turn of the event loop.
+ * So a client that waits for several answers wakes up once. To wake the client takes longer than to write an
+ * answer.
  */
 function endTogether(outgoing: Outgoing, body: string | Buffer): void {
   if (due.length === 0) setImmediate(endDue);

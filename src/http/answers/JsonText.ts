@@ -59,7 +59,7 @@ class EscapedBytes {
  */
 export class JsonText {
   private readonly pieces: (string | EscapedBytes)[] = [];
-  /** The text after the pieces. */
+  /** The end of the JSON, which is not in `pieces` yet. */
   private text = '';
   private bytes = 0;
 

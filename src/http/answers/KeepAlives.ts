@@ -23,23 +23,23 @@ interface Reader {
 }
 
 /**
- * Matches a client's request for fast keep-alives. That is a parameter of Accept, because earlier releases
- * refuse an unknown query, and let no browser send an unknown header.
+ * Matches a client's request for fast (frequent) keep-alives. That is a parameter of Accept, because earlier
+ * releases refuse an unknown query, and let no browser send an unknown header.
  */
 const ASKED = /;\s*keep-alive="?fast\b/i;
 
 /**
- * Times the fast keep-alives of all readers that request them. While there are such readers, it keeps
- * checking that this node gets all committed logs. It counts ticks, so that time in which the node was
- * blocked does not count.
+ * Times the fast (frequent) keep-alives of all readers that request them. While there are such readers, it
+ * keeps checking that this node gets all committed logs. It counts the ticks of its timer instead of reading
+ * a clock, so that time in which the node was blocked does not count.
  */
 export class KeepAlives {
   private readonly readers = new Set<Reader>();
   private timer: NodeJS.Timeout | undefined;
   private isChecking = false;
-  /** Ticks since the last check that passed. */
+  /** Timer ticks since a quorum last confirmed that this node has all committed logs. */
   private unconfirmedTicks = 0;
-  /** Whether the node has reported a problem, or no leader, since the last check that passed. */
+  /** Whether the node has reported a problem, or no leader, since a quorum last confirmed its log. */
   private knowsCause = false;
 
   constructor(private readonly node: Pick<ServedNode, 'storedLogs' | 'getDb'>) {}
@@ -60,7 +60,7 @@ export class KeepAlives {
     };
   }
 
-  /** Ends the timer, which would otherwise end one tick after the last reader. */
+  /** Ends the timer of the keep-alives, which would otherwise end one tick after the last reader has gone. */
   close(): void {
     clearInterval(this.timer);
     this.timer = undefined;
@@ -114,8 +114,8 @@ export function isConfirmed(logs: Pick<StoredLogs, 'get'>): Promise<boolean> {
 }
 
 /**
- * Ends a reader whose node gets no new logs. Its connection is closed, since a balancer may lead the next one
- * to another node.
+ * Ends a reader whose node gets no new logs. Its connection is closed, since a balancer may lead the next
+ * connection to another node.
  */
 export function refuseReader(exchange: HttpExchange): RequestError {
   const error = new RequestError(

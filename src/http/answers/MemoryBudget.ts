@@ -11,7 +11,8 @@ interface Waiting {
 
 /**
  * Limits the memory that bodies and answers take over all connections together. A request may hold up to
- * HTTP_BYTES_OWN without a reservation. For more, it waits for its turn.
+ * HTTP_BYTES_OWN without a reservation. For more, it reserves bytes here, and waits in a queue until they are
+ * free.
  */
 export class MemoryBudget {
   private held = 0;

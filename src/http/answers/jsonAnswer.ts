@@ -15,8 +15,8 @@ export const SSE_TYPE = 'text/event-stream';
 export const NOT_STORED = { 'cache-control': 'no-store' } as const;
 
 /**
- * The headers of a streamed response. Without X-Accel-Buffering, nginx holds back a response, with its head,
- * until it has some KiB.
+ * The headers of a streamed response. Without X-Accel-Buffering, nginx holds back a response, even its
+ * headers, until it has some KiB.
  */
 export const STREAMED = { ...NOT_STORED, 'x-accel-buffering': 'no' } as const;
 

@@ -90,8 +90,8 @@ export interface HttpAnswer {
 }
 
 /**
- * Returns the problem that the client gets for an error. An error that is no RequestError becomes INTERNAL,
- * and its message goes to the node's log only.
+ * Returns the error body (RFC 9457) that the client gets for an error. An error that is no RequestError
+ * becomes INTERNAL, and its message goes to the node's log only.
  */
 export function problemOf(thrown: unknown): Problem {
   const error =

@@ -62,14 +62,17 @@ export interface Route {
   /** The schema for each media type. */
   readonly body?: Readonly<Record<string, z.ZodType>>;
   readonly answers: Readonly<Record<number, DocumentedAnswer>>;
-  /** Whether a request with this query waits for new logs. It then has a slot among the node's readers. */
+  /**
+   * Whether a request with this query waits for new logs. It then counts towards the node's limit of live
+   * readers.
+   */
   readonly isLive?: (query: HttpExchange['query']) => boolean;
   /**
-   * Requests of this route begin before other waiting requests, and have slots of their own. It is set for
-   * renewals.
+   * Requests of this route begin before other waiting requests, and have a separate limit on their number. It
+   * is set for renewals.
    */
   readonly isUrgent?: true;
-  /** Answers the request. An error that it throws is answered as a problem. */
+  /** Answers the request. An error that it throws is answered with problem details (RFC 9457). */
   readonly serve: (exchange: HttpExchange, context: RouteContext) => Promise<void> | void;
 }
 

@@ -96,7 +96,7 @@ export const transactionLineSchema = objectLike(TRANSACTION_EXAMPLE, {
   ...NAME_FIELDS,
 }).describe('One line of NDJSON: a transaction, with its name.');
 
-/** The argument of the command `transaction`. Without logs it is a check. */
+/** The argument of the command `transaction`. Without logs the command only checks the conditions. */
 export const commandTransactionSchema = objectLike(TRANSACTION_EXAMPLE, {
   ...transactionLineSchema.shape,
   logs: z.array(logSchema, LIST_OF_LOGS).optional(),

@@ -26,9 +26,9 @@ interface Text {
 }
 
 /**
- * The answers of a request that wait for the end of its body, in order. The first ones are held as text. Of
- * later lines only the indexes are held, and their answers are read from the log. So a body may be much
- * larger than the memory.
+ * Buffers the answers to an NDJSON request, in order, until the request's body has ended. The first ones are
+ * held as text. Of later lines only the indexes of their logs are held, and their answers are read from the
+ * log. So a body may be much larger than the memory.
  */
 export class HeldAnswers {
   private readonly parts = new Deque<Range | Text>();
@@ -53,8 +53,8 @@ export class HeldAnswers {
 
   /** Holds an answer as it is. Returns false if there is no memory for it. */
   addText(answer: LineAnswer): boolean {
-    // Texts may use only half of the budget. Otherwise a few long requests would leave others no memory even
-    // for their indexes.
+    // Texts may use only half of the budget. Otherwise a few long requests would leave other requests no
+    // memory even for their indexes.
     return !this.memory.isHalfUsed && this.addTo(this.texts, answer);
   }
 
@@ -126,7 +126,8 @@ export class HeldAnswers {
         logs.push(...entries.map(toLogEntry));
       }
     } catch (thrown) {
-      // The lines are stored, whatever keeps the node from reading them.
+      // The lines are stored, whatever keeps the node from reading them. So their answers report success,
+      // with only the indexes.
       this.unreadableTo = thrown instanceof TrimmedError ? thrown.floor : Infinity;
     }
     return logs;

@@ -2,8 +2,8 @@ import { HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_STEP_BYTES } fro
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 
 /**
- * The bytes of one request's lines whose answers are not sent yet. HTTP_BYTES_OWN of them need no
- * reservation. More are reserved in steps, and given back as lines are answered.
+ * Counts the bytes of one request's lines whose answers are not sent yet. HTTP_BYTES_OWN of them need no
+ * reservation. More are reserved from a MemoryBudget in blocks, and given back as lines are answered.
  */
 export class LineWindow {
   private used = 0;
@@ -19,7 +19,7 @@ export class LineWindow {
     return this.used === 0;
   }
 
-  /** Takes a line, if it fits now. */
+  /** Counts a line of this size, if there is memory for it now. Returns whether there was. */
   tryAdd(bytes: number): boolean {
     if (this.used > 0 && this.used + bytes > this.max) return false;
     if (this.used + bytes > HTTP_BYTES_OWN + this.reserved) {
@@ -33,8 +33,9 @@ export class LineWindow {
   }
 
   /**
-   * Takes a line that does not fit into the empty window, once other requests have released memory. It waits
-   * while `wants` returns true. A request that waits holds nothing, so requests cannot wait for each other.
+   * Waits until other requests have released memory, and then counts a line. Call it if {@link tryAdd} fails
+   * even though this request has no other unanswered line. It waits while `wants` returns true. A request
+   * that waits has no memory reserved, so requests cannot wait for each other.
    */
   async addWhenFree(bytes: number, wants: () => boolean): Promise<void> {
     this.keep(bytes, await this.shared.takeWhile(bytes, wants));
@@ -43,7 +44,7 @@ export class LineWindow {
 
   /**
    * Counts more bytes for a line that is already in the window. They must be fewer than
-   * NDJSON_WINDOW_STEP_BYTES, because only the next line reserves them.
+   * NDJSON_WINDOW_STEP_BYTES, because they are not reserved until the next line is added.
    */
   enlarge(bytes: number): void {
     this.used += bytes;

@@ -14,17 +14,17 @@ const LINE_FEED = 0x0a;
  * may have dropped bytes, since pieces of two lines could be read as one.
  */
 export class LinesBody {
-  /** How the body has arrived, as of the last poll. */
+  /** How the body has arrived, as of the last call of {@link poll}. */
   arrival: Arrival = { ms: 0, bytes: 0, lines: 0, slowBytesPerMs: null, slowMs: 0, pausedMs: 0 };
   private bytes = 0;
-  /** `bytes` at the last polls, oldest first. */
+  /** The number of bytes received at each of the latest calls of {@link poll}, oldest first. */
   private readonly polled = [0];
   private endsWithLine = true;
   /** Whether the last read found nothing. */
   private isAwaited = false;
-  /** From this position on, bytes may be missing. */
+  /** The offset in the body from which a proxy may have dropped bytes. */
   private doubtfulFrom = Infinity;
-  /** The end of the body, while it is collected. */
+  /** The last part of the body, which is withheld until it has arrived completely; otherwise null. */
   private end: Buffer | null = null;
 
   constructor(
@@ -46,8 +46,9 @@ export class LinesBody {
   }
 
   /**
-   * Notes that the answer has begun early. A proxy in Go may now discard parts of the body's end. The body
-   * then never reaches its length, so that end is returned only when it is whole.
+   * Notes that the answer has begun before the request's body has ended. A proxy written in Go may now
+   * discard parts of the body's end. The body then never reaches its Content-Length, so that end is returned
+   * only when it is whole.
    */
   answerBegan(): void {
     const { length } = this.sender;
@@ -98,7 +99,7 @@ export class LinesBody {
     return this.endsWithLine && chunk.indexOf(LINE_FEED) === chunk.length - 1;
   }
 
-  /** Adds a chunk to the end of the body. Returns that end when it is whole. */
+  /** Adds a chunk to the withheld end of the body. Returns that end when it is whole. */
   private collect(chunk: Buffer): Buffer | null {
     const missing = (this.sender.length ?? 0) - this.bytes;
     const end = (this.end ??= Buffer.alloc(missing));

@@ -88,7 +88,8 @@ const STALLED = new RequestError(
  * no memory for answers that the client has not read. If the client still reads nothing, the remaining lines
  * are refused.
  *
- * Answers are held until the body is whole, or until {@link answersEarly} lets them go.
+ * Answers are buffered until the request's body is complete, or until {@link answersEarly} allows sending
+ * them.
  */
 export class NdjsonAppends {
   private readonly reader = new LineReader(HTTP_TRANSACTION_BYTES_MAX);
@@ -120,7 +121,7 @@ export class NdjsonAppends {
   private pushed = 0;
   private polls: NodeJS.Timeout | undefined;
   private readonly waiters: (() => void)[] = [];
-  /** Ends the wait for more of the body. Answers do not end it. */
+  /** Ends the wait for more of the body. The answer to a line does not end that wait. */
   private onInput: () => void = () => undefined;
 
   constructor(
@@ -158,7 +159,8 @@ export class NdjsonAppends {
     if (this.exchange.refusal !== null) this.refuseRest(this.exchange.refusal);
     else if (this.sendsMore && !this.exchange.gone) this.refuseRest(STOPS);
     this.hasAll = true;
-    // After a whole body, the head leaves with the next answers.
+    // If the body is complete and lines are unanswered, the response's headers are sent with the next
+    // answers.
     if (this.slots.length === 0 || !incoming.complete) this.stopHolding();
     while ((this.slots.length > 0 || this.answers !== 'live') && !this.exchange.gone) await this.progress();
     clearInterval(this.polls);
@@ -175,8 +177,9 @@ export class NdjsonAppends {
   }
 
   /**
-   * Whether ending the request now needs an error line, because the sender has more to send. A sender with
-   * early answers that is between two lines needs none: it sees the end by itself.
+   * Whether ending the request now needs an error line, because the sender has more to send. A sender that
+   * already gets answers, and is between two lines, needs no error line: it sees the end of the response by
+   * itself.
    */
   private get sendsMore(): boolean {
     return !this.exchange.incoming.readableEnded && (this.body.isIncomplete || this.answers === 'held');
@@ -208,8 +211,8 @@ export class NdjsonAppends {
       while (!this.hasCapacity && !this.ended) await this.progress();
       const line = this.ended ? null : this.reader.next();
       if (line === null) return;
-      // The line reserves its own memory. If it kept this memory meanwhile, several requests could wait for
-      // each other.
+      // The complete line gets a reservation in the LineWindow. Release the one for the incomplete line
+      // first: requests that hold memory while they wait for more could deadlock.
       this.unfinished.release();
       if (typeof line === 'string' && line.trim() === '') continue;
       const bytes = NDJSON_LINE_BYTES_OWN + (typeof line === 'string' ? line.length : 0);
@@ -222,7 +225,9 @@ export class NdjsonAppends {
     return this.refusesRest || this.unread.mayGrow();
   }
 
-  /** Waits until the window takes a line. Returns false if the line is not to be pushed any more. */
+  /**
+   * Waits until the LineWindow has memory for a line. Returns false if the line is not to be pushed any more.
+   */
   private async addLater(bytes: number): Promise<boolean> {
     while (!this.window.isEmpty && !this.exchange.gone && !this.refusesRest) {
       await this.progress();
@@ -235,7 +240,7 @@ export class NdjsonAppends {
   }
 
   private take(line: InputLine, bytes: number): void {
-    // The request was refused while the line waited for the window.
+    // The request was refused while the line waited for memory.
     if (this.exchange.refusal !== null) {
       this.window.remove(bytes);
       return;
@@ -308,8 +313,8 @@ export class NdjsonAppends {
 
   private answer(slot: Slot, answer: LineAnswer): void {
     slot.answer = answer;
-    // Send a success at once. At the end of this turn the node may block on its disk, and the client can use
-    // that time.
+    // Send a success at once. At the end of this turn of the event loop the node may block on its disk, and
+    // the client can use that time.
     this.scheduleSend(this.answers === 'live' && answer.index !== null);
   }
 
@@ -344,15 +349,18 @@ export class NdjsonAppends {
   }
 
   /**
-   * Sends the response's head now, for a sender that may wait for it. Without this call, the head leaves with
-   * the first answers.
+   * Sends the response's headers now, for a sender that may wait for them. Without this call, they are sent
+   * with the first answers.
    */
   private sendHead(): void {
     this.stopHolding();
     this.exchange.outgoing.flushHeaders();
   }
 
-  /** Moves the answers from their slots to the held ones, so that more lines are read. */
+  /**
+   * Moves the finished answers from `slots` to the buffer `held`. That frees the memory of their lines, so
+   * that more lines are read.
+   */
   private holdAnswers(): void {
     const { held, slots, sender } = this;
     const mustHold = mayLoseBytes(sender);

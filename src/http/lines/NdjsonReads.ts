@@ -9,8 +9,8 @@ import { writeLines } from './writeLines';
 
 /**
  * A request that stays open, in which each line is a read. A line is taken only when the answer to the one
- * before has left. So the request holds one short line and one answer at most. An error is answered as a
- * problem, and ends the request.
+ * before is sent. So the request holds one short line and one answer at most. An error is answered with a
+ * line of problem details (RFC 9457), and ends the request.
  */
 export class NdjsonReads {
   private readonly reader = new LineReader(HTTP_BYTES_OWN);

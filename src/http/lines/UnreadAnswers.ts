@@ -5,13 +5,16 @@ import { writeLines } from './writeLines';
 
 /**
  * The answers of one request that its client has not read yet. Some clients send everything before they read.
- * So there may be many such answers, as long as there is memory for them. The memory is reserved step by
- * step.
+ * So there may be many such answers, as long as there is memory for them. The memory is reserved in a
+ * MemoryBudget, in blocks of HTTP_UNREAD_STEP_BYTES.
  */
 export class UnreadAnswers {
-  /** The reserved memory, one for each step. */
+  /** For each block that is reserved for unread answers, the function that releases it. */
   private readonly steps: Release[] = [];
-  /** The memory of the answered lines. It is released when the answers have memory of their own. */
+  /**
+   * The functions that release the memory reserved for request lines that are answered. They are called once
+   * the answers are read, or are covered by the reservations in `steps`.
+   */
   private readonly answered: Release[] = [];
   private waits = false;
   private hasWritten = false;
@@ -30,7 +33,10 @@ export class UnreadAnswers {
     outgoing.on('drain', read).once('close', read);
   }
 
-  /** Sends answers. `release` is called when they have memory of their own, or are read. */
+  /**
+   * Sends answers. `release` frees the memory reserved for their request lines. It is called once the answers
+   * are read, or are covered by a reservation in the budget for unread answers.
+   */
   send(text: string, release: Release): void {
     writeLines(this.outgoing, text, !this.hasWritten);
     this.hasWritten = true;

@@ -3,8 +3,9 @@
  * senders need that, and some proxies cannot carry it (docs/consensus.md, proxies).
  * docs/network.md#early-answers has the cases that no rule can distinguish.
  *
- * In doubt the answers are held: a request that hangs is better than a body with bytes missing from its
- * middle. Add no further guess about proxies: a new case gets a `Prefer` header, or a setting of the proxy.
+ * In doubt the answers are buffered until the body ends: a request that hangs is better than a body with
+ * bytes missing from its middle. Add no further guess about proxies: a new case gets a `Prefer` header, or a
+ * setting of the proxy.
  */
 import type { IncomingMessage } from 'node:http';
 import {
@@ -40,11 +41,11 @@ export interface Arrival {
   readonly bytes: number;
   /** Lines that were pushed. */
   readonly lines: number;
-  /** The recent rate, if the node waits for a slow sender; otherwise null. */
+  /** The rate at which the body has recently arrived, if the node waits for a slow sender; otherwise null. */
   readonly slowBytesPerMs: number | null;
-  /** How long the node has waited for a slow sender in all, ms. */
+  /** How long, in ms, the node has waited for a slow sender in all. */
   readonly slowMs: number;
-  /** For how long each poll in a row has found the node waiting at the end of a line, ms. */
+  /** For how many ms without a break the node has been waiting for the sender at the end of a line. */
   readonly pausedMs: number;
 }
 
@@ -72,34 +73,35 @@ export function senderOf(head: RequestHead, { answers, ordered }: Preferences): 
 
 /** Whether the answer is to begin now, though the body is not whole. */
 export function answersEarly(sender: Sender, arrival: Arrival): boolean {
-  // The head must not come together with 100 Continue (docs/consensus.md, proxies 3).
+  // The response's headers must not come together with 100 Continue (docs/consensus.md, proxies 3).
   if (sender.expectsContinue && arrival.bytes === 0 && arrival.ms < EARLY_AFTER_MS) return false;
   if (sender.answers === 'early' || sender.answers === 'last') return sender.answers === 'early';
   if (sender.proxy === 'go') return answersThroughGo(sender, arrival);
   if (sender.answers === 'late') return sender.length !== null && arrival.slowMs >= EARLY_AFTER_SLOW_MS;
   if (sender.proxy === 'nginx') return answersThroughNginx(sender, arrival);
-  // Most bodies of known length are whole at once. So they are also safe behind a proxy that does not show
-  // itself.
+  // Most bodies of known length arrive at once. Waiting briefly for their end protects them even behind a
+  // proxy that does not show itself.
   return sender.length === null || arrival.pausedMs > 0 || arrival.ms >= EARLY_AFTER_MS;
 }
 
 /**
- * Whether bytes may be missing after an early answer. With `late` and `last`, a sender is safe behind an
- * unknown proxy too.
+ * Whether bytes may be missing from the request's body if the answer begins before its end. With
+ * `Prefer: answers=late` or `answers=last`, a sender is safe behind an unknown proxy too.
  */
 export function mayLoseBytes({ proxy, answers }: Sender): boolean {
   return answers === undefined ? proxy === 'go' : answers !== 'early';
 }
 
 /**
- * Whether to answer early behind a proxy in Go. That needs a Content-Length, since nothing else shows
+ * Whether to answer early behind a proxy written in Go. That needs a Content-Length, since nothing else shows
  * afterwards whether bytes were discarded.
  */
 function answersThroughGo({ program, length, ordered }: Sender, arrival: Arrival): boolean {
   if (length === null || program === 'curl') return false;
   if (program === 'client') return length - arrival.bytes > GO_DISCARD_BYTES && isTooSlow(length, arrival);
-  // If this sender did not wait after all, whole lines may be discarded. That would break the promise of
-  // `ordered`.
+  // A pause after the first line suggests that the sender waits for the answer. If that guess is wrong, the
+  // proxy may discard whole lines. That would break the promise of `ordered`, so an ordered request gets no
+  // early answer.
   return !ordered && arrival.lines === 1 && arrival.pausedMs >= EARLY_AFTER_PAUSE_MS.long;
 }
 
@@ -127,8 +129,8 @@ function mayDiscard({ headers, rawHeaders }: RequestHead): boolean {
   if (expectsContinue(headers)) return false;
   if (traefik !== undefined) return true;
   if (via.includes('Caddy')) return !/^[23]\.0 Caddy$/.test(via);
-  // Older versions of Caddy, and other proxies in Go, show only the order of the headers: Host, the length,
-  // and the others sorted.
+  // Older versions of Caddy, and other proxies in Go, can be recognised only by the order of the headers:
+  // Host, Content-Length or Transfer-Encoding, and the others sorted.
   const order = namesOf(rawHeaders).filter((name) =>
     /^(Host|Content-(Length|Type)|Transfer-Encoding|Accept.*|Authorization|X-Forwarded-For)$/.test(name),
   );
@@ -138,8 +140,8 @@ function mayDiscard({ headers, rawHeaders }: RequestHead): boolean {
 }
 
 /**
- * Whether the request has passed nginx. By default nginx adds no header. But it writes Host and the length
- * itself, before the headers of its client.
+ * Whether the request has passed nginx. By default nginx adds no header. But it writes Host and
+ * Content-Length or Transfer-Encoding itself, before the headers of its client.
  */
 function isNginx({ headers, rawHeaders }: RequestHead): boolean {
   if (headers.via?.includes('nginx') === true) return true;

@@ -8,7 +8,8 @@ export function writeLines(outgoing: Outgoing, text: string, isFirst: boolean): 
   const isShortChunk =
     outgoing.chunkedEncoding === true && text !== '' && text.length <= HTTP_DIRECT_CHUNK_LENGTH_MAX;
   // Write a short HTTP chunk directly, because Node.js would make four writes of it. The first chunk, which
-  // may need the head, and chunks that must wait for a drain still go through Node.js.
+  // may need the response's headers before it, and chunks that must wait for a drain still go through
+  // Node.js.
   if (
     isShortChunk &&
     !isFirst &&

@@ -35,7 +35,7 @@ export class Push {
   }
 
   /**
-   * Sends the log, and tries again after a failure that may pass.
+   * Sends the log, and tries again after a failure that may be temporary.
    *
    * @param {(why: string) => void} onRetry
    * @throws the failure of the last try

@@ -43,7 +43,7 @@ export function reason(thrown) {
   return thrown instanceof Refusal ? visible(thrown.message) : 'this node does not answer';
 }
 
-/** Takes the token out of the address, where it must not stay. Returns whether there was one. */
+/** Takes the token out of the page's URL, where it must not stay. Returns whether there was one. */
 export function takeTokenFromAddress() {
   const token = new URLSearchParams(location.hash.slice(1)).get('token');
   if (token === null) return false;
@@ -63,7 +63,11 @@ export function keptToken() {
   return token !== null && TOKEN.test(token) ? token : null;
 }
 
-/** The value that a push sends as its `since`: that of the last answer. @type {string | null} */
+/**
+ * The value that a push sends as its `since`: the header Mokka-Since of the last answer.
+ *
+ * @type {string | null}
+ */
 let since = null;
 
 /**
@@ -180,7 +184,7 @@ export async function pair(key, signal = null) {
   try {
     return (await requestJson(`/v1/kv?${query({ key })}`, { signal })).pairs[0] ?? null;
   } catch (thrown) {
-    // A node whose store has no pairs.
+    // A node whose store does not support pairs.
     if (thrown instanceof Refusal && thrown.code === 'BAD_COMMAND') return null;
     throw thrown;
   }
@@ -201,7 +205,10 @@ export async function mayAppend() {
   }
 }
 
-/** The `since` of the last answer. */
+/**
+ * The header Mokka-Since of the last answer. A push sends its value, so that a node can find the push's
+ * earlier tries.
+ */
 export function lastSince() {
   return since;
 }

@@ -9,7 +9,10 @@ import { keyPageSentence, noneBefore, noneOfKey, putTrimmed, shortKey, timeOfDay
 const NOT_IN_PATH =
   'Not shown: a browser cannot ask for this key’s logs. get and history of the command line can.';
 
-/** The key that is shown, the `before` of each page so far, and that of the next page. */
+/**
+ * The key that is shown, and the cursors of the pages so far and of the next page. A page has the logs before
+ * the index in its cursor.
+ */
 let shown = {
   key: '',
   befores: /** @type {(number | null)[]} */ ([]),
@@ -29,7 +32,7 @@ export function listenForKeys(showInPairs) {
   });
 }
 
-/** Closes the section. Answers that still come are not shown. */
+/** Closes the section that shows a key. Answers that still come are not shown. */
 export function closeKey() {
   generation++;
   part('key-section').hidden = true;
@@ -100,7 +103,7 @@ function failed(why) {
 }
 
 /**
- * Shows another page. If that fails, says why, and leaves the current page.
+ * Shows another page. If that fails, says why, and keeps the current page.
  *
  * @param {(number | null)[]} befores
  */

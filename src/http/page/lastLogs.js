@@ -9,14 +9,14 @@ import { repeat } from './repeat.js';
 import { isInView } from './views.js';
 import { searchSentence } from './words.js';
 
-/** A page that lags by this number of logs skips to the latest ones: nobody could read them all. */
+/** A list that lags by this number of logs skips to the latest ones: nobody could read them all. */
 const SKIP_LOGS = 1000;
 
 /** The list has only logs whose keys begin with this. */
 let prefix = '';
 /** Index of the next log to show; 0: not known yet. */
 let next = 0;
-/** Logs that came since the last poll. */
+/** The number of logs that came since the last poll of the node's state. */
 let received = 0;
 /** The cluster whose logs are shown. @type {string | null | undefined} */
 let cluster;

@@ -38,7 +38,8 @@ export function listenToDialog(changed) {
     if (!dialog().open) closePair();
   });
   part('pair-submit').addEventListener('click', (event) => {
-    // The second click of a double click could come after a conflict, and overwrite it unread.
+    // The second click of a double click could come after a conflict, and overwrite the newer value before
+    // the person has read it.
     if (event.detail > 1) event.preventDefault();
   });
   part('pair-form').addEventListener('submit', (event) => {
@@ -126,7 +127,7 @@ async function submit(task) {
   try {
     const { index } = await push.store((why) => showStatus(task, `Trying again: ${why}.`, 'bad'));
     if (task === current) closePair();
-    // The button that opened the dialog is about to go with its row.
+    // The button that opened the dialog is about to be removed with its row, so the title gets the focus.
     if (deletes && current === null) part('pairs-title').focus({ preventScroll: true });
     say('pairs-result', `${deletes ? 'Deleted' : 'Saved'} ${shortKey(key)} as #${number(index)}.`, 'well');
   } catch (thrown) {
@@ -167,7 +168,7 @@ async function fail(task, push, thrown) {
 }
 
 /**
- * Reports in the dialog, or in the view if the person has closed it.
+ * Reports in the dialog, or in the view of pairs if the person has closed the dialog.
  *
  * @param {Task} task
  * @param {string} text

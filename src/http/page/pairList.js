@@ -1,6 +1,7 @@
 /**
  * The view of pairs. It holds one page, and reads that again when a poll shows that the log has grown. So its
- * work depends neither on the number of pairs nor on the rate of puts, and no trim can overtake it.
+ * work depends neither on the number of pairs nor on the rate of puts, and it needs no logs that a trim could
+ * remove.
  */
 import * as api from './api.js';
 import { field, onSubmit, part, say } from './elements.js';
@@ -61,7 +62,7 @@ export function listPairs(prefix) {
   turnTo({ prefix, afters: [] });
 }
 
-/** Drops all that was read with a token. */
+/** Drops all that was read with the previous token. */
 export function forgetPairs() {
   reading?.abort();
   reading = state = shown = null;

@@ -5,7 +5,7 @@ import { counted, number, rateWords } from './words.js';
 /** Points of the line of rates: two minutes, at one point a second. */
 const RATES_SHOWN_MAX = 120;
 
-/** The committed index in the latest state, and when that state came. */
+/** The committed index in the node's latest `info`, and when that came. */
 let committed = { index: 0, at: 0 };
 /** The recent adds per second, the latest last. @type {number[]} */
 const rates = [];

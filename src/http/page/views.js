@@ -1,4 +1,7 @@
-/** Switches between the log and the pairs. The address has the view, so that it outlasts a reload. */
+/**
+ * Switches between the log and the pairs. The page's URL names the view, so that the choice outlasts a
+ * reload.
+ */
 import { part } from './elements.js';
 
 /** @typedef {'log' | 'pairs'} View */
@@ -14,7 +17,7 @@ export function showView(view) {
   drawView();
 }
 
-/** Shows the view that the address names. */
+/** Shows the view that the page's URL names. */
 export function drawView() {
   for (const view of /** @type {const} */ (['log', 'pairs'])) {
     part(`${view}-view`).hidden = !isInView(view);

@@ -1,11 +1,12 @@
 /** The texts of the page. This file needs no browser. */
 
 /**
- * Characters that are invisible, or that turn or hide the text around them, as in src/text/escapeControls.ts.
+ * Characters that are invisible, or that reverse or hide the text around them, as in
+ * src/text/escapeControls.ts.
  */
 const UNSEEN = /(?![\ufe0e\ufe0f])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
 
-/** The invisible characters of UNSEEN, without line feeds and tabs. */
+/** The invisible characters of UNSEEN, except line feeds and tabs. */
 const UNSEEN_ON_LINES =
   /(?![\ufe0e\ufe0f\n\t])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
 /** Spaces that look like an ordinary space. */
@@ -112,8 +113,8 @@ export function leaderSentence({ leader, currentTerm }) {
 }
 
 /**
- * A sentence about the cluster's problem, and whether there is one. A member that is away is reported even if
- * the others can work without it.
+ * A sentence about the cluster's problem, and whether there is one. A member that is unreachable is reported
+ * even if the others can work without it.
  *
  * @param {Info} info
  * @param {readonly Member[]} members

@@ -1,7 +1,7 @@
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 
-/** The length that a body may reach without a reservation, with one, and with two. */
+/** The length that a body may reach with no reservation of memory, with one reservation, and with two. */
 const LENGTHS = [HTTP_BYTES_OWN, HTTP_BODY_BYTES_MAX, Infinity];
 
 /**

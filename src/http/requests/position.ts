@@ -26,11 +26,11 @@ export async function checkIdentity(node: HttpNode, given: string): Promise<void
 }
 
 /**
- * Checks that this log exists or is trimmed: a reader says that it has seen or skipped it. If this node lags,
- * it waits for the log.
+ * Checks that the log with this index exists or is trimmed: a reader says that it has seen or skipped it. If
+ * this node lags, it waits for the log.
  *
- * @throws RequestError POSITION_FOREIGN when a quorum confirms that there is no such log; NO_LEADER when none
- * can.
+ * @throws RequestError POSITION_FOREIGN when a quorum confirms that there is no such log; NO_LEADER when no
+ * leader can confirm whether the log exists.
  */
 export async function checkSeen(node: HttpNode, index: number): Promise<void> {
   try {

@@ -128,14 +128,15 @@ export function lineNameOf(line: PushFields, shared: Pick<PushFields, 'session' 
   const { idempotencyKey: key, nonce, ifLast, ifKeyLast, ifIndex } = line;
   const session = line.session ?? (nonce === undefined ? undefined : shared.session);
   const since = line.since ?? ((session ?? key) === undefined ? undefined : shared.since);
-  // Convert the key to the form in which a header arrives, so that it identifies the same push in both.
+  // Convert the key to the form in which a header arrives, so that it identifies the same push in a line as
+  // in a header.
   const idempotencyKey = key === undefined ? undefined : Buffer.from(key).toString('latin1');
   return namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast, ifIndex });
 }
 
 /**
- * Adds `kv`, `ttlMs` and `identity` of a put or delete to the options of its push. A node without pairs would
- * ignore these and `ifIndex`, so there the write is refused.
+ * Adds `kv`, `ttlMs` and `identity` of a put or delete to the options of its push. A node that does not
+ * support pairs would ignore these and `ifIndex`, so there the write is refused.
  *
  * @throws RequestError BAD_ARGUMENT, CHANGE_REFUSED
  */
@@ -240,8 +241,8 @@ export interface Preferences {
    */
   readonly skipsConflicts: boolean;
   /**
-   * When lines are answered. `early`: while the body arrives. `last`: only after it. `late`: after it, unless
-   * it is very slow. Otherwise the node decides.
+   * When lines are answered. `early`: while the body arrives. `last`: only after it. `late`: after the body,
+   * unless that is very slow. Otherwise the node decides.
    */
   readonly answers?: 'early' | 'late' | 'last' | undefined;
 }

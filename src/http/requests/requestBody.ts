@@ -25,8 +25,8 @@ export function hasLines({ headers }: Incoming): boolean {
 }
 
 /**
- * Refuses a body whose media type is not that of JSON. In the message, `what` names the body, and `also` adds
- * another form.
+ * Refuses a body whose media type is not that of JSON. In the message, `what` names the body, and `also`
+ * names another accepted media type.
  *
  * @throws StatusError 415
  */
@@ -111,7 +111,10 @@ const FLAT_OBJECT = `send one flat object, whose value is a string (encode an ob
  */
 const FIELD_OF_TRANSACTION = /"(logs|conditions)"\s*:/g;
 
-/** Whether a body or line is meant as a transaction or a check, and not as an append or a read of pairs. */
+/**
+ * Whether a body or line is meant as a transaction or a check of conditions, and not as an append or a read
+ * of pairs.
+ */
 export function isTransaction(content: unknown): boolean {
   return typeof content === 'object' && content !== null && ('logs' in content || 'conditions' in content);
 }
@@ -124,8 +127,8 @@ export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema
 /**
  * Parses the JSON of a body or line, after checking its size.
  *
- * @param advice ends the error message for JSON with too many parts
- * @throws RequestError BAD_ARGUMENT; TOO_LARGE if only a transaction may be so long
+ * @param advice ends the error message for JSON with too many fields and items
+ * @throws RequestError BAD_ARGUMENT; TOO_LARGE if the text exceeds HTTP_BODY_BYTES_MAX and is no transaction
  */
 export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
   // A character has at most three bytes.
@@ -218,7 +221,8 @@ export function refuseUnsupported({ method, headers }: Incoming): void {
       `Content-Encoding: ${coding} is not supported, and nothing was stored: send the body uncompressed`,
       { 'accept-encoding': 'identity' },
     );
-  // `If-Match: *` only requires that the log exists. The put of a pair checks it itself.
+  // `If-Match: *` only requires that the log exists. For the put of a pair, the route checks that header
+  // itself.
   const condition = tagsOf(headers['if-match']).some((tag) => tag !== '*')
     ? 'If-Match'
     : tagsOf(headers['if-none-match']).includes('*')

@@ -81,25 +81,28 @@ export const NDJSON: StreamFormat = {
  */
 export class FollowStream {
   private release: Release | null = null;
-  /** Length of a page's text for which there was no memory, bytes; otherwise 0. */
+  /** Length, in bytes, of a page's text for which there was no memory; otherwise 0. */
   private wanted = 0;
   private wroteAt = performance.now();
-  /** The number of checks in a row at which the node knew no leader. */
+  /** The number of periodic checks in a row at which the node knew no leader. */
   private checksWithoutLeader = 0;
   /**
-   * Index of a log that the reader has seen, until it is known to be in this log. 0: there is nothing to
-   * check.
+   * The index of the last log that a resuming reader says it has seen. It is set to 0 once that log is known
+   * to exist in this cluster.
    */
   private seen = 0;
   private pages: StoredPages | null = null;
-  /** Index of the next log to read. During a wait it is only as new as the last {@link updateNext}. */
+  /**
+   * Index of the next log to read. While the stream waits for new logs, it is only as new as the last
+   * {@link updateNext}.
+   */
   private next = 1;
   /** The index from which the reader would continue. It is lower than `next` after skipped logs. */
   private readersNext = 1;
   /** If the last sent log belongs to a transaction: the index of that transaction's last log. Otherwise 0. */
   private runEnd = 0;
   private keepAlive: KeepAlive | null = null;
-  /** `next` at the last fast keep-alive; 0 before the first. */
+  /** The index of the next log to read when the last keep-alive of KeepAlives was due; 0 before the first. */
   private keptAliveAt = 0;
 
   constructor(
@@ -142,7 +145,7 @@ export class FollowStream {
     outgoing.end();
   }
 
-  /** Sends logs until the reader must take them first, or until there is no memory for the next one. */
+  /** Sends logs until the socket's buffer is full, or until there is no memory for the next page. */
   private async follow(): Promise<void> {
     const { signal, outgoing } = this.exchange;
     const pages = this.context.node.storedLogs.follow({
@@ -158,7 +161,7 @@ export class FollowStream {
       for (let page = await this.begin(pages.next()); page.done !== true; page = await pages.next()) {
         if (signal.aborted || !this.send(page.value)) break;
         this.sentTo(page.value.at(-1));
-        // The page is dropped while the reader takes its text.
+        // Leave the loop, so that the page's entries can be freed while the socket drains.
         if (outgoing.writableNeedDrain) break;
       }
     } finally {
@@ -173,9 +176,9 @@ export class FollowStream {
   }
 
   /**
-   * Records that logs of other keys were skipped. The position is sent after many of them, or when it passes
-   * the end of a transaction. A reader may hold back the logs of a transaction until it knows that no more
-   * follow.
+   * Records that logs of other keys were skipped. The index at which to continue is sent to the reader after
+   * many of them, or when it passes the end of a transaction. A reader may hold back the logs of a
+   * transaction until it knows that no more follow.
    */
   private readonly skipped = (next: number): void => {
     this.next = next;
@@ -184,8 +187,8 @@ export class FollowStream {
   };
 
   /**
-   * Sends the position when a trim passes the one that the reader knows. With its old position, a reader that
-   * has missed nothing would get TRIMMED at the next node.
+   * Sends the reader the index at which to continue, when a trim passes the last position that it got. With
+   * its old position, a reader that has missed nothing would get TRIMMED at the next node.
    */
   private readonly trimmed = (floor: number): void => {
     if (this.readersNext <= floor) this.sendPosition();
@@ -195,7 +198,10 @@ export class FollowStream {
     this.pages?.reportSkipped?.();
   }
 
-  /** Sends the position if logs were skipped since the reader last got one. Returns whether it did. */
+  /**
+   * Sends the index at which to continue, if logs were skipped since the reader last got one. Returns whether
+   * it did.
+   */
   private sendPosition(): boolean {
     if (this.next === this.readersNext || !this.takesComments) return false;
     this.readersNext = this.next;
@@ -204,8 +210,8 @@ export class FollowStream {
   }
 
   /**
-   * Sends the head of the answer, and returns the first page. Before the head it waits a moment for errors,
-   * which can still have their own status then.
+   * Sends the headers of the answer, and returns the first page. Before the headers it waits a moment for
+   * errors, which can still have their own status then.
    */
   private async begin<Page>(first: Promise<Page>): Promise<Page> {
     const { outgoing } = this.exchange;
@@ -221,7 +227,7 @@ export class FollowStream {
       ...this.keepAlive?.headers,
     });
     outgoing.write(this.format.comment);
-    // The answer to HEAD ends after its head.
+    // The answer to HEAD ends after its headers.
     if (this.exchange.isHead) this.exchange.end();
     return first;
   }
@@ -271,8 +277,8 @@ export class FollowStream {
   }
 
   /**
-   * Ends the stream if the log that the reader has seen does not exist. As long as no leader can confirm
-   * that, the stream continues.
+   * Ends the stream if the log that the reader has seen does not exist. As long as no leader can confirm that
+   * it is missing, the stream continues.
    */
   private async verifySeen(): Promise<void> {
     try {
@@ -284,8 +290,8 @@ export class FollowStream {
   }
 
   /**
-   * Whether a comment may be sent now. A reader that has stopped gets none, so that its connection can time
-   * out.
+   * Whether a keep-alive text may be sent now. A reader that has stopped reading gets none, so that its
+   * connection can time out.
    */
   private get takesComments(): boolean {
     const { outgoing, gone } = this.exchange;
@@ -293,8 +299,8 @@ export class FollowStream {
   }
 
   /**
-   * Sends a fast keep-alive. If the node can get no new logs, it ends the stream instead, but only after the
-   * logs that the node has are sent.
+   * Sends one of the frequent keep-alives that the reader has requested. If the node can get no new logs, it
+   * ends the stream instead, but only after the logs that the node has are sent.
    */
   private readonly keepAliveDue = (isServing: boolean): void => {
     if (!this.takesComments) return;

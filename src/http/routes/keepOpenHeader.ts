@@ -2,8 +2,8 @@ import { HTTP_KEEP_OPEN_MS } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
 
 /**
- * Mokka-Keep-Open offers a request of lines that stays open. Its port shows a client whether a proxy is in
- * between.
+ * The header Mokka-Keep-Open says for how long a client may keep an NDJSON request open for further batches.
+ * It also has the client's port as the node sees it, which shows the client whether a proxy is in between.
  */
 export function keepOpenHeader({ mayStayOpen, incoming }: HttpExchange): Record<string, string> {
   return mayStayOpen

@@ -120,8 +120,9 @@ const readRoute: Route = {
 };
 
 /**
- * `POST /v1/check`: a second path for the checks of `/v1/read`. The OpenAPI document describes them only
- * here: with two kinds of responses at one path, programs with generated types would no longer compile.
+ * `POST /v1/check`: checks the conditions of a transaction without writes. `/v1/read` accepts the same body,
+ * but the OpenAPI document describes it only here: with two kinds of responses at one path, programs with
+ * generated types would no longer compile.
  */
 const checkRoute: Route = {
   method: 'post',
@@ -159,7 +160,7 @@ async function check(exchange: HttpExchange, { node }: RouteContext, content: un
 
 /**
  * Serves an NDJSON request of reads. A body with Content-Length is refused: some proxies damage it once its
- * response has begun, and it gains nothing from lines.
+ * response has begun, and keys that are known in advance can be sent as one JSON object.
  */
 function readLines(exchange: HttpExchange, { node, readBytes }: RouteContext): Promise<void> {
   const pairs = pairsOf(node);

@@ -69,7 +69,7 @@ export const readyRoute: Route = {
   },
 };
 
-/** The checks of a node, and its problem if it has one. */
+/** The results of the readiness checks of a node, and its problem if it has one. */
 async function readiness(node: RouteContext['node']): Promise<{ checks: Check[]; problem: string | null }> {
   const state = node.getDb().getState();
   const [info, members] = await Promise.all([inTime(state.getInfo()), inTime(state.getStatus())]);
@@ -90,7 +90,8 @@ async function confirmation(node: RouteContext['node']): ReturnType<typeof readi
 
 /**
  * The headers of a response to `/readyz?quorum`. A ready node sends its role, since it gets the client's next
- * batch. Any other closes the connection, so that a balancer can lead the client to another node.
+ * batch. A node that is not ready closes the connection, so that a balancer can lead the client to another
+ * node.
  */
 function headersForClient(node: RouteContext['node'], isReady: boolean): Record<string, string> {
   return isReady ? roleHeader(node) : { connection: 'close' };
@@ -98,7 +99,7 @@ function headersForClient(node: RouteContext['node'], isReady: boolean): Record<
 
 /** Checks whether a node is ready, from its info and status; null: it did not return them. */
 export function readyChecks(info: NodeInfo | null, members: readonly MemberStatus[] | null): Check[] {
-  // A removed node is not in its own list.
+  // A removed node is not in its own list of members.
   const own = members?.find(({ node }) => node === info?.node);
   const behind = own?.behind ?? null;
   return [

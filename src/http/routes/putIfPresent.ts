@@ -7,8 +7,8 @@ import { StatusError } from '../answers/problemAnswer';
 /**
  * Makes a put with `If-Match: *`, which is stored only if the pair exists (RFC 9110, 13.1.1).
  *
- * For earlier releases: a leader of 0.5.0 refuses `ifPresent`, and names the pair's index. The put then
- * requires that index.
+ * For earlier releases: a leader of 0.5.0 refuses `ifPresent`, and names the pair's index. The put is then
+ * repeated with that index as `ifIndex`.
  */
 export async function putIfPresent(
   put: (options: PushOptions) => Promise<LogEntry>,

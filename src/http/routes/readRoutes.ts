@@ -99,7 +99,7 @@ export const logRoute: Route = {
     const resumed = follow === undefined ? null : seenIn(exchange);
     const keys = keyOptionsIn(exchange);
     if (identity !== undefined) await checkIdentity(context.node, identity);
-    // A client that names the cluster of its position has seen the log before that position.
+    // A client that sends `identity` is resuming, so it has seen the log before `from`.
     const seen = resumed ?? (identity === undefined ? 0 : from - 1);
     if (follow === undefined)
       await (wait ? longPoll : readPage)(exchange, context, {
@@ -128,8 +128,8 @@ interface PageRequest {
 }
 
 /**
- * Serves a page with `wait`. With keep-alives, the head leaves at once, with the status 200. Empty lines
- * follow, and then the page or the problem.
+ * Serves a page with `wait`. With keep-alives, the headers are sent at once, with the status 200. Empty lines
+ * follow, and then the page or the error.
  */
 async function longPoll(exchange: HttpExchange, context: RouteContext, request: PageRequest): Promise<void> {
   const { incoming, outgoing } = exchange;
@@ -142,7 +142,7 @@ async function longPoll(exchange: HttpExchange, context: RouteContext, request: 
     else end(refuseReader(exchange));
   });
   if (keepAlive === null) return readPage(exchange, context, request);
-  // It is too late for the status 304.
+  // The status 200 is sent before the page is known, so the answer cannot be 304.
   delete incoming.headers['if-none-match'];
   outgoing.writeHead(200, {
     ...STREAMED,

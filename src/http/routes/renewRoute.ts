@@ -15,8 +15,8 @@ const bodySchema = z.compile(renewalSchema);
 const FEWER_PARTS = `send at most ${RENEWED_PAIRS_MAX} pairs`;
 
 /**
- * `POST /v1/renew`, for one server. Its bodies have a budget of their own, so they never wait for those of
- * appends.
+ * `POST /v1/renew`, for one server. Its bodies have a MemoryBudget of their own, so they never wait for
+ * memory that appends hold.
  */
 export function renewRoute(): Route {
   const bytes = new MemoryBudget(HTTP_RENEWAL_BYTES_MAX);

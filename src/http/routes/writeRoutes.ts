@@ -126,9 +126,9 @@ export const appendRoute: Route = {
 };
 
 /**
- * `POST /v1/transaction`: a second path for the transactions of `/v1/log`. For earlier releases, the document
- * describes them only here: with two kinds of answers at one path, programs with generated types would no
- * longer compile.
+ * `POST /v1/transaction`: stores a transaction. `/v1/log` accepts the same body. For earlier releases, the
+ * OpenAPI document describes that body only here: with two kinds of answers at one path, programs with
+ * generated types would no longer compile.
  */
 export const transactionRoute: Route = {
   method: 'post',
