@@ -7,6 +7,7 @@ export { AppendManyError, type LogClient } from './client';
 export type { Codec, ListOptions, Pair, PairChange, Pairs, PutOptions, WatchOptions } from './client';
 export type { Transaction, TransactionPairs, TransactionResult } from './client';
 export type { HoldOptions, Lock, TransactionOptions } from './client';
+export type { Membership, OrOwnIdentity, PairWrite, TransactionRange } from './client';
 export { openCommandSocket, type CommandSocketOptions } from './cli/socket/openCommandSocket';
 export type { CommandSocket } from './cli/socket/CommandSocket';
 export { type NodeConfig, readConfig } from './config/ClusterConfig';

@@ -23,13 +23,17 @@ export type {
   LogHistory,
   LogPage,
   LogStart,
+  Membership,
   NewLog,
   NodeInfo,
+  OrOwnIdentity,
   PageOptions,
+  PairWrite,
   PeerInfo,
   RequestOptions,
   ScanOptions,
   StreamOptions,
+  TransactionRange,
   Trimmed,
 } from './contract';
 export { LogClient } from './LogClient';

@@ -84,3 +84,11 @@ test('the declarations add no protected member and no LogApi member to those rel
   const internals = today.filter((line) => /^library \. (protected |LogApi#)/.test(line));
   expect(internals.map(nameOf).filter((name) => !released.has(name))).toEqual([]);
 });
+
+// A program with `declaration: true` does not compile if it infers a type that it cannot import (TS2742).
+test('each type that a module names for the first time is exported by that module', () => {
+  const innerTypesOf = (lines: string[]) =>
+    new Set(lines.flatMap((line) => /^library \S+ inner \w+/.exec(line) ?? []));
+  const released = innerTypesOf(VERSIONS.flatMap(faceOf).map(renamed));
+  expect([...innerTypesOf(today)].filter((type) => !released.has(type))).toEqual([]);
+});

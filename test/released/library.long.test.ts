@@ -142,6 +142,15 @@ export class Node extends TCPMokka { flusher = 1; readerReports = 1; lateAppends
 export class Store extends MemoryLogStore { space = 'tenant'; }
 `;
 
+/** A library whose declarations must name the types that it infers. */
+const INFERRED = `
+import type { LogClient, LogEntry } from 'mokka-cluster/client';
+
+export const seen = (entry: LogEntry) => ({ ...entry, seen: true });
+export const infoOf = async (log: LogClient) => ({ ...(await log.info()), app: 1 });
+export const writerOf = (log: LogClient) => log.appendMany.bind(log);
+`;
+
 let directory: string;
 beforeAll(() => (directory = temporaryFolder()));
 
@@ -149,7 +158,7 @@ test('the program of the README of 0.1.0, one that uses each name, and those of 
   linkPackages(directory, ['bunyan', '@types/bunyan', '@types/node']);
   writeFileSync(join(directory, 'package.json'), JSON.stringify({ type: 'module' }));
   const compilerOptions = {
-    ...{ target: 'ES2022', module: 'NodeNext', types: ['node'], noEmit: true },
+    ...{ target: 'ES2022', module: 'NodeNext', types: ['node'], noEmit: true, declaration: true },
     ...{ strict: true, exactOptionalPropertyTypes: true, noUncheckedIndexedAccess: true },
   };
   writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
@@ -158,6 +167,7 @@ test('the program of the README of 0.1.0, one that uses each name, and those of 
   writeFileSync(join(directory, 'later.ts'), LATER);
   writeFileSync(join(directory, 'ownFields.ts'), OWN_FIELDS);
   writeFileSync(join(directory, 'remedies.ts'), REMEDIES);
+  writeFileSync(join(directory, 'inferred.ts'), INFERRED);
   const run = await runToEnd([process.execPath, TSC], { cwd: directory });
   expect(run).toMatchObject({ status: 0, stdout: '' });
 });
