@@ -1,17 +1,19 @@
 /**
  * The keys of the private members that TCPMokka's base classes have gained since 0.5.0. A program's subclass
- * may use any name that was free when it was written, so new members have symbols. A member with `#` would
- * fail in a node that is wrapped in a Proxy.
+ * may use any name that was free when it was written, so these keys have the package's name as a prefix.
+ *
+ * A member with `#` would fail in an object that a program has wrapped in a Proxy. A symbol would fail in a
+ * Proxy that puts each key into a text, for instance to label its metrics.
  */
 
 // SafeElection
-export const LATE_APPENDS = Symbol('lateAppends');
-export const TIME_CALL = Symbol('timeCall');
-export const WROTE = Symbol('wrote');
+export const LATE_APPENDS = 'mokka-cluster:lateAppends';
+export const TIME_CALL = 'mokka-cluster:timeCall';
+export const WROTE = 'mokka-cluster:wrote';
 
 // ReplicatedMokka
-export const FLUSHER = Symbol('flusher');
-export const READER_REPORTS = Symbol('readerReports');
-export const RENEWAL_REQUESTS = Symbol('renewalRequests');
-export const NEW_FEATURE_LEVELS = Symbol('newFeatureLevels');
-export const NEW_FLUSHER = Symbol('newFlusher');
+export const FLUSHER = 'mokka-cluster:flusher';
+export const READER_REPORTS = 'mokka-cluster:readerReports';
+export const RENEWAL_REQUESTS = 'mokka-cluster:renewalRequests';
+export const NEW_FEATURE_LEVELS = 'mokka-cluster:newFeatureLevels';
+export const NEW_FLUSHER = 'mokka-cluster:newFlusher';

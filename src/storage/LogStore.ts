@@ -47,10 +47,10 @@ export interface Space {
 export type OnDurable = (failure: StartError | null) => void;
 
 /**
- * @internal The property key of a store's {@link Space}. It is a symbol, because a program's own store may
+ * @internal The property key of a store's {@link Space}. It has a prefix, because a program's own store may
  * have a member named `space`.
  */
-export const SPACE = Symbol('space');
+export const SPACE = 'mokka-cluster:space';
 
 /** The smallest part of the Raft log that a trim can remove: a file. */
 export interface LogPart {

@@ -4,7 +4,7 @@ import ts from 'typescript';
 import type * as Library from '../../src';
 import { freePort } from '../support/ports';
 import { moduleIn, TODAY, unpackRelease, type Release } from './Release';
-import { VERSIONS, type Version } from './samples';
+import { newFolder, ownerOf, VERSIONS, type Version } from './samples';
 
 /**
  * A program's subclass may use any name that its release left free. A later member of that name would overwrite the program's, or be
@@ -55,7 +55,9 @@ function keysIn(node: ts.Node): ts.Node[] {
 
 function gainedMembers(released: unknown, today: unknown): string[] {
   const before = new Set(membersOf(released));
-  return [...new Set(membersOf(today))].filter((name) => !before.has(name));
+  return [...new Set(membersOf(today))].filter(
+    (name) => !before.has(name) && !name.startsWith('mokka-cluster:'),
+  );
 }
 
 function exportsOf(release: Release, path: string) {
@@ -93,8 +95,26 @@ test('the comparison finds the private fields and methods that 0.6.0 gave the ba
   expect(gainedMembers(before, after)).toEqual(expect.arrayContaining(['flusher', 'lateAppends', 'wrote']));
 });
 
+const { DurableLogStore, generateKeyPair, MemoryLogStore, TCPMokka } = moduleIn(
+  TODAY,
+  'index',
+) as typeof Library;
+
+async function expectStoresLog(Node: typeof TCPMokka, store: Library.LogStore): Promise<void> {
+  const { publicKey, secretKey, votingKey: privateKey } = generateKeyPair();
+  const address = `tcp://127.0.0.1:${await freePort()}/${publicKey}`;
+  const logger = createLogger({ name: 'own', streams: [] });
+  const settings = { address, members: [address], heartbeat: 50, electionTimeout: 200 };
+  const node = new Node({ ...settings, logger, store, privateKey, secretKey });
+  node.connect();
+  try {
+    expect(await node.logApi.push('key', { value: 'value' })).toMatchObject({ index: 1 });
+  } finally {
+    await node.disconnect();
+  }
+}
+
 test('a node and a store whose own members have the names that 0.6.0 took store a log', async () => {
-  const { generateKeyPair, MemoryLogStore, TCPMokka } = moduleIn(TODAY, 'index') as typeof Library;
   class OwnNode extends TCPMokka {
     flusher = null;
     readerReports = null;
@@ -107,15 +127,16 @@ test('a node and a store whose own members have the names that 0.6.0 took store 
       throw new Error('the node has read a member of the program');
     }
   }
-  const { publicKey, secretKey, votingKey: privateKey } = generateKeyPair();
-  const address = `tcp://127.0.0.1:${await freePort()}/${publicKey}`;
-  const logger = createLogger({ name: 'own', streams: [] });
-  const settings = { address, members: [address], heartbeat: 50, electionTimeout: 200 };
-  const node = new OwnNode({ ...settings, logger, store: new OwnStore(), privateKey, secretKey });
-  node.connect();
-  try {
-    expect(await node.logApi.push('key', { value: 'value' })).toMatchObject({ index: 1 });
-  } finally {
-    await node.disconnect();
-  }
+  await expectStoresLog(OwnNode, new OwnStore());
+});
+
+test('a store in a Proxy that takes each key for a text stores a log', async () => {
+  const store = await DurableLogStore.open({ directory: newFolder(), ...ownerOf(0) });
+  const labels = new Set<string>();
+  const get = (target: object, key: string, proxy: unknown): unknown => {
+    labels.add(`store.${key}`);
+    return Reflect.get(target, key, proxy);
+  };
+  await expectStoresLog(TCPMokka, new Proxy<Library.LogStore>(store, { get })).finally(() => store.close());
+  expect(labels).toContain('store.append');
 });
