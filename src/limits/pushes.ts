@@ -162,8 +162,8 @@ export const INDEX_TURN_ENTRIES = 1024;
 export const INDEX_TURN_BYTES = MiB;
 
 /**
- * Steps that look-ups in the index of push ids may spend on reading found entries, in one turn of the event
- * loop.
+ * Entries that look-ups in the index of push ids may read in one turn of the event loop. A long entry counts
+ * once more for each KEY_STEP_BYTES.
  */
 export const INDEX_TURN_STEPS = 128;
 
