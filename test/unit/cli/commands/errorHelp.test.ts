@@ -69,10 +69,11 @@ describe('errors', () => {
     for (const { happened, advice } of listed) expect(happened.length * advice.length).toBeGreaterThan(0);
   });
 
-  test('errors.ts has no other code than these and the internal PROTOCOL and MALFORMED_ENTRY', () => {
-    const written = readFileSync(join(REPOSITORY, 'src', 'errors.ts'), 'utf8').matchAll(
-      /'([A-Z]+(?:_[A-Z]+)*)'/g,
+  test('the files of errors have no other code than these and the internal PROTOCOL and MALFORMED_ENTRY', () => {
+    const texts = ['errors.ts', 'client/clientErrors.ts'].map((name) =>
+      readFileSync(join(REPOSITORY, 'src', name), 'utf8'),
     );
+    const written = texts.join().matchAll(/'([A-Z]+(?:_[A-Z]+)*)'/g);
     const known = [...statuses.keys(), 'PROTOCOL', 'MALFORMED_ENTRY'];
     expect([...new Set([...written].map(([, code]) => code))].sort()).toEqual(known.sort());
   });
