@@ -1,7 +1,8 @@
 import { Deque } from './Deque';
 
 /**
- * The maximum number of values in a piece. To insert or remove a value, other values of its piece are moved.
+ * The maximum number of values in one of the pieces into which the list is split. To insert or remove a
+ * value, other values of its piece are moved.
  */
 const PIECE_MAX = 512;
 
@@ -108,8 +109,8 @@ export class SortedList<Value> {
   }
 
   /**
-   * Returns the first piece that ends with this number or a higher one. If none does, returns the number of
-   * pieces.
+   * Returns the index of the first piece that ends with this number or a higher one. If none does, returns
+   * the number of pieces.
    */
   private pieceOf(number: number): number {
     const { pieces } = this;

@@ -11,7 +11,7 @@ export class WaitList<Request extends { readonly deadlineAt: number }> {
   }
 
   /**
-   * Removes and returns the requests that fulfil a condition. A loop over the list that is running still
+   * Removes and returns the requests that fulfil a condition. An iteration that has already begun still
    * visits them.
    */
   take(isOver: (request: Request) => boolean): Request[] {

@@ -50,7 +50,7 @@ export interface NodeConfig {
   readonly retain: Retain | null;
   /** The directory, an absolute path, to which trimmed files are moved; null: they are removed. */
   readonly archive: string | null;
-  /** How much of its disk each node's store may use for logs, bytes; null: all that is free. */
+  /** How many bytes of its disk each node's store may use for logs; null: all that is free. */
   readonly storeBytesMax: number | null;
 }
 
@@ -151,7 +151,7 @@ interface Listed<T> {
   readonly changed?: ChangedCluster | null;
 }
 
-/** The advice when a cluster.json has only members with lower numbers. */
+/** The advice when INDEX is higher than every member number in cluster.json. */
 const ADDED_SINCE =
   '; for a member that was added later, copy a current file, which npx mokka-cluster members --write FILE writes';
 

@@ -9,8 +9,8 @@ export interface HttpSettings {
   /** Address or name to listen on; 127.0.0.1 by default. */
   readonly host?: string;
   /**
-   * Paths of the key and the certificate, PEM. The certificate file also has the certificates that lead to
-   * its issuer. If null or left out, there is no TLS.
+   * Paths of the key and the certificate, PEM. The certificate file also has the certificate chain. If null
+   * or left out, there is no TLS.
    */
   readonly tls?: { readonly cert: string; readonly key: string } | null;
   /**

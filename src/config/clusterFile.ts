@@ -44,7 +44,7 @@ export interface ClusterFile {
    * The path in `settings.archive`, as written; null if the file has none, so that trimmed files are removed.
    */
   readonly archive: string | null;
-  /** How much of its disk each node's store may use for logs, bytes; null: all that is free. */
+  /** How many bytes of its disk each node's store may use for logs; null: all that is free. */
   readonly storeBytesMax: number | null;
   /** HTTP ports of single members, in the order of `members`; null: the member uses the cluster's port. */
   readonly httpPorts: readonly (number | null)[];
@@ -124,8 +124,8 @@ const electionTimeoutSchema = wholeMilliseconds(
 );
 
 /**
- * The smallest allowed `retain.bytes` and `storeBytesMax`: four segments, which is twice the growing one and
- * the one before it.
+ * The smallest allowed `retain.bytes` and `storeBytesMax`: four segments. That is twice the size of the
+ * segment being written plus the previous segment.
  */
 const RETAIN_BYTES_MIN = 64 * 1024 * 1024;
 
@@ -283,7 +283,9 @@ function atLeast(min: number): z.ZodType<number> {
   return z.int(allowed).min(min, allowed);
 }
 
-/** The faults of numbers that do not rise. null: a number that cannot be read. */
+/**
+ * The faults of member numbers that are not in ascending order. In `numbers`, null is an unreadable number.
+ */
 function orderFaults(numbers: readonly (number | null)[]): Fault[] {
   return numbers.flatMap((number, at) => {
     const before = numbers[at - 1] ?? null;

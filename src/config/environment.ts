@@ -26,8 +26,8 @@ export interface Environment {
 
 /**
  * A whole number as people write it: no sign, no leading zeros, no other base. Spaces around numbers and
- * fixed words are removed first, because `set INDEX=0 && …` on Windows gives "0 ". Those around a path may be
- * part of it.
+ * fixed words are removed first, because `set INDEX=0 && …` on Windows gives "0 ". Spaces around a path are
+ * kept, because they may be part of it.
  */
 const WHOLE_NUMBER = /^(0|[1-9]\d*)$/;
 

@@ -22,8 +22,8 @@ export interface NewMember {
 }
 
 /**
- * Makes the key of a new member of the cluster that a cluster.json describes, and writes it to a new file
- * beside that one.
+ * Makes the key of a new member of the cluster that a cluster.json describes, and writes it to a new file in
+ * the directory of the cluster.json.
  *
  * @param address `tcp://host:port` of the new member
  * @throws StartError BAD_CONFIG when the cluster cannot have a member there, or the file cannot be written.

@@ -65,11 +65,11 @@ const CREATED_AT_AT = 19;
 /** The largest index, term, log number and createdAt that an entry can hold. */
 export const ENTRY_NUMBER_MAX = 2 ** (8 * NUMBER_BYTES) - 1;
 
-/** The smallest and the largest entry, bytes. */
+/** The smallest and the largest size of an entry in bytes. */
 export const ENTRY_BYTES_MIN = HEADER_BYTES + HASH_BYTES;
 export const ENTRY_BYTES_MAX = ENTRY_BYTES_MIN + PAYLOAD_BYTES_MAX;
 
-/** The most bytes of a transaction's entry without its key and value. */
+/** The maximum overhead in bytes of a transaction's entry: its size not counting its key and value. */
 export const RUN_ENTRY_BYTES_OWN = ENTRY_BYTES_MIN + PAYLOAD_HEADER_BYTES + TTL_BYTES + RUN_POSITION_BYTES;
 
 /** Allocates memory for the bytes of an entry. */
@@ -222,7 +222,7 @@ export function entryHashHex({ bytes }: Pick<Entry, 'bytes'>): string {
   return bytes.toString('hex', bytes.length - HASH_BYTES);
 }
 
-/** Whether an entry's hash is correct after `previous`; null: the entry is the first of the log. */
+/** Whether an entry's hash is correct after `previous`, which is null for the first entry of the Raft log. */
 export function followsHash({ bytes }: Entry, previous: LogPoint | null): boolean {
   const hashAt = bytes.length - HASH_BYTES;
   return chainHash(previous, bytes, hashAt) === bytes.toString('latin1', hashAt);
@@ -251,7 +251,7 @@ export function entryPushId(entry: Entry): PushId | null {
   };
 }
 
-/** The nonce of a log. All logs of a transaction have the same. */
+/** The nonce of a log. All logs of a transaction have the same nonce. */
 export function entryNonce({ bytes }: Entry): number {
   return bytes.readDoubleBE(HEADER_BYTES + 8);
 }
@@ -266,7 +266,7 @@ export const KEY_AT = HEADER_BYTES + PAYLOAD_HEADER_BYTES;
 
 /** Offset after the key in the bytes of a log, where the value begins. */
 export function keyEnd(bytes: Buffer): number {
-  // This takes a third of the time of readUInt16BE. Each entry passes here.
+  // This takes a third of the time of readUInt16BE. It runs for every entry.
   return KEY_AT + ((bytes[HEADER_BYTES + 16] ?? 0) << 8) + (bytes[HEADER_BYTES + 17] ?? 0);
 }
 

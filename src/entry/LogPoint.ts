@@ -9,7 +9,7 @@ export const IDENTITY_BYTES = 16;
 /** Bytes of an index, term, log number or createdAt. */
 export const NUMBER_BYTES = 6;
 
-/** A point in a log after which an entry can follow: an entry, or the last trimmed one. */
+/** A point in the Raft log after which an entry can follow: an entry, or the last trimmed one. */
 export interface LogPoint {
   readonly index: number;
   readonly term: number;

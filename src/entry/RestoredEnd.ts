@@ -2,8 +2,8 @@ import { entryHashHex, type Entry } from './Entry';
 import { IDENTITY_BYTES } from './LogPoint';
 
 /**
- * The end of the backup from which a log was restored. The log goes on after it, but in another cluster. The
- * identities in the restored entries are therefore of earlier clusters, and do not count.
+ * The end of the backup from which a node's Raft log was restored. The log goes on after it, but in another
+ * cluster. The identities in the restored entries are therefore of earlier clusters, and do not count.
  *
  * The members are restored separately, and exchange no message meanwhile. So they cannot choose the identity
  * of their cluster until its first leader appends an entry. The first half of the identity comes from the
@@ -36,8 +36,8 @@ export function restoredIdentity({ origin }: RestoredEnd, first: Entry): string 
 }
 
 /**
- * The placeholder that a restored node sends to its peers until it knows the identity: zeros, and then the
- * origin.
+ * The placeholder that a restored node sends to its peers until it knows the identity: zeros, and then
+ * `origin`, the identity's second half.
  */
 export function unknownIdentity({ origin }: RestoredEnd): string {
   return UNKNOWN + origin;

@@ -1,12 +1,12 @@
 import { ENTRY_BYTES_MAX, ENTRY_BYTES_MIN, parseEntry, type Entry } from './Entry';
 import { MalformedEntryError } from '../errors';
 
-/** Bytes of the length before each entry. */
+/** The size in bytes of each entry's length prefix. */
 export const LENGTH_BYTES = 4;
 
 /**
- * Encodes entries one after the other, each with its length before it. The journal, backups, append messages
- * and the answers to a backup use this form.
+ * Encodes entries one after the other, each with a length prefix. The journal, backups, append messages and
+ * the responses to backup requests use this form.
  */
 export function encodeEntries(entries: readonly Entry[]): Buffer {
   const bytes = Buffer.allocUnsafe(framedBytes(entries));
@@ -23,7 +23,7 @@ export function framedBytes(entries: readonly Entry[]): number {
 
 /**
  * Writes the same bytes as {@link encodeEntries} into a buffer, which must be large enough, from `start` on.
- * Returns the end.
+ * Returns the offset after the last entry.
  */
 export function writeEntries(entries: readonly Entry[], into: Buffer, start: number): number {
   let at = start;
@@ -36,7 +36,7 @@ export function writeEntries(entries: readonly Entry[], into: Buffer, start: num
   return at;
 }
 
-/** Reads the length at an offset. @throws MalformedEntryError when no entry can have that length. */
+/** Reads the length prefix at an offset. @throws MalformedEntryError when no entry can have that length. */
 export function readEntryLength(bytes: Buffer, at: number): number {
   if (bytes.length - at < LENGTH_BYTES) throw new MalformedEntryError('a length is cut short');
   const length = bytes.readUInt32BE(at);

@@ -1,4 +1,6 @@
-/** The numbers in an entry's bytes. The caller checks that they lie within the buffer. */
+/**
+ * Reads and writes the numbers in an entry's bytes. The caller checks that the offsets are within the buffer.
+ */
 
 const HALF = 0x1000000;
 

@@ -40,8 +40,8 @@ const EXPIRED = 16;
 const PUT_WITH_TTL = PAIR_WRITES.indexOf('put') | HAS_TTL;
 const EXPIRY = PAIR_WRITES.indexOf('delete') | EXPIRED;
 /**
- * The length of the trailer of a transaction's payload: one byte for its position, and one for that of the
- * transaction's last log.
+ * The length of the trailer of a transaction's payload: one byte for its position, and one for the position
+ * of the transaction's last log.
  */
 export const RUN_POSITION_BYTES = 2;
 
@@ -51,7 +51,7 @@ export const PAYLOAD_BYTES_MAX = PAYLOAD_HEADER_BYTES + KEY_BYTES_MAX + VALUE_BY
 /**
  * Checks a push and returns the length of its payload, bytes.
  *
- * @throws RequestError TOO_LARGE, or BAD_ARGUMENT for a malformed id, an empty key or broken text.
+ * @throws RequestError TOO_LARGE, or BAD_ARGUMENT for a malformed id, an empty key or a lone surrogate.
  */
 export function payloadBytes(id: PushId, key: string, value: string): number {
   const keyBytes = Buffer.byteLength(key);
@@ -83,7 +83,8 @@ export function payloadBytes(id: PushId, key: string, value: string): number {
 /**
  * Checks a key, and returns its bytes in UTF-8.
  *
- * @throws RequestError TOO_LARGE, or BAD_ARGUMENT for an empty key, broken text or another type.
+ * @throws RequestError TOO_LARGE, or BAD_ARGUMENT for an empty key, a lone surrogate, or a key that is no
+ * string.
  */
 export function keyBytes(key: string): Buffer {
   if (typeof key !== 'string')
@@ -249,7 +250,7 @@ export function payloadRun(payload: Buffer): RunPosition | null {
   return readRun(payload, 0, payload.length);
 }
 
-/** The bytes of the key and the value in a push's payload. */
+/** The total length in bytes of the key and the value in a push's payload. */
 export function payloadPairBytes(payload: Buffer): number {
   return payload.length - PAYLOAD_HEADER_BYTES - trailerBytes(kindOf(payload, 0));
 }

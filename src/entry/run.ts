@@ -1,11 +1,14 @@
-/** A run: the consecutive entries of one transaction. No log, message or journal record ends inside a run. */
+/**
+ * A run: the consecutive entries of one transaction. A node's Raft log never ends inside a run, and neither
+ * does a message or a journal record.
+ */
 import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../client/sharedLimits';
 import { MalformedEntryError } from '../errors';
 import { RUN_ENTRY_BYTES_OWN, runOf, type Entry } from './Entry';
 import { payloadId, payloadPairBytes, payloadRun } from './payload';
 import { LENGTH_BYTES } from './entryFrames';
 
-/** The largest run, with the length before each entry, bytes. */
+/** The maximum size in bytes of a run, including each entry's length prefix. */
 export const RUN_BYTES_MAX =
   TRANSACTION_BYTES_MAX + TRANSACTION_LOGS_MAX * (LENGTH_BYTES + RUN_ENTRY_BYTES_OWN);
 
@@ -17,7 +20,7 @@ export function runEnd(entry: Entry): number {
   return run === null ? entry.index : entry.index + run.count - 1 - run.position;
 }
 
-/** Whether a log may end with this entry: it is in no run, or the last of its run. */
+/** Whether a node's Raft log may end with this entry: the entry is in no run, or is the last of its run. */
 export function endsRun(entry: Entry): boolean {
   return runEnd(entry) === entry.index;
 }
@@ -27,7 +30,7 @@ export function continuesRun(entry: Entry): boolean {
   return (runOf(entry)?.position ?? 0) > 0;
 }
 
-/** The number of these consecutive entries, without an incomplete run at their end. */
+/** The number of these consecutive entries, not counting an incomplete run at their end. */
 export function wholeLength(entries: readonly Entry[]): number {
   return entries.findLastIndex(endsRun) + 1;
 }

@@ -26,14 +26,14 @@ export function sha256(first: Buffer, from: number, second: Buffer, to: number):
   const firstBytes = first.length - from;
   if (hashInOneCall === undefined || firstBytes + second.length > ONE_CALL_BYTES_MAX)
     return createHash('sha256').update(first.subarray(from)).update(second.subarray(0, to)).digest('binary');
-  // A loop, because Node.js makes a view first to copy a part of a buffer.
+  // A loop, because Buffer's `copy` would first allocate a view to copy only a part of a buffer.
   for (let at = 0; at < firstBytes; at++) oneCallBytes[at] = first[from + at] ?? 0;
   oneCallBytes.set(second, firstBytes);
   const length = firstBytes + to;
   return hashInOneCall('sha256', (views[length] ??= oneCallBytes.subarray(0, length)), 'binary');
 }
 
-/** SHA-256 over bytes that are in one piece, in latin1. */
+/** SHA-256 of a single buffer. Returns the digest as 32 characters of latin1. */
 export function sha256OfBytes(bytes: Uint8Array): string {
   return hashInOneCall?.('sha256', bytes, 'binary') ?? createHash('sha256').update(bytes).digest('binary');
 }

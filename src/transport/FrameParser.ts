@@ -6,16 +6,16 @@ const LENGTH_BYTES = 4;
 const NOTHING = Buffer.alloc(0);
 
 /**
- * Extra buffer space for the id that follows a packet, bytes. Without it, a long packet would be copied once
- * more when the id arrives.
+ * Extra bytes of buffer space for the request id that follows a packet. Without it, a long packet would be
+ * copied once more when the id arrives.
  */
 const ID_SPARE_BYTES = 32;
 
 /**
  * Cuts a stream of bytes into axon's frames (AMP: one byte with version and argument count, then each
- * argument after its length, 32 bits). It is stricter than axon's own parser (docs/consensus.md, axon 6): it
- * checks version, count and each length as soon as they arrive. So a frame uses at most `bytesMax` bytes of
- * memory.
+ * argument with a 32-bit length prefix). It is stricter than axon's own parser (docs/consensus.md, axon 6):
+ * it checks version, count and each length as soon as they arrive. So a frame uses at most `bytesMax` bytes
+ * of memory.
  */
 export class FrameParser {
   /**

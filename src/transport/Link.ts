@@ -32,7 +32,7 @@ export interface LinkState {
   readonly refusesThis?: boolean;
 }
 
-/** This node's identity for the peer. */
+/** The TLS context and the hello with which this node identifies itself to the peer. */
 export interface LinkIdentity {
   readonly secureContext: SecureContext;
   /** Returns this node's hello. Called for each connection, since members may join at any time. */
@@ -52,8 +52,8 @@ export interface LinkPeer {
  * no connection, packets are dropped.
  *
  * A peer that does not know this node's key sends its hello, and then closes the connection without a reason.
- * So after such an end, the next connection counts only once the peer has answered a request. If that one
- * ends too, the peer refuses this node.
+ * So after such an end, the next connection counts as connected only once the peer has answered a request. If
+ * that one ends too, the peer refuses this node.
  *
  * Emits 'link' (connected: boolean), 'packet' (packet: Buffer, protocolVersion: number) and 'refused'
  * (reason: string).
@@ -93,7 +93,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     const { host, port } = hostAndPort(peer.address);
     this.port = port;
     this.addresses = new PeerAddresses(host, lookUp);
-    // Disables axon's queue: queued packets would arrive too late to be true (docs/consensus.md, axon 2).
+    // Disables axon's queue: queued packets would be stale when they arrive (docs/consensus.md, axon 2).
     this.set('hwm', 0);
     this.on('socket error', (error: NodeJS.ErrnoException) => this.noteConnectError(error));
     // 'socket error' has reported the error already. Without this listener the event would end the process.
@@ -159,8 +159,8 @@ export class Link extends ReqSocket implements ConnectionOwner {
     this.clearTimers();
     const { raw } = this;
     if (raw !== null) await new Promise((resolve) => raw.once('close', resolve).destroy());
-    // axon's timer cannot be stopped (docs/consensus.md, axon 4). But it is short, and does nothing after
-    // this.
+    // axon's reconnect timer cannot be stopped (docs/consensus.md, axon 4). But it is short, and does nothing
+    // once the link is closed.
     if (this.isRetryDue) await new Promise((resolve) => this.once('reconnect attempt', resolve));
   }
 
@@ -278,8 +278,8 @@ export class Link extends ReqSocket implements ConnectionOwner {
   }
 
   /**
-   * Handles the connect timeout. It first lets the event loop process I/O, because after a long synchronous
-   * step the connection may exist already.
+   * Handles the connect timeout. It first lets the event loop process I/O, because after long synchronous
+   * work the connection may exist already.
    */
   private checkConnected(raw: Socket): void {
     setImmediate(() => {
@@ -344,7 +344,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
 
   /**
    * Handles the response timeout, and closes the connection of a silent peer. It first lets the event loop
-   * process I/O, because after a long synchronous step the answers may be in the kernel already.
+   * process I/O, because after long synchronous work the answers may be in the kernel already.
    */
   private checkAnswers(): void {
     const { answered, connection } = this;

@@ -25,13 +25,13 @@ interface PendingReply {
 
 /**
  * Accepts the members' connections to this node: an axon rep socket with encrypted connections, and only the
- * latest one of each member. Strangers get a few slots for a short time, and cannot take a member's slot.
- * Each request is answered (docs/consensus.md, axon 1) when its handlers return.
+ * latest one of each member. Unauthenticated connections (strangers) get a few slots for a short time, and
+ * cannot take a member's slot. Each request is answered (docs/consensus.md, axon 1) when its handlers return.
  *
  * Emits 'message' (packet: Buffer, publicKey: string, protocolVersion: number), 'refused' (peer: string,
  * reason: string), 'bound' (the host's addresses that this machine lacks: string[]) and, when it cannot
  * listen, 'unbound' (error: StartError PORT_TAKEN or CANNOT_LISTEN). Emits 'stranger' (isForeign: boolean)
- * for a caller with an unknown key that names this node's founders and an identity.
+ * for a peer with an unknown key whose hello names this node's founders and a cluster identity.
  */
 export class Listener extends RepSocket implements ConnectionOwner {
   /**
@@ -288,8 +288,8 @@ function isNotOfThisMachine({ code }: NodeJS.ErrnoException): boolean {
 }
 
 /**
- * Checks before a node's start that it can listen on an address. A process that uses the port only by default
- * gives it up.
+ * Checks before a node's start that it can listen on an address. If another node holds the port only as its
+ * default HTTP port, that node is made to release it.
  *
  * @param isListenAddress whether `listenAddress` has chosen the host
  * @throws StartError PORT_TAKEN or CANNOT_LISTEN, as the node would.

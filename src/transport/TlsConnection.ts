@@ -131,7 +131,7 @@ export class TlsConnection {
     this.state = 'closed';
     this.clearDeadline();
     clearInterval(this.watch);
-    // Destroying one of them also destroys the other.
+    // Destroying the TLS socket or the raw one also destroys the other.
     (this.tls ?? this.raw).destroy();
     if (this.refusal === null) this.owner.closed(this, ending, reason, this.describePeer());
     else this.owner.closed(this, this.refusal.ending, this.refusal.reason, this.describePeer());
@@ -231,7 +231,10 @@ export class TlsConnection {
     return reason !== null;
   }
 
-  /** Closes the connection after the hello has been sent, from which the peer sees the reason too. */
+  /**
+   * Closes the connection after the hello has been sent. From that hello the peer can find the mismatch
+   * itself.
+   */
   private refuse(ending: ConnectionEnding, reason: string): void {
     this.state = 'refusing';
     this.refusal = { ending, reason };

@@ -68,8 +68,8 @@ function decode(args: readonly Buffer[], first: number): ReceivedFrame {
 }
 
 /**
- * Encodes a frame as axon's own encoder does, with a single allocation. Each packet gets its extra byte here,
- * and is copied only once.
+ * Encodes a frame as axon's own encoder does, with a single allocation. Each packet gets its prefix byte,
+ * PACKET_KIND, here, and is copied only once.
  */
 export function encodeFrame(
   head: readonly Buffer[],

@@ -77,8 +77,8 @@ export function isHello(args: readonly Buffer[]): boolean {
 }
 
 /**
- * Reads a hello. That of a later version may be longer, and that of an earlier one shorter, so that the
- * message of a refusal can name the version.
+ * Reads a hello. It accepts the longer hello of a later protocol version, and the shorter one of an earlier
+ * version, so that the message of a refusal can name the version.
  *
  * @throws ProtocolError when the frame is not a hello.
  */

@@ -6,7 +6,9 @@ import { jsonStringEnd } from '../../text/jsonStringEnd';
 
 /** Reads the text and JSON files that people write, with errors that name the line. */
 
-/** Makes the error for a file. The reason continues the file's name: "does not exist". */
+/**
+ * Makes the error for a file. In its message, `reason` follows the file's name, for example "does not exist".
+ */
 export type Refuse = (reason: string) => Error;
 
 /**
@@ -36,8 +38,8 @@ export function readTextFileOrPipe(path: string, refuse: Refuse): string {
   try {
     const bytes = Buffer.alloc(CONFIG_FILE_BYTES_MAX + 1);
     const deadline = performance.now() + PIPE_WAIT_MS_MAX;
-    // A pipe of mkfifo looks ended until its writer opens it. The shell's own pipes have their writer from
-    // the start.
+    // A named pipe (mkfifo) reads as end of file until its writer opens it. The shell's own pipes have their
+    // writer from the start.
     const isNamed = !/^\/(dev|proc)\//.test(path);
     for (let length = 0; length < bytes.length;) {
       const count = attempt(() => readAvailable(pipe, bytes.subarray(length)), refuse);
@@ -128,7 +130,7 @@ function attempt<T>(read: () => T, refuse: Refuse): T {
   }
 }
 
-/** A name that an object has twice, and the position of the second one. */
+/** A property name that a JSON object has twice, and the offset of its second occurrence. */
 interface RepeatedName {
   readonly name: string;
   readonly at: number;
@@ -165,7 +167,7 @@ export function describeSyntaxFault(text: string): string {
   if (/^[}\]]/.test(rest) && before.endsWith(','))
     return `see line ${lineAt(text, before.length)}, which has a comma before the closing bracket`;
   const line = `see line ${lineAt(text, at)}`;
-  // After a missing quote, the // of an address is outside the text, and no comment.
+  // After a missing quote, the // of an address is outside its string. Do not report it as a comment.
   if (/^(?:\/[/*]|#)/.test(rest) && !/\w:$/.test(before)) return `${line}, JSON has no comments`;
   return /^['“”„]/.test(rest) ? `${line}, names and strings need straight double quotes` : line;
 }
@@ -177,8 +179,8 @@ function lineAt(text: string, position: number): number {
 
 /**
  * The position of the first character that cannot continue the JSON; the text's length if it only ends too
- * early. JSON.parse names no position for an unexpected token, so this searches the longest beginning without
- * a fault.
+ * early. JSON.parse names no position for an unexpected token, so this searches the longest prefix without a
+ * fault.
  */
 function firstFault(text: string): number {
   let good = 0;

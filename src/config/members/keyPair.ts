@@ -17,9 +17,9 @@ const VOTING_KEY_DOMAIN = 'mokka-vote-v1\0';
 const SECP256K1_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
 /**
- * A node's identity. The secrets can only be read by name: JSON.stringify, util.inspect, a spread and log
- * records do not show them. That is why they are `#secretKey` and `#votingKey`, while the rest of the code
- * uses `private`.
+ * A node's keys. The secrets can only be read through their getters: JSON.stringify, util.inspect, a spread
+ * and log records do not show them. That is why they are `#secretKey` and `#votingKey`, while the rest of the
+ * code uses `private`.
  */
 export class NodeKeys {
   /** Compressed voting key and Ed25519 public key, 130 hex digits: the node's name everywhere. */
@@ -55,8 +55,8 @@ export class NodeKeys {
 }
 
 /**
- * Derives a node's identity from its secret (docs/architecture.md, Words). It accepts hex digits of either
- * case. All keys of the result are lower case.
+ * Derives a node's keys from its secret (docs/architecture.md, Words). It accepts hex digits of either case.
+ * All keys of the result are lower case.
  *
  * @throws StartError BAD_KEY when this is not a tweetnacl signing secret. The message never contains the
  * secret.
@@ -78,7 +78,7 @@ export function keyPairFromSecret(secretKey: string): NodeKeys {
   return fromSigningPair(pair);
 }
 
-/** A fresh identity, from the system's secure randomness. */
+/** Generates a node's keys from the system's secure randomness. */
 export function generateKeyPair(): NodeKeys {
   return fromSigningPair(nacl.sign.keyPair());
 }

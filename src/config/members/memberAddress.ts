@@ -10,8 +10,8 @@ const ALLOWED =
   `PORT 1 to 65535, KEY ${KEY_WANTED}`;
 
 /**
- * The message for a demo key at an address that other machines can reach. Everybody knows its secret, and can
- * pose as that member.
+ * The message for a demo key at an address that other machines can reach. Everybody knows the key's secret,
+ * and can pose as that member.
  */
 const DEMO_KEY_REFUSED =
   'has a demo key, whose secret is public, and other machines can reach it: make keys with npx mokka-cluster gen-keys';

@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:cr
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { StartError } from '../../errors';
 
-/** A node's identity on its links. */
+/** The TLS key and certificate with which a node authenticates on its links. */
 export interface NodeCertificate {
   /** Options for TLS 1.3 with this node's key and certificate. They contain the secret: never show them. */
   readonly tlsOptions: SecureContextOptions;
