@@ -21,7 +21,10 @@ export interface FlusherParts {
   readonly groupCommit: GroupCommit;
   readonly earlyTicks: EarlyTicks;
   readonly clock: Clock;
-  /** Runs work as a step of the node: an exception stops the node, and {@link Flusher.afterStep} follows. */
+  /**
+   * Runs work through `SafeElection.step`: an exception stops the node, and otherwise
+   * {@link Flusher.afterStep} follows.
+   */
   readonly step: (work: () => void) => void;
   readonly isStopped: () => boolean;
   readonly wakeTicks: () => void;
@@ -38,7 +41,10 @@ export class Flusher {
 
   constructor(private readonly parts: FlusherParts) {}
 
-  /** Finds the work that a step has left, and requests a turn of the event loop for it. */
+  /**
+   * Schedules the flush, searches and indexing that are due after the node has handled a packet, tick or
+   * callback.
+   */
   afterStep(): void {
     const { gate, flushes, logApi, log } = this.parts;
     // Before `connect`, EarlyTicks check the deadlines of waiting requests.

@@ -71,7 +71,7 @@ export class GroupCommit {
   }
 
   private readonly giveUp = (): void => {
-    // A commit may come before the flush, and must not renew the wait.
+    // A commit may come before the scheduled flush, and must not make that flush wait again.
     this.flushMs = 0;
     this.dueAt = -Infinity;
     this.flushes.schedule();

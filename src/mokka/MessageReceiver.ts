@@ -27,7 +27,7 @@ interface MessageReceiverParts extends NodeContext {
 }
 
 /**
- * Passes each message of the log to the part that handles it. Packets of the election go to
+ * Passes each received `LogMessage` to the part that handles it. Packets of the election go to
  * {@link Election.receive}.
  */
 export class MessageReceiver {

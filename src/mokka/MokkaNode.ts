@@ -128,7 +128,7 @@ export class MokkaNode implements ElectionNode {
 
   send(to: string, type: number, data: object): void {
     const { mokka } = this;
-    // Mokka's own `message` fails if the node has left meanwhile.
+    // Mokka's own `message` fails if the peer was removed from Mokka's `nodes` meanwhile.
     const node = mokka.nodes.get(to);
     if (node === undefined) return;
     if (type === PacketType.HEARTBEAT || type === PacketType.HEARD) {
@@ -159,7 +159,7 @@ const ROUND_EVERY_MS = 250;
 
 /**
  * Runs Mokka's arithmetic of votes and proofs until V8 has compiled it. Elections are rare, so each one would
- * run slow code without this (docs/consensus.md, mokka 11). Returns a function that ends it.
+ * run slow code without this (docs/consensus.md, mokka 11). Returns a function that cancels the warm-up.
  */
 export function warmUpVoting(privateKey: string, publicKey: string): () => void {
   let rounds = 0;

@@ -126,7 +126,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private knownTerm = 0;
   /** The last leader that this node's pushes went to, and its term. */
   private pushedTo: { readonly leader: string | null; readonly term: number } = { leader: null, term: 0 };
-  /** The number that the last 'commit' event had. */
+  /** The log number that the last 'commit' event had. */
   private emittedLogNumber: number;
   private leaderChanges = 0;
   private readonly handover: Handover;
@@ -217,7 +217,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   }
 
   /**
-   * The name of the cluster, which is derived from its founding members. It stays the same when they leave.
+   * The name of the cluster, which is derived from its founding members. It stays the same when those members
+   * are removed.
    */
   get clusterName(): ClusterName {
     return this.joined.clusterName;
@@ -318,8 +319,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   abstract linkState(publicKey: string): LinkState;
 
   /**
-   * Stops this node. A leader first hands over to a follower that holds its whole log, so that no election
-   * timeout passes without a leader. That takes at most an election timeout, and never more than
+   * Stops this node. A leader first hands over to a follower that holds the leader's whole Raft log, so that
+   * no election timeout passes without a leader. That takes at most an election timeout, and never more than
    * HANDOVER_MS_MAX. Then the node saves its commitIndex for its next start.
    *
    * @throws StartError STORE_FAILED
@@ -378,7 +379,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.nodeReads.subscriptions.trimmedTo(this.nodeReads.floor.logNumber);
     this[READER_REPORTS].tick(now);
     if (this.replicatedLog.sharedIndex !== null) this.nodeReads.subscriptions.readAgain();
-    // Write in a later step. Otherwise a heartbeat of this tick would be sent only after the write.
+    // Write in a later turn of the event loop. Otherwise a heartbeat of this tick would be sent only after
+    // the write.
     if (this.replicatedLog.isCommitIndexDue(now))
       setImmediate(() => this.step(() => this.replicatedLog.saveCommitIndex(now)));
     const searchedTo = Math.min(this.logApi.searchedTo, this.nodeReads.lookedUpTo);
@@ -554,7 +556,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.on('link', (publicKey, connected) => this.step(() => this.linkChanged(publicKey, connected)));
   }
 
-  /** Every packet of a peer comes in here, as 'data': those of the election, and the messages of the log. */
+  /** Every packet of a peer comes in here, as 'data': both `ElectionPacket` and `LogMessage`. */
   private readonly receive = (packet: Buffer, from: string): void => {
     if (!this.nodes.has(from)) return;
     if (isElectionPacket(packet)) void this.emitPacket(packet, from);
@@ -604,7 +606,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.emitCommit();
   }
 
-  /** Emits 'commit'. Called after a step, so that a listener finds nothing half done. */
+  /**
+   * Emits 'commit'. Called after a packet, tick or callback has been handled, so that a listener finds
+   * nothing half done.
+   */
   private emitCommit(): void {
     const { committedLogNumber } = this.replicatedLog.localLog;
     if (committedLogNumber === this.emittedLogNumber) return;

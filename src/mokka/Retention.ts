@@ -23,12 +23,12 @@ const DAY_MS = 86_400_000;
  * and with `bytes` whenever a file is closed. It proposes a trim when one of the settings allows a whole file
  * of its store to be removed.
  *
- * `logs` and `days` keep the entries by which retries of pushes are recognised, so that no push becomes too
- * old sooner than without a trim. `bytes` does not keep those entries, and neither does a trim for full
- * disks, because disk space is short then.
+ * `logs` and `days` keep the entries by which retries of pushes are recognised, so that no retry is refused
+ * as too old sooner than without a trim. `bytes` does not keep those entries, and neither does a trim for
+ * full disks, because disk space is short then.
  *
- * No trim frees the bytes of present pairs, so those bytes do not count. Files that hold little else stay
- * until a later file makes copying their pairs worthwhile, or the store is full.
+ * No trim frees the bytes of present pairs, so those bytes do not count towards `bytes`. Files that hold
+ * little else stay until a later file makes copying their pairs worthwhile, or the store is full.
  *
  * A trim cannot be undone, and clocks are set wrong now and then. So a log's age is measured by the time of
  * the cluster, which is the median of its members' clocks. After a jump of that time, trimming by age pauses
@@ -115,7 +115,8 @@ export class Retention {
   }
 
   /**
-   * The last index of the first file, if the open file has logs; else 0.
+   * The index to trim to so that the store's open file gets closed: the last index of its first file. 0 if
+   * the open file has no logs.
    *
    * A store can be full while its closed files hold only pairs. The open file with the other logs then never
    * grows enough to be closed, and so could never be trimmed. A trim of the first file appends copies of its
@@ -171,7 +172,8 @@ function isWorthCopies(freedBytes: number, copiedBytes: number): boolean {
 const LEADERS_APART_MS = 2 * CLOCK_APART_MS;
 
 /**
- * Estimates the age of the parts of a log. Only the first and the last entry of each part are read.
+ * Estimates the age of the Raft log's parts, which are the store's closed files. Only the first and the last
+ * entry of each part are read.
  *
  * An entry has the date of its leader's clock, which may have been wrong. But entries are in the order in
  * which they were made. So a date is trusted only if it is not in the future, and at most LEADERS_APART_MS

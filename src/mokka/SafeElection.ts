@@ -53,7 +53,8 @@ export interface ElectionSettings extends ElectionTiming {
 const TICKS_PER_HEARTBEAT = 5;
 
 /**
- * The lifetime of Mokka's proofs of leadership, ms: so long that none expires. Only an election ends a term.
+ * The lifetime in ms of Mokka's proofs of leadership: so long that none expires. Only an election ends a
+ * term.
  */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
@@ -222,8 +223,8 @@ export abstract class SafeElection extends Mokka {
   }
 
   /**
-   * Mokka emits 'state' in the middle of a step. The node follows at once; its listeners are called after the
-   * step.
+   * Mokka emits 'state' in the middle of a {@link step}. The node reacts to the new state at once, but the
+   * event's listeners are called after the step.
    */
   override emit(event: string | symbol, ...values: unknown[]): boolean {
     if (event !== 'state') return super.emit(event, ...values);
@@ -370,7 +371,7 @@ export abstract class SafeElection extends Mokka {
     }
   }
 
-  /** Called after every step that did not throw, to start the work that the step has left. */
+  /** Called after every {@link step} that did not throw, to start the work that the step has left. */
   protected abstract afterStep(): void;
 
   /**
@@ -441,14 +442,14 @@ export abstract class SafeElection extends Mokka {
     return this.protocolVersionOf(peer) ?? PROTOCOL_VERSION;
   }
 
-  /** From now on this node does nothing. */
+  /** Stops this node's ticks and its part in the election. It handles no more packets or callbacks. */
   private halt(): void {
     this.stopped = true;
     this.nodeTicks.stop();
     this.election.end();
     if (this.state !== NodeStates.CANDIDATE) return;
-    // A change of state cancels Mokka's timeout for votes. If Mokka has yet to set it, 0 makes it fire at
-    // once.
+    // A change of state cancels Mokka's timeout for votes. If Mokka has yet to start that timeout, 0 makes it
+    // fire at once.
     this.electionTimeout = 0;
     super.setState(NodeStates.FOLLOWER, this.term, '');
   }

@@ -46,8 +46,8 @@ class Attempt {
 
 /**
  * Leadership transfer (Raft dissertation, 3.10). The leader takes no more pushes. As soon as a follower has
- * its whole log, it requests that follower to take over, and waits until another member leads. So no election
- * timeout passes without a leader.
+ * the whole Raft log, the leader requests that follower to take over, and waits until another member leads.
+ * So no election timeout passes without a leader.
  *
  * A leader hands over when it stops ({@link begin}), when it is to leave the cluster ({@link tryOnce}), and
  * when its disk is full ({@link tick}). Times are monotonic, in ms.
@@ -86,7 +86,10 @@ export class Handover {
     this.parts.log.takePushesAgain();
   }
 
-  /** Called after each step of the node. */
+  /**
+   * Sends the request to take over, or ends the handover, when that is due. Called after each packet, tick
+   * and callback.
+   */
   step(): void {
     const { attempt } = this;
     if (attempt === null) return;
@@ -118,7 +121,7 @@ export class Handover {
     this.attempt?.end();
   }
 
-  /** Requests a follower to take over. Returns false if none can. */
+  /** Requests a follower to take over. Returns false if no follower can take over now. */
   private sendRequest(): boolean {
     const successor = this.chooseSuccessor();
     if (successor === null) return false;

@@ -28,11 +28,12 @@ interface JoinedMembersParts {
 }
 
 /**
- * Keeps Mokka's peers in step with the register: joins its members, and lets removed ones leave.
+ * Keeps Mokka's peers in step with the register: joins its members, and calls Mokka's `leave` for removed
+ * ones.
  *
  * A removed member must be able to connect, to learn that it was removed. So it stays joined until the next
- * change, or for as long as the settings list it. But if another member has its address now, it leaves at
- * once.
+ * change, or for as long as the settings list it. But if another member has its address now, the removed
+ * member is dropped at once.
  */
 export class JoinedMembers implements PresentMembers {
   private readonly join: NodeApi['join'];
@@ -77,8 +78,8 @@ export class JoinedMembers implements PresentMembers {
           `${address} cannot join: it is not one of the members in this node's settings`,
         );
       const node = this.join(this.addressOf(address));
-      // The tutorial joins after `connect`. A replaced member must not take back the address of its
-      // replacement then.
+      // The tutorial joins its peers after `connect`. Such a call may join a replaced member, whose address
+      // now belongs to its replacement. So apply the register again.
       if (this.followed.length > 0) this.follow();
       return node;
     };
@@ -140,7 +141,8 @@ export class JoinedMembers implements PresentMembers {
   }
 
   /**
-   * The name of the cluster, which is derived from its founding members. It stays the same when they leave.
+   * The name of the cluster, which is derived from its founding members. It stays the same when those members
+   * are removed.
    */
   get clusterName(): ClusterName {
     const { changed, listed } = this.parts;

@@ -32,7 +32,7 @@ export interface ChangingLeader extends MembersView {
   withAddresses(register: MemberRegister): MemberRegister;
   /** Saves a register with these members, and sends it to all peers. */
   change(members: NextMembers): void;
-  /** Lets another voter lead, because this one is to leave. */
+  /** Lets another voter lead, because this leader is being removed from the members. */
   handOver(): void;
 }
 
@@ -47,7 +47,8 @@ interface PendingChange {
 
 /**
  * Changes the members on the leader. A requested change is saved in the register first, so a later leader
- * goes on with it. Then each step follows when the one before is safe (docs/consensus.md, Members):
+ * goes on with it. Then each promotion or removal follows when the previous change is safe
+ * (docs/consensus.md, Members):
  * - A majority of the voters has the present register on disk, and is in the leader's term.
  * - The leader has committed an entry of its term, and a majority of the present voters has all that is
  *   committed.
@@ -117,7 +118,7 @@ export class MemberChanges {
 
   /**
    * Creates the first register, if a request needs it. That raises the level, which rules out a downgrade. So
-   * requests that are refused anyway, or change nothing, are answered without it.
+   * requests that are refused anyway, or change nothing, are answered without a register.
    */
   private beginIfRequested(): void {
     const { founders } = this.members;
@@ -213,7 +214,7 @@ export class LeaderOfMembers implements ChangingLeader {
     void this.parts.handover.tryOnce();
   }
 
-  /** Refuses the first change while a member runs whose store could not save it. */
+  /** Refuses the first change of members while the store of a running voter cannot save a register. */
   private unfitStores(): ChangeRefusal | null {
     const { self, members, reports, links, joined } = this.parts;
     const unfit = members.voters.filter((member) =>

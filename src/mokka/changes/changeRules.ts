@@ -23,7 +23,7 @@ export interface MembersView {
   behind(publicKey: string): number | null;
 }
 
-/** The leader's next step with its members. */
+/** The leader's next action in a change of members. */
 export type NextChange =
   | { readonly do: 'save'; readonly members: readonly RegisteredMember[] }
   /** The leader itself is to leave, so another member must lead. */
@@ -96,7 +96,7 @@ function saveIfReachable(members: readonly RegisteredMember[], view: MembersView
 
 function answers(member: RegisteredMember, view: MembersView): boolean {
   const publicKey = keyOf(member);
-  // A voter that has lost its disk answers, but helps no majority.
+  // A voter that has lost its disk answers, but does not count towards a majority.
   return publicKey === view.self || (view.hears(publicKey) && view.behind(publicKey) !== null);
 }
 
@@ -153,9 +153,9 @@ export function planChange(
 }
 
 /**
- * Checks a request to replace a node by `known`, which is a member already. Returns the node's number if it
- * would stay beside `known`; else null. Without this check the request would pass as a retry, and report a
- * replacement that never happened.
+ * Checks a request to replace a node by `known`, which is a member already. Returns the number of the node to
+ * be replaced, if both would remain members; else null. Without this check the request would pass as a retry,
+ * and report a replacement that never happened.
  */
 function keptBeside(
   { members }: MemberRegister,
@@ -199,7 +199,7 @@ function removal(
 /**
  * Plans the replacement of a member by a new key at the same address, for instance after a key was lost or
  * stolen. Both cannot listen there, so the old member leaves before the new one has caught up. This is one
- * step, because the new one does not vote yet.
+ * change of the register, because the new member does not vote yet.
  */
 function swap(
   { members, nextNumber }: MemberRegister,

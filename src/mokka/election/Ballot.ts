@@ -1,7 +1,7 @@
 import { TERMS_AHEAD_MAX } from '../../limits/election';
 import type { LogStore } from '../../storage/LogStore';
 
-/** The term and the position of a log's last entry; 0 and 0 of an empty log. */
+/** The term and the index of the last entry of a node's Raft log. Both are 0 if it has no entries. */
 export interface LogEnd {
   readonly lastTerm: number;
   readonly lastPosition: number;
@@ -9,8 +9,8 @@ export interface LogEnd {
 
 /**
  * This node's term, and its vote in it (Raft, 5.2 and 5.4.1). Both are on disk when a method returns, so
- * before anything that follows from them leaves the node. One vote a term, and only for a log that is up to
- * date.
+ * before anything that follows from them leaves the node. The node votes once a term, and only for a
+ * candidate whose Raft log is up to date.
  */
 export class Ballot {
   constructor(
@@ -40,7 +40,7 @@ export class Ballot {
 
   /**
    * Compares a candidate's log with this node's. Negative: the candidate lacks entries; 0: both end alike;
-   * positive: this node does.
+   * positive: this node lacks entries.
    */
   compareLog({ lastTerm, lastPosition }: LogEnd): number {
     const last = this.store.last ?? { term: 0, index: 0 };

@@ -37,7 +37,7 @@ export class Election {
   private readonly timer: ElectionTimer;
   private readonly preVote: PreVote;
   private readonly joining: Joining;
-  /** Brings the newest register of members to all. */
+  /** Brings the newest register of members to all nodes. */
   readonly memberUpdates: MemberUpdates;
   /** The leader's heartbeats and contact with its followers; null while this node does not lead. */
   private leadership: Leadership | null = null;
@@ -65,8 +65,8 @@ export class Election {
   }
 
   /**
-   * Returns for how long the election needs no tick, ms. Call it after a tick. Any packet but a heartbeat or
-   * its answer ends that time.
+   * Returns for how many ms the election needs no tick. Call it after a tick. Any packet but a heartbeat or
+   * its answer ends the node's sleep early.
    */
   sleep(now: number): number {
     const dueAt = this.leadership?.tickDueAt ?? (this.node.leader === null ? now : this.timer.watchFrom);
@@ -139,7 +139,7 @@ export class Election {
     this.leadership.sendHeartbeats(this.now);
   }
 
-  /** Waits for one to two election timeouts from now on. */
+  /** Restarts the election timer at one to two election timeouts, and ends a running pre-vote. */
   resetElectionTimer(): void {
     this.timer.reset(this.now);
     this.preVote.end();
@@ -151,7 +151,7 @@ export class Election {
     this.preVote.wrote(ms);
   }
 
-  /** This node no longer leads. Ends the confirmations that wait. */
+  /** Ends this node's leadership. Waiting calls of {@link confirmLeadership} get false. */
   end(): void {
     this.leadership?.contact.end();
     this.leadership = null;
@@ -216,7 +216,7 @@ export class Election {
     this.heardLeader();
   }
 
-  /** A follower answered a round for reads. */
+  /** Handles a follower's response to `askTerm`, with which this leader confirms its leadership for reads. */
   roundAnswered(from: string, answer: InTermMessage): void {
     if (answer.term === this.node.term) this.leadership?.answered(from, answer, this.now);
   }
@@ -258,7 +258,8 @@ export class Election {
     // A node that has not joined learns of the leader's log from the answers to its hellos.
     if (!this.joining.hasJoined) return false;
     const { publicKey: from, term, proof } = packet;
-    // The proof is checked by the electors in the leader's register, which this node must have first.
+    // Mokka checks the leader's proof of election against the electors in the leader's register. So this node
+    // must have that register first.
     const hasElectors = versionOf(packet.data).term === this.parts.members.version.term;
     if (term < this.ballot.term || !hasElectors) {
       this.answerHeartbeat(packet);
@@ -275,7 +276,8 @@ export class Election {
 
   private answerHeartbeat({ publicKey, term, data }: PacketOf<typeof PacketType.HEARTBEAT>): void {
     const { incarnation } = this.parts;
-    // Each term numbers its rounds from 1, and the sender of an old heartbeat may lead this term too.
+    // Each term numbers its rounds from 1, and the sender of an old heartbeat may lead this term too. It
+    // would take the old round number for a round of this term, so answer with 0.
     const round = term < this.node.term ? 0 : data.round;
     const voter = this.ballot.mayVote;
     this.node.send(publicKey, PacketType.HEARD, { round, incarnation, voter, knowsPauses: true });

@@ -5,7 +5,7 @@ import type { ElectionPacket, PacketData } from '../messages/ElectionPacket';
 import type { LateAppends } from './LateAppends';
 import type { WriteTimes } from './WriteTimes';
 
-/** A node's part in its term (Raft, 5.1). */
+/** A node's role in its term (Raft, 5.1). */
 export type Role = 'follower' | 'candidate' | 'leader';
 
 /** A node as the rules of election see it: its role in its term, and its links to the other members. */
@@ -33,7 +33,7 @@ export interface ElectionNode {
 
   signVote(candidate: string, term: number, nonce: number): string;
 
-  /** Sends a packet, or loses it. The sender's state is added. Returns at once and never throws. */
+  /** Sends a packet, which may be lost. The sender's state is added. Returns at once and never throws. */
   send<Type extends ElectionPacket['type']>(to: string, type: Type, data: PacketData<Type>): void;
 }
 

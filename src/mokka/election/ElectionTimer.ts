@@ -29,8 +29,8 @@ export class ElectionTimer {
   private electionDeadline = Infinity;
   private isLeaderGone = false;
   /**
-   * When the pause that the leader announced ends, and how much of it was left when the leader was last
-   * heard.
+   * When the pause in heartbeats that the leader announced ends, and how much of it was left when the leader
+   * was last heard.
    */
   private pauseEndsAt = -Infinity;
   private pauseMs = 0;
@@ -59,7 +59,7 @@ export class ElectionTimer {
     this.pauseEndsAt = now + Math.min(ms, this.timing.electionTimeout / 2);
   }
 
-  /** Waits for one to two election timeouts from now on. */
+  /** Sets the election deadline to between one and two election timeouts from now. */
   reset(now: number, pauseMs = 0): void {
     const { electionTimeout } = this.timing;
     const spread = electionTimeout - PAUSE_SPREAD_FACTOR * pauseMs;
@@ -67,20 +67,26 @@ export class ElectionTimer {
     this.isLeaderGone = false;
   }
 
-  /** Waits for at least this number of heartbeats, and one more at most. */
+  /**
+   * Postpones the election deadline to this number of heartbeats from now, plus a random part of one more. A
+   * later deadline stays.
+   */
   waitHeartbeats(heartbeats: number, now: number): void {
     const deadline = now + this.timing.heartbeat * (heartbeats + this.random());
     this.electionDeadline = Math.max(this.electionDeadline, deadline);
   }
 
-  /** Lets a candidate that this node agrees with go first, and leaves it time for its write to disk. */
+  /**
+   * Postpones this node's election in favour of a candidate whose pre-vote it has granted. The delay includes
+   * that candidate's write to disk.
+   */
   deferTo(candidate: string, now: number): void {
     this.waitHeartbeats(2, now + this.writeTimes.of(candidate));
   }
 
   /**
-   * Shortens the timeout, because the leader's process is known to be gone. This node waits only until the
-   * others consider the leader silent too.
+   * Shortens the election timeout, because the leader's process is known to be gone. This node waits only
+   * until the others consider the leader silent too.
    */
   leaderGone(now: number): void {
     this.isLeaderGone = true;
@@ -96,8 +102,8 @@ export class ElectionTimer {
   }
 
   /**
-   * Postpones the deadline by the time for which a disk write has blocked this node. Messages that arrived
-   * meanwhile wait in the kernel, and timers are late.
+   * Postpones the election deadline by the time for which a disk write has blocked this node. Messages that
+   * arrived meanwhile wait in the kernel, and timers are late.
    */
   wrote(ms: number): void {
     this.leaderHeardAt += ms;
@@ -106,7 +112,8 @@ export class ElectionTimer {
   }
 
   /**
-   * The time from which the node must not sleep: one heartbeat before the timer can expire at the earliest.
+   * The time from which the node must not sleep: one heartbeat before the election timer can expire at the
+   * earliest.
    */
   get watchFrom(): number {
     if (this.isLeaderGone) return -Infinity;
@@ -134,7 +141,7 @@ export class ElectionTimer {
     this.wroteMs = 0;
     this.leaderHeardAt = Math.min(now, this.leaderHeardAt + stalledMs);
     // Postpone the deadline to at most two election timeouts from now. A message of the leader may have reset
-    // it since the stall.
+    // the deadline since the stall.
     this.electionDeadline = Math.max(
       this.electionDeadline,
       Math.min(this.electionDeadline + stalledMs, now + 2 * this.timing.electionTimeout),
@@ -151,7 +158,7 @@ export class ElectionTimer {
     return now >= this.electionDeadline + patience;
   }
 
-  /** Whether no leader was heard for so long that this node agrees to an election of another. */
+  /** Whether no leader was heard for so long that this node agrees to another node's pre-vote. */
   isLeaderSilent(leader: string | null, now: number): boolean {
     const silentMs = now - this.leaderHeardAt - this.pauseMs;
     return silentMs >= SILENT_HEARTBEATS * this.timing.heartbeat + this.patienceWith(leader);

@@ -16,8 +16,8 @@ import type { ElectionTimer } from './ElectionTimer';
  * How a node without data joins its cluster: it sends a hello to all members, and their answers decide
  * whether the cluster forms or the node rejoins it ({@link Forming} has the rule).
  *
- * The log may also be on members that this node's cluster.json does not list. They call this node, as
- * {@link Strangers}. So it listens for them first.
+ * The log may also be on members that this node's cluster.json does not list. They connect to this node, and
+ * are recorded in {@link Strangers}. So this node waits for such connections before it forms a cluster.
  */
 export class Joining {
   private readonly forming = new Forming();
@@ -89,7 +89,7 @@ export class Joining {
     // nothing.
     if (round > 0 && this.parts.members.haveChanged && this.store.last === null) return;
     // Withhold the response, so that the other founders form no cluster either. An existing cluster may be
-    // calling only this node.
+    // connecting only to this node.
     if (round > 1 && this.holdsBack) return;
     this.node.send(publicKey, PacketType.HELLO_ANSWER, { incarnation, round, leader: this.node.leader });
   }
@@ -157,8 +157,8 @@ export type Decision =
 
 /**
  * Decides how a member with an empty store joins (docs/consensus.md, Forming). It may be new, or may have
- * lost its disk, and cannot know which. Only answers to its own hellos count, so all that it learns dates
- * from after the loss.
+ * lost its disk, and cannot know which. Only answers to its own hellos count, so all that it learns is newer
+ * than any loss of its disk.
  *
  * - If any member holds entries, a cluster exists, so rejoin it.
  * - If all have answered twice and none held an entry, form the cluster: no entry that this member held
@@ -189,7 +189,8 @@ export class Forming {
 
   /**
    * The content of the next hello: the round, which the answer repeats, and the lowest term that the answer
-   * may have (0: any). That term does not bind a member that holds entries, or that has not joined itself.
+   * may have (0: any). That term does not bind a member that holds entries, or that has not joined the
+   * cluster either.
    */
   get hello(): { readonly round: number; readonly termAtLeast: number } {
     if (this.first === null) return { round: 1, termAtLeast: 0 };
@@ -227,8 +228,8 @@ function highestTerm(members: ReadonlyMap<string, HelloAnswer>): number {
  * Tracks connections from nodes with unknown keys, which name this node's founders and a cluster identity.
  * They may be members that were added since this node's cluster.json was written.
  *
- * Anybody who reaches the port can make that claim. So it only keeps an empty node from forming a cluster,
- * and `info` reports it.
+ * Anybody who reaches the port can pose as such a node. So such a connection only keeps an empty node from
+ * forming a cluster, and `info` reports it.
  */
 export class Strangers {
   private calledAt = -Infinity;

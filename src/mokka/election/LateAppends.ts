@@ -1,10 +1,11 @@
 import { Deque } from '../../collections/Deque';
 
 /**
- * Times the appends that a store reports after their calls have returned. Times are monotonic, in ms.
+ * Times asynchronous appends: those that a store reports as on disk only after `append` has returned. Times
+ * are monotonic, in ms.
  *
- * The report needs the event loop, so it is also late if the node's program blocks that. Such time must not
- * count against the disk. So the clock of this class stops when the node's ticks do.
+ * The store's callback needs the event loop, so it is also delayed if the node's program blocks that loop.
+ * Such time must not count against the disk. So the clock of this class stops when the node's ticks do.
  */
 export class LateAppends {
   /** When each waiting append began, by {@link clock}. */
@@ -29,13 +30,13 @@ export class LateAppends {
     this.beganAt.push(this.clockAtTick - callMs);
   }
 
-  /** The store has reported the first waiting append. Returns how long that took. */
+  /** The store has reported that the oldest waiting append is on disk. Returns how long that append took. */
   reported(now: number): number {
     this.firstSince = this.clock(now);
     return this.firstSince - (this.beganAt.shift() ?? this.firstSince);
   }
 
-  /** For how long appends have waited without any report; 0 if none waits. */
+  /** For how long appends have waited without the store completing any of them; 0 if none waits. */
   silentMs(now: number): number {
     return this.beganAt.length === 0 ? 0 : this.clock(now) - this.firstSince;
   }

@@ -23,7 +23,8 @@ interface Confirmation {
 
 /**
  * A leader's view of its followers: whether it still has a quorum (check-quorum, Raft dissertation, 6.2), and
- * which rounds a quorum has answered (ReadIndex, 6.4). Times are monotonic, in ms.
+ * which rounds a quorum has answered (ReadIndex, 6.4). A round is one numbered sending of heartbeats or
+ * `askTerm` messages. Times are monotonic, in ms.
  *
  * An answer counts only for the process of the follower that sent it. For example, a follower may answer as a
  * voter, and then restart without its disk. An answer of the old process may arrive after the first answer of
@@ -86,7 +87,10 @@ export class LeaderContact {
     known.voter ||= voter;
   }
 
-  /** This leader did not get to run for this time. It does not count as silence of the followers. */
+  /**
+   * Notes that this leader's process was stalled for `ms`. That time does not count as silence of the
+   * followers.
+   */
   stalled(ms: number, now: number): void {
     this.since = Math.min(now, this.since + ms);
     for (const peer of this.peers.values()) peer.heardAt = Math.min(now, peer.heardAt + ms);
@@ -109,7 +113,8 @@ export class LeaderContact {
    * leadership ends first. Returns whether a round must be begun for it.
    *
    * @param asker a follower that was a voter in this term when it requested this confirmation. Its reads
-   * began before that, so for them its request is as good as an answer. It proves nothing for any other read.
+   * began before that request, so for those reads the request counts as its answer to the round. The request
+   * proves nothing for any other read.
    */
   confirm(done: (leads: boolean) => void, asker: string | null = null): boolean {
     const confirmation = { round: this.lastRound + 1, asker, done };
@@ -123,7 +128,9 @@ export class LeaderContact {
     return this.confirmations[0]?.round ?? null;
   }
 
-  /** The followers of the last quorum whose answers a confirmation needs. */
+  /**
+   * The followers that get the next `askTerm`: those of the last quorum whose answers a confirmation needs.
+   */
   get nextToAsk(): string[] {
     return this.lastQuorum.peers.filter((peer) => this.confirmations.some(({ asker }) => asker !== peer));
   }
@@ -144,7 +151,7 @@ export class LeaderContact {
     return peers.length >= this.voters.quorum - 1;
   }
 
-  /** The followers that count, and have answered this round or a later one. */
+  /** The followers that count towards a quorum, and have answered this round or a later one. */
   private votersAt(round: number): string[] {
     const peers: string[] = [];
     for (const [peer, heard] of this.peers)

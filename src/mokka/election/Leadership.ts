@@ -29,7 +29,7 @@ const PAUSE_TIMEOUT_HEARTBEATS_MIN = 4;
 export class Leadership {
   readonly contact: LeaderContact;
   private heartbeatDueAt = -Infinity;
-  /** The end of the log, and when a round of heartbeats first found it there. */
+  /** The last index of the Raft log, and the time of the first round of heartbeats with that last index. */
   private logEnd = { index: -1, at: 0 };
   /**
    * The followers that have answered since the last round of heartbeats, and whose release supports announced

@@ -11,8 +11,8 @@ const SILENT_RELEASES: ReadonlyMap<number | null, string> = new Map([[7, '0.2.0'
 
 /**
  * The latest reports of the other members, about themselves and about a leader. `info` and `status` show
- * them. No rule of consensus depends on them. Times are monotonic, in ms. Reports of votes and leaders expire
- * after MEMBER_REPORT_MS. Those of a member's release and store do not.
+ * them. No rule of consensus depends on them. Times are monotonic, in ms. Reports of whether a member may
+ * vote, and of who leads, expire after MEMBER_REPORT_MS. Those of a member's release and store do not.
  */
 export class MemberReports {
   private readonly votes = new Map<string, { readonly at: number; readonly mayVote: boolean }>();
@@ -53,7 +53,7 @@ export class MemberReports {
     return store?.keepsNoRuns === true ? PAIRS.level : Infinity;
   }
 
-  /** The program that a member last reported; null: it was not heard since this node started. */
+  /** The release that a member last reported; null: the member was not heard since this node started. */
   programOf(member: string): MemberProgram | null {
     return this.programs.get(member) ?? null;
   }

@@ -5,17 +5,18 @@ import { PacketType, versionOf, type ElectionPacket, type PacketOf } from '../me
 import type { ElectionNode, ElectionParts } from './ElectionNode';
 
 /**
- * Brings the newest register of members to all nodes, beside the log (Schultz, Dardik, Tripakis, "Design and
- * Analysis of a Logless Dynamic Reconfiguration Protocol", 2021). Each packet of the election has the version
- * of its sender's register. A node with a newer register sends it back.
+ * Brings the newest register of members to all nodes, without entries in the Raft log (Schultz, Dardik,
+ * Tripakis, "Design and Analysis of a Logless Dynamic Reconfiguration Protocol", 2021). Each packet of the
+ * election has the version of its sender's register. A node with a newer register responds with its own
+ * register.
  *
  * Only a leader changes the register. A new leader first writes it again in its own term, so that no earlier
  * leader's register is newer.
  */
 export class MemberUpdates {
   /**
-   * Whether a member has a register, and this node's store cannot save one. The node then goes on as if no
-   * register had reached it, which is safe: it follows no leader that has one.
+   * Whether another member has a register, and this node's store cannot save one. The node then goes on as if
+   * no register had reached it, which is safe: it follows no leader that has one.
    */
   lacksRegister = false;
   private readonly node: ElectionNode;
@@ -29,7 +30,9 @@ export class MemberUpdates {
     this.saved = saved;
   }
 
-  /** Sends a node this register, if a packet shows that it has an older one. */
+  /**
+   * Sends this node's register to a packet's sender, if the packet shows that the sender has an older one.
+   */
   sendIfOutdated({ publicKey, data }: ElectionPacket): void {
     if (compareRegisters(versionOf(data), this.members.version) < 0) this.sendTo(publicKey);
   }
@@ -80,7 +83,10 @@ export class MemberUpdates {
     for (const peer of new Set([...before, ...this.members.peers])) this.sendTo(peer);
   }
 
-  /** Writes the register, or the first one, in this leader's term. */
+  /**
+   * Saves the register with this leader's term, and sends it to all peers. Without a register, it makes the
+   * first from the founders.
+   */
   rewriteInTerm(): void {
     const { register, voters, founders } = this.members;
     const { term } = this.node;

@@ -7,8 +7,8 @@ import type { ElectionTimer } from './ElectionTimer';
 
 /**
  * Before each candidacy a node asks whether a quorum would vote for it (Raft dissertation, 9.6). A member
- * says yes only if it has not heard a leader lately and the log is up to date. So a node that was cut off
- * raises no term, and does not topple the leader when it is back.
+ * says yes only if it has not heard a leader lately and the candidate's Raft log is up to date. So a node
+ * that was cut off raises no term, and does not topple the leader on reconnecting.
  */
 export class PreVote {
   private readonly node: ElectionNode;
@@ -81,7 +81,7 @@ export class PreVote {
 
   /**
    * Whether this node wins the tie against a member whose pre-vote runs at the same time. With equal logs,
-   * the lower key goes first. Otherwise both would become candidates, and split the votes.
+   * the lower public key goes first. Otherwise both would become candidates, and split the votes.
    */
   private goesBefore(other: string, otherLog: LogEnd, now: number): boolean {
     if (this.current === null || now - this.current.begunAt > this.heartbeat) return false;

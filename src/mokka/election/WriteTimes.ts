@@ -8,7 +8,7 @@ import { SLOW_WRITE_MS_MAX, WRITE_TIME_REMEMBERED_MS, WRITE_TIMES_REMEMBERED } f
 export const WRITES_IN_A_ROW = 3;
 
 /**
- * The duration below which a disk write is ignored, ms. Even WRITES_IN_A_ROW such writes cannot delay a
+ * The duration in ms below which a disk write is ignored. Even WRITES_IN_A_ROW such writes cannot delay a
  * heartbeat past the election timeout.
  */
 export function quickWriteMs(timing: {

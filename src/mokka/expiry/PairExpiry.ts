@@ -35,7 +35,7 @@ export interface PairExpiryParts extends ExpiryClocks {
 /**
  * On a leader, for one term: deletes the pairs whose TTL has passed (docs/consensus.md, Expiry). Each
  * committed pair with a TTL has a timer. Those of renewable pairs run by {@link QuorumTime}, and the others
- * by the date.
+ * by the wall clock.
  */
 export class PairExpiry {
   private readonly renewable = new Timers();
@@ -51,7 +51,7 @@ export class PairExpiry {
   /** The budget of the rate limit: how many expiries may still be appended. */
   private allowance = 0;
   private steppedAt = -Infinity;
-  /** Whether a due pair has been left for the next step. */
+  /** Whether a due pair has been left for the next call of {@link step}. */
   private isBehind = false;
 
   constructor(private readonly parts: PairExpiryParts) {

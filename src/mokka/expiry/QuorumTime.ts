@@ -1,11 +1,14 @@
 import type { Clock } from '../context';
 
 /**
- * A clock that runs only while a leader runs and has a quorum, ms. Only in that time can a client renew its
- * pair. It is never faster than the monotonic clock.
+ * A clock, in ms, that advances only while the leader's process runs and has a quorum. Only in that time can
+ * a client renew its pair. This clock is never faster than the monotonic clock.
  */
 export class QuorumTime {
-  /** The time at the last {@link advance} that found a new answer of a quorum. Only this class sets it. */
+  /**
+   * This clock's reading at the last {@link advance} that found a new answer of a quorum. Only this class
+   * sets it.
+   */
   confirmed = 0;
   private confirmedAt = -Infinity;
   private heardAt = -Infinity;
@@ -16,7 +19,7 @@ export class QuorumTime {
     private readonly gapMsMax: number,
   ) {}
 
-  /** The time that a quorum would confirm at this moment. */
+  /** The reading that this clock would have if a quorum answered at this moment. */
   now(): number {
     return this.at(this.clock.now());
   }

@@ -14,25 +14,25 @@ export interface CheckedState {
 }
 
 /**
- * A condition that does not hold. `lastLogNumber` is the log number that contradicts it: that of the pair, a
- * later log, the floor or the last log.
+ * A condition that does not hold. `lastLogNumber` is the log number that contradicts it: that of the key's
+ * pair, of a later log of the key, of the floor, or of the last log.
  */
 export interface UnmetAt extends Unmet {
   readonly lastLogNumber: number;
 }
 
-/** The search for a log of a key after a condition's number. */
+/** The search for a log of a key after a condition's log number. */
 interface KeySearch {
   /** The index at which the search continues. No earlier entry matches. */
   from: number;
-  /** The number of a log of the key after the condition's number; 0 while none is found. */
+  /** The number of a log of the key after the condition's log number; 0 while none is found. */
   found: number;
 }
 
 /**
  * Checks the conditions of one transaction (docs/consensus.md, Transactions). Later logs of a key are
- * searched forwards from its condition's number. So no older entry is read, and a search can follow a log
- * that grows.
+ * searched forwards from its condition's number. So no older entry is read, and a search can follow the Raft
+ * log as it grows.
  */
 export class ConditionSearch {
   private readonly searches = new Map<KeyCondition, KeySearch>();
@@ -60,8 +60,8 @@ export class ConditionSearch {
         if (typeof next !== 'number' && next.index <= to && next.logNumber > logNumber)
           search.found = next.logNumber;
         search.from = Math.min(typeof next === 'number' ? next : next.index + 1, to + 1);
-        // A step that reaches `to` does not count towards the limit. Otherwise many conditions could never be
-        // up to date at once.
+        // A look-up that reaches `to` does not count towards KEY_STEPS_A_TURN. Otherwise, with many
+        // conditions, their searches could never all reach `to` in one call.
         if (search.from <= to && --left === 0) return false;
       }
     return true;

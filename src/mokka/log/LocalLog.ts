@@ -54,8 +54,8 @@ export type ReadableLog = Readonly<
 >;
 
 /**
- * The log of this node: the entries in its store and, on a leader, the staged entries that are not in the
- * store yet. Methods cover both. An entry is first staged, then written (given to the store), then saved
+ * The Raft log of this node: the entries in its store and, on a leader, the staged entries that are not in
+ * the store yet. Methods cover both. An entry is first staged, then written (given to the store), then saved
  * (certainly on disk). So `writtenIndex` is the index of the store's last entry, and `savedIndex` may be
  * lower.
  */
@@ -82,16 +82,16 @@ export class LocalLog {
    * replacement must not mark the new entries as saved.
    */
   private replacements = 0;
-  /** The number of appends that the store has not reported yet. */
+  /** The number of appends that the store has not yet reported as on disk. */
   private unreported = 0;
 
   /**
    * @param onSaved called when entries are on disk, or cannot be written, if the store reports that after the
-   * call that appends them has returned. The store that users run does that on a slow disk.
+   * call that appends them has returned. The built-in store does that on a slow disk.
    */
   constructor(
     private readonly store: LogStore,
-    /** Draws the identity of a cluster, 32 hex digits. */
+    /** Generates a random identity for a new cluster, 32 hex digits. */
     private readonly drawIdentity: () => string,
     readonly limits: LogLimits,
     private readonly onSaved: OnDurable,
@@ -153,7 +153,7 @@ export class LocalLog {
     return this.store.last?.index ?? 0;
   }
 
-  /** Whether the store has yet to report an append. */
+  /** Whether the store has yet to report an append as on disk. */
   get isSaving(): boolean {
     return this.unreported > 0;
   }
@@ -163,7 +163,10 @@ export class LocalLog {
     return this.store.room;
   }
 
-  /** The space on this node's disk; null while it is ample, and the store has some room. */
+  /**
+   * The space on this node's disk; null while at least AMPLE_SPACE_BYTES are free, and the store's room is
+   * not `none`.
+   */
   get space(): Space | null {
     const { store } = this;
     const space = store[SPACE] ?? (store.isExhausted === true ? NO_SPACE : AMPLE_SPACE);
@@ -234,7 +237,8 @@ export class LocalLog {
   }
 
   /**
-   * One step of a search for the first log of a key from a written index on. The log may not be committed.
+   * One step of a search for the first log of a key from an index in the store on. The log that it finds may
+   * be uncommitted.
    */
   firstOfKey(key: Buffer, from: number): Entry | number {
     return firstOfKey(this.store, key, from);
@@ -242,7 +246,7 @@ export class LocalLog {
 
   /**
    * Returns the index of the committed log with this number. If there is none, returns the index after the
-   * last committed entry. If the log is trimmed, returns the index after the floor.
+   * last committed entry. If the requested log is trimmed, returns the index after the floor.
    */
   indexOfCommitted(logNumber: number): number {
     if (logNumber <= this.floor.logNumber) return this.floor.index + 1;
@@ -284,8 +288,8 @@ export class LocalLog {
   }
 
   /**
-   * If an index is inside a run, returns the run's last index; otherwise the index itself. It must not be
-   * below the floor.
+   * If an index is inside a run, returns the run's last index; otherwise the index itself. The index must not
+   * be below the floor.
    */
   runEndAt(index: number): number {
     const next = this.level < TRANSACTIONS.level || index >= this.lastIndex ? null : this.entryAt(index + 1);
@@ -293,8 +297,8 @@ export class LocalLog {
   }
 
   /**
-   * Makes a leader's next entry, which is empty if there is no push. An expiry has no id. It is in the store
-   * after {@link save}.
+   * Makes a leader's next entry, which is empty if there is no push. An expiry has no id. The entry is in the
+   * store after {@link save}.
    */
   stage(term: number, createdAt: number, push: { id: PushId | null; payload: Buffer } | null): Entry {
     const { last, recent } = this;
@@ -374,8 +378,8 @@ export class LocalLog {
 
   /**
    * Saves commitIndex if the store has a lower one, so that a restarted node can read the entries that it
-   * knew to be committed. Staged entries save it later, with themselves. Also seals the last write, unless
-   * that would wait for the disk.
+   * knew to be committed. If entries are staged, commitIndex is saved later, with them. Also marks the last
+   * write as complete (`LogStore.seal`), unless that would wait for the disk.
    */
   saveCommitIndex(): void {
     if (this.staged.length === 0 && this.store.commitIndex < this.commitIndex)
@@ -383,7 +387,10 @@ export class LocalLog {
     if (!this.isSaving) this.store.seal();
   }
 
-  /** Puts the staged entries and commitIndex on disk, and seals them. It waits for the disk. */
+  /**
+   * Puts the staged entries and commitIndex on disk, and marks that write as complete (`LogStore.seal`). It
+   * waits for the disk.
+   */
   saveAll(): void {
     this.save(this.lastIndex);
     if (this.store.commitIndex < this.commitIndex) this.store.append([], this.commitIndex);
@@ -430,8 +437,8 @@ export class LocalLog {
 
   /**
    * Replaces the whole log by a leader's entries after the leader's floor, and puts them on disk. The floor
-   * must be above all entries that are known to be committed here. From then on all entries up to it count as
-   * committed, and the rest of its run.
+   * must be above all entries that are known to be committed here. From then on all entries up to the floor
+   * count as committed. If the floor is inside a run, so does the rest of that run.
    *
    * @returns false, with nothing changed, if their hashes do not continue from the floor, or a trim among
    * them names an entry that this log will not have. Such a trim could not be carried out.
@@ -512,8 +519,8 @@ export class LocalLog {
   }
 
   /**
-   * A full member takes its cluster's identity from the cluster's first entry, once that is committed: the
-   * first entry of the log, or the first one after the restored ones ({@link RestoredEnd}). If that entry is
+   * A voter takes its cluster's identity from the cluster's first entry, once that is committed: the first
+   * entry of the log, or the first one after the restored ones ({@link RestoredEnd}). If that entry is
    * trimmed, a trim has the identity. A rejoining member does not do this: its log may be older than its
    * cluster, which may have begun with a backup.
    */
@@ -579,8 +586,8 @@ export class LocalLog {
 }
 
 /**
- * Whether entries continue a log after a point. The hash, index, term and log number of each are compared
- * with the one before.
+ * Whether entries continue the Raft log after a point. The hash, index, term and log number of each are
+ * compared with the one before.
  */
 function follow(entries: readonly Entry[], after: LogPoint | null): boolean {
   let previous = after;

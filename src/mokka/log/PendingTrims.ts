@@ -7,15 +7,15 @@ export interface PendingTrim extends Trim {
   readonly index: number;
 }
 
-/** A log whose entries can be looked up by index. */
+/** A node's Raft log, whose entries can be looked up by index. */
 interface PointedLog {
   readonly floor: LogPoint;
   pointAt(index: number): LogPoint | null;
 }
 
 /**
- * The trims in a log that are not carried out yet. A trim is carried out after it is committed (see
- * LocalLog.trim).
+ * The trims in a node's Raft log that are not carried out yet. A trim is carried out after it is committed
+ * (see LocalLog.trim).
  */
 export class PendingTrims {
   /** The pending trims. A trim that is read back twice is here twice, which does no harm. */
@@ -38,7 +38,8 @@ export class PendingTrims {
   }
 
   /**
-   * Like {@link add}, for the entry before all others. After a start, a log is read from its end backwards.
+   * Like {@link add}, for the entry before all others. After a start, the Raft log is read from its end
+   * backwards.
    */
   addOlder(entry: Entry): void {
     if (entry.kind === EntryKind.Trim) this.list.unshift({ index: entry.index, ...entryTrim(entry) });

@@ -51,7 +51,8 @@ export class PushEntries {
    */
   answerTo(push: Omit<StagedPush, 'id'>, index: number): PushedEntry | null {
     const first = this.entryWith(push.payload, index);
-    // The first payload has the number of logs. So if it matches, the others exist.
+    // The first payload contains the transaction's count of logs. So if it matches, the entries of the other
+    // logs exist.
     const differs = (payload: Buffer, at: number): boolean =>
       this.entryWith(payload, index + 1 + at) === null;
     return first === null || push.transaction?.later.some(differs) === true ? null : first;

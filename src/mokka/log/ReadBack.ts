@@ -9,8 +9,8 @@ import { firstRemembered, type IndexedEntries } from './PushEntries';
 import type { RememberedPushes } from './RememberedPushes';
 
 /**
- * Reads the log backwards after a start, to find the pushes and the pending trims that the last process had
- * in memory. It works in steps, so that a node with a long log serves at once.
+ * Reads the Raft log backwards after a start, to find the pushes and the pending trims that this node's
+ * previous process had in memory. It works in steps, so that a node with a long log serves at once.
  */
 export class ReadBack {
   /** Entries up to this index are from before this node's start, and may have trims that it has not seen. */
@@ -57,7 +57,7 @@ export class ReadBack {
 
   /**
    * One step of the search for trims that an earlier process did not carry out. Returns whether all are
-   * found. It skips the logs, so it ends long before {@link rememberOlder}, and reaches further back.
+   * found. It skips users' logs, so it ends long before {@link rememberOlder}, and reaches further back.
    */
   findOlderTrims(): boolean {
     this.unseenTo = Math.min(this.unseenTo, this.pushes.firstIndex - 1, this.log.writtenIndex);
@@ -81,7 +81,8 @@ export class ReadBack {
 }
 
 /**
- * Returns the lowest index from which all entries up to this log are logs. It bisects, and reads no entry.
+ * Returns the lowest index from which all entries up to the given one are of kind Log. It bisects, and reads
+ * no entry.
  */
 function firstOfLogs(store: LogStore, { index, logNumber }: Entry): number {
   const othersBefore = index - logNumber;

@@ -9,7 +9,7 @@ const BLOCK_BYTES = 65_536;
 const SMALL_BYTES_MAX = 1024;
 
 /**
- * The last entries of a log, without a gap.
+ * An in-memory cache of the last entries of the Raft log, without a gap.
  *
  * The bytes of a received entry are a piece of a larger buffer, from Node's pool or from a read of a socket,
  * and keep that whole buffer in memory. So they are copied, unless the entries of their message fill most of

@@ -1,7 +1,7 @@
 import { invariant } from '../../errors';
 import type { PushId } from '../../entry/payload';
 
-/** A session that has pushes in the window. */
+/** A session that has pushes in the window: the range of recent indexes whose pushes are remembered. */
 interface Session {
   readonly name: string;
   /** Mixed into the hash of each nonce, so that equal nonces of different sessions do not collide. */
@@ -42,22 +42,22 @@ const FREE = 0;
 const NONE = -1;
 
 /**
- * The number of generations in a window. There is one more table than this, since a window may begin and end
- * within a generation.
+ * The number of generations in a window: ranges of indexes with one hash table each. There is one more table
+ * than this, since a window may begin and end within a generation.
  */
 const GENERATIONS = 8;
 
 /**
  * Remembers which pushes made the last entries of the log. So a push that is sent again is found, and not
- * appended twice (Raft dissertation, 6.3). The window has a fixed number of indexes: memory does not grow
- * with the log.
+ * appended twice (Raft dissertation, 6.3). These entries are the window. It has a fixed number of indexes:
+ * memory does not grow with the log.
  *
  * Every entry passes here, on every node, so it must be cheap. The window is a ring of plain numbers, by
  * index. A Map with as many nonces, which come and go, took a fifth of a follower's time. Hash tables lead
  * from a push to its slot in the ring. The slot decides: if it holds another push by now, the table's bucket
  * is out of date. So no push is ever removed from a table, which would take a tenth of the time. Instead the
- * window is divided into generations with a table each. A table is cleared as a whole when its generation has
- * left the window.
+ * window is divided into ranges of indexes, called generations, with a table each. A table is cleared as a
+ * whole when its generation has left the window.
  *
  * A table is filled only when a search reaches it. Followers do not search, and a leader does not search for
  * a nonce above all others of its session.
@@ -169,8 +169,9 @@ export class RememberedPushes {
    */
   wouldKnow(id: PushId, since: number | null): boolean {
     if (this.first === 1) return true;
-    // Each idempotency key has the nonce 0. A client adds a `since` of its own to it, which may be later than
-    // the first try of an earlier process. Such a push relies on the whole window.
+    // A push with an idempotency key has the nonce 0. The client chooses its `since`, and an earlier client
+    // process may have stored the push before that index. So the window must be complete to rule out a
+    // duplicate.
     if (since !== null) return since + 1 >= this.first && (id.nonce !== 0 || this.isComplete);
     if (!this.isComplete) return false;
     const session = this.sessions.get(id.session);

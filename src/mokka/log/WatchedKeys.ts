@@ -25,9 +25,9 @@ interface WatchedKey {
  * checked without a read from disk.
  *
  * Example: a push requires that log 41 is the last of its key. When the watch begins, the store has the
- * entries up to 900, and 901 is staged. The store is searched below 901, some steps in each turn. Entry 901
- * and all later ones are checked here. If one of them has the key, it is the key's last log, and the search
- * ends.
+ * entries up to 900, and 901 is staged. The store is searched below 901, some steps in each turn of the event
+ * loop. Entry 901 and all later ones are checked here. If one of them has the key, it is the key's last log,
+ * and the search ends.
  */
 export class WatchedKeys {
   private readonly watched = new Map<string, WatchedKey>();
@@ -42,7 +42,7 @@ export class WatchedKeys {
 
   /**
    * Returns the number of the last log of a push's key, 0 if there is none, or null if it is not known yet.
-   * If the log is trimmed, and the key has no log after the floor, returns `trimmed`.
+   * If the Raft log has been trimmed, and the key has no log after the floor, returns `trimmed`.
    */
   lastOf(payload: Buffer): number | 'trimmed' | null {
     const last = this.watched.get(keyTextOf(payloadKey(payload)))?.last ?? null;

@@ -6,7 +6,7 @@ import { PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../../storage/Lo
 import { PacketType, type ElectionPacket } from '../messages/ElectionPacket';
 import { hasQuorum, type Report, type Voters } from './Members';
 
-/** A feature that nodes of an earlier release do not know, and must not meet. */
+/** A feature that nodes of an earlier release do not know, so that its data must never reach them. */
 export interface Feature {
   readonly name: string;
   /** The cluster's level that the first use of the feature needs: 1, 2, 3, … */
@@ -59,9 +59,9 @@ export const EXPIRY: StoredFeature = { ...TRANSACTIONS, name: 'pairs that expire
  * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0,
  * and release 0.2.0 can run in it.
  *
- * An upgrade alone changes nothing that an earlier release could not read. So every node can go back. That
- * ends with the first use of a feature that is listed here: {@link ClusterLevel} then raises the cluster's
- * level for good.
+ * An upgrade alone changes nothing that an earlier release could not read. So every node can be downgraded.
+ * That ends with the first use of a feature that is listed here: {@link ClusterLevel} then raises the
+ * cluster's level for good.
  */
 export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS, TRANSACTIONS];
 
@@ -130,8 +130,8 @@ export class ClusterLevel {
   private readonly reported = new Map<string, Report & { readonly level: number }>();
   private uses: Use[] = [];
   /**
-   * The level at the last `onRaised`. The log raises the store's level too, if a put comes before the
-   * heartbeat.
+   * The level at the last `onRaised`. The store's level may be higher: LocalLog raises it if a put arrives
+   * before the heartbeat that reports the level.
    */
   private announced: number;
   /** The level that this node heard before it had joined the cluster. */
@@ -186,8 +186,8 @@ export class ClusterLevel {
   }
 
   /**
-   * Call this when the term or the leader has changed. Uses that wait for a quorum fail if this node no
-   * longer leads.
+   * Call this when the term or the leader has changed. Calls of {@link use} that wait for a quorum fail if
+   * this node no longer leads.
    */
   follow(): void {
     const { node } = this.parts;
@@ -201,8 +201,8 @@ export class ClusterLevel {
   }
 
   /**
-   * Checks the waiting uses against the quorum of the new members. If the leader is the only member left, no
-   * packet would come to trigger that check.
+   * Checks the waiting calls of {@link use} against the quorum of the new members. If the leader is the only
+   * member left, no packet would come to trigger that check.
    */
   membersChanged(): void {
     this.follow();

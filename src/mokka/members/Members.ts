@@ -51,8 +51,8 @@ export class Members implements Voters {
   }
 
   /**
-   * Whether this node waits for its first register. Its cluster.json was written after a change, so it does
-   * not say which members count.
+   * Whether this node waits for its first register. Its cluster.json was written after a change, so that file
+   * does not say which members vote.
    */
   get awaitsRegister(): boolean {
     return this.known === null && this.parts.changed !== null;
@@ -111,7 +111,7 @@ export class Members implements Voters {
     return this.parts.store.setMemberRegister !== undefined;
   }
 
-  /** Saves a newer register, and counts by it from then on. */
+  /** Saves a newer register, and computes quorums from it from then on. */
   adopt(register: MemberRegister): void {
     const { store } = this.parts;
     // Without a saved register, this node would count the earlier members again after a restart.
@@ -157,7 +157,7 @@ export class Members implements Voters {
   }
 }
 
-/** Whether a member votes and counts. */
+/** Whether a member votes and counts towards a quorum. */
 export function votes({ role }: Pick<RegisteredMember, 'role'>): boolean {
   return role !== 'learner';
 }
@@ -186,9 +186,9 @@ export function quorumOf(size: number): number {
 }
 
 /**
- * Whether a member's report counts towards a quorum: the member must be a voter by the register, and by its
- * own disk. A member that lost its disk has lost its term too. So it may follow a leader that it has helped
- * to replace.
+ * Whether a member's report counts towards a quorum: the member must be a voter by the register, and by the
+ * membership in its own store. A member that lost its disk has lost its term too. So it may follow a leader
+ * that it has helped to replace.
  */
 export function counts(voters: Voters, member: string, { voter }: Report): boolean {
   return voter && voters.isVoter(member);
@@ -259,7 +259,7 @@ export class SavedRegisters {
 
   /**
    * Whether a member that lost its disk may count again: it has the present register on disk, and so has a
-   * majority without it. Otherwise its vote could help an earlier register to a majority.
+   * majority, not counting this member. Otherwise its vote could help an earlier register to a majority.
    */
   mayReadmit(member: string, incarnation: string): boolean {
     if (this.members.register === null) return true;

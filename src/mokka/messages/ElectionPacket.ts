@@ -57,9 +57,9 @@ const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
  *   0.2.0.
  * - `keepsNoPairs`: set if its store cannot keep pairs.
  * - `keepsNoRuns`: set if its store can keep pairs, but no transactions.
- * - `clockPauseMs`: the rest of its pause after a jump of the cluster's time. Left out if there is none. See
- *   ClockJumps.
- * - `clockPauseId`: names that pause. 0.4.0 does not send it.
+ * - `clockPauseMs`: for how much longer it distrusts the clocks after a jump of the cluster's time. Left out
+ *   if there is none. See ClockJumps.
+ * - `clockPauseId`: identifies that period of distrust. 0.4.0 does not send it.
  *
  * Earlier releases ignore the fields that they do not know.
  */

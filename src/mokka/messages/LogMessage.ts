@@ -39,7 +39,7 @@ type RequestMessage =
 export interface AppendMessage {
   readonly type: 'append';
   readonly term: number;
-  /** Counts how often the leader started over with this follower. The answer repeats it. */
+  /** Counts how often the leader has restarted its sending to this follower. The answer repeats it. */
   readonly epoch: number;
   readonly previousIndex: number;
   readonly previousTerm: number;
@@ -55,7 +55,10 @@ export interface AppendMessage {
 export interface AppendedMessage {
   readonly type: 'appended';
   readonly term: number;
-  /** The process of the follower that answers. Its claims hold for no other process. */
+  /**
+   * The id of the follower's process that answers. The other fields hold only for that process, and not after
+   * a restart.
+   */
   readonly incarnation: string;
   readonly epoch: number;
   /** Whether the previous entry matched. */
@@ -94,8 +97,9 @@ export interface ReadmitMessage {
 }
 
 /**
- * Sends commitIndex to a voter whose user waits for an entry up to it. Release 0.2.0 sends it ahead of time:
- * once this voter has the entries on disk too, a quorum has them.
+ * Sends commitIndex to a voter whose user waits for an entry up to it. Release 0.2.0 sends it before the
+ * commit, when the quorum lacks only this voter. The entries are then committed as soon as this voter has
+ * them on disk.
  */
 export interface CommitMessage {
   readonly type: 'commit';
@@ -232,7 +236,7 @@ export interface RenewMessage {
   readonly pairs: readonly RenewedPair[];
 }
 
-/** A key, and the number of the put that its pair must have. */
+/** A key, and the log number of a put. The key's pair is renewed only if it is still from that put. */
 export interface RenewedPair {
   readonly key: Buffer;
   readonly logNumber: number;
@@ -254,7 +258,10 @@ export interface AskLagsMessage {
   readonly id: number;
 }
 
-/** How many entries of the leader's log each member lacks, in the order of the members' public keys. */
+/**
+ * The response to `askLags`: how many entries of the leader's log each member lacks, in the order of the
+ * members' public keys.
+ */
 export interface LagsMessage {
   readonly type: 'lags';
   readonly id: number;
@@ -354,7 +361,10 @@ export interface PushedTransaction {
   readonly conditions: readonly KeyCondition[];
 }
 
-/** A condition of a transaction: the key's pair has this number, or the key has no log after this number. */
+/**
+ * A condition of a transaction. With `ofPair`, the key's pair must have `logNumber`. Otherwise the key must
+ * have no log after `logNumber`.
+ */
 export interface KeyCondition {
   readonly key: Buffer;
   readonly ofPair: boolean;
@@ -382,7 +392,7 @@ export interface PushOrder {
   readonly sequence: number;
   /** The push's position in the sequence, from 0. */
   readonly position: number;
-  /** How many pushes of the sequence, from the first one on, its node knows to be committed. */
+  /** How many pushes of the sequence, from the first one on, the forwarding node knows to be committed. */
   readonly committed: number;
 }
 
@@ -420,7 +430,10 @@ export interface RefusedAnswer extends PushId, OfCall {
   readonly lastLogNumber: number | null;
   /** With STORE_FULL: the cause is a limit of pairs, and not a full disk. Since protocol 10. */
   readonly atPairLimit?: true;
-  /** With CONDITION_FAILED of a transaction. `lastLogNumber` is then as in TransactionRefusedError. */
+  /**
+   * With CONDITION_FAILED of a transaction: which condition failed, and why. `lastLogNumber` is then as in
+   * TransactionRefusedError.
+   */
   readonly unmet?: Unmet | undefined;
 }
 

@@ -14,8 +14,8 @@ type Lowest = typeof PROTOCOL_VERSION_LOWEST;
 type Latest = typeof PROTOCOL_VERSION;
 
 /**
- * The codecs of each protocol version. The latest has one of every message: the compiler reports a missing
- * one.
+ * The codecs of each protocol version. The latest has a codec for every message: the compiler reports a
+ * missing one.
  */
 const CODECS: Readonly<Record<Lowest | 8 | 9 | 10, Codecs> & Record<Latest, AllCodecs>> = {
   7: VERSION_7,
@@ -25,7 +25,7 @@ const CODECS: Readonly<Record<Lowest | 8 | 9 | 10, Codecs> & Record<Latest, AllC
   11: VERSION_11,
 };
 
-/** Makes the message of an array that starts with the tag of its codec. */
+/** Decodes a message from an array that starts with the tag of its codec. */
 type FromWire = (wire: unknown) => LogMessage;
 
 interface Version {

@@ -1,6 +1,6 @@
 /**
- * The parts that codecs of messages are made of. Released versions use these fields: add a field, and never
- * change one.
+ * The parts that codecs of messages are made of. Released versions use these schemas, so never change one:
+ * add another.
  */
 import { z } from 'zod';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';

@@ -36,7 +36,8 @@ export function encodeCondition(condition: PushCondition | null): ConditionField
     case 'ifKeyLast':
       return { ifLast: null, ifKeyLast: condition.logNumber };
     case 'ifIndex':
-      // A caller's own index must not arrive as `ifPresent`. No pair reaches the number below it either.
+      // A caller's `ifIndex` must not be decoded as `ifPresent`, so it is capped at PRESENT - 1. No pair
+      // reaches that number either, so the condition still fails.
       return { ifLast: null, ifKeyLast: Math.min(condition.logNumber, PRESENT - 1) };
     case 'ifPresent':
       return { ifLast: null, ifKeyLast: PRESENT };

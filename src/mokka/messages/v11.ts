@@ -1,8 +1,8 @@
 /**
- * Protocol version 11, which release 0.6.0 speaks. A forwarded push has its serial, and the answer repeats
- * it. A follower reports the space on its disk, and a leader that the copies of a trim do not fit. A read is
- * confirmed without heartbeats. A follower reports the keys and prefixes of its readers. A push may be a
- * transaction. A follower forwards renewals.
+ * Protocol version 11, which release 0.6.0 speaks. A forwarded push has a serial number, and the answer
+ * repeats it. A follower reports the space on its disk, and a leader reports when the copies of a trim do not
+ * fit. A read is confirmed without heartbeats. A follower reports the keys and prefixes of its readers. A
+ * push may be a transaction. A follower forwards renewals.
  */
 import { z } from 'zod';
 import { ProtocolError } from '../../errors';

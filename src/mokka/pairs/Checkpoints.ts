@@ -6,7 +6,10 @@ import type { LocalLog } from '../log/LocalLog';
 import { checkpointBytes, encodeCheckpoint, loadCheckpoint } from './checkpointLayout';
 import type { PairIndex } from './PairIndex';
 
-/** A checkpoint that is being loaded. When its steps are done, the index has the entries up to its point. */
+/**
+ * A checkpoint that is being loaded. When `steps` is exhausted, the PairIndex covers the entries up to
+ * `point`.
+ */
 export interface Loading {
   readonly point: LogPoint;
   readonly steps: Iterator<void>;
@@ -22,7 +25,7 @@ export class Checkpoints {
    * first checkpoint is due at once.
    */
   private indexedBytes = Infinity;
-  /** The index of the saved checkpoint; Infinity if there is none. */
+  /** The index of the last entry that the saved checkpoint covers; Infinity if none is saved. */
   private savedIndex = Infinity;
   /**
    * A checkpoint that is not written yet. It waits until the store's commitIndex has reached its last entry.
@@ -39,8 +42,8 @@ export class Checkpoints {
   ) {}
 
   /**
-   * Begins to fill an empty index from the saved checkpoint, if it is of this log, and no entry after it is
-   * trimmed.
+   * Begins to fill an empty PairIndex from the saved checkpoint. Returns null unless the checkpoint matches
+   * this node's Raft log, and no entry after the checkpoint is trimmed.
    */
   load(index: PairIndex): Loading | null {
     const saved = this.read();

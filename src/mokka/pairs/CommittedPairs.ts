@@ -101,7 +101,7 @@ export class CommittedPairs {
   }
 
   /**
-   * Makes the store reserve disk space for copying the pairs of the first file. That is enough, because the
+   * Makes the store reserve disk space for copying the pairs of its oldest file. That is enough, because the
    * trim of that file frees the space for the next file's copies.
    */
   private keepRoom(): void {

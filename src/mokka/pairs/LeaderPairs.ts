@@ -32,7 +32,7 @@ export class LeaderPairs {
     return this.committed.indexedTo >= this.firstIndex;
   }
 
-  /** The index of a key's pair, as users see it; 0 if there is none. */
+  /** The log number of a key's pair, which users call its index; 0 if there is no pair. */
   logNumberOf(key: Buffer): number {
     return this.pairOf(keyTextOf(key)).logNumber;
   }

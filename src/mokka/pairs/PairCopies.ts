@@ -34,8 +34,8 @@ export interface PairCopiesParts {
 }
 
 /**
- * On a leader, for one term: trims a log that has pairs. It copies the pairs of one file to the log's end,
- * trims that file, and goes on with the next. So a trim needs free space for one file at most.
+ * On a leader, for one term: trims a Raft log that contains pairs. It copies the pairs of one file to the
+ * log's end, trims that file, and goes on with the next. So a trim needs free space for one file at most.
  *
  * It begins no copies that the disks of a quorum cannot finish. They would free nothing, and an entry that no
  * quorum can store holds up all later ones. If space is still short after COPY_SPACE_WAIT_MS, the rest of the
@@ -71,7 +71,8 @@ export class PairCopies {
 
   /**
    * If a trim has just been cancelled, and one up to this index would fail too: the bytes of copies that do
-   * not fit. Else 0. So the requests that nodes repeat learn of the failure, and do not begin the trim again.
+   * not fit. Else 0. So a node that repeats its request to trim gets the failure, and does not begin the trim
+   * again.
    */
   failureOf(floorIndex: number): number {
     return this.failedAt === null ? 0 : this.missingBytes(floorIndex, 'later');
@@ -100,7 +101,7 @@ export class PairCopies {
     if (firstEntryIndex > this.nextFloor) stageTrim(this.nextFloor);
     else if (this.missingBytes(this.wantedFloor, 'now') === 0) this.copyIfDue(now);
     // The copies do not fit, so trim up to the first pair. A follower's files may end elsewhere than this
-    // node's, so that may free one.
+    // node's, so that may free a file on the follower.
     else if (firstEntryIndex - 1 > log.floor.index) stageTrim(firstEntryIndex - 1);
     else if (this.missingBytes(this.wantedFloor, 'later') === 0) return;
     else if (now - shortSince < COPY_SPACE_WAIT_MS) this.shortSince = shortSince;
@@ -170,7 +171,9 @@ export class PairCopies {
     if (bytes > 0) this.lastCopy = stageCopy(chosen);
   }
 
-  /** The pairs that the next trim would remove, from the first entries, as far as their copies fit. */
+  /**
+   * The pairs that the next trim would remove, oldest entry first, as far as their copies fit on the disks.
+   */
   private *presentPairs(readBytesMax: number): Generator<StoredPair> {
     const { log, committed, pairs, leastSpace } = this.parts;
     let readBytes = 0;

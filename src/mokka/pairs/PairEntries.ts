@@ -73,7 +73,7 @@ export class PairEntries {
     return low;
   }
 
-  /** Moves the entries to new arrays, which they fill by half. */
+  /** Moves the entries to new arrays, of about twice the needed size. */
   private compact(): void {
     const { indexes, bytes, start, end } = this;
     this.indexes = new Float64Array(ROWS_MIN + 2 * this.count);

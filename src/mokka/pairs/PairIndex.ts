@@ -23,8 +23,8 @@ export interface PairTtl {
 }
 
 /**
- * Whether a pair's TTL begins again with each renewal, and each leader. A longer one counts from the date of
- * its put.
+ * Whether a pair's TTL begins again with each renewal, and with each new leader. A TTL above RENEWABLE_MS_MAX
+ * instead counts from the date of its put.
  */
 export function isRenewable({ ttlMs }: PairTtl): boolean {
   return ttlMs <= RENEWABLE_MS_MAX;
@@ -33,7 +33,7 @@ export function isRenewable({ ttlMs }: PairTtl): boolean {
 /** Bytes of an entry in a file, apart from its pairs. */
 const ENTRY_OVERHEAD_BYTES = LENGTH_BYTES + ENTRY_BYTES_MIN;
 
-/** The content of an index at one moment. */
+/** The content of a {@link PairIndex} at one moment. */
 export interface PairSnapshot {
   readonly entries: PairEntries;
   readonly pairs: Iterable<[string, PairLocation]>;

@@ -11,8 +11,9 @@ interface Waiting {
 
 /**
  * Tracks the logs that this node has acknowledged to its users. A follower that lags passes on the leader's
- * answers, so its own log may still lack some of these logs. A user who has an answer must find the log in
- * the node's `info` and `status` from then on. So these wait until the node's own log has it.
+ * answers, so its own Raft log may still lack some of these logs. A user who has an answer must find the
+ * acknowledged log in the node's `info` and `status` from then on. So those two commands wait until the node
+ * has it.
  */
 export class AnsweredLogs {
   private lastLogNumber = 0;
@@ -28,13 +29,13 @@ export class AnsweredLogs {
     this.lastLogNumber = Math.max(this.lastLogNumber, logNumber);
   }
 
-  /** The number of the last acknowledged log, if the node's own log lacks it; else null. */
+  /** The number of the last acknowledged log, if the node's own Raft log lacks it; else null. */
   get lacking(): number | null {
     return this.lastLogNumber > this.log.committedLogNumber ? this.lastLogNumber : null;
   }
 
   /**
-   * Resolves when the node's own log has all logs that were acknowledged before the call, but after
+   * Resolves when the node's own Raft log has all logs that were acknowledged before the call, but after
    * OWN_LOG_MS_MAX at the latest.
    */
   held(): Promise<void> {

@@ -35,8 +35,8 @@ interface Call {
  * committed. No try of such a push is ever stored, at any node, so it cannot be stored after later pushes.
  * Any other failure fails all later pushes too.
  *
- * A conflict ends a PushSequence as each failure does. The later pushes then begin a new one, so a leader
- * needs no rule for this.
+ * A conflict ends a PushSequence as each failure does. The later pushes then begin a new PushSequence, so a
+ * leader needs no rule for this.
  */
 export class ContinuingSequence implements Api {
   private sequence: Api;
@@ -137,7 +137,7 @@ export class ContinuingSequence implements Api {
 
   /**
    * Tries a call outside the sequence, and settles it on a success or a conflict. After any other failure,
-   * the call keeps its turn in the sequence.
+   * the call keeps its position in the sequence.
    */
   private async tryAlone(call: Call, answered: Set<Call>): Promise<void> {
     const result = await resultOf(this.api, call);

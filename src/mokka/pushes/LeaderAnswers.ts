@@ -52,7 +52,8 @@ interface FinalRefusal {
  * The leader's answers to pushes, of its own users and of other nodes. Most pushes need none, because their
  * node finds the committed entry in its own log. The leader answers in three cases:
  * - It refuses the push.
- * - The entry was committed before the push came. The node may have searched past it.
+ * - The entry was committed before the push came. The push is then a retry, and its node's search of new
+ *   entries may already have passed that entry.
  * - The entry is committed before it was sent to the follower. The follower lags, and would find the entry
  *   late.
  */

@@ -238,8 +238,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * Answers this node's pushes: searches the newly committed entries for theirs, in steps. Called when
-   * commitIndex rises, and at each flush.
+   * Answers this node's pushes: searches the newly committed entries for their ids, a limited number of
+   * entries per call. Called when commitIndex rises, and at each flush.
    */
   findCommitted(): void {
     const { log, clock } = this.parts;
@@ -364,7 +364,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
 
   /**
    * Starts the search for the last log of the push's key, if the push has a condition on it. Meanwhile
-   * earlier pushes are sent. If there are too many of them, it is too early for the search.
+   * earlier pushes are sent. If there are more than WATCHED_KEYS_MAX unsent pushes, the search is not started
+   * yet.
    */
   private prefetchKey({ id, key, condition }: PendingPush): void {
     if (condition?.kind !== 'ifKeyLast' || this.unsent.length > WATCHED_KEYS_MAX) return;

@@ -49,8 +49,8 @@ export class NewPushes {
   }
 
   /**
-   * Checks and encodes a transaction. The result's `key` is that of the first log, by which a late retry is
-   * searched for.
+   * Checks and encodes a transaction. The result's `key` is that of the first log, by which a retry is
+   * searched for once the leader no longer remembers the push.
    *
    * @throws RequestError
    */
@@ -97,7 +97,7 @@ export class NewPushes {
     const named = options.session !== undefined && nonce !== undefined;
     if (nonce !== undefined && !named) this.lastNonce = Math.max(this.lastNonce, nonce);
     const { gate } = this.parts;
-    // A push that is made before `connect` waits for it.
+    // A push that is made before `connect` is not refused, but waits until the node is connected.
     const refusal = gate.isNotYetOpen ? null : gate.refusal();
     if (refusal !== null) throw refusal;
     const from = options.since === undefined ? null : parseSince(options.since);

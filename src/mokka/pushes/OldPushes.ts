@@ -25,7 +25,7 @@ interface Lookup {
 /** The pushes with one `since` that wait to be looked up in the {@link PushIndex}. */
 interface Load {
   readonly lookups: Deque<Lookup>;
-  /** Whether enough pushes had this `since` to be worth an index. */
+  /** Whether enough pushes had this `since` to be worth building the PushIndex. */
   isShared: boolean;
   /**
    * The entry up to which the PushIndex is still built after pushes have ended without a result. Their
@@ -40,8 +40,8 @@ interface Load {
  *
  * A few pushes are found fastest among the logs of their keys (PushSearches). For many with one `since`, that
  * would read the same logs again and again. So the log after that `since` is also read once into a PushIndex.
- * Both go on in each turn, and the first result counts. Entries for which the index has no memory are
- * searched by key.
+ * Both searches go on in each turn of the event loop, and the first result counts. Entries for which the
+ * index has no memory are searched by key.
  */
 export class OldPushes {
   private readonly byKey: PushSearches;
@@ -69,7 +69,7 @@ export class OldPushes {
   }
 
   /**
-   * Whether a `since` is too old for every leader, and the index has the entries that a leader no longer
+   * Whether a `since` is too old for every leader, and the PushIndex has the entries that a leader no longer
    * remembers.
    */
   covers(since: number): boolean {
@@ -90,7 +90,7 @@ export class OldPushes {
     load.lookups.push({ push, until: this.log.commitIndex, wanted });
   }
 
-  /** Does the work of one turn, with at most this number of steps by key. */
+  /** Does the work of one turn of the event loop. `steps` limits the steps of the searches by key. */
   step(steps: number): void {
     for (const [since, load] of this.loads) {
       this.loads.delete(since);
@@ -105,7 +105,7 @@ export class OldPushes {
     this.byKey.step(steps);
   }
 
-  /** Frees the memory of an index that is no longer used. @param now monotonic ms */
+  /** Frees the memory of the parts of the PushIndex that are no longer used. @param now monotonic ms */
   tick(now: number): void {
     if (now < this.dropAt) return;
     this.dropAt = now + INDEX_IDLE_MS;
@@ -117,8 +117,8 @@ export class OldPushes {
   }
 
   /**
-   * Extends the PushIndex by one step, if a load needs more entries. Returns false if it does, and the index
-   * is at its memory limit.
+   * Extends the PushIndex by one batch of entries, if the pushes of `load` need more. Returns false if they
+   * do, but the PushIndex is at its memory limit.
    */
   private build(since: number, load: Load): boolean {
     const isBuilt = this.index.reach(since) >= Math.max(load.buildTo, load.lookups.at(0)?.until ?? 0);
@@ -149,7 +149,8 @@ export class OldPushes {
     const isTrimmed = this.log.floor.index > since;
     if (wanted !== null) this.byKey.drop(wanted);
     if (entry !== null) this.results.found(push, entry);
-    // A search that begins after `reach` would not know of the trim.
+    // After a trim, search from `since`. A search of only the entries after `reach` would not notice that the
+    // push's entry may have been trimmed.
     else if (reach < until) this.byKey.add(push, since, isTrimmed ? since : reach);
     else this.results.missing(push, isTrimmed ? null : reach);
   }

@@ -156,8 +156,8 @@ export class PendingPush implements Proposal {
   }
 
   /**
-   * Whether a try may store this push, or a later one of its sequence. A leader that finds a too old push in
-   * its log goes on with the sequence.
+   * Whether a try may store this push, or a later one of its sequence. Even if this push's `since` is too
+   * old, a leader may find its entry, and then append the later pushes of the sequence.
    */
   get mayStore(): boolean {
     return this.wasSentInTime || (this.sequence?.lastSentInTime ?? -1) > this.position;
@@ -165,7 +165,7 @@ export class PendingPush implements Proposal {
 
   /**
    * The encoded push. Encoding waits until the push is first sent, since a program may push thousands in one
-   * step.
+   * turn of the event loop.
    */
   get payload(): Buffer {
     return (this.encoded ??= encodePayload(

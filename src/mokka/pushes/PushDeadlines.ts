@@ -3,8 +3,8 @@ import { PUSH_DEADLINE_MS } from '../../limits/pushes';
 import type { PendingPush } from './PendingPushes';
 
 /**
- * The most time between two polls that counts as time without progress, ms. While a program blocks the event
- * loop, no push can proceed.
+ * The most ms between two polls that count as time without progress. While a program blocks the event loop,
+ * no push can proceed.
  */
 const POLL_MS_MAX = PUSH_DEADLINE_MS / 2;
 

@@ -5,13 +5,13 @@ import { KEY_STEP_BYTES } from '../../limits/reads';
 import type { ReadableLog } from '../log/LocalLog';
 import type { StagedPush } from '../log/PushEntries';
 
-/** The ids of the entries after `from`, up to `to`. */
+/** The push ids of the entries after `from`, up to `to`. */
 interface Part {
   readonly from: number;
   to: number;
   /**
    * A hash table with open addressing. The low bits of a bucket are an entry's distance from `from`, and 0 if
-   * it is free. The high bits are those of the id's hash.
+   * the bucket is free. The high bits are those of the id's hash.
    */
   readonly table: Int32Array;
   wasUsed: boolean;
@@ -118,7 +118,8 @@ export class PushIndex {
     const known = this.parts.get(number);
     if (known !== undefined && known.from <= index) return known;
     if (known === undefined && this.parts.size >= INDEX_PARTS_MAX) return null;
-    // A part that begins too late is made again. It then begins as early as it can, so this happens once.
+    // A part that begins after `index` is rebuilt. It then begins at the start of its range, so this happens
+    // once.
     const from = known === undefined ? index : number * this.partEntries;
     const part = { from, to: from, table: new Int32Array(this.mask + 1), wasUsed: true };
     this.parts.set(number, part);

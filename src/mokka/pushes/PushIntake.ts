@@ -12,13 +12,13 @@ import { payloadsOf } from '../log/PushEntries';
 import type { LeaderAnswers } from './LeaderAnswers';
 import { pushBytes } from './transactions';
 
-/** A push that waits for the leader's log. */
+/** A push that waits to be proposed to the leader's Raft log. */
 interface WaitingPush extends Proposal, OfCall {
   /** The push's position in its sequence; null if it belongs to no sequence. */
   readonly order: PushOrder | null;
 }
 
-/** Pushes that wait for the leader's log, either of its own users or of one peer. */
+/** Pushes that wait to be proposed to the leader's Raft log, either of its own users or of one peer. */
 export interface PushSource {
   /**
    * Removes and returns the next push for the log. Returns null if none waits, or the next one is not ready.
@@ -29,9 +29,9 @@ export interface PushSource {
 }
 
 /**
- * The pushes that wait for the leader's log, of its own users and of other nodes. They are proposed in steps,
- * as many as the log's limits allow, and one from each node in turn. So a burst at one node delays neither
- * heartbeats nor the pushes of other nodes.
+ * The pushes that wait to be proposed to the leader's Raft log, of its own users and of other nodes. Each
+ * flush proposes as many as the log's limits allow, round-robin among the nodes. So a burst at one node
+ * delays neither heartbeats nor the pushes of other nodes.
  */
 export class PushIntake {
   private readonly forwarded = new Map<string, ForwardedQueue>();

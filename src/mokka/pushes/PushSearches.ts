@@ -21,7 +21,7 @@ export interface Wanted {
   readonly after: number;
   /** Whether the search for the push has its result, or was dropped. */
   isDone: boolean;
-  /** The running search that covers the push; null while the push waits for its turn. */
+  /** The running search that covers the push; null while the push is queued. */
   search: KeySearch | null;
 }
 
@@ -30,7 +30,10 @@ interface KeySearch {
   readonly key: Buffer;
   /** The pushes that are searched for, by the texts of their ids. */
   readonly wanted: Map<string, Wanted>;
-  /** The present range has the entries after `from`, up to `to`. Those from `below` on are searched. */
+  /**
+   * The present range has the entries after `from`, up to `to`. Those from `below` on have been searched
+   * already.
+   */
   from: number;
   to: number;
   below: number;
@@ -55,8 +58,8 @@ interface Unfinished {
  * together share a search.
  *
  * The search goes forwards, because a first try is mostly stored soon after its `since`. If a push ends
- * before its search does, a repeat on this node continues there. So a key with more logs than one deadline
- * allows is searched to its end too.
+ * before its search does, a retry on this node continues where that search stopped. So a key with more logs
+ * than can be read within one deadline is searched to its end too.
  */
 export class PushSearches {
   private readonly waiting = new Map<string, Wanted[]>();

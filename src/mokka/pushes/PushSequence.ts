@@ -16,10 +16,11 @@ interface SequencedPush {
  * log before it. So the first failure ends the sequence.
  *
  * The leader keeps this rule for pushes that are in flight together: see SequencePositions. This class says
- * which pushes may be sent to it.
+ * which pushes may be sent to the leader.
  *
  * A repeat of a push that still waits on this node joins that push, which belongs to another sequence, or to
- * none. The leader cannot know its position in this one. So the pushes after it wait until it is committed.
+ * none. The leader cannot know that push's position in this sequence. So the pushes after it wait until it is
+ * committed.
  *
  * A push that is found in the log before it is sent does not count in the positions that the leader gets. So
  * new pushes between found ones can be sent together.

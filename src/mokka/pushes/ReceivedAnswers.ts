@@ -79,7 +79,8 @@ export class ReceivedAnswers {
       push.since = knownTo;
       this.unsent.sendAgain(push);
     } else this.outcomes.search(push);
-    // The leader drops the later pushes of the sequence. Those that are as old share the search.
+    // The leader drops the later pushes of the sequence. Those whose `since` is at least as old are searched
+    // for together with this push.
     for (const later of push.sequence?.after(push.position) ?? [])
       if (!isNew && later.since !== null && later.since <= since) this.outcomes.search(later);
       else this.unsent.sendAgain(later);

@@ -95,7 +95,7 @@ export interface Since {
 
 const SINCE = new RegExp(`^([0-9a-f]{${2 * IDENTITY_BYTES}})-(0|[1-9][0-9]{0,15})$`);
 
-/** Returns the text that callers keep and pass to a later push. */
+/** Formats a `since` as the text that callers keep and pass to a later push. */
 export function formatSince({ identity, index }: Since): string {
   return `${identity}-${index}`;
 }

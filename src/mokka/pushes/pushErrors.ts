@@ -146,7 +146,7 @@ interface Unfulfilled {
   readonly ofKey: boolean;
 }
 
-/** The last log, of all or of the push's key, is not the required one. */
+/** The last log, either overall or of the push's key, is not the required one. */
 function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   if (lastLogNumber === 0)
     return new ConditionFailedError(
@@ -175,7 +175,7 @@ function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): Reques
 /**
  * The error for a put or delete whose `ifIndex` or `ifPresent` failed. If another try may be in flight, the
  * refusal is final only when `ifIndex` is above 0, and the pair's index is higher. Other conditions may hold
- * later, as 0 does after a delete.
+ * later, as `ifIndex: 0` does after a delete.
  */
 function pairDiffers(condition: PairCondition, present: number, hasOtherTry: boolean): RequestError {
   const found = present === 0 ? 'there is no such pair' : `the pair has the index ${present}`;
@@ -246,8 +246,8 @@ export function forgottenPush(): RequestError {
 }
 
 /**
- * @throws RequestError POSITION_FOREIGN when a request names another cluster; NO_LEADER while the own one is
- * not known
+ * @throws RequestError POSITION_FOREIGN when a request names another cluster; NO_LEADER while this node does
+ * not know its cluster's identity
  */
 export function requireIdentity(given: string, own: string | null): void {
   if (own === null) throw clusterUnknown();

@@ -23,7 +23,7 @@ export interface OwnTransaction extends PushedTransaction {
   readonly payload: Buffer;
 }
 
-/** The bytes of a condition in a message, without its key. */
+/** The bytes of a condition in a message, not counting its key. */
 const CONDITION_BYTES_OWN = 13;
 
 /** The bytes of a push in a message. */

@@ -32,7 +32,7 @@ export class Follower {
   leader: string | null = null;
   private term = 0;
   /**
-   * Index up to which this log is known to equal the leader's. If there is no leader now, the last one in
+   * Index up to which this log is known to equal the leader's. If there is no leader now, the last leader in
    * this term counts.
    */
   private verifiedIndex = 0;
@@ -66,8 +66,8 @@ export class Follower {
   ) {}
 
   /**
-   * The leader, once its log is known to have all entries that this node knows to be committed. Until then
-   * this node acknowledges nothing.
+   * The leader, once its log is known to have all entries that this node knows to be committed; else null.
+   * Until then this node acknowledges nothing.
    */
   get agreedLeader(): string | null {
     return this.verifiedIndex >= this.log.commitIndex ? this.leader : null;
@@ -137,8 +137,8 @@ export class Follower {
   }
 
   /**
-   * Reports to the leader if the disk's room has changed, or its space while that is short. Answers to
-   * appends report that too, but there may be none to send.
+   * Reports to the leader if the disk's room has changed, or if its free space is low and has changed.
+   * Answers to appends report that too, but there may be none to send.
    */
   reportRoom(now: number): void {
     const { agreedLeader, reportedRoom, reportedSpace } = this;
@@ -296,8 +296,8 @@ export class Follower {
   }
 
   /**
-   * Continues the search for the index where the histories part. The answer requests the next entry to
-   * compare, or reports the result.
+   * Continues the search for the index where this node's Raft log and the leader's diverge. The answer
+   * requests the next entry to compare, or reports the result.
    */
   private compareHistories(from: string, message: AppendMessage, differsAt: number | null): void {
     let { divergence } = this;
@@ -335,9 +335,9 @@ export class Follower {
   /**
    * Handles the leader's `commit` message.
    *
-   * For earlier releases: a leader of 0.2.0 sends it ahead of time: the entries are committed once this voter
-   * has all of them on disk. Until then the message counts for none of them, because the others may be from
-   * earlier terms (Raft, 5.4.2). The next append has the commitIndex too.
+   * For earlier releases: a leader of 0.2.0 sends it before the commit. The entries are committed once this
+   * voter has all of them on disk. Until then the message counts for none of them, because those already on
+   * disk may be from earlier terms (Raft, 5.4.2). The next append has the commitIndex too.
    */
   private commitSent(commitIndex: number): void {
     const { membership } = this.options.store;
@@ -354,8 +354,8 @@ export class Follower {
     if (store.membership === 'voter' || this.heldIndex < message.index) return;
     if (store.identity !== null && store.identity !== message.identity)
       throw new ProtocolError('it would readmit this node to another cluster');
-    // This node may have voted in this term before it lost its disk. So that it cannot vote again, its vote
-    // is now the leader's.
+    // This node may have voted in this term before it lost its disk. So that it cannot vote again, it saves a
+    // vote for the leader.
     store.saveHardState({ term: this.term, votedFor: from });
     store.setIdentity(message.identity);
     store.setMembership('voter');
@@ -389,12 +389,12 @@ export class Follower {
 }
 
 /**
- * Finds where two histories of a cluster part: this node knows entries to be committed that its leader does
- * not have. Raft rules that out, so a disk went back in time. For example, somebody restored an old copy of a
- * data directory.
+ * Finds where two Raft logs of a cluster diverge: this node knows entries to be committed that its leader
+ * does not have. Raft rules that out, so a disk went back in time. For example, somebody restored an old copy
+ * of a data directory.
  *
- * The last common entry is found by halving the range. Hashes are chained, so logs with equal entries at an
- * index are equal up to it.
+ * The last common entry is found by binary search. Hashes are chained, so logs with equal entries at an index
+ * are equal up to it.
  */
 export class Divergence {
   private equalTo: number;
@@ -417,7 +417,7 @@ export class Divergence {
     return this.equalTo;
   }
 
-  /** Whether the search has ended: the histories part after {@link sharedIndex}. */
+  /** Whether the search has ended: the two Raft logs diverge after {@link sharedIndex}. */
   get isFound(): boolean {
     return this.equalTo + 1 === this.differsAt;
   }
@@ -468,7 +468,8 @@ class FetchedReceipts {
   }
 
   /**
-   * Returns the receipts of the entries up to a floor; null if they do not reach it or are from another log.
+   * Returns the receipts of the entries up to a floor; null if they do not reach it or are from a different
+   * Raft log.
    */
   upTo(floor: LogPoint): Receipts | null {
     const [first, ...rest] = this.runs;

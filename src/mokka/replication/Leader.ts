@@ -178,7 +178,7 @@ export class Leader {
   /**
    * Takes a push: makes an entry of it, finds the entry that it already has, or refuses it. If the push
    * already has an entry, its condition is not checked again, so the retry of a success succeeds too. Call
-   * {@link PushChecks.isReadyFor} first, in the same step.
+   * {@link PushChecks.isReadyFor} first, with nothing in between.
    *
    * @param pusher the follower whose user made the push; null: a user of the leader.
    */
@@ -222,7 +222,7 @@ export class Leader {
 
   /**
    * Proposes to trim the log up to a committed index. Returns null if no trim is made now, see
-   * {@link LocalLog.stageTrim}. In a log with pairs, {@link copies} makes it later.
+   * {@link LocalLog.stageTrim}. If the cluster has used pairs, {@link copies} makes the trim later.
    */
   proposeTrim(floorIndex: number): Entry | null {
     if (!this.committed.isUsed) return this.stageTrim(floorIndex);
@@ -364,7 +364,8 @@ export class Leader {
     if (incarnation === null || this.log.commitIndex < index || matchIndex < index) return;
     if (!this.savedRegisters.mayReadmit(peer, incarnation)) return;
     const { identity } = this.log;
-    // If only a trim has the identity, it is known once the older entries are read back.
+    // If the cluster's first entry is trimmed, only a trim's entry has the identity. This node then learns it
+    // when ReadBack reaches that trim.
     if (identity === null) return;
     this.outbox.send(peer, { type: 'readmit', term: this.term, incarnation, index, identity });
   }

@@ -25,7 +25,7 @@ export class LeaderConditions {
 
   /**
    * Continues the searches for later logs of the conditions' keys, and for trims. Returns whether
-   * {@link failedBy} may be called in this step.
+   * {@link failedBy} may be called now.
    */
   search(transaction: PushedTransaction): boolean {
     const { log } = this;

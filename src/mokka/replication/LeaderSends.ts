@@ -40,12 +40,12 @@ import type { QuorumRoom } from './QuorumRoom';
 export class LeaderSends {
   /**
    * Index up to which entries may be sent. Only the leader's flush raises it, and gives these entries to the
-   * store in the same step. So followers never have entries that the leader's store was not given.
+   * store in the same call. So followers never have entries that the leader's store was not given.
    */
   private sendableTo: number;
   /**
    * The last entry that must be committed even if there is no room: an empty one, a trim, a copy, or a delete
-   * that a full cluster has taken. The leader sets it.
+   * that a cluster with full disks has taken. The leader sets it.
    */
   neededIndex = 0;
   /**
@@ -75,7 +75,7 @@ export class LeaderSends {
     return progress !== undefined && this.isActiveVoter(progress) && progress.nextIndex > index;
   }
 
-  /** Whether a follower must be sent more entries now. Entries from disk are sent one append in a step. */
+  /** Whether a follower must be sent more entries now. Entries from disk are sent one append at a time. */
   get owesEntries(): boolean {
     for (const progress of this.progress.values())
       if (this.owesTo(progress) && !this.canWait(progress)) return true;
@@ -113,7 +113,7 @@ export class LeaderSends {
     }
   }
 
-  /** Whether a follower counts, and takes entries now. */
+  /** Whether a follower counts towards a quorum, and takes entries now. */
   isActiveVoter(progress: Progress): boolean {
     return progress.state === 'replicating' && counts(this.members, progress.peer, progress);
   }
@@ -163,8 +163,8 @@ export class LeaderSends {
 
   /** Returns the index up to which entries may be sent to a follower now. */
   private sendableToFollower(progress: Progress): number {
-    // A follower that does not reach the floor gets the entries after it even without room: they allow it to
-    // trim its log.
+    // A follower whose matchIndex is below the leader's floor gets the entries after that floor even without
+    // room: they allow it to trim its log.
     if (progress.room !== 'none' || progress.matchIndex < this.log.floor.index) return this.sendableTo;
     // The follower may refuse the entries, so only one append is sent at a time.
     return progress.busy || progress.isPaused ? 0 : Math.min(this.sendableTo, this.neededTo(progress));
@@ -177,13 +177,14 @@ export class LeaderSends {
   private neededTo({ matchIndex }: Progress): number {
     const { floor, commitIndex } = this.log;
     if (commitIndex < this.neededIndex && !this.room.hasQuorumWithRoom) return this.neededIndex;
-    // A log cannot trim its last entry, so the follower needs one more, with its run.
+    // A node cannot trim the last entry of its Raft log. So the follower needs the entry after the floor, and
+    // the rest of that entry's run.
     return floor.index > 0 && matchIndex === floor.index ? this.log.runEndAt(floor.index + 1) : 0;
   }
 
   /**
    * Whether a follower's next entries can wait for the next tick: the next quorum does not need this
-   * follower, and they are few, or the leader would have to read them from disk while it is busy.
+   * follower, and the entries are few, or the leader would have to read them from disk while it is busy.
    */
   private canWait(progress: Progress): boolean {
     const { nextIndex } = progress;
@@ -209,7 +210,7 @@ export class LeaderSends {
 
   /**
    * Whether a follower is among those that get entries at once, to make the next quorum. This runs after each
-   * step, so it counts the voters that go before this one, and sorts no list.
+   * packet and tick, so it counts the voters that rank before this one, and sorts no list.
    */
   private isInNextQuorum(progress: Progress): boolean {
     const isVoter = this.isActiveVoter(progress);
@@ -240,7 +241,7 @@ export class LeaderSends {
       const fromDisk = !this.log.isRecent(progress.nextIndex);
       const entries = this.log.readRuns(progress.nextIndex, APPEND_BYTES_MAX, count);
       this.sendAppend(progress, entries, now);
-      // The next append is sent in another step, because a long read would delay heartbeats and commits.
+      // The next append is sent by a later call, because a long read would delay heartbeats and commits.
       if (fromDisk) return;
     }
   }

@@ -8,9 +8,9 @@ import type { Room, Space } from '../../storage/LogStore';
 import type { LogLimits } from '../context';
 
 /**
- * A leader's knowledge of one follower. The follower claims that it is a voter, and which entries it has.
- * These claims are from one of its processes over one link. The next process may have lost its disk, and
- * makes new claims.
+ * A leader's knowledge of one follower. The follower reports whether it is a voter, and which entries it has.
+ * These reports hold for one of its processes over one link. The next process may have lost its disk, and
+ * reports anew.
  * - `waiting`: nothing is sent until the follower has answered a heartbeat, and so knows the leader.
  * - `probing`: one append is in flight, to find where the logs match.
  * - `replicating`: several appends are in flight. Each is sent in the hope that those before it match.
@@ -31,7 +31,10 @@ export class Progress {
    * too. `counts` needs both.
    */
   voter = false;
-  /** Counts how often the leader started over with this follower. Answers to earlier epochs are void. */
+  /**
+   * Counts how often the leader has restarted its sending to this follower. Answers to earlier epochs are
+   * void.
+   */
   epoch = 1;
   /**
    * The id of the follower's process that this state describes; null if none has answered since the link was
@@ -170,7 +173,7 @@ export class Progress {
     this.space = space;
   }
 
-  /** Called every few ms: ends the pause after NO_ROOM_PAUSE_MS. */
+  /** Called every few ms: clears {@link isPaused} after NO_ROOM_PAUSE_MS. */
   endPause(now: number): void {
     if (now - this.pausedAt >= NO_ROOM_PAUSE_MS) this.isPaused = false;
   }
@@ -197,8 +200,8 @@ export class Progress {
       this.nextIndex = this.matchIndex + 1;
       this.pause(now);
     }
-    // An empty append only carries commitIndex. The answer to an earlier append may seem to answer it too,
-    // although it was lost. So the commitIndex that the follower reported counts.
+    // An empty append only carries commitIndex. The answer to an earlier append may seem to answer the empty
+    // one too, even if that one was lost. So the commitIndex that the follower reported counts.
     if (!this.busy) this.sentCommitIndex = commitIndex;
     this.state = 'replicating';
   }
@@ -255,8 +258,8 @@ export class Progress {
   }
 
   /**
-   * A process of the follower answered a heartbeat. If it is not the same as before, its disk may be another
-   * one too, and it has made no claims yet.
+   * A process of the follower answered a heartbeat. A new process may have another disk, so the reports of
+   * the previous process are discarded.
    */
   metIncarnation(incarnation: string, now: number): void {
     if (this.incarnation === incarnation) return;

@@ -20,23 +20,26 @@ export interface Proposal {
 }
 
 /**
- * The last log, of all or of the push's key, is not the one that the push requires. This result is final, and
- * may be answered, once the entry at `checkedAtIndex` is committed. With `needsQuorum`, a quorum must also
- * have confirmed after that commit that the leader still leads.
+ * The last log, either overall or of the push's key, is not the one that the push requires. This result is
+ * final, and may be answered, once the entry at `checkedAtIndex` is committed. With `needsQuorum`, a quorum
+ * must also have confirmed after that commit that the leader still leads.
  */
 export interface FailedCondition {
   /**
-   * The number of the last log, of all or of the push's key, depending on the condition. 0 if there is none;
-   * the floor's log number if that log is trimmed.
+   * The number of the last log, either overall or of the push's key, depending on the condition. 0 if there
+   * is none; the floor's log number if that log is trimmed.
    */
   readonly lastLogNumber: number;
   /** The key has no log after the floor, and it is not known which was its last one before. */
   readonly isTrimmed?: true;
-  /** Set for a transaction. `lastLogNumber` is then as in TransactionRefusedError. */
+  /**
+   * For a transaction: which condition failed, and why. `lastLogNumber` is then as in
+   * TransactionRefusedError.
+   */
   readonly unmet?: Unmet;
   /**
-   * The last entry when the condition was checked. Until it is committed, the next leader may have another
-   * entry at this index.
+   * The index of the last entry when the condition was checked. Until it is committed, the next leader may
+   * have another entry at this index.
    */
   readonly checkedAtIndex: number;
   /**

@@ -93,8 +93,8 @@ export class PushChecks {
   }
 
   /**
-   * Whether a full cluster takes a delete. No trim frees the space of a present pair, so deletes may use the
-   * disks' reserve.
+   * Whether a cluster with full disks takes a delete. No trim frees the space of a present pair, so deletes
+   * may use the disks' reserve.
    *
    * Once the reserve is gone, a delete must leave enough space for the next trim. So it is taken if it saves
    * that trim at least as many bytes of copies as its own entry needs. It is also taken while the log is
@@ -121,7 +121,8 @@ export class PushChecks {
 
   /**
    * Checks the condition of a put or a delete. If it only requires that a pair exists, or that none does, a
-   * refusal needs a quorum. The next leader may have put or deleted the pair.
+   * quorum must confirm this leader before the refusal is sent. The next leader may have put or deleted the
+   * pair.
    */
   private failedByPair(condition: PairCondition, payload: Buffer): FailedCondition | null {
     const present = this.pairs.logNumberOf(payloadKey(payload));

@@ -83,8 +83,8 @@ export class QuorumRoom {
   }
 
   /**
-   * Whether the space on the leader's disk, and on those of a quorum, meets a condition. A disk that reports
-   * no space passes, unless its room is `none`.
+   * Whether the space on the leader's disk, and on those of a quorum, meets a condition. A disk that sends no
+   * report of its space passes, unless its room is `none`.
    */
   hasSpace(holds: (space: Space) => boolean): boolean {
     const isMet = ({ room, space }: Disk): boolean => (space === null ? room !== 'none' : holds(space));
@@ -95,8 +95,8 @@ export class QuorumRoom {
    * Computes a value from each disk's space, and returns the highest value that all disks of some quorum
    * reach, the leader's included.
    *
-   * A disk that reports no space sets no limit. A follower that does not answer does not count towards the
-   * quorum. If no quorum answers, the result is the leader's own value.
+   * A disk that sends no report of its space sets no limit. A follower that does not answer does not count
+   * towards the quorum. If no quorum answers, the result is the leader's own value.
    */
   least(valueOf: (space: Space) => number): number {
     const of = ({ space }: Disk): number => (space === null ? Infinity : valueOf(space));

@@ -13,11 +13,11 @@ import type { QuorumRoom } from './QuorumRoom';
 
 export interface ReplicatedLogOptions extends LeaderOptions, FollowerOptions {
   readonly limits: LogLimits;
-  /** Draws the identity of a new cluster at random: 32 hex digits. */
+  /** Generates the identity of a new cluster at random: 32 hex digits. */
   readonly drawIdentity: () => string;
   /**
-   * Called when the store reports an append after the call that made it has returned.
-   * {@link ReplicatedLog.saved} must then be called, in a step of its own.
+   * Called when an asynchronous append to the store has reached the disk, or has failed.
+   * {@link ReplicatedLog.saved} must then be called, in a `SafeElection.step` of its own.
    */
   readonly onSaved: OnDurable;
 }
@@ -212,7 +212,7 @@ export class ReplicatedLog {
   /**
    * Whether this leader's disk still syncs its last entries, and they are not committed. Further entries
    * could only wait in the stores, so they go in one flush afterwards. That saves messages. If followers
-   * commit first, their disks are free.
+   * commit first, their disks are idle, so the next flush need not wait.
    */
   private get awaitsSync(): boolean {
     const { savedIndex, commitIndex, writtenIndex } = this.localLog;
@@ -255,7 +255,7 @@ export class ReplicatedLog {
    * soon after entries were staged, once for many of them.
    */
   flush(now: number): void {
-    // Copies share the sync of users' logs.
+    // Stage copies of pairs now, so that they share one disk sync with the staged logs of users.
     if (this.localLog.hasStaged) this.copyPairs(now);
     this.leading?.flush(now);
   }
@@ -294,7 +294,8 @@ export class ReplicatedLog {
 
   /**
    * More of this node's entries are on disk. Sends the answers and makes the commits that waited for that.
-   * Call this only after `onSaved`: when the store reports an append during its call, both follow at once.
+   * Call this only after `onSaved`. If the store completes an append synchronously, the answers and commits
+   * follow without this call.
    */
   saved(): void {
     this.leading?.saved();
@@ -340,7 +341,7 @@ export class ReplicatedLog {
   }
 
   /**
-   * Handles a message of the log.
+   * Handles a replication message.
    *
    * @throws ProtocolError when the message breaks the rules; the log has not changed then.
    */

@@ -120,7 +120,7 @@ export class FilterIndex implements FollowedFilters {
     this.all.delete(matches);
   }
 
-  /** Where a reader at this log can go on without missing a match. */
+  /** The log number to which a reader at `logNumber` can skip without missing a match. */
   skip(matches: Matches, logNumber: number): number {
     return matches.firstFrom(logNumber) ?? Math.max(logNumber, this.next);
   }

@@ -23,8 +23,8 @@ export interface FollowedLogs {
    */
   readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[];
   /**
-   * One step of a search for the logs of a key from this number on. `next` is the same number only if this
-   * node knows no such log yet. The errors are those of {@link readFrom}.
+   * One step of a search for the logs of a key from this number on. `next` is `logNumber` only if this node
+   * knows no such log yet. The errors are those of {@link readFrom}.
    */
   readOfKey(key: Buffer, logNumber: number): Selected;
 }
@@ -67,7 +67,7 @@ export class FollowedPages {
     }
   }
 
-  /** Lets the next reader go on. */
+  /** Wakes the next waiting reader, if the byte budget of this turn of the event loop allows. */
   pass(): void {
     if (this.bytesLeft > 0) this.waiting.shift()?.();
   }
@@ -103,8 +103,8 @@ export class FollowedPages {
 }
 
 /**
- * The cost of a page in a turn's budget, bytes. There is a minimum, because even a short page takes time to
- * send.
+ * The bytes that a page takes from the budget of one turn of the event loop. There is a minimum, because even
+ * a short page takes time to send.
  */
 function costOf(page: readonly Entry[]): number {
   let bytes = 0;

@@ -117,7 +117,7 @@ export class KeyReads {
   page(filter: KeyFilter, from: number, limit: number): Promise<StoredPage> {
     return this.withinReadLimit(async () => {
       await this.logs.confirmed();
-      // The time counts while the page waits for others, so that long scans do not add up.
+      // The page's time limit includes its wait for other pages, so that long scans do not add up.
       const endsAt = performance.now() + FILTERED_PAGE_MS_MAX;
       const end = this.logs.committedLogNumber;
       return this.withinPageLimit(() => this.firstLogs(filter, { from, end, limit, endsAt }));
@@ -152,7 +152,7 @@ export class KeyReads {
     }
   }
 
-  /** Collects logs until the page is full, its time is up, or the search has passed the log `end`. */
+  /** Collects logs until the page is full, `endsAt` has passed, or the search has passed the log `end`. */
   private async firstLogs(filter: KeyFilter, { from, end, limit, endsAt }: PageBounds): Promise<StoredPage> {
     const entries: Entry[] = [];
     let bytes = 0;
@@ -165,7 +165,8 @@ export class KeyReads {
         if (entries.length > 0 && bytes > LIST_BYTES_MAX)
           return { entries, next: entry.logNumber, upToDate: false };
         entries.push(entry);
-        // A full page ends with its last log, so that it never changes.
+        // The `next` of a full page is right after its last log, and not where the search stopped. So a full
+        // page never changes.
         if (entries.length === limit) return { entries, next: entry.logNumber + 1, upToDate: false };
       }
       next = step.next;

@@ -108,8 +108,8 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
   };
 
   /**
-   * Reads that return entries without decoding them. After a long log, the next `get` waits for its own turn
-   * of the event loop, as pages do, so that heartbeats leave in time.
+   * Reads that return entries without decoding them. After a log with a large value, the next `get` waits for
+   * its own turn of the event loop, as pages do, so that heartbeats leave in time.
    */
   readonly storedLogs: StoredLogs = {
     get: async (index) => {
@@ -357,13 +357,16 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
       if (thrown instanceof RequestError) throw thrown;
       // The store is damaged, or a write to it has failed. The node stops.
       onDamage(toError(thrown));
-      // After a failed write the data may be whole, so another node or the next start can answer.
+      // After a failed write the data may be intact, so another node or the next start can answer.
       if (thrown instanceof StartError && thrown.code === 'STORE_FAILED') throw gate.notRunning();
       throw new RequestError('INTERNAL', 'the log could not be read: see the node’s log');
     }
   }
 
-  /** The leader's report on the members; null on the leader, and on a node that follows none. */
+  /**
+   * The leader's report of how many entries each member lacks; null on the leader, and on a node that follows
+   * none.
+   */
   private leaderLags(): Promise<KnownLags | null> {
     const { gate, log, lagRequests } = this.parts;
     return log.leader === null || !gate.isOpen

@@ -38,7 +38,7 @@ interface Located {
 }
 
 /**
- * Linearizable reads of pairs. The index of this node locates them, and their values are read from its log.
+ * Linearizable reads of pairs. This node's PairIndex locates them, and their values are read from its log.
  */
 export class PairReads implements NodePairs {
   /** Bytes of entries that were read since a read last waited for a turn of the event loop. */

@@ -21,8 +21,8 @@ interface SentReport {
  *
  * A follower with readers gets entries and commitIndex at once, which costs each put a sync and messages. To
  * avoid that, a follower whose readers all have a key or a prefix reports those filters. It then gets entries
- * at once only for READERS_REPORT_VALID_MS after a matching log. If a report is lost, a log arrives as late
- * as at a follower without readers.
+ * at once only for READERS_REPORT_VALID_MS after a matching log. If a report is lost, a matching log is only
+ * delayed, as it would be at a follower without readers.
  */
 export class ReaderReports {
   private sent: SentReport | null = null;

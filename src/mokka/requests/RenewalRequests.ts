@@ -35,9 +35,9 @@ interface WaitingRenewal {
 }
 
 /**
- * Renewals that users of this node request. The leader restarts the timers, and answers when a quorum has
- * confirmed that it leads. So every later leader starts its timers after the request. Each call has a message
- * and a confirmation of its own.
+ * Renewals that users of this node request. The leader restarts the pairs' expiry timers, and answers when a
+ * quorum has confirmed that it leads. So every later leader starts its timers after the request. Each call
+ * has a message and a confirmation of its own.
  */
 export class RenewalRequests implements RenewalApi {
   private readonly waiting = new Map<number, WaitingRenewal>();

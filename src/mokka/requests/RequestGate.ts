@@ -50,8 +50,9 @@ export class RequestGate implements Gate {
   }
 
   /**
-   * Why the log with this number is not returned, and no later one is added; null if it is in the shared
-   * history.
+   * The HISTORIES_DIFFER error that refuses a read of the log with this number, or without a number any
+   * request. null unless this node's committed entries have diverged from the other members' at or before
+   * that log.
    */
   historiesDiffer(logNumber = Infinity): RequestError | null {
     const { sharedIndex, localLog } = this.log;

@@ -40,7 +40,7 @@ class Subscriber implements WaitingReader {
     this.options.onSkip?.(next);
   }
 
-  /** Skips the logs that the index knows to be of other keys. */
+  /** Skips the logs that the {@link FilterIndex} knows to be of other keys. */
   skipKnown(): void {
     if (this.matches !== null) this.skipTo(this.index.skip(this.matches, this.next));
   }
@@ -76,8 +76,9 @@ class Subscriber implements WaitingReader {
 
 /**
  * Readers that follow the log: they read it from some log on, and then each log as it comes. A reader takes
- * one page at a time, when it asks for the next log. So a reader that stops costs one page, and the log waits
- * for nobody. A reader with a key or a prefix is woken only for its own logs: see {@link FilterIndex}.
+ * one page at a time, when it asks for the next log. So a reader that stops holds only one page in memory,
+ * and delays no append. A reader with a key or a prefix is woken only for its own logs: see
+ * {@link FilterIndex}.
  */
 export class Subscriptions {
   private readonly decoded = new DecodedEntries();
@@ -105,7 +106,10 @@ export class Subscriptions {
     return this.subscribers;
   }
 
-  /** The keys and prefixes of the running readers; null unless there are such readers, and no others. */
+  /**
+   * The keys and prefixes of the running readers; null if no reader runs, or if any reader has neither a key
+   * nor a prefix.
+   */
   get filters(): FollowedFilters | null {
     return this.filtered > 0 && this.filtered === this.running.size ? this.index : null;
   }
@@ -165,8 +169,8 @@ export class Subscriptions {
   }
 
   /**
-   * Wakes all readers, because the node has stopped or histories differ. Each reader gets the error from its
-   * next read.
+   * Wakes all readers, because the node has stopped or its committed entries differ from other members'. Each
+   * reader gets the error from its next read.
    */
   readAgain(): void {
     for (const subscriber of this.running) subscriber.wake();
@@ -205,7 +209,7 @@ export class Subscriptions {
           this.pages.pass();
           return;
         }
-        // A trimmed `from` is refused, whatever the index knows from other readers.
+        // A trimmed `from` is refused, whatever the FilterIndex knows from other readers.
         if (!isFirst) subscriber.skipKnown();
         const { entries, next } = this.pages.select(subscriber.next, matches?.filter ?? null);
         const last = entries.at(-1);

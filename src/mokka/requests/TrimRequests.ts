@@ -119,8 +119,8 @@ export class TrimRequests implements TrimApi {
       for (const { reject } of this.waiting.take((trim) => trims.includes(trim))) reject(error);
     };
     if (refusal.type === 'trimFailed') end(noSpace(refusal, this.log.pairs.firstKey));
-    // A leader that was replaced lacks the later logs. So a read must confirm that the log is missing. If it
-    // does not, the trims are sent again.
+    // A leader that was replaced lacks the later logs. So a read must confirm that the log is missing. If the
+    // read finds the log, or fails, the trims are sent again.
     else if (trims.length > 0)
       this.reads.get(refusal.logNumber).then(
         (entry) => entry ?? end(noSuchLog(refusal.logNumber)),

@@ -1,4 +1,4 @@
-/** Reads forwards that return only the logs of a key, or of the keys with a prefix. */
+/** Forward reads that return only the logs of a key, or of the keys with a prefix. */
 import type { KeyOptions } from '../../api';
 import type { Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';

@@ -50,8 +50,9 @@ export class LagRequests {
   }
 
   /**
-   * Handles the leader's response. For a member that has not answered it, a leader of any release reports the
-   * length of its whole log. That is at least commitIndex, so such a lag counts as unknown.
+   * Handles the leader's response. If a member has not answered the leader yet, a leader of any release
+   * reports its own last index as that member's lag. That is at least commitIndex, so such a lag counts as
+   * unknown.
    */
   answered(from: string, id: number, lags: Lags): void {
     for (const { commitIndex, resolve } of this.waiting.take(

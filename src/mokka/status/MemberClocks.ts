@@ -53,7 +53,7 @@ export class MemberClocks implements Clock {
   }
 
   /**
-   * How far a peer's clock is ahead of this node's, ms, to within a packet's latency; null until a packet of
+   * How many ms a peer's clock is ahead of this node's, to within a packet's latency; null until a packet of
    * the peer has come.
    */
   offsetOf(peer: string): number | null {
@@ -85,7 +85,7 @@ export class MemberClocks implements Clock {
 
   /**
    * Of the clocks that were heard lately, the one that is the farthest from the time of the cluster; null:
-   * all are near.
+   * all are within CLOCK_APART_MS of that time.
    */
   get apart(): ClocksApart | null {
     const now = this.clock.now();
@@ -128,14 +128,17 @@ type PauseReport = Pick<SenderState, 'clockPauseMs' | 'clockPauseId'>;
  * clocks at once. So a jump begins a pause in which the time is not trusted, and a person can correct it.
  *
  * A node that restarts loses its pause. So each node reports the rest of its pause to the others, also of a
- * pause that it has only heard of. A report is a little too long when it arrives, so nodes that repeat each
- * other's reports would prolong the pause. Therefore a pause has an id, and only the first report of each id
- * counts.
+ * pause that it has only heard of. The reported remaining time is too long by the packet's latency, so nodes
+ * that repeat each other's reports would prolong the pause. Therefore a pause has an id, and only the first
+ * report of each id counts.
  */
 export class ClockJumps {
   /** The cluster's time less the monotonic one, and the number of known clocks, when they were last read. */
   private last: { readonly ahead: number; readonly known: number } | null = null;
-  /** The pause that ends last, and its end in monotonic ms. */
+  /**
+   * Of the pauses in which the cluster's time is distrusted, the one that ends last, and its end in monotonic
+   * ms.
+   */
   private pause = { id: 0, until: -Infinity };
   /** The ids of the last pauses, also of those that have ended. */
   private readonly knownIds: number[] = [];
@@ -153,7 +156,7 @@ export class ClockJumps {
     private readonly readClocks: () => void,
   ) {}
 
-  /** Returns the time of the cluster; null during a pause. Call this every few ms. */
+  /** Returns the time of the cluster; null while it is distrusted after a jump. Call this every few ms. */
   trustedTime(): number | null {
     const { last, clocks } = this;
     const [time, now, known] = [clocks.now(), this.clock.now(), clocks.known];
@@ -171,20 +174,26 @@ export class ClockJumps {
   reported({ clockPauseMs, clockPauseId }: PauseReport): void {
     if (clockPauseMs === undefined) return;
     const ms = Math.min(clockPauseMs, this.restMs);
-    // For earlier releases: they send no id. They report only jumps that they saw themselves, so this is no
-    // echo.
+    // For earlier releases: they send no id. They report only jumps that they saw themselves, so such a
+    // report never repeats one of this node.
     if (clockPauseId === undefined) {
       if (ms > this.pauseMs) this.pauseFor(ms);
     } else if (!this.knownIds.includes(clockPauseId)) this.pauseFor(ms, clockPauseId);
   }
 
-  /** The fields for this node's packets. */
+  /**
+   * The fields of this node's election packets that report its pause after a jump; empty if there is no
+   * pause.
+   */
   get report(): PauseReport {
     const { pauseMs, pause } = this;
     return pauseMs === 0 ? {} : { clockPauseMs: pauseMs, clockPauseId: pause.id };
   }
 
-  /** For `info`: until when the pause lasts, and what to do; null if there is none. */
+  /**
+   * For `info`: until when the cluster's time is distrusted after a jump, and what to do; null while it is
+   * trusted.
+   */
   get warning(): string | null {
     const { pauseMs } = this;
     if (pauseMs === 0) return null;
@@ -195,8 +204,8 @@ export class ClockJumps {
   /**
    * Distrusts the cluster's time for at least `ms` from now.
    *
-   * @param id identifies the pause. A new pause uses its end by this node's wall clock. The id is never read
-   * as a time, so that clock may be wrong.
+   * @param id identifies the pause. A new pause takes as its id its end time by this node's wall clock. The
+   * id is never read as a time, so that clock may be wrong.
    */
   private pauseFor(ms: number, id = this.wallClock.now() + ms): void {
     if (this.knownIds.push(id) > CLOCK_PAUSES_KNOWN_MAX) this.knownIds.shift();

@@ -72,7 +72,7 @@ export interface ElectionView {
   readonly lacksRegister: boolean;
   /** Members that a forming cluster waits for. */
   readonly missing: readonly string[];
-  /** A leader that another member said lately that it follows, or is. */
+  /** The leader that another member, `heardBy`, has reported lately. It may be that member itself. */
   readonly leaderOfOthers: { readonly publicKey: string; readonly heardBy: string } | null;
   /** Peers that said lately that they cannot vote. */
   readonly nonVoters: readonly string[];
@@ -82,7 +82,7 @@ export interface ElectionView {
   readonly slowestWrites: { readonly member: string; readonly ms: number };
   /** Whether a sync on another thread has not ended for SLOW_WRITE_MS_MAX. */
   readonly diskHangs: boolean;
-  /** The program that a member last reported; null: it was not heard since this node started. */
+  /** The release that a member last reported; null: the member was not heard since this node started. */
   readonly programOf: (member: string) => MemberProgram | null;
 }
 

@@ -17,7 +17,7 @@ export interface Facts {
   readonly quorum: number;
   /** Whether this node is empty, and listens for an existing cluster before it forms one. */
   readonly isListening: boolean;
-  /** Whether a node calls that claims to be of this cluster, and whose key is unknown here. */
+  /** Whether a node with an unknown key has connected lately, and claims to be of this cluster. */
   readonly isCalledByStranger: boolean;
   /** Peers that do not know this node as a member. */
   readonly refusing: readonly string[];
@@ -33,7 +33,7 @@ export interface Facts {
   readonly address: string;
   /** Where this node listens, if that is not `address`, and no peer is connected to it. */
   readonly unreachedAt: string | null;
-  /** The leader that another member hears, or says that it is. */
+  /** The leader that another member, `heardBy`, has reported. It may be that member itself. */
   readonly leaderOfOthers: { readonly name: string; readonly heardBy: string } | null;
   /** Members that lost their data, and so cannot vote. This node may be among them. */
   readonly lost: readonly string[];
@@ -108,7 +108,9 @@ const RESTORE =
 const DECIDE =
   'A data directory is an old copy, or from before all data were lost. Decide which history to keep (npx mokka-cluster backup --all saves a node’s own first), stop the nodes that have the other one, move their data directories away, and start them again with a current cluster.json: they get the log from the remaining nodes.';
 
-/** One sentence that says why nothing can be committed now and what to do, or null when it can. */
+/**
+ * One sentence that says why nothing can be committed now and what to do, or null when commits are possible.
+ */
 export function describeProblem(facts: Facts): string | null {
   const { unreachedAt, address } = facts;
   const cause = firstCause(facts);
@@ -178,7 +180,8 @@ const MAKE_ROOM =
 const PAIRS_FILL_FROM = 1 / 4;
 
 /**
- * One sentence that says which disks are full, or this node's soon, and what to do; null while there is room.
+ * One sentence that says which disks are full, or that this node's disk is nearly full, and what to do; null
+ * while there is room.
  */
 export function describeRoom(room: DiskRoom): string | null {
   const { place, isFull, fill, fullFollowers, refusesAdds, shortage } = room;
@@ -220,8 +223,8 @@ const UNITS = [
 ] as const;
 
 /**
- * One sentence that names the clock that is wrong, or two of which one is, and what to do; null while all are
- * near.
+ * One sentence that names the clock that is wrong, or two clocks that disagree, and what to do; null while
+ * all clocks roughly agree.
  */
 export function describeClocks(
   apart: ClocksApart | null,
@@ -319,8 +322,8 @@ function unreached({ size, quorum, unreachable, notReaching, address }: Facts): 
 }
 
 /**
- * Too many linked voters are silent. One cause: a node does not answer a member that its register has
- * removed, even if that member has a later register.
+ * Too many linked voters are silent. One cause: a voter whose register no longer lists this node ignores it,
+ * even if this node has a later register.
  */
 function ignored({ size, quorum, silent, lost, unreachable }: Facts): string | null {
   const away = unreachable.map(({ name }) => name);
