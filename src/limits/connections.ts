@@ -52,8 +52,8 @@ export const ANSWER_MS_MAX = 3000;
 
 /**
  * When nothing was sent on a link for this time, ms, the node sends a request that only needs an answer.
- * Followers have nothing to say to each other, and a connection that is cut silently looks intact until then.
- * One small frame a second costs nothing.
+ * Followers have nothing to say to each other, and a connection that is cut silently looks intact until
+ * something is sent. One small frame a second costs nothing.
  */
 export const KEEP_ALIVE_MS = 1000;
 

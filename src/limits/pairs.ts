@@ -36,8 +36,8 @@ export const COPIES_A_STEP_MAX = 32;
 export const COPY_READ_FACTOR = 4;
 
 /**
- * A leader makes this many copies for each COPY_BYTES_MAX that users append meanwhile, so that a trim keeps
- * up with them.
+ * A leader appends this many entries of copied pairs for each COPY_BYTES_MAX that users append meanwhile, so
+ * that a trim keeps up with the users.
  */
 export const COPY_PACE = 3;
 

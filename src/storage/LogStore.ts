@@ -117,7 +117,7 @@ export interface PairSupport {
  * Implementations: MemoryLogStore (tests, simulation) and DurableLogStore (users, simulation).
  */
 export interface LogStore {
-  /** The store's directory, for messages. */
+  /** The store's directory, for error messages. */
   readonly place: string;
   /** The last saved hard state; {term: 0, votedFor: null} at first. */
   readonly hardState: HardState;

@@ -1,6 +1,6 @@
 /** A file for reading. Calls throw the system's errors. */
 export interface ReadableFile {
-  /** The file's path, for messages. */
+  /** The file's path, for error messages. */
   readonly path: string;
   /** Length, bytes. */
   readonly size: number;
@@ -47,7 +47,7 @@ export interface RunningSync {
  * renaming and removing a file is safe on disk only after {@link syncNames} of its folder.
  */
 export interface StoreDisk {
-  /** The directory of all files, for messages. */
+  /** The directory of all files, for error messages. */
   readonly place: string;
   /** The names of the files in a folder; '' is the store's top folder. Empty if the folder does not exist. */
   names(folder: string): string[];

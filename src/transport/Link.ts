@@ -304,7 +304,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     else this.reason = `it cannot be reached${this.where}: ${error.code ?? error.message}`;
   }
 
-  /** The tried address, for messages about a peer whose address is a name. */
+  /** The tried address, for error messages about a peer whose address is a name. */
   private get where(): string {
     return this.addresses.isName ? ` (${this.tried})` : '';
   }

@@ -1,8 +1,12 @@
-/** Finds what a line stores although its user probably did not mean it. Nothing is changed or refused. */
+/**
+ * Warns of quotes, white space and options that a typed line stores by accident. The line is still stored as
+ * it is.
+ */
 import type { JoinedCommands } from './suggestions';
 
 /**
- * Marks at both ends of a key that a person took for quotes, or that a program has put there instead of ".
+ * Characters that look like quotes, but do not quote a key. Only the plain double quote does. People type
+ * them, and editors put them in place of double quotes.
  */
 export const MARKS = "'`´‘’‚‛“”„‟‹›«»";
 export const BEGINS_WITH_MARK = new RegExp(`^[${MARKS}]`);

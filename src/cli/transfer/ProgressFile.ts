@@ -42,7 +42,7 @@ export type Progress = Readonly<z.infer<typeof progressSchema>>;
  * stores nothing.
  */
 export class ProgressFile {
-  /** The file's path in quotes, for messages. */
+  /** The file's path in quotes, for error messages. */
   readonly name: string;
 
   constructor(private readonly path: string) {

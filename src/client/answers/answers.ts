@@ -40,7 +40,7 @@ export interface NodeAnswer {
   /** The header Mokka-Since; null if the response has none. */
   readonly since: string | null;
   readonly head?: AnswerHead;
-  /** The node's address, for messages. */
+  /** The node's address, for error messages. */
   readonly url: string;
   /**
    * Whether a response with missing fields is refused. The command-line programs need that, because they

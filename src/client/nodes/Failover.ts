@@ -26,9 +26,7 @@ export interface Work<T> {
    * @throws Fault if another try may succeed
    */
   attempt(request: HttpRequest): Promise<T>;
-  /**
-   * Called before the result if a try other than the one with the result may have taken effect, or may yet.
-   */
+  /** Called before the result is returned, if another try may have taken effect too, or still may. */
   onDoubt?(): void;
 }
 
@@ -77,7 +75,7 @@ export class Failover<T> {
     // Drop the second try and keep the first, which has come furthest.
     if (open.length > CLIENT_OPEN_TRIES_MAX) this.giveUp(open.splice(1, 1));
     // V8 puts a function that is directly assigned to a property into the old generation. There it would keep
-    // the whole batch alive until a full collection, which costs an append half as much CPU again. So the
+    // the whole batch alive until a full collection, which costs an append 50 % more CPU. So the
     // function is assigned to a constant first.
     const watch = (): void => this.watch(request, request.quietMs);
     request.onProgress = watch;
@@ -142,8 +140,8 @@ export class Failover<T> {
     const node = await this.nextNode(late, signal);
     if (signal.aborted) return;
     this.endpoints.prefer(node);
-    // After a slow search, the whole cluster may be slow. A third node would then only get the same request
-    // again, so this try gets more time.
+    // After a slow search, the whole cluster may be slow, so this try gets more time. Otherwise it would be
+    // overdue too, and cause a useless third try.
     this.begin(late.another(node), Math.min(performance.now() - from, CLIENT_LOST_MS));
   }
 
@@ -158,8 +156,8 @@ export class Failover<T> {
     const { times, length, waitMs = 0 } = this.work;
     const { lateMs } = times;
     const patience = (CLIENT_LOST_MS + lateMs) * 2 ** Math.max(0, this.count - 2) + times.extraMs(length);
-    // A long poll without keep-alives is silent on purpose. A probe below may show that this node should have
-    // sent keep-alives.
+    // A node that does not support keep-alives is silent during a long poll, so it gets `waitMs` more. A
+    // probe below may reveal that the node does support them. It then loses that extra time.
     const silentMs = (): number => (this.endpoints.stateOf(late.node).keepsAlive === true ? 0 : waitMs);
     for (let left = patience; left + silentMs() > 0 && !signal.aborted; left -= CLIENT_PAUSE_MS_MAX) {
       const node = await this.search.find(late.node, lateMs, signal);

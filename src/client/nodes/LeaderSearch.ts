@@ -21,7 +21,7 @@ export class LeaderSearch {
    * Probes the other endpoints, and prefers the one that answers as the leader. Resolves then, or when all
    * probes have ended. It never rejects.
    *
-   * @param probe changes nothing. Its answer has the status 200, and names the node's role.
+   * @param probe a request without side effects, whose answer has the status 200 and names the node's role
    */
   run(probe: (node: string) => Promise<NodeAnswer>): Promise<void> {
     const { endpoints } = this;

@@ -13,8 +13,8 @@ export interface ListenAddress {
 }
 
 /**
- * Names both variables of the listen address, for messages. A node gets only the value, and does not know
- * which variable had it.
+ * Names both variables of the listen address, for error messages. A node gets only the value, and does not
+ * know which variable had it.
  */
 export const LISTEN_VARIABLES = 'MOKKA_LISTEN_ADDRESS or LISTEN_ADDRESS';
 

@@ -85,8 +85,9 @@ export function answersEarly(sender: Sender, arrival: Arrival): boolean {
 }
 
 /**
- * Whether bytes may be missing from the request's body if the answer begins before its end. With
- * `Prefer: answers=late` or `answers=last`, a sender is safe behind an unknown proxy too.
+ * Whether bytes may be missing from the request's body if the answer begins before its end. That is true
+ * behind a proxy written in Go. It is also true with `Prefer: answers=late` or `answers=last`, which protects
+ * the sender behind a proxy that the node does not recognise. It is false with `answers=early`.
  */
 export function mayLoseBytes({ proxy, answers }: Sender): boolean {
   return answers === undefined ? proxy === 'go' : answers !== 'early';
@@ -112,8 +113,8 @@ function answersThroughGo({ program, length, ordered }: Sender, arrival: Arrival
 function answersThroughNginx({ program, length }: Sender, arrival: Arrival): boolean {
   const { lines, pausedMs, slowMs } = arrival;
   if (program === 'curl') return length === null && lines > 0 && pausedMs >= EARLY_AFTER_PAUSE_MS.curl;
-  // The client keeps a request open only after an early answer. So if its body has no length, it got such an
-  // answer before the node was upgraded.
+  // Only a client of 0.4.0 gets here. It sends a body without a length only if a previous request got an
+  // early answer, as from this node before its upgrade. It then waits for answers, so it must get them.
   if (program === 'client' && (length === null || isTooSlow(length, arrival))) return true;
   return slowMs >= EARLY_AFTER_SLOW_MS || pausedMs >= EARLY_AFTER_PAUSE_MS[lines > 0 ? 'short' : 'long'];
 }
@@ -123,7 +124,10 @@ function isTooSlow(length: number, { ms, bytes, slowBytesPerMs }: Arrival): bool
   return slowBytesPerMs !== null && ms + (length - bytes) / slowBytesPerMs > EARLY_AFTER_BATCH_MS;
 }
 
-/** Whether the request has passed Go's server for HTTP/1, in the one mode in which that discards a body. */
+/**
+ * Whether a proxy written in Go may discard a part of the request's body. It does that only over HTTP/1, and
+ * only without `Expect: 100-continue`.
+ */
 function mayDiscard({ headers, rawHeaders }: RequestHead): boolean {
   const { via = '', 'x-forwarded-server': traefik } = headers;
   if (expectsContinue(headers)) return false;

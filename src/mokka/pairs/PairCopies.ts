@@ -22,10 +22,7 @@ export interface PairCopiesParts {
   readonly store: Pick<LogStore, 'trimmable'>;
   readonly committed: CommittedPairs;
   readonly pairs: LeaderPairs;
-  /**
-   * The highest value, computed from a disk's space, that all disks of some quorum reach: see
-   * `QuorumRoom.least`.
-   */
+  /** Applies `valueOf` to the space of each disk, and returns the lowest result in the best quorum. */
   readonly leastSpace: (valueOf: (space: Space) => number) => number;
   /** Stages a copy of these pairs as the leader's next entry, and returns its index. */
   readonly stageCopy: (pairs: readonly StoredPair[]) => number;
@@ -64,7 +61,8 @@ export class PairCopies {
 
   /** The log is to be trimmed up to a committed index. */
   trimTo(floorIndex: number): void {
-    // Logs from before the trim show that users are active, but must not set the rate of copying.
+    // Logs that were appended before the trim began show that users are active, but must not set the rate of
+    // copying.
     if (!this.isTrimming) this.pushedBytes = Math.sign(this.pushedBytes);
     this.wantedFloor = Math.max(this.wantedFloor, floorIndex);
   }
@@ -153,7 +151,7 @@ export class PairCopies {
     this.copy(count);
   }
 
-  /** Chooses and appends at most this many copies. No put or delete can come in between. */
+  /** Chooses pairs, and appends them in at most `countMax` entries. No put or delete can come in between. */
   private copy(countMax: number): void {
     const { log, stageCopy } = this.parts;
     const { COPY_BYTES_MAX } = log.limits;

@@ -96,7 +96,7 @@ export class PairIndex {
     };
   }
 
-  /** The bytes that present pairs take in a range of entries. Their copies take no more. */
+  /** The bytes that present pairs take in a range of entries. Copying these pairs needs at most as many. */
   heldBytes(from: number, to: number): number {
     return this.entries.sum(from, to);
   }

@@ -7,12 +7,15 @@ import type { PushedTransaction } from '../messages/LogMessage';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
 import type { FailedCondition } from './Proposal';
 
-/** On a leader, for one term: checks the conditions of transactions at the end of its log. */
+/**
+ * On a leader, for one term: checks the conditions of transactions against the state after the leader's last
+ * entry, committed or not.
+ */
 export class LeaderConditions {
   private readonly searches = new WeakMap<PushedTransaction, ConditionSearch>();
   /**
-   * The last log number of each key among the entries after `stagedAfter`, up to `stagedTo`. The store lacks
-   * these.
+   * The last log number of each key among the entries after `stagedAfter`, up to `stagedTo`. These entries
+   * are not in the store yet.
    */
   private readonly staged = new Map<string, number>();
   private stagedAfter = 0;
@@ -24,8 +27,9 @@ export class LeaderConditions {
   ) {}
 
   /**
-   * Continues the searches for later logs of the conditions' keys, and for trims. Returns whether
-   * {@link failedBy} may be called now.
+   * Does a bounded part of the reading that a transaction's `ifNoLogAfter` conditions need. Such a condition
+   * fails if its key has a log after the given index, or if a trim has passed that index. So both are
+   * searched for. Returns whether the search is complete, so that {@link failedBy} may be called.
    */
   search(transaction: PushedTransaction): boolean {
     const { log } = this;

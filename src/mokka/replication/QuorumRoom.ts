@@ -92,8 +92,8 @@ export class QuorumRoom {
   }
 
   /**
-   * Computes a value from each disk's space, and returns the highest value that all disks of some quorum
-   * reach, the leader's included.
+   * Applies `valueOf` to the space of each disk, and returns the lowest result in the best quorum that
+   * includes the leader.
    *
    * A disk that sends no report of its space sets no limit. A follower that does not answer does not count
    * towards the quorum. If no quorum answers, the result is the leader's own value.

@@ -9,7 +9,7 @@ import type { KeyFilter } from './keyFilter';
 const FNV_OFFSET = 0x811c9dc5 | 0;
 const FNV_PRIME = 0x01000193;
 
-/** Only this many bytes of a key count, so that long keys cost the leader no more. */
+/** Only this many bytes of a key are hashed, which bounds the leader's work for a long key. */
 const HASHED_BYTES_MAX = 128;
 
 /**

@@ -7,7 +7,7 @@ import { StartError } from '../../errors';
  * on.
  */
 export interface ArchiveSource {
-  /** The path for messages. */
+  /** The path for error messages. */
   readonly path: string;
   /** The index of the first entry. */
   readonly first: number;

@@ -19,7 +19,7 @@ const FILE_BYTES_MAX = 2 * PAIR_BYTES_MAX;
 
 /** The store that the file belongs to. */
 interface CheckpointOwner {
-  /** Whether the store still takes logs with this many bytes more. */
+  /** Whether the store would still take logs after it has grown by this many bytes. */
   hasRoomFor(bytes: number): boolean;
 }
 

@@ -116,7 +116,7 @@ export interface FoundRecord extends JournalRecord {
  * The record at an offset of a journal file's content; null when it is incomplete, or does not match
  * `position`.
  *
- * @param path the file's path, for messages
+ * @param path the file's path, for error messages
  * @throws StartError DATA_FOREIGN for a complete record of a kind that only a later version knows
  */
 export function decodeRecord(

@@ -326,7 +326,7 @@ export class Segments {
     return segment.last + 1;
   }
 
-  /** The path of the segment with this index, for messages. */
+  /** The path of the segment with this index, for error messages. */
   pathOf(index: number): string {
     return this.path(this.segmentOf(index)?.name ?? segmentName(index));
   }
