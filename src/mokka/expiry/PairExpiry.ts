@@ -46,8 +46,8 @@ export class PairExpiry {
    * that arrived until then have been read.
    */
   private readUntil = 0;
-  /** The key of the next pair of earlier terms that needs a timer; null once all have one. */
-  private unstartedFrom: string | null = '';
+  /** The next slot whose pair may be of an earlier term, and need a timer; null once all have one. */
+  private unstartedFrom: number | null = 0;
   /** The budget of the rate limit: how many expiries may still be appended. */
   private allowance = 0;
   private steppedAt = -Infinity;
@@ -62,15 +62,15 @@ export class PairExpiry {
     return this.isBehind || this.isStarting || this.renewable.dueBy(this.time.confirmed) !== undefined;
   }
 
-  /** Replaces or removes a key's timer, after a put or delete of that key was indexed. */
-  changed(keyText: string): void {
+  /** Replaces or removes a slot's timer, after a put or delete of its key was indexed. */
+  changed(slot: number): void {
     const { committed, pairs } = this.parts;
     if (!pairs.isKnown) return;
-    this.renewable.delete(keyText);
-    this.dated.delete(keyText);
-    const ttl = committed.index.ttls.get(keyText);
-    if (ttl === undefined) return;
-    this.start(keyText, ttl);
+    this.renewable.delete(slot);
+    this.dated.delete(slot);
+    const ttl = committed.index.ttlAt(slot);
+    if (ttl === null) return;
+    this.start(slot, ttl);
     this.allowance++;
   }
 
@@ -109,7 +109,7 @@ export class PairExpiry {
   }
 
   private get isStarting(): boolean {
-    return this.unstartedFrom !== null && this.parts.committed.index.ttls.size > 0;
+    return this.unstartedFrom !== null && this.parts.committed.index.ttlCount > 0;
   }
 
   /**
@@ -123,13 +123,13 @@ export class PairExpiry {
   }
 
   private expire(timers: Timers, time: number, hasCapacity: () => boolean): void {
-    const { pairs, stageExpiry } = this.parts;
+    const { committed, pairs, stageExpiry } = this.parts;
     for (let timer = timers.dueBy(time); timer !== undefined; timer = timers.dueBy(time)) {
       this.isBehind = this.allowance < 1 || !hasCapacity();
       if (this.isBehind) return;
-      const key = Buffer.from(timer.keyText, 'latin1');
+      const key = Buffer.from(committed.index.keyTextAt(timer.slot), 'latin1');
       if (pairs.logNumberOf(key) === timer.logNumber && !stageExpiry(key)) return;
-      timers.delete(timer.keyText);
+      timers.delete(timer.slot);
       this.allowance--;
     }
   }
@@ -138,10 +138,11 @@ export class PairExpiry {
     const { committed, pairs } = this.parts;
     if (logNumber === 0 || pairs.logNumberOf(key) !== logNumber) return 'changed';
     const keyText = keyTextOf(key);
-    if (committed.index.get(keyText)?.logNumber !== logNumber) return null;
-    const ttl = committed.index.ttls.get(keyText);
-    if (ttl === undefined || !isRenewable(ttl)) return 'unrenewable';
-    this.start(keyText, ttl);
+    const slot = committed.index.slotOf(keyText);
+    if (slot === undefined || committed.index.get(keyText)?.logNumber !== logNumber) return null;
+    const ttl = committed.index.ttlAt(slot);
+    if (ttl === null || !isRenewable(ttl)) return 'unrenewable';
+    this.start(slot, ttl);
     return 'renewed';
   }
 
@@ -152,18 +153,18 @@ export class PairExpiry {
   private startEarlierPairs(): void {
     const { committed, limits } = this.parts;
     if (this.unstartedFrom === null) return;
-    let count = 0;
-    for (const [keyText, ttl] of committed.index.ttls.entries(this.unstartedFrom)) {
-      this.unstartedFrom = keyText;
-      if (++count > limits.PAIR_STEP_ENTRIES) return;
-      this.start(keyText, ttl);
+    const { index } = committed;
+    const end = Math.min(index.slotCount, this.unstartedFrom + limits.PAIR_STEP_ENTRIES);
+    for (let slot = this.unstartedFrom; slot < end; slot++) {
+      const ttl = index.ttlAt(slot);
+      if (ttl !== null) this.start(slot, ttl);
     }
-    this.unstartedFrom = null;
+    this.unstartedFrom = end < index.slotCount ? end : null;
   }
 
-  private start(keyText: string, ttl: PairTtl): void {
+  private start(slot: number, ttl: PairTtl): void {
     const { logNumber, createdAt, ttlMs } = ttl;
-    if (isRenewable(ttl)) this.renewable.set({ keyText, logNumber, dueAt: this.time.now() + ttlMs });
-    else this.dated.set({ keyText, logNumber, dueAt: createdAt + ttlMs });
+    if (isRenewable(ttl)) this.renewable.set({ slot, logNumber, dueAt: this.time.now() + ttlMs });
+    else this.dated.set({ slot, logNumber, dueAt: createdAt + ttlMs });
   }
 }

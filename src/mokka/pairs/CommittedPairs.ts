@@ -37,8 +37,8 @@ export class CommittedPairs {
   constructor(
     private readonly log: LocalLog,
     private readonly store: LogStore,
-    /** Gets the key's text after each put or delete that was indexed. */
-    private readonly onWrite?: (keyText: string) => void,
+    /** Gets the pair's slot after each put or delete that was indexed. */
+    private readonly onWrite?: (slot: number) => void,
   ) {
     this.checkpoints = new Checkpoints(log, store);
     this.indexedTo = log.commitIndex;
@@ -142,14 +142,15 @@ export class CommittedPairs {
     if (write === null) return;
     const { index: entryIndex, logNumber, createdAt, bytes } = entry;
     const keyText = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
-    if (write === 'delete') this.index.delete(keyText);
-    else
-      this.index.set(
-        keyText,
-        { entryIndex, logNumber, bytes: valueEnd(bytes) - KEY_AT },
-        ttlOf(logNumber, createdAt, entryTtlMs(entry)),
-      );
-    this.onWrite?.(keyText);
+    const slot =
+      write === 'delete'
+        ? this.index.delete(keyText)
+        : this.index.set(
+            keyText,
+            { entryIndex, logNumber, bytes: valueEnd(bytes) - KEY_AT },
+            ttlOf(logNumber, createdAt, entryTtlMs(entry)),
+          );
+    if (slot !== undefined) this.onWrite?.(slot);
   }
 
   private applyCopy(entry: Entry): void {

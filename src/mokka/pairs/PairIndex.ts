@@ -1,5 +1,6 @@
 import BTree from 'sorted-btree';
 import { RENEWABLE_MS_MAX } from '../../client/sharedLimits';
+import { withLength } from '../../collections/withLength';
 import { PAIR_HEADER_BYTES, TTL_BYTES } from '../../entry/copy';
 import { ENTRY_BYTES_MIN } from '../../entry/Entry';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
@@ -33,18 +34,22 @@ export function isRenewable({ ttlMs }: PairTtl): boolean {
 /** Bytes of an entry in a file, apart from its pairs. */
 const ENTRY_OVERHEAD_BYTES = LENGTH_BYTES + ENTRY_BYTES_MIN;
 
+/** A pair in a {@link PairSnapshot}. */
+export type SnapshotPair = readonly [keyText: string, location: PairLocation, ttl: PairTtl | null];
+
 /** The content of a {@link PairIndex} at one moment. */
 export interface PairSnapshot {
   readonly entries: PairEntries;
-  readonly pairs: Iterable<[string, PairLocation]>;
-  readonly ttls: Pick<ReadonlyMap<string, PairTtl>, 'get'>;
+  readonly pairs: Iterable<SnapshotPair>;
 }
 
-/** The array elements that one {@link PairLocation} takes. */
-const SLOT_LENGTH = 3;
+/** The array elements of one slot: entryIndex, logNumber, bytes, createdAt, and ttlMs or 0. */
+const SLOT_LENGTH = 5;
+const TTL_MS_AT = 4;
 
 /**
- * The locations of pairs, by the texts of their keys and by their entries. Only this class sets its fields.
+ * The locations and TTLs of pairs, by the texts of their keys and by their entries. Only this class sets its
+ * fields.
  *
  * A key keeps its slot in an array of numbers until it is deleted. So a put or a copy of a known key leaves
  * no garbage, and does not search the tree.
@@ -59,14 +64,16 @@ export class PairIndex {
   firstFileEnd = Infinity;
   /** Whether this index has ever had a pair whose TTL is not renewable, and so expires by the wall clock. */
   usesDates = false;
+  /** The number of pairs with a TTL. */
+  ttlCount = 0;
 
-  private locations = new Float64Array(SLOT_LENGTH);
+  private numbers: Float64Array = new Float64Array(SLOT_LENGTH);
+  /** The key of each slot; empty for a free one. */
+  private readonly keyTexts: string[] = [];
   private readonly slots = new Map<string, number>();
   private readonly sortedSlots = new BTree<string, number>([], byKeyText);
   private readonly freeSlots: number[] = [];
   readonly entries = new PairEntries();
-  /** The pairs that expire. */
-  readonly ttls = new BTree<string, PairTtl>([], byKeyText);
 
   get count(): number {
     return this.slots.size;
@@ -79,20 +86,41 @@ export class PairIndex {
 
   get(keyText: string): PairLocation | undefined {
     const slot = this.slots.get(keyText);
-    return slot === undefined ? undefined : locationAt(this.locations, slot);
+    return slot === undefined ? undefined : locationAt(this.numbers, slot);
+  }
+
+  /** The number of slots, with the free ones. Slots count from 0. */
+  get slotCount(): number {
+    return this.keyTexts.length;
+  }
+
+  slotOf(keyText: string): number | undefined {
+    return this.slots.get(keyText);
+  }
+
+  keyTextAt(slot: number): string {
+    return this.keyTexts[slot] ?? '';
+  }
+
+  /** The TTL of the pair in a slot; null if it has none, or the slot is free. */
+  ttlAt(slot: number): PairTtl | null {
+    return ttlAt(this.numbers, slot);
   }
 
   /** The pairs from a key on, in order. The index must not change during the loop. */
-  from(keyText: string): Iterable<[string, PairLocation]> {
-    return located(this.sortedSlots.entries(keyText), this.locations);
+  *from(first: string): Iterable<[string, PairLocation]> {
+    for (const [keyText, slot] of this.sortedSlots.entries(first))
+      yield [keyText, locationAt(this.numbers, slot)];
   }
 
   /** Returns a copy of the index's content, which later changes do not affect. */
   snapshot(): PairSnapshot {
     return {
       entries: this.entries.clone(),
-      pairs: located(this.sortedSlots.clone().entries(), this.locations.slice()),
-      ttls: this.ttls.clone(),
+      pairs: snapshotPairs(
+        this.sortedSlots.clone().entries(),
+        this.numbers.slice(0, SLOT_LENGTH * this.slotCount),
+      ),
     };
   }
 
@@ -108,23 +136,27 @@ export class PairIndex {
     this.heldInFirstFile = this.heldBytes(0, index);
   }
 
-  /** Records a put or a copy of a pair. Calls must come in the order of the log. */
-  set(keyText: string, location: PairLocation, ttl: PairTtl | null = null): void {
-    const slot = this.slots.get(keyText);
-    if (slot !== undefined) this.release(keyText, slot);
-    this.fill(slot ?? this.newSlot(keyText), location);
-    if (ttl !== null) this.setTtl(keyText, ttl);
+  /** Records a put or a copy of a pair, and returns its slot. Calls must come in the order of the log. */
+  set(keyText: string, location: PairLocation, ttl: PairTtl | null = null): number {
+    let slot = this.slots.get(keyText);
+    if (slot === undefined) slot = this.newSlot(keyText);
+    else this.release(slot);
+    this.fill(slot, location, ttl);
     this.changeHeld(location.entryIndex, PAIR_HEADER_BYTES + location.bytes + (ttl === null ? 0 : TTL_BYTES));
+    return slot;
   }
 
-  delete(keyText: string): void {
+  /** Records a delete, and returns the slot that it has freed, if any. */
+  delete(keyText: string): number | undefined {
     const slot = this.slots.get(keyText);
-    if (slot === undefined) return;
-    this.release(keyText, slot);
+    if (slot === undefined) return undefined;
+    this.release(slot);
     this.slots.delete(keyText);
     this.sortedSlots.delete(keyText);
+    this.keyTexts[slot] = '';
     this.freeSlots.push(slot);
     this.keyBytes -= keyText.length;
+    return slot;
   }
 
   /** Adds the next entry of a snapshot. */
@@ -134,39 +166,39 @@ export class PairIndex {
 
   /** Adds a pair of a snapshot. */
   loadPair(keyText: string, location: PairLocation, ttl: PairTtl | null): void {
-    if (ttl !== null) this.setTtl(keyText, ttl);
-    this.fill(this.newSlot(keyText), location);
-  }
-
-  private setTtl(keyText: string, ttl: PairTtl): void {
-    this.ttls.set(keyText, ttl);
-    this.usesDates ||= !isRenewable(ttl);
+    this.fill(this.newSlot(keyText), location, ttl);
   }
 
   private newSlot(keyText: string): number {
-    const { locations } = this;
-    const slot = this.freeSlots.pop() ?? SLOT_LENGTH * this.slots.size;
-    if (slot === locations.length) {
-      this.locations = new Float64Array(2 * locations.length);
-      this.locations.set(locations);
-    }
+    const slot = this.freeSlots.pop() ?? this.slotCount;
+    this.numbers = withLength(this.numbers, SLOT_LENGTH * (slot + 1));
+    this.keyTexts[slot] = keyText;
     this.slots.set(keyText, slot);
     this.sortedSlots.set(keyText, slot);
     this.keyBytes += keyText.length;
     return slot;
   }
 
-  private fill(slot: number, { entryIndex, logNumber, bytes }: PairLocation): void {
-    this.locations[slot] = entryIndex;
-    this.locations[slot + 1] = logNumber;
-    this.locations[slot + 2] = bytes;
+  private fill(slot: number, { entryIndex, logNumber, bytes }: PairLocation, ttl: PairTtl | null): void {
+    const { numbers } = this;
+    const at = SLOT_LENGTH * slot;
+    numbers[at] = entryIndex;
+    numbers[at + 1] = logNumber;
+    numbers[at + 2] = bytes;
     this.bytes += bytes;
+    if (ttl === null) return;
+    numbers[at + 3] = ttl.createdAt;
+    numbers[at + TTL_MS_AT] = ttl.ttlMs;
+    this.ttlCount++;
+    this.usesDates ||= !isRenewable(ttl);
   }
 
-  private release(keyText: string, slot: number): void {
-    const { entryIndex, bytes } = locationAt(this.locations, slot);
+  private release(slot: number): void {
+    const { entryIndex, bytes } = locationAt(this.numbers, slot);
+    const hadTtl = this.ttlAt(slot) !== null;
+    this.numbers[SLOT_LENGTH * slot + TTL_MS_AT] = 0;
+    this.ttlCount -= Number(hadTtl);
     this.bytes -= bytes;
-    const hadTtl = this.ttls.size > 0 && this.ttls.delete(keyText);
     this.changeHeld(entryIndex, -PAIR_HEADER_BYTES - bytes - (hadTtl ? TTL_BYTES : 0));
   }
 
@@ -183,17 +215,17 @@ function byKeyText(a: string, b: string): number {
   return a < b ? -1 : a === b ? 0 : 1;
 }
 
-function locationAt(locations: Float64Array, slot: number): PairLocation {
-  return {
-    entryIndex: locations[slot] ?? 0,
-    logNumber: locations[slot + 1] ?? 0,
-    bytes: locations[slot + 2] ?? 0,
-  };
+function locationAt(numbers: Float64Array, slot: number): PairLocation {
+  const at = SLOT_LENGTH * slot;
+  return { entryIndex: numbers[at] ?? 0, logNumber: numbers[at + 1] ?? 0, bytes: numbers[at + 2] ?? 0 };
 }
 
-function* located(
-  slots: Iterable<[string, number]>,
-  locations: Float64Array,
-): Generator<[string, PairLocation]> {
-  for (const [keyText, slot] of slots) yield [keyText, locationAt(locations, slot)];
+function ttlAt(numbers: Float64Array, slot: number): PairTtl | null {
+  const at = SLOT_LENGTH * slot;
+  const ttlMs = numbers[at + TTL_MS_AT] ?? 0;
+  return ttlMs === 0 ? null : { logNumber: numbers[at + 1] ?? 0, createdAt: numbers[at + 3] ?? 0, ttlMs };
+}
+
+function* snapshotPairs(slots: Iterable<[string, number]>, numbers: Float64Array): Generator<SnapshotPair> {
+  for (const [keyText, slot] of slots) yield [keyText, locationAt(numbers, slot), ttlAt(numbers, slot)];
 }

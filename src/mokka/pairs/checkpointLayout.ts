@@ -11,7 +11,7 @@
  */
 import { readNumber, writeNumber } from '../../entry/numbers';
 import { encodePoint, NUMBER_BYTES, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
-import type { PairIndex, PairLocation, PairSnapshot, PairTtl } from './PairIndex';
+import type { PairIndex, PairSnapshot, PairTtl, SnapshotPair } from './PairIndex';
 
 const HEAD_BYTES = POINT_BYTES + NUMBER_BYTES;
 const ENTRY_ROW_BYTES = 2 * NUMBER_BYTES;
@@ -22,23 +22,23 @@ const KEY_AT = 4 * NUMBER_BYTES;
 const HAS_TTL = 0x10000;
 const TTL_FIELDS_BYTES = 2 * NUMBER_BYTES;
 
-export function checkpointBytes({ entries, count, keyBytes, ttls }: PairIndex): number {
+export function checkpointBytes({ entries, count, keyBytes, ttlCount }: PairIndex): number {
   return (
-    HEAD_BYTES + entries.count * ENTRY_ROW_BYTES + count * KEY_AT + keyBytes + ttls.size * TTL_FIELDS_BYTES
+    HEAD_BYTES + entries.count * ENTRY_ROW_BYTES + count * KEY_AT + keyBytes + ttlCount * TTL_FIELDS_BYTES
   );
 }
 
 /** Yields pieces of `stepLength` entries or pairs. */
 export function* encodeCheckpoint(
   point: LogPoint,
-  { entries, pairs, ttls }: PairSnapshot,
+  { entries, pairs }: PairSnapshot,
   stepLength: number,
 ): Generator<Buffer> {
   const head = Buffer.concat([encodePoint(point)], HEAD_BYTES);
   writeNumber(entries.count, head, POINT_BYTES);
   yield head;
   for (const some of inGroups(entries, stepLength)) yield encodeEntryRows(some);
-  for (const some of inGroups(pairs, stepLength)) yield encodePairs(some, ttls);
+  for (const some of inGroups(pairs, stepLength)) yield encodePairs(some);
 }
 
 /**
@@ -95,19 +95,18 @@ function encodeEntryRows(entries: readonly [number, number][]): Buffer {
   return piece;
 }
 
-function encodePairs(pairs: readonly [string, PairLocation][], ttls: PairSnapshot['ttls']): Buffer {
+function encodePairs(pairs: readonly SnapshotPair[]): Buffer {
   const piece = Buffer.allocUnsafe(
     pairs.reduce((sum, [keyText]) => sum + KEY_AT + keyText.length + TTL_FIELDS_BYTES, 0),
   );
   let at = 0;
-  for (const [keyText, { entryIndex, logNumber, bytes }] of pairs) {
+  for (const [keyText, { entryIndex, logNumber, bytes }, ttl] of pairs) {
     writeNumber(entryIndex, piece, at);
     writeNumber(logNumber, piece, at + LOG_NUMBER_AT);
     writeNumber(bytes, piece, at + BYTES_AT);
-    const ttl = ttls.get(keyText);
-    writeNumber(keyText.length + (ttl === undefined ? 0 : HAS_TTL), piece, at + KEY_LENGTH_AT);
+    writeNumber(keyText.length + (ttl === null ? 0 : HAS_TTL), piece, at + KEY_LENGTH_AT);
     at += KEY_AT + piece.write(keyText, at + KEY_AT, 'latin1');
-    if (ttl === undefined) continue;
+    if (ttl === null) continue;
     writeNumber(ttl.createdAt, piece, at);
     writeNumber(ttl.ttlMs, piece, at + NUMBER_BYTES);
     at += TTL_FIELDS_BYTES;

@@ -49,8 +49,8 @@ export class ReplicatedLog {
 
   constructor(options: ReplicatedLogOptions) {
     this.localLog = new LocalLog(options.store, options.drawIdentity, options.limits, options.onSaved);
-    this.pairs = new CommittedPairs(this.localLog, options.store, (keyText) =>
-      this.leading?.expiry.changed(keyText),
+    this.pairs = new CommittedPairs(this.localLog, options.store, (slot) =>
+      this.leading?.expiry.changed(slot),
     );
     const onCommit = (): void => {
       this.pairs.step();

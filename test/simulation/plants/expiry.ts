@@ -37,8 +37,8 @@ export const timerFromPut: Plant = {
   onStart: inExpiry((expiry) => {
     const startEarlierPairs = expiry['startEarlierPairs'].bind(expiry);
     expiry['startEarlierPairs'] = () => {
-      expiry['start'] = (keyText, { logNumber, createdAt, ttlMs }) =>
-        expiry['dated'].set({ keyText, logNumber, dueAt: createdAt + ttlMs });
+      expiry['start'] = (slot, { logNumber, createdAt, ttlMs }) =>
+        expiry['dated'].set({ slot, logNumber, dueAt: createdAt + ttlMs });
       startEarlierPairs();
       Reflect.deleteProperty(expiry, 'start');
     };
@@ -105,8 +105,8 @@ export const longTimeBeginsAgain: Plant = {
   story: 'Each leader gives a pair of more than 5 minutes its whole time again.',
   scenario: 'long-time-through-elections',
   onStart: inExpiry((expiry) => {
-    expiry['start'] = (keyText, { logNumber, ttlMs }) =>
-      expiry['dated'].set({ keyText, logNumber, dueAt: expiry['parts'].wallClock.now() + ttlMs });
+    expiry['start'] = (slot, { logNumber, ttlMs }) =>
+      expiry['dated'].set({ slot, logNumber, dueAt: expiry['parts'].wallClock.now() + ttlMs });
   }),
 };
 

@@ -71,7 +71,7 @@ export class PairChecks {
     const found = describeIndex(
       [...index.from('')].map(
         ([keyText, at]) =>
-          `${Buffer.from(keyText, 'latin1').toString()}@${at.logNumber} in ${at.entryIndex}${describeTtl(index.ttls.get(keyText))}`,
+          `${Buffer.from(keyText, 'latin1').toString()}@${at.logNumber} in ${at.entryIndex}${describeTtl(index.ttlAt(index.slotOf(keyText) ?? -1) ?? undefined)}`,
       ),
       index.bytes,
       index.heldBytes(0, Infinity),

@@ -84,5 +84,22 @@ test('a checkpoint has the times of its moment, and the size that was announced'
   index.delete('timed');
   const [content, loaded] = [Buffer.concat([...pieces]), emptyIndex()];
   Array.from(loadCheckpoint(content, loaded, 0, 100));
-  expect([content.length, loaded.count, loaded.ttls.toArray()]).toEqual([bytes, 2, [['timed', ttl]]]);
+  expect([content.length, loaded.count, loaded.ttlAt(0), loaded.ttlAt(1)]).toEqual([bytes, 2, ttl, null]);
+});
+
+test('a slot loses its TTL with a put that has none, and with a delete', () => {
+  const index = emptyIndex();
+  const put = (key: string, logNumber: number, ttlMs?: number) =>
+    index.set(
+      key,
+      { entryIndex: logNumber, logNumber, bytes: 5 },
+      ttlMs === undefined ? null : { logNumber, createdAt: 7, ttlMs },
+    );
+  const slots = [put('replaced', 1, 1000), put('deleted', 2, 1000)];
+  expect([put('replaced', 3), index.delete('deleted')]).toEqual(slots);
+  expect(slots.map((slot) => [index.keyTextAt(slot), index.ttlAt(slot)])).toEqual([
+    ['replaced', null],
+    ['', null],
+  ]);
+  expect([put('new', 4), index.ttlCount, index.slotCount]).toEqual([slots[1], 0, 2]);
 });
