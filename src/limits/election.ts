@@ -22,6 +22,12 @@ export const TERMS_AHEAD_MAX = 1_000_000;
 export const SLEEP_MS_MAX = 100;
 
 /**
+ * The longest time between two ticks while something waits, ms. Trims, expiries and retries go one step each
+ * tick, so a long heartbeat would otherwise slow them down.
+ */
+export const TICK_MS_MAX = 10;
+
+/**
  * A leader is idle when its log has not grown for this time, ms. Its followers have saved everything by then.
  */
 export const IDLE_AFTER_MS = 1000;

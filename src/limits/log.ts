@@ -51,8 +51,8 @@ export const REMEMBERED_PUSHES_MAX = 131_072;
 export const RECEIPTS_SENT_MAX = 4096;
 
 /**
- * Entries that one step reads from the store after a start, to rebuild the remembered pushes. There is a step
- * every few ms, and it must not delay heartbeats.
+ * Entries that one step reads from the store after a start, to rebuild the remembered pushes. A step must not
+ * delay heartbeats.
  */
 export const REMEMBER_STEP_ENTRIES = 256;
 

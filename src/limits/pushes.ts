@@ -24,6 +24,12 @@ export const PUSH_DEADLINE_MS = 10_000;
 /** A push without an answer is sent again after this time, ms. */
 export const PUSH_RETRY_MS = 1_000;
 
+/**
+ * A push that the leader could not take yet is sent again this long after its last try, ms. A leader that has
+ * just started needs about a second, and should not spend it on refusals.
+ */
+export const PUSH_DEFERRED_RETRY_MS = 200;
+
 /** Time between two checks of the pushes' deadlines, ms. Shorter deadlines are rounded up to this. */
 export const PUSH_CHECK_MS = 50;
 

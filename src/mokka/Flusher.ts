@@ -37,12 +37,12 @@ export interface FlusherParts {
  */
 export class Flusher {
   private readonly keySearches = new FlushTurn(() => this.parts.step(this.searchKeys));
-  private readonly pairSteps = new FlushTurn(() => this.parts.step(() => this.parts.log.pairs.step()));
+  private readonly rebuilds = new FlushTurn(() => this.parts.step(() => this.parts.log.rebuild()));
 
   constructor(private readonly parts: FlusherParts) {}
 
   /**
-   * Schedules the flush, searches and indexing that are due after the node has handled a packet, tick or
+   * Schedules the flush, searches and rebuilding that are due after the node has handled a packet, tick or
    * callback.
    */
   afterStep(): void {
@@ -53,7 +53,7 @@ export class Flusher {
     // for ever.
     if (this.hasUrgentWork || this.hasOwnProposals) flushes.schedule();
     if (logApi.isSearching) this.keySearches.schedule();
-    if (log.pairs.isBehind) this.pairSteps.schedule();
+    if (log.isRebuilding) this.rebuilds.schedule();
   }
 
   /**

@@ -7,7 +7,7 @@ import { PacketModel } from 'mokka/dist/consensus/models/PacketModel';
 import type { ChangedCluster, MemberProgram } from '../api';
 import { DurationCounts } from '../collections/DurationCounts';
 import { InvariantError, StartError, toError } from '../errors';
-import { MEMBERS_MAX, SLEEP_MS_MAX, SLOW_WRITE_MS_MAX } from '../limits';
+import { MEMBERS_MAX, SLEEP_MS_MAX, TICK_MS_MAX, SLOW_WRITE_MS_MAX } from '../limits';
 import type { LogStore } from '../storage/LogStore';
 import { runningRelease } from '../system/packageVersion';
 import { ObservedStore, type WriteKind } from '../storage/ObservedStore';
@@ -49,7 +49,7 @@ export interface ElectionSettings extends ElectionTiming {
   readonly changed?: ChangedCluster | null | undefined;
 }
 
-/** The ticks within a heartbeat, while the node does not sleep. */
+/** The least number of ticks within a heartbeat, while the node does not sleep. */
 const TICKS_PER_HEARTBEAT = 5;
 
 /**
@@ -132,7 +132,7 @@ export abstract class SafeElection extends Mokka {
     this.writeTimes = writeTimes;
     this[LATE_APPENDS] = new LateAppends(SLEEP_MS_MAX + heartbeat);
     this.timing = { heartbeat, electionTimeout };
-    this.nodeTicks = new Ticks(heartbeat / TICKS_PER_HEARTBEAT, performance, () => {
+    this.nodeTicks = new Ticks(Math.min(heartbeat / TICKS_PER_HEARTBEAT, TICK_MS_MAX), performance, () => {
       this.step(() => this.onTick(performance.now()));
       return this.stopped || this.needsTicks ? 0 : this.election.sleep(performance.now());
     });

@@ -46,8 +46,8 @@ export class PairExpiry {
    * that arrived until then have been read.
    */
   private readUntil = 0;
-  /** The next slot whose pair may be of an earlier term, and need a timer; null once all have one. */
-  private unstartedFrom: number | null = 0;
+  /** The next slot whose pair may be of an earlier term, and need a timer; Infinity once all have one. */
+  private unstartedFrom = 0;
   /** The budget of the rate limit: how many expiries may still be appended. */
   private allowance = 0;
   private steppedAt = -Infinity;
@@ -59,7 +59,28 @@ export class PairExpiry {
   }
 
   get needsTicks(): boolean {
-    return this.isBehind || this.isStarting || this.renewable.dueBy(this.time.confirmed) !== undefined;
+    return this.isBehind || this.renewable.dueBy(this.time.confirmed) !== undefined;
+  }
+
+  /** Whether {@link startEarlierPairs} has something to do. */
+  get isStarting(): boolean {
+    const { committed, pairs } = this.parts;
+    return this.unstartedFrom < Infinity && committed.index.ttlCount > 0 && pairs.isKnown;
+  }
+
+  /**
+   * Starts the timers of some pairs of earlier terms. It works in steps, so that a leader with a million such
+   * pairs goes on sending heartbeats.
+   */
+  startEarlierPairs(): void {
+    const { committed, limits } = this.parts;
+    const { index } = committed;
+    const end = Math.min(index.slotCount, this.unstartedFrom + limits.PAIR_STEP_ENTRIES);
+    for (let slot = this.unstartedFrom; slot < end; slot++) {
+      const ttl = index.ttlAt(slot);
+      if (ttl !== null) this.start(slot, ttl);
+    }
+    this.unstartedFrom = end < index.slotCount ? end : Infinity;
   }
 
   /** Replaces or removes a slot's timer, after a put or delete of its key was indexed. */
@@ -88,7 +109,6 @@ export class PairExpiry {
   /** Called every few ms. Returns whether {@link step} should follow. */
   tick(now: number): boolean {
     if (!this.parts.pairs.isKnown) return false;
-    this.startEarlierPairs();
     this.readUntil = this.time.confirmed;
     if (!this.renewable.isEmpty) this.time.advance(this.parts.quorumHeardAt());
     return now - this.steppedAt >= EXPIRY_WAIT_MS;
@@ -106,10 +126,6 @@ export class PairExpiry {
     this.steppedAt = now;
     this.expire(renewable, this.readUntil, hasCapacity);
     if (!dated.isEmpty) this.expire(dated, this.date, hasCapacity);
-  }
-
-  private get isStarting(): boolean {
-    return this.unstartedFrom !== null && this.parts.committed.index.ttlCount > 0;
   }
 
   /**
@@ -144,22 +160,6 @@ export class PairExpiry {
     if (ttl === null || !isRenewable(ttl)) return 'unrenewable';
     this.start(slot, ttl);
     return 'renewed';
-  }
-
-  /**
-   * Starts the timers of some pairs of earlier terms. It works in steps, so that a leader with a million such
-   * pairs goes on sending heartbeats.
-   */
-  private startEarlierPairs(): void {
-    const { committed, limits } = this.parts;
-    if (this.unstartedFrom === null) return;
-    const { index } = committed;
-    const end = Math.min(index.slotCount, this.unstartedFrom + limits.PAIR_STEP_ENTRIES);
-    for (let slot = this.unstartedFrom; slot < end; slot++) {
-      const ttl = index.ttlAt(slot);
-      if (ttl !== null) this.start(slot, ttl);
-    }
-    this.unstartedFrom = end < index.slotCount ? end : null;
   }
 
   private start(slot: number, ttl: PairTtl): void {

@@ -11,10 +11,12 @@ import type { RememberedPushes } from './RememberedPushes';
 /**
  * Reads the Raft log backwards after a start, to find the pushes and the pending trims that this node's
  * previous process had in memory. It works in steps, so that a node with a long log serves at once.
+ * A step comes with each tick, or with each turn of the event loop once a caller waits.
  */
 export class ReadBack {
   /** Entries up to this index are from before this node's start, and may have trims that it has not seen. */
   private unseenTo: number;
+  private isAwaited = false;
 
   constructor(
     private readonly log: IndexedEntries & { readonly writtenIndex: number; readonly limits: LogLimits },
@@ -31,6 +33,16 @@ export class ReadBack {
    */
   get remembersAll(): boolean {
     return this.pushes.isComplete;
+  }
+
+  /** Whether a caller waits for {@link rememberOlder}, so that its next step must not wait for a tick. */
+  get isUrgent(): boolean {
+    return this.isAwaited && !this.remembersAll;
+  }
+
+  /** Notes that a caller waits until all pushes are read back. */
+  hurry(): void {
+    this.isAwaited = true;
   }
 
   /** One step: reads some older pushes back from the store. */

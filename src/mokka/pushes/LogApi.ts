@@ -1,5 +1,10 @@
 import { ConditionFailedError, type RequestError, toError, TrimmedError } from '../../errors';
-import { PUSH_CHECK_MS, PUSH_CHECK_STEP, WATCHED_KEYS_MAX } from '../../limits/pushes';
+import {
+  PUSH_CHECK_MS,
+  PUSH_DEFERRED_RETRY_MS,
+  PUSH_CHECK_STEP,
+  WATCHED_KEYS_MAX,
+} from '../../limits/pushes';
 import { entryHasPayload, entryPushId, type Entry, type LogEntry } from '../../entry/Entry';
 import { encodePayload } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
@@ -276,8 +281,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * Called every few ms: ends pushes whose deadline has passed, and sends pushes again whose answer is
-   * overdue.
+   * Called every few ms: ends pushes whose deadline has passed, and sends pushes again that are deferred, or
+   * whose answer is overdue.
    */
   tick(now: number): void {
     if (now < this.checkAt) return;
@@ -287,7 +292,9 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.wasAnswered = false;
     const allEnded = this.endDue(now);
     // Queue all overdue pushes in one step. Otherwise later pushes could be sent before some of these.
-    for (const push of this.unsent.inFlight) if (this.isOverdue(push, now)) this.unsent.sendAgain(push);
+    for (const push of this.unsent.inFlight)
+      if (push.isDeferred && now - push.sentAt >= PUSH_DEFERRED_RETRY_MS) this.unsent.sendAgainFrom(push);
+      else if (this.isOverdue(push, now)) this.unsent.sendAgain(push);
     if (allEnded) this.checkAt = now + PUSH_CHECK_MS;
   }
 

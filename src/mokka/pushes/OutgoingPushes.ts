@@ -81,6 +81,12 @@ export class OutgoingPushes {
     this.unsent.add(push);
   }
 
+  /** Like {@link sendAgain}, and also for the later pushes of its sequence, which the leader has dropped. */
+  sendAgainFrom(push: PendingPush): void {
+    this.sendAgain(push);
+    for (const later of push.sequence?.after(push.position) ?? []) this.sendAgain(later);
+  }
+
   /** All pushes in flight are to be sent again. */
   sendAllAgain(): void {
     for (const push of this.inFlight) this.sendAgain(push);
@@ -147,7 +153,7 @@ export class OutgoingPushes {
 
   /** The push was answered, or its last try counts as lost. */
   private endTry(push: PendingPush): void {
-    push.inFlight = false;
+    push.inFlight = push.isDeferred = false;
     this.unanswered.delete(push);
     this.bytesInFlight -= push.bytes;
   }

@@ -85,6 +85,8 @@ export class PendingPush implements Proposal {
   sentAt = 0;
   /** Whether an answer to the last try may still come. */
   inFlight = false;
+  /** Whether the leader has answered the last try with NO_LEADER: it cannot take the push yet. */
+  isDeferred = false;
   /**
    * Why the push is held back: an earlier push of its sequence must go first, or the log is searched for it.
    * null if it is not held back.

@@ -54,8 +54,10 @@ export class ReceivedAnswers {
     leaderCommitIndex: number,
   ): void {
     // The push stays in flight, and is sent again when its answer is overdue.
-    if (refusal === 'NO_LEADER' || refusal === 'CONDITION_FAILED' || refusal === 'TRIMMED') return;
-    if (refusal === 'STORE_FULL') this.outcomes.reject(push, storeFull(this.hasOtherTry(push), atPairLimit));
+    if (refusal === 'CONDITION_FAILED' || refusal === 'TRIMMED') return;
+    if (refusal === 'NO_LEADER') push.isDeferred = push.inFlight;
+    else if (refusal === 'STORE_FULL')
+      this.outcomes.reject(push, storeFull(this.hasOtherTry(push), atPairLimit));
     else if (refusal === 'NONCE_REUSED') this.outcomes.reject(push, refusalError(refusal));
     else if (push.since !== null) this.tooOld(push, push.since, leaderCommitIndex);
     else this.outcomes.reject(push, push.attempts > 1 ? forgottenPush() : refusalError(refusal));

@@ -366,7 +366,7 @@ export class Leader {
     const { identity } = this.log;
     // If the cluster's first entry is trimmed, only a trim's entry has the identity. This node then learns it
     // when ReadBack reaches that trim.
-    if (identity === null) return;
-    this.outbox.send(peer, { type: 'readmit', term: this.term, incarnation, index, identity });
+    if (identity === null) this.log.readBack.hurry();
+    else this.outbox.send(peer, { type: 'readmit', term: this.term, incarnation, index, identity });
   }
 }

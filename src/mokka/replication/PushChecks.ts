@@ -54,9 +54,12 @@ export class PushChecks {
   refusalOf(push: Proposal): Exclude<ProposalResult, PushedEntry> | null {
     const { log, pairs } = this;
     const { id, since, payload, transaction } = push;
-    // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again,
-    // and by then they may be known.
-    if (!log.pushes.wouldKnow(id, since)) return log.readBack.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
+    if (!log.pushes.wouldKnow(id, since)) {
+      if (log.readBack.remembersAll) return 'STALE_NONCE';
+      // Older pushes are still read back from the store. The pusher tries again, until they are known.
+      log.readBack.hurry();
+      return 'NO_LEADER';
+    }
     if (featureOf(push) !== null && !pairs.isKnown) return 'NO_LEADER';
     const failed = this.checkConditions(push);
     if (failed !== null) return failed;

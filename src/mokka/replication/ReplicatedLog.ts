@@ -302,6 +302,22 @@ export class ReplicatedLog {
     this.following.saved();
   }
 
+  /** Whether {@link rebuild} has something to do. */
+  get isRebuilding(): boolean {
+    return this.pairs.isBehind || this.localLog.readBack.isUrgent || this.leading?.expiry.isStarting === true;
+  }
+
+  /**
+   * One step of building the state in memory that callers wait for after a start or an election: the index
+   * of pairs, the remembered pushes, and a leader's timers. Call it in each turn of the event loop.
+   */
+  rebuild(): void {
+    const { pairs, localLog, leading } = this;
+    if (pairs.isBehind) pairs.step();
+    if (localLog.readBack.isUrgent) localLog.readBack.rememberOlder();
+    if (leading?.expiry.isStarting === true) leading.expiry.startEarlierPairs();
+  }
+
   /** Whether the next {@link tick} is needed within a few ms. */
   get needsTicks(): boolean {
     return !this.localLog.readBack.remembersAll || this.leading?.needsTicks === true;

@@ -35,8 +35,8 @@ export const timerFromPut: Plant = {
   story: 'A new leader counts the time of a pair from its put, and knows nothing of its renewals.',
   scenario: 'held-through-elections',
   onStart: inExpiry((expiry) => {
-    const startEarlierPairs = expiry['startEarlierPairs'].bind(expiry);
-    expiry['startEarlierPairs'] = () => {
+    const startEarlierPairs = expiry.startEarlierPairs.bind(expiry);
+    expiry.startEarlierPairs = () => {
       expiry['start'] = (slot, { logNumber, createdAt, ttlMs }) =>
         expiry['dated'].set({ slot, logNumber, dueAt: createdAt + ttlMs });
       startEarlierPairs();
@@ -49,7 +49,7 @@ export const earlierPairsStay: Plant = {
   name: 'earlier-pairs-stay',
   story: 'A new leader starts no timers for the pairs of earlier terms.',
   needsExpiry: true,
-  onStart: inExpiry((expiry) => (expiry['unstartedFrom'] = null)),
+  onStart: inExpiry((expiry) => (expiry['unstartedFrom'] = Infinity)),
 };
 
 export const renewalUnconfirmed: Plant = {

@@ -14,6 +14,7 @@ import * as registers from './registers';
 import * as releases from './releases';
 import * as transactions from './transactions';
 import * as lateSyncs from './storage/lateSyncs';
+import * as restarts from './restarts';
 import * as retention from './storage/retention';
 import * as rooms from './storage/rooms';
 import * as store from './storage/store';
@@ -33,6 +34,7 @@ export const plants: ReadonlyMap<string, Plant> = new Map(
     store,
     trims,
     rooms,
+    restarts,
     retention,
     releases,
     pushes,

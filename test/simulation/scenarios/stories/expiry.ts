@@ -13,7 +13,7 @@ export const PATIENT: ScenarioOptions = { settings: { electionTimeout: 3000 } };
 /** Few heartbeats, so that minutes pass quickly. */
 export const CALM: ScenarioOptions = { settings: { heartbeat: 500, electionTimeout: 2000 } };
 
-function put(scenario: Scenario, node: number, ttlMs: number, key = 'lock'): Held {
+export function put(scenario: Scenario, node: number, ttlMs: number, key = 'lock'): Held {
   const tries = { named: null, nodes: [node], deadline: 10_000, patience: 20_000_000 };
   const plan = { key, value: `${key}${scenario.committed}`, kv: 'put', ttlMs, ...tries } as const;
   const held = scenario.holders.hold({ put: plan, renewals: [] });
@@ -33,7 +33,7 @@ function keepRenewing(scenario: Scenario, node: number, held: Held): () => void 
   return () => (isStopped = true);
 }
 
-function expectExpiry(scenario: Scenario, held: Held, withinMs = held.ttlMs + GONE_WITHIN_MS): true {
+export function expectExpiry(scenario: Scenario, held: Held, withinMs = held.ttlMs + GONE_WITHIN_MS): true {
   expect(scenario.holders.isPresent(held)).toBe(true);
   scenario.until(`${held.key} expires`, () => !scenario.holders.isPresent(held), withinMs);
   return true;

@@ -34,6 +34,7 @@ import {
   renewalAfterExpiry,
   stoppedWhileHeld,
 } from './expiry';
+import { lockBehindManyTimers, namedPushAfterStart, SMALL_STEPS, trimAtLongHeartbeat } from './restarts';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { userDoesNotComeBack } from './groups';
 import { neededFollowerFreezes, pausesAreNoSilence, readAtLateFollower, VERY_LATE } from './idle';
@@ -112,6 +113,9 @@ const stories = {
   'conflicts-in-sequence': { size: 3, play: conflictsInSequence },
   'repeated-load': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: repeatedLoad },
   'retry-after-start': { size: 3, limits: { REMEMBER_STEP_ENTRIES: 1 }, play: retryAfterStart },
+  'named-push-after-start': { size: 3, ...SMALL_STEPS, play: namedPushAfterStart },
+  'lock-behind-many-timers': { size: 3, ...SMALL_STEPS, play: lockBehindManyTimers },
+  'trim-at-long-heartbeat': { size: 3, ...SMALL_STEPS, play: trimAtLongHeartbeat },
   'told-of-replaced': { size: 3, play: lateSaveOfReplaced },
   'sync-of-leader-hangs': { size: 3, ...DURABLE, play: syncOfLeaderHangs },
   'older-register': { size: 5, play: olderRegister },

@@ -153,7 +153,7 @@ test('a leader that starts from a checkpoint knows the times, and starts their t
   expect(bus.log('b').pairs.unread).toBeLessThan(9);
   bus.pairsOf('b');
   bus.elect((bus.leading = 'b'), 2);
-  expect(bus.leader('b').expiry.needsTicks).toBe(true);
+  expect(bus.log('b').isRebuilding).toBe(true);
   bus.pass(990);
   expect(bus.expired).toEqual([]);
   bus.pass(300);

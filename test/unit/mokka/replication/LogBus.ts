@@ -129,6 +129,8 @@ export class LogBus {
     for (let round = 0; round < 3; round++) {
       this.log(leader).flush(this.now);
       this.deliver();
+      const expiry = this.log(leader).leading?.expiry;
+      if (expiry?.isStarting === true) expiry.startEarlierPairs();
       this.log(leader).tick(this.now);
       this.deliver();
     }
