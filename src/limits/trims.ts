@@ -26,6 +26,19 @@ export const CLOCK_PAUSES_KNOWN_MAX = 64;
  */
 export const CLOCK_SAME_JUMP_MS = 1000;
 
+/**
+ * A node that knew only some clocks may learn that the cluster's time is far ahead of the earliest one.
+ * Either that clock was wrong, or the others have jumped. A node that has run longer knows which, and reports
+ * a jump within this time, ms. Until then nothing is removed for its age.
+ */
+export const CLOCK_REPORT_WAIT_MS = 2000;
+
+/**
+ * A node reports its wall clock to all members when it has been set by more than this, ms: little compared
+ * with CLOCK_APART_MS, and more than a time server usually corrects.
+ */
+export const CLOCK_SET_MS = 60_000;
+
 /** How often, in ms, a leader checks whether its log has more than the settings retain. */
 export const RETAIN_POLL_MS = 60_000;
 

@@ -48,8 +48,9 @@ import { TrimRequests } from './requests/TrimRequests';
 import { Retention } from './Retention';
 import { SafeElection, type ElectionSettings } from './SafeElection';
 import { servedNode } from './servedNode';
+import { ClockJumps } from './status/ClockJumps';
 import { LagRequests } from './status/LagRequests';
-import { ClockJumps, MemberClocks } from './status/MemberClocks';
+import { MemberClocks } from './status/MemberClocks';
 import { NodeView, type LinkState, type NodeVitals } from './status/NodeView';
 
 export interface ReplicatedMokkaSettings extends ElectionSettings {
@@ -149,7 +150,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.knownIdentity = settings.store.identity;
     this.clusterLevel = this.newLevel();
     const features = this[NEW_FEATURE_LEVELS]();
-    const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock));
+    const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock, this.electorate));
     this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS, () =>
       this.readClocks(),
     );
@@ -378,6 +379,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     for (const part of this.timed) part.tick(now);
     this.nodeReads.subscriptions.trimmedTo(this.nodeReads.floor.logNumber);
     this[READER_REPORTS].tick(now);
+    this.clockJumps.tick();
     if (this.replicatedLog.sharedIndex !== null) this.nodeReads.subscriptions.readAgain();
     // Write in a later turn of the event loop. Otherwise a heartbeat of this tick would be sent only after
     // the write.

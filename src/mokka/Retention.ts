@@ -13,7 +13,7 @@ import { TRIM_BYTES } from '../entry/trim';
 import type { LogStore, LogPart } from '../storage/LogStore';
 import type { LogLimits, Clock } from './context';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
-import type { ClockJumps } from './status/MemberClocks';
+import type { ClockJumps } from './status/ClockJumps';
 import type { ReadableLog } from './log/LocalLog';
 
 const DAY_MS = 86_400_000;

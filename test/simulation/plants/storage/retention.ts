@@ -165,3 +165,25 @@ export const jumpSeenLate: Plant = {
     mokka['readClocks'] = () => undefined;
   },
 };
+
+export const firstClocksDecide: Plant = {
+  name: 'first-clocks-decide',
+  story:
+    'A node that starts takes the clocks that it knows for all, and sees a jump when it hears the others.',
+  scenario: 'late-clock-at-each-start',
+  onStore,
+  onStart(mokka) {
+    const clocks = mokka['clocks'];
+    plantField(clocks, 'members', clocks['members'], { voters: [] });
+  },
+};
+
+export const correctionUnreported: Plant = {
+  name: 'correction-unreported',
+  story: 'A follower does not report its corrected clock to the other follower.',
+  scenario: 'late-clock-at-each-start',
+  onStore,
+  onStart(mokka) {
+    mokka['clockJumps'].tick = () => undefined;
+  },
+};

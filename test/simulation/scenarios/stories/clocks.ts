@@ -79,3 +79,20 @@ export function clockCorrected(scenario: Scenario): boolean {
   scenario.until('the later logs are trimmed', () => scenario.cluster.checks.trimmedTo > 40);
   return true;
 }
+
+/** Each machine in turn boots with a late clock, which is soon corrected. No node may begin a pause. */
+export function lateClockAtEachStart(scenario: Scenario): boolean {
+  const leader = scenario.leader();
+  scenario.push(leader);
+  for (const node of [...scenario.followers(), leader]) {
+    scenario.crash(node);
+    scenario.cluster.machine(node).wallOffset -= DAY_MS;
+    scenario.intercept((from, to) => (to === node ? [20 + 20 * from] : null));
+    scenario.start(node);
+    scenario.wait(1500);
+    scenario.cluster.machine(node).wallOffset += DAY_MS;
+    scenario.wait(1500);
+    for (const each of scenario.nodes) expect(scenario.info(each).problem ?? '').not.toContain('has jumped');
+  }
+  return true;
+}

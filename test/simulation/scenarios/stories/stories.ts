@@ -1,7 +1,14 @@
 import { olderRegister, wipedDuringReplacement, wipedFounders } from '../changes';
 import { QUIET_NETWORK, type NetworkSettings } from '../../simulator/SimulatedNetwork';
 import type { Plant } from '../../simulator/Plant';
-import { clockCorrected, clocksJump, restartsAfterJump, RETAINING, RETAINING_SECONDS } from './clocks';
+import {
+  clockCorrected,
+  lateClockAtEachStart,
+  clocksJump,
+  restartsAfterJump,
+  RETAINING,
+  RETAINING_SECONDS,
+} from './clocks';
 import {
   judgedByALostTail,
   judgedByAnOldLeader,
@@ -123,6 +130,7 @@ const stories = {
   'wiped-founders': { size: 3, spares: 2, play: wipedFounders },
   'clocks-jump': { size: 3, ...RETAINING, play: clocksJump },
   'restarts-after-jump': { size: 5, ...RETAINING, play: restartsAfterJump },
+  'late-clock-at-each-start': { size: 3, ...RETAINING, play: lateClockAtEachStart },
   'clock-corrected': { size: 3, ...RETAINING_SECONDS, play: clockCorrected },
   'full-after-needed': { size: 3, play: fullAfterNeeded },
   'gets-out-of-full-disks': { size: 3, ...SMALL_DISKS, play: getsOutOfFullDisks },

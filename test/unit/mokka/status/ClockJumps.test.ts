@@ -1,5 +1,6 @@
-import { CLOCK_JUMP_REST_MS, CLOCK_SAME_JUMP_MS } from '../../../../src/limits';
-import { ClockJumps, MemberClocks } from '../../../../src/mokka/status/MemberClocks';
+import { CLOCK_JUMP_REST_MS, CLOCK_REPORT_WAIT_MS, CLOCK_SAME_JUMP_MS } from '../../../../src/limits';
+import { ClockJumps } from '../../../../src/mokka/status/ClockJumps';
+import { MemberClocks } from '../../../../src/mokka/status/MemberClocks';
 
 const BEGIN_MS = Date.parse('2030-01-01T00:00:00Z');
 const DAY_MS = 86_400_000;
@@ -7,10 +8,11 @@ const DAY_MS = 86_400_000;
 class Watcher {
   passed = 0;
   reads = 0;
+  voters = ['self'];
   private ownDays = 0;
   private readonly clock = { now: () => this.passed };
   private readonly wallClock = { now: () => this.timeOf(this.ownDays) };
-  private readonly clocks = new MemberClocks('self', this.clock, this.wallClock);
+  private readonly clocks = new MemberClocks('self', this.clock, this.wallClock, this);
   readonly jumps = new ClockJumps(
     this.clocks,
     this.clock,
@@ -57,15 +59,83 @@ test('the warning says until when the pause lasts', () => {
   expect(node.jumps.warning).toContain('for 45 min, until 2029-12-31T01:00:00Z');
 });
 
-test.each([
-  [[60, 0, 0], true],
-  [[0, -60, 0], false],
-  [[60, 0, 60], false],
-  [[0, 60, 60], false],
-])('a node that starts, and hears of the clocks %j one by one, trusts the time: %s', (days, trusts) => {
+function watcherOf(size: number): Watcher {
   const node = new Watcher();
-  for (const known of [1, 2]) node.trusts(...days.slice(0, known));
-  expect(node.trusts(...days)).toBe(trusts);
+  for (let peer = 0; peer < size - 1; peer++) node.voters.push(`peer ${peer}`);
+  return node;
+}
+
+test.each([0, 1, 2])(
+  'clock %i of three begins no pause and ages nothing, however it is set while a node starts',
+  (wrong) => {
+    const knownCounts = [1, 1, 2, 2, 3];
+    for (let moves = 0; moves < 3 ** knownCounts.length; moves++) {
+      const node = watcherOf(3);
+      const ages = knownCounts.map((known, step) => {
+        const days = 60 * ((Math.floor(moves / 3 ** step) % 3) - 1);
+        node.trusts(...Array.from({ length: known }, (_, at) => (at === wrong ? days : 0)));
+        node.passed += CLOCK_REPORT_WAIT_MS;
+        return (node.jumps.trustedTime() ?? -Infinity) - BEGIN_MS - node.passed;
+      });
+      expect([moves, Math.max(...ages), ages.at(-1), node.jumps.report]).toEqual([moves, 0, 0, {}]);
+    }
+  },
+);
+
+test.each([
+  [
+    [
+      [0, 0],
+      [60, 60],
+    ],
+  ],
+  [
+    [
+      [0, 0],
+      [-60, -60],
+    ],
+  ],
+  [
+    [
+      [0, 0],
+      [60, 0],
+      [60, 0, 60],
+    ],
+  ],
+  [
+    [
+      [0, 60],
+      [120, 120],
+    ],
+  ],
+])('a node that knows two of three clocks begins a pause after %j', (steps) => {
+  const node = watcherOf(3);
+  for (const days of steps) node.trusts(...days);
+  expect(node.jumps.report.clockPauseMs).toBe(CLOCK_JUMP_REST_MS);
+});
+
+test('two of three known clocks age nothing if the cluster has five', () => {
+  const node = watcherOf(5);
+  expect([node.trusts(0, 0), node.trusts(0, 0, 0), node.trusts(0, 60, 60)]).toEqual([false, true, true]);
+  expect(node.jumps.trustedTime()).toBe(BEGIN_MS);
+});
+
+test('a node that cannot tell a late clock from a jump of the others waits for a report', () => {
+  const node = watcherOf(3);
+  expect([node.trusts(60, 0), node.trusts(60, 0, 60)]).toEqual([true, false]);
+  node.passed = CLOCK_REPORT_WAIT_MS;
+  expect(node.trusts(60, 0, 60)).toBe(true);
+});
+
+test('a new member whose clock is late begins no pause', () => {
+  const node = new Watcher();
+  expect([node.trusts(0), node.trusts(0, -60)]).toEqual([true, true]);
+});
+
+test('a node reports its clock once each time it is set', () => {
+  const node = watcherOf(3);
+  const reads = [-1, -1, 0, 0, -1].map((days) => (node.trusts(days), node.jumps.tick(), node.reads));
+  expect(reads).toEqual([0, 0, 1, 1, 2]);
 });
 
 test('a reported pause holds for an hour at most, and a shorter one does not end it', () => {

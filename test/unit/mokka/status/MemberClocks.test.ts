@@ -12,7 +12,7 @@ class Clocks {
 
   constructor(readonly days: number[]) {
     const wallClock = { now: () => this.shownBy(0) };
-    this.known = new MemberClocks('self', { now: () => this.passed }, wallClock);
+    this.known = new MemberClocks('self', { now: () => this.passed }, wallClock, { voters: [] });
     this.hear();
   }
 
