@@ -41,6 +41,8 @@ export interface MemberStatus extends MemberProgram {
   readonly reason?: string;
   /** How many entries the member lacks of the leader's log; null while no leader answers. */
   readonly behind: number | null;
+  /** True while the member loads its pairs after its start, and so is not ready; else absent. */
+  readonly loadsPairs?: boolean;
   /**
    * The member's wall clock minus this node's, ms, as exact as one packet's travel time. null while the
    * member is not reachable, or has sent nothing yet.
@@ -547,6 +549,8 @@ export interface ClusterMember extends MemberProgram {
   readonly reachable: boolean;
   /** How many entries the member lacks of the leader's log; null while no leader answers. */
   readonly behind: number | null;
+  /** True while the member loads its pairs after its start, and so is not ready; else absent. */
+  readonly loadsPairs?: boolean;
 }
 
 /** The members of a cluster, and what a current cluster.json says of them. */

@@ -32,7 +32,14 @@ import { MessageReceiver } from './MessageReceiver';
 import { decodeLogMessage } from './messages/codec';
 import { isElectionPacket, type ElectionPacket, type SenderState } from './messages/ElectionPacket';
 import { leaveUncaught } from './NodeEvents';
-import { FLUSHER, NEW_FEATURE_LEVELS, NEW_FLUSHER, READER_REPORTS, RENEWAL_REQUESTS } from './privateMembers';
+import {
+  FLUSHER,
+  NEW_FEATURE_LEVELS,
+  NEW_FLUSHER,
+  PAIR_LOADING,
+  READER_REPORTS,
+  RENEWAL_REQUESTS,
+} from './privateMembers';
 import { AddCounts } from './pushes/AddCounts';
 import { AnsweredLogs } from './pushes/AnsweredLogs';
 import { LeaderAnswers } from './pushes/LeaderAnswers';
@@ -52,6 +59,7 @@ import { ClockJumps } from './status/ClockJumps';
 import { LagRequests } from './status/LagRequests';
 import { MemberClocks } from './status/MemberClocks';
 import { NodeView, type LinkState, type NodeVitals } from './status/NodeView';
+import { PairLoading } from './status/PairLoading';
 
 export interface ReplicatedMokkaSettings extends ElectionSettings {
   /**
@@ -107,6 +115,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly clockJumps: ClockJumps;
   private readonly lagRequests: LagRequests;
   private readonly nodeReads: NodeReads;
+  private readonly [PAIR_LOADING]: PairLoading;
   private readonly [READER_REPORTS]: ReaderReports;
   private readonly [RENEWAL_REQUESTS]: RenewalRequests;
   private readonly trims: TrimRequests;
@@ -159,6 +168,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     // Not to be confused with `this.log`, which writes log records for people.
     const log = (this.replicatedLog = this.newLog(limits, features));
     this.emittedLogNumber = log.localLog.committedLogNumber;
+    this[PAIR_LOADING] = new PairLoading(log, () => this.readClocks());
     const gate = (this.gate = new RequestGate(log, this.electorate));
 
     const answered = (this.answered = new AnsweredLogs(log.localLog, clock));
@@ -364,7 +374,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** @internal */
   protected override senderState(): SenderState {
-    return Object.assign(super.senderState(), this.clockJumps.report);
+    const state = Object.assign(super.senderState(), this.clockJumps.report);
+    if (this[PAIR_LOADING].isLoading) state.loadsPairs = true;
+    return state;
   }
 
   /** @internal */
@@ -415,6 +427,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     // A subclass with links overrides this, to report the identity to its peers.
   }
 
+  /** Exchanges a packet with each member, so that both know the other's clock and state. */
   private readClocks(): void {
     for (const peer of this.electorate.peers) this.greet(peer);
   }
@@ -456,6 +469,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       answered: this.answered,
       clock: performance,
       clocks: this.clocks,
+      loadsPairs: (member) =>
+        member === this.publicKey ? this[PAIR_LOADING].isLoading : this.memberReports.loadsPairs(member),
       warnings: this.warnings,
       ...this.timing,
     });
@@ -497,6 +512,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       joined: this.joined,
       timing: this.timing,
       writeTimes: this.writeTimes,
+      reports: this.memberReports,
       links: this,
       clock: performance,
       logger: this.log,
@@ -604,6 +620,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   protected override afterStep(): void {
     this.handover.step();
+    this[PAIR_LOADING].step();
     this[FLUSHER].afterStep();
     this.emitCommit();
   }

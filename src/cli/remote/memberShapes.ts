@@ -18,6 +18,7 @@ const MEMBER = {
   address: text,
   reachable: flag,
   behind: nullable(whole),
+  loadsPairs: optional(flag),
   version: optional(nullable(text)),
 };
 

@@ -3,6 +3,7 @@ import { durationText } from '../../text/duration';
 import { escapeControls } from '../../text/escapeControls';
 import type { MemberStatus, ClusterMember, ClusterMembers, Pair } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
+import { READY_BEHIND_ENTRIES } from '../../limits/http';
 import { fitColumns, hostAndPort, levelWords, localTime, paint, wrap, type Style } from './render';
 
 /** The least terminal width, in columns, at which a log's time is shown. */
@@ -119,8 +120,9 @@ function fitMember(cells: readonly string[], reason: string, columns: number): s
   return `${fitColumns(cells.slice(0, -1).join('  ').trimEnd(), columns)}\n${wrap(below, columns, '  ')}`;
 }
 
-/** How many entries a member lacks, in words. */
-function describeBehind({ behind }: Pick<MemberStatus, 'behind'>): string {
+/** How many entries a member lacks, or that it lacks its pairs, in words. */
+function describeBehind({ behind, loadsPairs }: Pick<MemberStatus, 'behind' | 'loadsPairs'>): string {
+  if (loadsPairs === true && (behind ?? 0) < READY_BEHIND_ENTRIES) return 'loading pairs';
   if (behind === null) return 'lag unknown';
   return behind === 0 ? 'up to date' : `${behind} behind`;
 }

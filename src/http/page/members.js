@@ -21,7 +21,7 @@ export function showMembers(members, own) {
     ...members.map((member) => {
       const row = document.createElement('tr');
       row.append(nameCell(member, own), newElement('td', member.role), reachableCell(member));
-      row.append(newElement('td', behindWords(member.behind)), newElement('td', clockCell(member, own)));
+      row.append(behindCell(member), newElement('td', clockCell(member, own)));
       return row;
     }),
   );
@@ -71,4 +71,9 @@ function reachableCell({ reachable, reason }) {
   const cell = newElement('td', reachable ? 'yes' : 'no', reachable ? 'well' : 'bad');
   if (!reachable && reason !== undefined) cell.append(newElement('small', visible(reason)));
   return cell;
+}
+
+/** @param {import('./words.js').Member} member */
+function behindCell({ behind, loadsPairs }) {
+  return newElement('td', behind === 0 && loadsPairs === true ? 'loading pairs' : behindWords(behind));
 }

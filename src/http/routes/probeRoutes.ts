@@ -41,13 +41,14 @@ export interface Check {
   readonly ok: boolean;
 }
 
-/** `GET /readyz`: the node knows a leader, and its log is nearly up to date. */
+/** `GET /readyz`: the node knows a leader, its log is nearly up to date, and it has loaded its pairs. */
 export const readyRoute: Route = {
   method: 'get',
   path: '/readyz',
   operationId: 'getReadiness',
   scope: null,
-  summary: 'Whether the node can serve: a leader is known and its log is nearly up to date.',
+  summary:
+    'Whether the node can serve: a leader is known, its log is nearly up to date, and it has loaded its pairs.',
   querySchema: readyQuerySchema,
   answers: {
     200: { description: 'The node is ready', content: { [JSON_TYPE]: readinessSchema } },
@@ -107,6 +108,7 @@ export function readyChecks(info: NodeInfo | null, members: readonly MemberStatu
     { name: 'leader known', ok: info !== null && info.leader !== null },
     { name: 'member', ok: info?.membership === 'voter' && own !== undefined },
     { name: 'log up to date', ok: behind !== null && behind < READY_BEHIND_ENTRIES },
+    ...(info?.pairs === undefined ? [] : [{ name: 'pairs loaded', ok: own?.loadsPairs !== true }]),
   ];
 }
 

@@ -2,6 +2,7 @@ import { FULL_LEADER_HANDOVER_MS, HANDOVER_MS_MAX } from '../../limits';
 import type { Clock } from '../context';
 import type { Election } from '../election/Election';
 import type { ElectionLogger, ElectionTiming } from '../election/ElectionNode';
+import type { MemberReports } from '../election/MemberReports';
 import { WRITES_IN_A_ROW, type WriteTimes } from '../election/WriteTimes';
 import type { LogApi } from '../pushes/LogApi';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
@@ -26,6 +27,7 @@ export interface HandoverParts {
   readonly links: { linkState(publicKey: string): LinkState };
   readonly timing: ElectionTiming;
   readonly writeTimes: WriteTimes;
+  readonly reports: Pick<MemberReports, 'loadsPairs'>;
   readonly clock: Clock;
   readonly logger: Pick<ElectionLogger, 'info'>;
   /** Forwards or proposes the waiting pushes at once. */
@@ -137,13 +139,15 @@ export class Handover {
    * and split the votes.
    */
   private chooseSuccessor(): string | null {
-    const { log, links, election, timing, writeTimes, clock } = this.parts;
+    const { log, links, election, timing, writeTimes, reports, clock } = this.parts;
     const { chosen } = this;
     const isConnected = (peer: string): boolean => links.linkState(peer).connected;
     const able = log.leading?.upToDateVoters.filter(isConnected) ?? [];
     if (chosen?.term === log.term && clock.now() < chosen.until && isConnected(chosen.publicKey))
       return able.includes(chosen.publicKey) ? chosen.publicKey : null;
-    const [publicKey] = able.sort((a, b) => election.followerHeardAt(b) - election.followerHeardAt(a));
+    able.sort((a, b) => election.followerHeardAt(b) - election.followerHeardAt(a));
+    // A leader that still loads its pairs takes no put, and renews no lock.
+    const publicKey = able.find((peer) => !reports.loadsPairs(peer)) ?? able[0];
     if (publicKey === undefined) return null;
     const patience = CANDIDACY_TIMEOUTS * timing.electionTimeout + WRITES_IN_A_ROW * writeTimes.of(publicKey);
     this.chosen = { publicKey, term: log.term, until: clock.now() + patience };

@@ -265,6 +265,7 @@ function memberOf(
     leads: status?.role === 'leader',
     reachable: status?.reachable === true,
     behind: status?.behind ?? null,
+    ...(status?.loadsPairs === true ? { loadsPairs: true } : {}),
     version: status?.version ?? null,
   };
 }

@@ -19,7 +19,7 @@ export class MemberReports {
   private readonly programs = new Map<string, MemberProgram>();
   private readonly stores = new Map<
     string,
-    Pick<SenderState, 'savesNoMembers' | 'keepsNoPairs' | 'keepsNoRuns'>
+    Pick<SenderState, 'savesNoMembers' | 'keepsNoPairs' | 'keepsNoRuns' | 'loadsPairs'>
   >();
   private leader: { readonly at: number; readonly publicKey: string; readonly heardBy: string } | null = null;
 
@@ -29,21 +29,26 @@ export class MemberReports {
   }
 
   /**
-   * Records a member's release, and the features that its store lacks. `protocolVersion` is that of its link,
-   * or null if the link is gone.
+   * Records a member's release, and the state of its store. `protocolVersion` is that of its link, or null
+   * if the link is gone.
    */
   program(
     member: string,
-    { version, savesNoMembers, keepsNoPairs, keepsNoRuns }: SenderState,
+    { version, savesNoMembers, keepsNoPairs, keepsNoRuns, loadsPairs }: SenderState,
     protocolVersion: number | null,
   ): void {
     this.programs.set(member, { version: version ?? SILENT_RELEASES.get(protocolVersion) ?? null });
-    this.stores.set(member, { savesNoMembers, keepsNoPairs, keepsNoRuns });
+    this.stores.set(member, { savesNoMembers, keepsNoPairs, keepsNoRuns, loadsPairs });
   }
 
   /** Whether a member last reported that its store cannot save a register of members. */
   savesNoMembers(member: string): boolean {
     return this.stores.get(member)?.savesNoMembers === true;
+  }
+
+  /** Whether a member last reported that it still loads its pairs. */
+  loadsPairs(member: string): boolean {
+    return this.stores.get(member)?.loadsPairs === true;
   }
 
   /** The highest level whose entries a member's store can keep, by its last report. */

@@ -57,6 +57,7 @@ const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
  *   0.2.0.
  * - `keepsNoPairs`: set if its store cannot keep pairs.
  * - `keepsNoRuns`: set if its store can keep pairs, but no transactions.
+ * - `loadsPairs`: set while it loads its pairs after its start. 0.6.0 does not send it.
  * - `clockPauseMs`: for how much longer it distrusts the clocks after a jump of the cluster's time. Left out
  *   if there is none. See ClockJumps.
  * - `clockPauseId`: identifies that period of distrust. 0.4.0 does not send it.
@@ -74,6 +75,7 @@ const senderState = {
   savesNoMembers: z.boolean().optional(),
   keepsNoPairs: z.boolean().optional(),
   keepsNoRuns: z.boolean().optional(),
+  loadsPairs: z.boolean().optional(),
   clockPauseMs: wholeNumber.optional(),
   clockPauseId: wholeNumber.optional(),
 };

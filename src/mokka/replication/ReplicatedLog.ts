@@ -43,7 +43,8 @@ export class ReplicatedLog {
   leading: Leader | null = null;
   private readonly following: Follower;
   private commitSavedAt = 0;
-  private leaderCommitIndex = 0;
+  /** The highest commitIndex that a leader has reported to this process. Only this class sets it. */
+  leaderCommitIndex = 0;
 
   private readonly options: ReplicatedLogOptions;
 

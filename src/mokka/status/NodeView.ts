@@ -18,6 +18,7 @@ import {
   hangingDisk,
   describeRoom,
   FILE_OLDER,
+  LOADS_PAIRS,
   SECOND_CLUSTER,
   type DivergedHistory,
   type Facts,
@@ -120,6 +121,8 @@ export interface NodeViewOptions {
   readonly answered: AnsweredLogs;
   readonly clock: Clock;
   readonly clocks: Pick<MemberClocks, 'offsetOf' | 'apart'>;
+  /** Whether a member still loads its pairs, as far as this node knows: see `PairLoading`. */
+  readonly loadsPairs: (member: string) => boolean;
   /** Warnings of other parts around the node. Each returns null while there is nothing to warn of. */
   readonly warnings: readonly (() => string | null)[];
   /** The configured interval of heartbeats, ms. `electionTimeout` is in ms too. */
@@ -251,7 +254,7 @@ export class NodeView {
   }
 
   private memberStatus(publicKey: string, behind: number | null): MemberStatus {
-    const { self, address, nodes, links } = this.options;
+    const { self, address, nodes, links, loadsPairs } = this.options;
     const isSelf = publicKey === self;
     const { connected, reason } = isSelf ? { connected: true } : links.linkState(publicKey);
     return {
@@ -261,6 +264,7 @@ export class NodeView {
       reachable: connected,
       ...(connected || reason === undefined ? {} : { reason }),
       behind,
+      ...(connected && loadsPairs(publicKey) ? { loadsPairs: true } : {}),
       clockOffset: isSelf ? 0 : connected ? this.options.clocks.offsetOf(publicKey) : null,
       ...this.programOf(publicKey),
     };
@@ -426,14 +430,15 @@ export class NodeView {
     });
   }
 
-  /** Reports that this node lacks a log that it has acknowledged, or many committed entries. */
+  /** Reports that this node lacks a log that it has acknowledged, many committed entries, or its pairs. */
   private lag(): string | null {
-    const { self, replicatedLog, answered } = this.options;
+    const { self, replicatedLog, answered, loadsPairs } = this.options;
     const { lacking } = answered;
     if (lacking !== null)
       return `This node is catching up: it holds the logs up to ${replicatedLog.localLog.committedLogNumber}, and has acknowledged log ${lacking}, which others hold. Nothing is lost: wait, or use another node.`;
     const behind = this.entriesBehind(self) ?? 0;
-    if (behind < CATCH_UP_SHOWN_ENTRIES) return null;
+    if (behind < CATCH_UP_SHOWN_ENTRIES)
+      return loadsPairs(self) && replicatedLog.pairs.isBehind ? LOADS_PAIRS : null;
     return `This node is catching up: it lacks ${behind} entries that its leader has. Nothing is lost: wait, or use another node.`;
   }
 

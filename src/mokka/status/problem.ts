@@ -360,3 +360,6 @@ function capital(text: string): string {
 function list(names: readonly string[]): string {
   return names.length === 0 ? 'none' : names.join(', ');
 }
+
+export const LOADS_PAIRS =
+  'This node has started, and is loading its pairs. Wait until it is ready before you stop another member.';

@@ -19,6 +19,7 @@ function leader(upToDateVoters = ['c', 'a', 'b'], electionTimeout = timing.elect
   const logApi = { idle: true };
   const heardAt: Record<string, number> = { a: 20, b: 30, c: 10 };
   const linked = new Set(['a', 'c']);
+  const loading = new Set<string>();
   const nodes = new Map(Object.entries(heardAt));
   const writeTimes = new WriteTimes(100);
   const requested: string[] = [];
@@ -34,6 +35,7 @@ function leader(upToDateVoters = ['c', 'a', 'b'], electionTimeout = timing.elect
     election: { followerHeardAt: (peer) => heardAt[peer] ?? 0, handOver: (peer) => requested.push(peer) },
     joined: { numberOf: (peer) => 'abc'.indexOf(peer) },
     links: { linkState: (peer) => ({ connected: linked.has(peer) }) },
+    reports: { loadsPairs: (peer) => loading.has(peer) },
     clock: { now: () => now },
     logger: { info },
     flush,
@@ -54,6 +56,7 @@ function leader(upToDateVoters = ['c', 'a', 'b'], electionTimeout = timing.elect
     logApi,
     heardAt,
     linked,
+    loading,
     nodes,
     writeTimes,
     requested,
@@ -264,4 +267,13 @@ describe('the chosen successor', () => {
     log.term++;
     expect(choiceAt(0)).toBe('c');
   });
+});
+
+test.each([
+  [['a'], 'c'],
+  [['a', 'c'], 'a'],
+])('while %j load their pairs, the successor is %s', (peers, successor) => {
+  const { loading, choiceAt } = leader();
+  for (const peer of peers) loading.add(peer);
+  expect(choiceAt(0)).toBe(successor);
 });

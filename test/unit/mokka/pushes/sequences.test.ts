@@ -1,7 +1,7 @@
 import type { PushApi } from '../../../../src/api';
 import { buildEntry } from '../../../../src/entry/Entry';
 import { encodePayload, payloadId } from '../../../../src/entry/payload';
-import { PUSH_BYTES_OWN, PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits';
+import { PUSH_BYTES_OWN, PUSH_DEFERRED_RETRY_MS, PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { Refusal } from '../../../../src/mokka/messages/LogMessage';
 import { SequencePositions } from '../../../../src/mokka/pushes/PushIntake';
@@ -202,4 +202,14 @@ describe('a leader', () => {
     for (let sequence = 0; sequence <= 2 * SEQUENCES_MAX; sequence++) positions.appended(at(0, sequence));
     expect([0, SEQUENCES_MAX].map((sequence) => positions.allows(at(1, sequence)))).toEqual([false, true]);
   });
+});
+
+test('a push that the leader defers is soon sent again, once, with those behind it', () => {
+  const { api, push, forwarded, refuse, pass } = pusher();
+  const sequence = api.sequence();
+  for (const nonce of [1, 2, 3]) void push(sequence, nonce);
+  forwarded();
+  refuse(2, 'NO_LEADER');
+  const sent = [0.5, 0.5, 1].map((share) => (pass(share * PUSH_DEFERRED_RETRY_MS), forwarded()));
+  expect(sent).toEqual([[], [2, 3], []]);
 });
