@@ -27,6 +27,7 @@ const KV_ROWS = [
   'handover',
   'holders',
   'expiry',
+  'sessions',
 ] as const;
 export type KvRow = (typeof KV_ROWS)[number];
 
@@ -164,6 +165,7 @@ Other measures:
                       holders    --kv-holders N (default 1000) locks of 5 s, in --kv-clients N (default: one each), while
                                  the leader is killed and frozen --rounds N times each: lost locks, and written logs
                       expiry     all pairs expire together: the time until they are gone, and single appends meanwhile
+                      sessions   the peak memory while all pairs are put with a TTL, put again, and replaced by new keys
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
                     pause in appends, reads and follow, N times each: a killed and a frozen leader,

@@ -36,6 +36,7 @@ import {
   FLUSHER,
   NEW_FEATURE_LEVELS,
   NEW_FLUSHER,
+  PAIR_COUNT,
   PAIR_LOADING,
   READER_REPORTS,
   RENEWAL_REQUESTS,
@@ -274,6 +275,11 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
    */
   protected get isNamedByPeers(): boolean {
     return this.joined.isNamedByPeers;
+  }
+
+  /** @internal The number of pairs that this node has in memory. */
+  get [PAIR_COUNT](): number {
+    return this.replicatedLog.pairs.index.count;
   }
 
   /** @internal Why this node takes no pushes now; null if it does. */

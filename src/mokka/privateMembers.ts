@@ -13,6 +13,7 @@ export const WROTE = 'mokka-cluster:wrote';
 
 // ReplicatedMokka
 export const FLUSHER = 'mokka-cluster:flusher';
+export const PAIR_COUNT = 'mokka-cluster:pairCount';
 export const PAIR_LOADING = 'mokka-cluster:pairLoading';
 export const READER_REPORTS = 'mokka-cluster:readerReports';
 export const RENEWAL_REQUESTS = 'mokka-cluster:renewalRequests';

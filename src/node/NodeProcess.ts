@@ -12,10 +12,11 @@ import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 import { openStore } from '../storage/durable/openStore';
 import type { LogStore } from '../storage/LogStore';
 import { limitNameLookups } from '../transport/nameLookup';
+import { PAIR_COUNT } from '../mokka/privateMembers';
 import { watchedStore } from '../storage/watch/watchedStore';
 import { leave } from './leave';
 import { openServers } from './openServers';
-import { tuneByLoad } from './tuneForLoad';
+import { tuneByLoad, tuneByPairs } from './tuneForLoad';
 
 /**
  * The parts around a node that runs in its own process: its logger, its store, and its inputs for commands.
@@ -54,6 +55,7 @@ export class NodeProcess {
     const { config, logger, life } = this;
     const { index, members, dataDirectory } = config;
     tuneByLoad(mokka);
+    tuneByPairs(() => mokka[PAIR_COUNT]);
     mokka.on('state', () => {
       if (mokka.state === NodeStates.LEADER) notifySupervisor({ event: 'leads' });
     });

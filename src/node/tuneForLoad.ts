@@ -39,7 +39,18 @@ const NO_YOUNG_GROWTH: Switch = { on: '--semi-space-growth-factor=1', off: '--se
  * second. If three nodes and their client share two cores, each collection keeps both cores busy for
  * milliseconds.
  */
-const HEAP_GROWING = '--heap-growing-percent=300';
+const HEAP_GROWTH_MAX = 300;
+
+/** The growth of a heap with very many pairs, in percent. With less, V8 would walk their keys too often. */
+const HEAP_GROWTH_MIN = 50;
+
+/** The number of pairs that take about as much of the heap as the rest of a node. */
+const PAIRS_A_NODE_HEAP = 160_000;
+
+/** How often the heap's growth is fitted to the pairs, ms. A start needs seconds to load a million. */
+const HEAP_FIT_MS = 1000;
+
+let heapGrowth = HEAP_GROWTH_MAX;
 
 /**
  * Keeps V8 from allocating new objects in the old generation. While adds are few, the recent entries survive
@@ -109,17 +120,42 @@ export function tuneByLoad(node: Commits): void {
 }
 
 /**
+ * Lowers the heap's growth as the pairs become more. Their keys stay in the heap, so a node would otherwise
+ * keep garbage of three times their size.
+ */
+export function tuneByPairs(countPairs: () => number): void {
+  if (!isKnown(process.versions.node)) return;
+  setInterval(() => {
+    const growth = Math.max(
+      HEAP_GROWTH_MIN,
+      Math.ceil(HEAP_GROWTH_MAX / (1 + countPairs() / PAIRS_A_NODE_HEAP)),
+    );
+    if (growth === heapGrowth) return;
+    heapGrowth = growth;
+    setFlags([heapGrowing()]);
+  }, HEAP_FIT_MS).unref();
+}
+
+/**
  * The flags for a version of Node.js. Only tried versions have any: Node.js may change these flags in any
  * version, V8 reports unknown ones on this process's stderr, and no program can ask for them beforehand.
  */
 export function flagsOf(version: string): Record<'idle' | 'load', readonly string[]> {
-  const major = Number.parseInt(version, 10);
-  if (!(major === 20 || (major >= 22 && major <= NODE_KNOWN_MAX))) return { idle: [], load: [] };
-  const early = major === 20 ? OPTIMISE_AFTER_BYTES : OPTIMISE_AFTER_CALLS;
+  if (!isKnown(version)) return { idle: [], load: [] };
+  const early = version.startsWith('20.') ? OPTIMISE_AFTER_BYTES : OPTIMISE_AFTER_CALLS;
   return {
-    idle: [early.off, NO_YOUNG_GROWTH.on, HEAP_GROWING, NO_PRETENURING],
-    load: [early.on, NO_YOUNG_GROWTH.off, HEAP_GROWING, NO_PRETENURING],
+    idle: [early.off, NO_YOUNG_GROWTH.on, heapGrowing(), NO_PRETENURING],
+    load: [early.on, NO_YOUNG_GROWTH.off, heapGrowing(), NO_PRETENURING],
   };
+}
+
+function isKnown(version: string): boolean {
+  const major = Number.parseInt(version, 10);
+  return major === 20 || (major >= 22 && major <= NODE_KNOWN_MAX);
+}
+
+function heapGrowing(): string {
+  return `--heap-growing-percent=${heapGrowth}`;
 }
 
 function setFlags(flags: readonly string[]): void {

@@ -8,6 +8,7 @@ import { clusterWithPairs } from './fills';
 import { measureCopies, measureList } from './latencies';
 import { measureRates } from './rates';
 import { measureRetention, putMany } from './retention';
+import { measureSessions } from './sessions';
 import { measureStart } from './start';
 import { measureTransactions } from './transactions';
 
@@ -19,6 +20,7 @@ export async function measurePairs(run: Run): Promise<void> {
   if (wants('handover')) await measureHandover(run);
   if (wants('holders')) await measureHolders(run);
   if (wants('expiry')) await measureMassExpiry(run);
+  if (wants('sessions')) await measureSessions(run);
   if (wants('rates', 'copies')) {
     const short = await clusterWithPairs(run);
     if (wants('rates')) await measureRates(run, short);

@@ -178,6 +178,7 @@ describe('npm run bench', () => {
       { call: 'handover of mokka-cluster', p50_ms: number },
       { holders: 4, locks_lost: number, signals_aborted: number, logs_written: number },
       { expired_pairs: 200, gone_after_ms: number },
+      ...['put', 'put again', 'replaced twice'].map((how) => ({ call: `sessions ${how}`, rss_mb: number })),
       ...['append', 'put', 'get'].map((system) => ({ system, rate: number })),
       { of: 'put', to: 'append', median_rate: number },
       ...['append', 'append during copies'].map((call) => ({ call, p99_ratio: number })),

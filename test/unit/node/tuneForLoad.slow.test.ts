@@ -49,9 +49,9 @@ function callsUntilOptimised(how: How): number {
 }
 
 /** By what the heap's size is multiplied until it is collected again; V8 alone would multiply it by 1.5. */
-function heapGrowth(how: How): number {
+function heapGrowth(how: How, before = ''): number {
   const flags = ['--expose-gc', '--trace-gc-verbose', '--heap-growing-percent=50'];
-  const limits = output(flags, COLLECT, how).matchAll(
+  const limits = output(flags, before + COLLECT, how).matchAll(
     /\[HeapController\] Limit: old size: (\d+) KB, new limit: (\d+) KB/g,
   );
   const [, size, limit] = [...limits].at(-1) ?? [];
@@ -65,6 +65,14 @@ test('a function is optimised after a small part of the calls that it takes othe
 test('the heap grows to four times its surviving data before it is collected again', () => {
   expect(heapGrowth('as usual')).toBeLessThan(2.5);
   expect(heapGrowth('tuned')).toBeGreaterThanOrEqual(4);
+});
+
+test('with a million pairs the heap grows far less, also after a change of load', () => {
+  const withPairs = `
+    globalThis.setInterval = (fit) => (fit(), { unref() {} });
+    require('./dist/node/tuneForLoad.js').tuneByPairs(() => 1e6);
+  `;
+  expect(heapGrowth('tuned', withPairs)).toBeLessThan(2.5);
 });
 
 test('objects begin in the young generation, however long earlier ones have lived', () => {

@@ -1,4 +1,4 @@
-import { READY_BEHIND_ENTRIES } from '../../../../src/limits';
+import { READY_BEHIND_ENTRIES } from '../../../../src/limits/http';
 import { PairLoading } from '../../../../src/mokka/status/PairLoading';
 import { PairBus } from '../pairs/PairBus';
 
@@ -34,6 +34,7 @@ test('a node that has indexed its own log loads until it knows that it lacks few
   log.leaderCommitted(log.localLog.commitIndex + READY_BEHIND_ENTRIES);
   expect(isLoading()).toBe(true);
   bus.elect('a', 2);
+  bus.run();
   expect(isLoading()).toBe(false);
 });
 
