@@ -24,6 +24,7 @@ import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
 import type { PutOptions } from '../pairContract';
 import type { TimeLimit } from '../WaitingCalls';
 import { NOTHING, onAbort, onTimeout, type Cancel } from '../waits';
+import { OwnWrites } from './OwnWrites';
 import { RequestSlots, tooManyWait } from './RequestSlots';
 
 type WriteOptions = AppendOptions & PutOptions;
@@ -52,6 +53,7 @@ export class ClientCalls {
   readonly isStrict: boolean;
   /** A slot for each request in flight, except appends, streams and long polls. */
   readonly slots: RequestSlots;
+  readonly ownWrites = new OwnWrites();
   /**
    * Releases all locks, as the last step of `close`. It runs after the last transaction, which may need a
    * lock. It may be called again.
@@ -331,6 +333,7 @@ export class ClientCalls {
   ): NamedLog & AppendState {
     const { idempotencyKey, nonce, since, ifLast, ifKeyLast, signal, deadline = this.deadline } = options;
     this.checkName(idempotencyKey !== undefined, nonce !== undefined, since !== undefined);
+    this.ownWrites.report(key);
     const sequence = ++this.lastSequence;
     return {
       key: textOf('key', key),

@@ -92,6 +92,21 @@ export class GetQueue {
     this.sendSoon();
   }
 
+  /**
+   * Sends the gets that were just added with this signal as a batch of their own, so that they are read at
+   * one moment. In the queue, a batch could end between them. They stay there if batches do not work now.
+   */
+  sendTogether(signal: AbortSignal): void {
+    const { sender, unsent } = this;
+    const gets = [...unsent].filter((get) => get.signal === signal);
+    if (gets.length === 0 || this.aloneLeft > 0 || gets.length > sender.keysMax) return;
+    for (const get of gets) unsent.delete(get);
+    const fitsLine = gets.reduce((sum, { key }) => sum + key.length, 0) <= CLIENT_GET_KEYS_LENGTH_MAX;
+    const lane = (fitsLine ? sender.laneFor(gets.length) : null) ?? ownLane();
+    this.requestsInFlight++;
+    void this.sendBatch(takeBatch(new Set(gets), gets.length, lane, Infinity)).then(this.requestEnded);
+  }
+
   /** Call it when the client is closed. Running gets go on, but no request stays open for later ones. */
   close(): void {
     this.sender.close();
@@ -199,14 +214,19 @@ export class GetQueue {
 }
 
 /** Moves the first gets of a set into a new batch. */
-function takeBatch(from: Set<Get>, keysMax: number, lane: Lane): Batch {
+function takeBatch(
+  from: Set<Get>,
+  keysMax: number,
+  lane: Lane,
+  lengthMax = CLIENT_GET_KEYS_LENGTH_MAX,
+): Batch {
   const batch: Batch = { gets: [], positions: new Map(), waiting: 0, lane, isSent: false };
   const { gets, positions } = batch;
   let length = 0;
   for (const get of from) {
     if (!positions.has(get.key)) {
       length += get.key.length;
-      if (positions.size >= keysMax || (length > CLIENT_GET_KEYS_LENGTH_MAX && gets.length > 0)) break;
+      if (positions.size >= keysMax || (length > lengthMax && gets.length > 0)) break;
       positions.set(get.key, positions.size);
     }
     from.delete(get);

@@ -1,11 +1,13 @@
 import type { LogContent } from '../appends/appendRequests';
 import { keyPathOf } from '../arguments/checkArguments';
-import { RequestError, TrimmedError } from '../clientErrors';
+import { ConditionFailedError, RequestError, TransactionRefusedError, TrimmedError } from '../clientErrors';
 import type { LogEntry } from '../contract';
 import type { HeldLock } from '../locks/HeldLock';
 import type { Pair } from '../pairContract';
 import type { TimeLimit, WaitingCall } from '../WaitingCalls';
 import { NOTHING } from '../waits';
+import type { NestedWrites } from './NestedWrites';
+import { RepeatedReads } from './RepeatedReads';
 import type { Conditions, Latest, Read, TransactionReads } from './TransactionReads';
 import { TransactionSize } from './TransactionSize';
 
@@ -22,6 +24,10 @@ export class TransactionAttempt implements WaitingCall {
   readonly signal: AbortSignal | undefined;
   hasEnded = false;
   readonly writes: LogContent[] = [];
+  /** Each call of `get` and `latest` passes through this. */
+  readonly repeats = new RepeatedReads(this);
+  /** The conflict that {@link checkEarly} has found. Only this class sets it. */
+  conflict: TransactionRefusedError | null = null;
   private readonly size = new TransactionSize();
   private readonly pairs = new Map<string, Promise<Pair | null>>();
   private readonly latestLogs = new Map<string, Promise<Latest>>();
@@ -29,18 +35,21 @@ export class TransactionAttempt implements WaitingCall {
   private readonly reads: Read<unknown>[] = [];
   /** The number of reads in flight. */
   private openReads = 0;
-  /** The calls of `get` and `latest` that have not given their result, also those that need no request. */
-  private openCalls = 0;
+  /** The number of reads that {@link checkEarly} has checked. */
+  private checkedCount = 0;
   private identity: string | undefined;
   private isLate = false;
 
   /** Ends the transaction without waiting for its function. */
   fail: (reason: unknown) => void = NOTHING;
+  /** Called when {@link conflict} is set. */
+  onConflict = NOTHING;
 
   constructor(
-    private readonly source: TransactionReads,
+    readonly source: TransactionReads,
     limit: TimeLimit,
     readonly lock: HeldLock | null,
+    readonly nested: NestedWrites | null,
   ) {
     if (lock !== null) this.size.addRead(lock.key);
     this.identity = lock?.identity;
@@ -54,42 +63,65 @@ export class TransactionAttempt implements WaitingCall {
    * that fails.
    */
   get conditions(): Conditions {
-    const conditions = this.reads.map(({ condition }) => condition);
-    if (this.lock !== null) conditions.unshift(this.lock.condition);
-    return { conditions, identity: this.identity };
+    return this.conditionsOf(this.lock === null ? this.reads : [this.lock, ...this.reads]);
+  }
+
+  /** The conditions to check if nothing is written. Reads of one state need none. */
+  get conditionsToCheck(): Conditions {
+    return this.hasReadOneState ? this.conditionsOf(this.lock === null ? [] : [this.lock]) : this.conditions;
+  }
+
+  /** The keys of the pairs that were read from a node. */
+  get pairKeys(): string[] {
+    return [...this.pairs.keys()];
+  }
+
+  get readCount(): number {
+    return this.reads.length;
+  }
+
+  get mayBeMixed(): boolean {
+    return !this.hasEnded && this.reads.length > this.checkedCount && !this.hasReadOneState;
   }
 
   /**
    * Whether there is one index at which the results of all reads were valid. They then show a state that
    * existed during the call.
    */
-  get hasReadOneState(): boolean {
+  private get hasReadOneState(): boolean {
     const first = Math.min(...this.reads.map(({ asOf }) => asOf.index));
     return this.reads.every(({ from }) => from <= first);
   }
 
-  /** @throws RequestError BAD_COMMAND if the transaction's function has ended */
+  /**
+   * @throws RequestError BAD_COMMAND if the transaction's function has ended. A stopped loop gets its error
+   * only from its next read: if it caught this one, it would never wait for a timer.
+   */
   checkOpen(): void {
-    if (this.hasEnded)
+    if (this.hasEnded && !this.repeats.isStoppedLoop)
       throw new RequestError(
         'BAD_COMMAND',
         'this tx is used after its function has ended; nothing was read or added: await all its work inside the function',
       );
   }
 
-  /**
-   * Counts a call of `get` or `latest` as open until its promise settles, just before its caller continues.
-   * Returns that promise.
-   */
-  whileOpen<Found>(call: Promise<Found>): Promise<Found> {
-    this.openCalls++;
-    const end = (): number => this.openCalls--;
-    call.then(end, end);
-    return call;
+  /** Checks the reads while the function runs. Any failure but a conflict is left to the attempt's end. */
+  async checkEarly(): Promise<void> {
+    this.checkedCount = this.reads.length;
+    try {
+      await this.source.check(this.conditionsOf(this.reads));
+    } catch (thrown) {
+      if (!(thrown instanceof TransactionRefusedError) || this.hasEnded) return;
+      this.conflict = thrown;
+      const message = `the key ${JSON.stringify(thrown.key)} has changed since this transaction read it: let this error end the function, which then runs again`;
+      this.repeats.stop(new ConditionFailedError(thrown.lastIndex, message));
+      this.onConflict();
+    }
   }
 
   write(log: LogContent): void {
     this.checkOpen();
+    if (this.repeats.isStoppedLoop) return;
     this.size.addWrite(log);
     this.writes.push(log);
   }
@@ -136,12 +168,16 @@ export class TransactionAttempt implements WaitingCall {
   judge<Result>(ending: Ending<Result>): Ending<Result> {
     if (performance.now() >= this.endsAt) throw this.lateError();
     if ('thrown' in ending) return ending;
-    if (this.openCalls > 0)
+    if (this.repeats.openCalls > 0)
       throw new RequestError(
         'BAD_COMMAND',
         'the function of the transaction has ended while a read was open; nothing was stored: await each get and latest',
       );
     return this.size.exceeded === null ? ending : { thrown: this.size.exceeded };
+  }
+
+  private conditionsOf(sources: readonly Pick<Read<unknown>, 'condition'>[]): Conditions {
+    return { conditions: sources.map(({ condition }) => condition), identity: this.identity };
   }
 
   private lastWrite(key: string, isOfPair: boolean): LogContent | undefined {
@@ -190,10 +226,8 @@ export class TransactionAttempt implements WaitingCall {
   }
 
   private lateError(): RequestError {
-    return new RequestError(
-      'BUSY',
-      `the function of the transaction did not end within ${this.deadline} ms; nothing was stored`,
-    );
+    const cause = `the function of the transaction did not end within ${this.deadline} ms`;
+    return new RequestError('BUSY', this.nested?.explain(cause) ?? `${cause}; nothing was stored`);
   }
 }
 

@@ -8,6 +8,7 @@ import type { LogEntry, NodePair } from '../contract';
 import type { GetQueue } from '../pairs/GetQueue';
 import type { AsOf } from '../pairs/pairRequests';
 import type { TimeLimit } from '../WaitingCalls';
+import { ENDED, NOTHING } from '../waits';
 
 /** A condition that holds while the result of a read is current. Once it is false, it stays false. */
 export type Condition =
@@ -34,26 +35,35 @@ export type Latest = LogEntry | TrimmedError | null;
 
 const CHECK = { path: '/v1/read', method: 'POST', headers: { 'content-type': 'application/json' } } as const;
 
-/** The requests by which one transaction reads. They share its deadline and its signal. */
+type PairRead = Read<NodePair | null>;
+
+/** The requests by which one attempt reads. They share its transaction's deadline and signal. */
 export class TransactionReads {
+  /** The reads of `expectedKeys`; null until the function gets one of these. */
+  private together: Map<string, Promise<PairRead>> | null = null;
+  /** Call it when the function has ended. It cancels the reads that the function has not asked for. */
+  end = NOTHING;
+
+  /**
+   * @param expectedKeys the keys that the function will probably get. They are read in one request, so that
+   * they show one state however busy they are.
+   */
   constructor(
     private readonly calls: ClientCalls,
     private readonly gets: GetQueue,
     private readonly limit: TimeLimit,
+    private readonly expectedKeys: readonly string[] = [],
   ) {}
 
-  pair(key: string): Promise<Read<NodePair | null>> {
-    return new Promise((resolve, reject) => {
-      // A missing pair gets `ifNoLogAfter`, because `ifIndex: 0` would hold again after a put and a delete. A
-      // refusal could then never be final.
-      const got = (found: NodePair | null, asOf: AsOf): void =>
-        resolve({
-          found,
-          condition: found === null ? { key, ifNoLogAfter: asOf.index } : { key, ifIndex: found.index },
-          asOf,
-          from: (found ?? asOf).index,
-        });
-      this.gets.add(key, this.limit, got, reject);
+  pair(key: string): Promise<PairRead> {
+    if (this.expectedKeys.length > 1 && this.expectedKeys.includes(key))
+      this.together ??= this.readTogether();
+    const read = this.together?.get(key);
+    if (read === undefined) return this.read(key, this.limit);
+    return read.catch((thrown: unknown) => {
+      if (thrown !== ENDED) throw thrown;
+      // The function has ended without awaiting this get, and may not handle a rejection.
+      return this.read(key, this.limit);
     });
   }
 
@@ -83,6 +93,31 @@ export class TransactionReads {
     } catch (thrown) {
       throw thrown instanceof RequestError ? explainTransactionRefusal(thrown) : thrown;
     }
+  }
+
+  private readTogether(): Map<string, Promise<PairRead>> {
+    const ending = new AbortController();
+    const limit = { ...this.limit, signal: ending.signal };
+    const reads = new Map(this.expectedKeys.map((key) => [key, this.read(key, limit)]));
+    this.gets.sendTogether(ending.signal);
+    for (const read of reads.values()) read.catch(NOTHING);
+    this.end = () => ending.abort(ENDED);
+    return reads;
+  }
+
+  private read(key: string, limit: TimeLimit): Promise<PairRead> {
+    return new Promise((resolve, reject) => {
+      // A missing pair gets `ifNoLogAfter`, because `ifIndex: 0` would hold again after a put and a delete. A
+      // refusal could then never be final.
+      const got = (found: NodePair | null, asOf: AsOf): void =>
+        resolve({
+          found,
+          condition: found === null ? { key, ifNoLogAfter: asOf.index } : { key, ifIndex: found.index },
+          asOf,
+          from: (found ?? asOf).index,
+        });
+      this.gets.add(key, limit, got, reject);
+    });
   }
 }
 

@@ -11,8 +11,10 @@ import { heldLockOf, lockLost, type HeldLock } from '../locks/HeldLock';
 import type { GetQueue } from '../pairs/GetQueue';
 import type { Transaction, TransactionResult } from '../transactionContract';
 import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
-import { NOTHING, onAbort, wait, type Cancel } from '../waits';
+import { NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
 import { KeyTurns } from './KeyTurns';
+import { CLIENT_LOOP_END_MS } from './limits';
+import { NestedWrites } from './NestedWrites';
 import { TransactionReads } from './TransactionReads';
 import { TransactionAttempt, type Ending } from './TransactionAttempt';
 import { txOf } from './txOf';
@@ -49,14 +51,29 @@ export class Transactions {
     if (typeof work !== 'function')
       throw wrongType('transaction takes a function, as in transaction(async (tx) => { … })', work);
     const lock = holding === undefined ? null : heldLockOf(holding);
+    const calledAt = performance.now();
     let endTurn = NOTHING;
+    let expectedKeys: readonly string[] = [];
+    let nested: NestedWrites | null = null;
     for (let attempts = 1; ; attempts++) {
       const begunAt = performance.now();
-      const outcome = await this.attemptOnce(work, limit, lock).finally(endTurn);
+      const reads = new TransactionReads(this.calls, this.gets, limit, expectedKeys);
+      const attempt: TransactionAttempt = new TransactionAttempt(reads, limit, lock, nested);
+      const outcome = await this.attemptOnce(work, attempt, calledAt).finally(endTurn);
       if (!(outcome instanceof TransactionRefusedError)) return outcome;
-      const turn = await this.nextTurn(outcome.key, pauseAfter(performance.now() - begunAt), limit);
+      if (nested === null) nested = new NestedWrites(this.calls.ownWrites, outcome.key);
+      else nested.conflicted(outcome.key);
+      const wasCommit = attempt.writes.length > 0 && attempt.conflict === null;
+      // A function may succeed only because it reads a busy key last, just before its commit. So every second
+      // commit has reads from the moments at which the function asks for them.
+      expectedKeys = wasCommit && expectedKeys.length > 0 ? [] : attempt.pairKeys;
+      // Without a commit, the conflict was between the reads. Reading them together cures that.
+      const pauseMs = wasCommit || attempts > 1 ? pauseAfter(performance.now() - begunAt) : 0;
+      const turn = await this.nextTurn(outcome.key, pauseMs, limit);
       if (turn === null)
-        throw limit.signal?.aborted === true ? limit.signal.reason : keptChanging(outcome, attempts, limit);
+        throw limit.signal?.aborted === true
+          ? limit.signal.reason
+          : keptChanging(outcome, attempts, limit, nested);
       endTurn = turn;
     }
   }
@@ -67,48 +84,60 @@ export class Transactions {
    */
   private attemptOnce<Result>(
     work: Work<Result>,
-    limit: TimeLimit,
-    lock: HeldLock | null,
+    attempt: TransactionAttempt,
+    calledAt: number,
   ): Promise<Outcome<Result>> {
     return new Promise((resolve, reject) => {
       const { gone } = this.calls;
-      limit.signal?.throwIfAborted();
+      const { lock, nested, signal } = attempt;
+      signal?.throwIfAborted();
       gone.throwIfAborted();
       lock?.signal.throwIfAborted();
-      const reads = new TransactionReads(this.calls, this.gets, limit);
-      const attempt = new TransactionAttempt(reads, limit, lock);
       const unlisten = onAbort(gone, () => attempt.fail(gone.reason));
+      let cancelTimer = NOTHING;
       const end = (): boolean => {
+        if (!this.running.end(attempt)) return false;
         unlisten();
-        return this.running.end(attempt);
+        cancelTimer();
+        attempt.source.end();
+        nested?.endWatch();
+        return true;
       };
       const refuse: (reason: unknown) => void = reject;
       attempt.fail = (reason) => {
-        if (end()) refuse(withLock(reason, lock));
+        if (!end()) return;
+        attempt.repeats.stop(reason);
+        refuse(withLock(reason, lock));
+      };
+      const ended = (ending: Ending<Result>): void => {
+        if (end()) this.finish(attempt, ending, calledAt).then(resolve, reject);
+      };
+      attempt.onConflict = () => {
+        cancelTimer = onTimeout(CLIENT_LOOP_END_MS, () => ended({ thrown: attempt.conflict }));
       };
       this.running.add(attempt);
-      whenEnded(work, txOf(attempt), (ending) => {
-        if (end()) this.finish(attempt, reads, ending).then(resolve, reject);
-      });
+      if (nested === null) whenEnded(work, txOf(attempt), ended);
+      else nested.watch(() => whenEnded(work, txOf(attempt), ended));
     });
   }
 
   private async finish<Result>(
     attempt: TransactionAttempt,
-    reads: TransactionReads,
     given: Ending<Result>,
+    calledAt: number,
   ): Promise<Outcome<Result>> {
-    const { lock } = attempt;
+    const { lock, conflict, writes } = attempt;
     lock?.signal.throwIfAborted();
+    if (conflict !== null) return conflict;
     const ending = attempt.judge(given);
-    const isCommit = 'result' in ending && attempt.writes.length > 0;
+    const isCommit = 'result' in ending && writes.length > 0;
     try {
-      if (isCommit)
-        return {
-          result: ending.result,
-          logs: await this.calls.commit(attempt.writes, attempt.conditions, attempt),
-        };
-      if (lock !== null || !attempt.hasReadOneState) await reads.check(attempt.conditions);
+      if (isCommit) {
+        for (const { key } of writes) this.calls.ownWrites.report(key, calledAt);
+        return { result: ending.result, logs: await this.calls.commit(writes, attempt.conditions, attempt) };
+      }
+      const checked = attempt.conditionsToCheck;
+      if (checked.conditions.length > 0) await attempt.source.check(checked);
     } catch (thrown) {
       if (!(thrown instanceof TransactionRefusedError && (thrown.final || !isCommit)))
         throw withLock(thrown, lock);
@@ -177,9 +206,12 @@ function keptChanging(
   { key, lastIndex }: TransactionRefusedError,
   attempts: number,
   { deadline }: TimeLimit,
+  nested: NestedWrites,
 ): Error {
+  const cause = `what the transaction had read was changed in each of its runs, last the key ${JSON.stringify(key)} (runs: ${attempts}, within ${deadline} ms)`;
   return new ConditionFailedError(
     lastIndex,
-    `what the transaction had read was changed in each of its runs, last the key ${JSON.stringify(key)} (runs: ${attempts}, within ${deadline} ms); nothing was stored: raise the deadline, or spread the work over more keys; if the function itself writes that key through log, use tx instead`,
+    nested.explain(cause) ??
+      `${cause}; nothing was stored through tx: if the function writes that key through a client, use tx instead; else raise the deadline, or spread the work over more keys`,
   );
 }

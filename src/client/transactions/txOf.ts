@@ -17,7 +17,7 @@ export function txOf(attempt: TransactionAttempt): Transaction {
       refuseOptions('append', options);
       attempt.write({ key: textOf('key', key), value: textOf('value', value) });
     },
-    latest: (key: string, options?: unknown) => attempt.whileOpen(latest(key, options)),
+    latest: (key: string, options?: unknown) => attempt.repeats.pass(() => latest(key, options)),
     kv<Value>(prefix = '', codec?: Codec<Value>) {
       attempt.checkOpen();
       return pairsOf(attempt, new PairCodec(prefix, codec)) as TransactionPairs<Value>;
@@ -32,7 +32,7 @@ function pairsOf(attempt: TransactionAttempt, codec: PairCodec): TransactionPair
     return pair && codec.decode(pair);
   }
   return {
-    get: (key: string, options?: unknown) => attempt.whileOpen(get(key, options)),
+    get: (key: string, options?: unknown) => attempt.repeats.pass(() => get(key, options)),
     put(key: string, value: unknown, options?: unknown) {
       // `put(key, value, 5000)` is meant as a TTL.
       if (options !== undefined && options !== false && typeof options !== 'object')

@@ -1,0 +1,93 @@
+import type { AsyncLocalStorage } from 'node:async_hooks';
+import type { OwnWrites } from '../calls/OwnWrites';
+import { runtime } from '../transports/Transport';
+import { NOTHING } from '../waits';
+import { CLIENT_OWN_CONFLICTS } from './limits';
+
+const ADVICE = 'pass tx on, and write through it';
+
+let hasWarned = false;
+
+/** All attempts share one storage, because each that is on costs time. `tracedCount` is their number. */
+let shared: AsyncLocalStorage<NestedWrites> | undefined;
+let tracedCount = 0;
+
+/**
+ * Finds out whether a transaction's function causes its own conflicts, because it writes through the client
+ * and not through `tx`. Such a write is stored again at each attempt. It is not refused, since a program may
+ * nest calls on purpose. A transaction gets this object at its first conflict.
+ *
+ * Only AsyncLocalStorage can tell the function's writes from those of other tasks, and it slows down each
+ * promise of the process. So it is on for a single attempt, after CLIENT_OWN_CONFLICTS.
+ */
+export class NestedWrites {
+  /** The conflicts in a row on `key` with writes that this client began while the function ran. */
+  private ownConflicts = 0;
+  /** Whether the function makes those writes; null while that is not known. */
+  private isNested: boolean | null = null;
+  /** Who wrote `key` during the last attempt. `unknown` is the function or another task. */
+  private writer: 'nobody' | 'unknown' | 'function' | 'another task' = 'nobody';
+  /** Call it once, when the function has ended, or is given up. */
+  endWatch = NOTHING;
+
+  /** @param key the key of the last conflict */
+  constructor(
+    private readonly writes: OwnWrites,
+    private key: string,
+  ) {}
+
+  /** Calls the transaction's function, and watches the client's writes until {@link endWatch}. */
+  watch(call: () => void): void {
+    const begunAt = performance.now();
+    const storage =
+      this.isNested === null && this.ownConflicts >= CLIENT_OWN_CONFLICTS ? sharedStorage() : null;
+    this.writer = 'nobody';
+    const unlisten = this.writes.listen(this.key, (calledAt) => {
+      if (calledAt < begunAt || this.writer === 'function') return;
+      this.writer = storage === null ? 'unknown' : storage.getStore() === this ? 'function' : 'another task';
+    });
+    this.endWatch = () => {
+      unlisten();
+      if (storage !== null && --tracedCount === 0) storage.disable();
+    };
+    if (storage === null) call();
+    else {
+      tracedCount++;
+      storage.run(this, call);
+    }
+  }
+
+  /** The watched attempt had a conflict on this key. */
+  conflicted(key: string): void {
+    if (this.isNested === true) return;
+    const writer = key === this.key ? this.writer : 'nobody';
+    this.key = key;
+    this.ownConflicts = writer === 'nobody' ? 0 : this.ownConflicts + 1;
+    if (writer === 'another task') this.isNested = false;
+    if (writer !== 'function') return;
+    this.isNested = true;
+    if (!hasWarned)
+      console.warn(
+        `mokka-cluster: the function of a transaction reads ${JSON.stringify(key)}, and writes that key through the client. So it runs again and again, and that write is stored each time: ${ADVICE}.`,
+      );
+    hasWarned = true;
+  }
+
+  /** The message for a transaction that ends for this cause; null if its function is not suspected. */
+  explain(cause: string): string | null {
+    if (!(this.isNested ?? this.ownConflicts > 0)) return null;
+    const key = JSON.stringify(this.key);
+    const writes =
+      this.isNested === true
+        ? `the function writes ${key} through the client, and`
+        : `if the function writes ${key} through the client,`;
+    return `${writes} such writes may have been stored at each attempt: ${ADVICE}; ${cause}; no write of tx was stored`;
+  }
+}
+
+/** Returns null in a browser, and before Node.js 20.16. */
+function sharedStorage(): AsyncLocalStorage<NestedWrites> | null {
+  const hooks = runtime().getBuiltinModule?.('node:async_hooks') as
+    typeof import('node:async_hooks') | undefined;
+  return hooks === undefined ? null : (shared ??= new hooks.AsyncLocalStorage());
+}

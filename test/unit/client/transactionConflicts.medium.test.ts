@@ -1,0 +1,256 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { RequestError, type LogClient, type Transaction } from '../../../src/client';
+import { GetSender } from '../../../src/client/pairs/GetSender';
+import { CLIENT_LOOP_ROUNDS } from '../../../src/client/transactions/limits';
+import { NestedWrites } from '../../../src/client/transactions/NestedWrites';
+import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
+import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
+import { errorOf } from '../../support/fakes/clientFixture';
+
+let node: ServedNode;
+let log: LogClient;
+let runs: number;
+beforeAll(async () => (node = await servedNode()));
+afterAll(() => node.stop());
+beforeEach(async () => {
+  [log, runs] = [node.connect(), 0];
+  await set({ a: 'b', b: '' });
+});
+afterEach(() => jest.restoreAllMocks());
+
+/** Puts pairs at one moment, by another client. */
+function set(pairs: Record<string, string>) {
+  return node.log.transaction((tx) =>
+    Object.entries(pairs).forEach(([key, value]) => tx.kv().put(key, value)),
+  );
+}
+
+async function get(tx: Transaction, key: string): Promise<string> {
+  return (await tx.kv().get(key))?.value ?? '';
+}
+
+/** In the first run, `a` and `b` swap their places after `a` was read. So each seems to be the other's parent. */
+async function afterSwap<Result>(work: (tx: Transaction, run: number) => Promise<Result>, options = {}) {
+  const { result } = await log.transaction(async (tx) => {
+    await get(tx, 'a');
+    if (++runs === 1) await set({ a: '', b: 'a' });
+    return work(tx, runs);
+  }, options);
+  return [result, runs];
+}
+
+/** Walks up the parents. It gives up at last, so that a fault does not freeze the test. */
+async function depthOf(parentOf: (key: string) => Promise<string>): Promise<number> {
+  let depth = 0;
+  for (let at = 'a'; at !== '' && depth < 10_000; depth++) at = await parentOf(at);
+  return depth;
+}
+
+describe('a function that loops on a state that never existed', () => {
+  test('gets a rejection, and runs again after it has ended', async () => {
+    const events: unknown[] = [];
+    const walk = async (tx: Transaction) => {
+      events.push('begins');
+      const depth = await depthOf((key) => get(tx, key)).catch(
+        async (error: unknown) => (await nextTurn(), error),
+      );
+      events.push(depth);
+      return depth;
+    };
+    expect(await afterSwap(walk)).toEqual([1, 2]);
+    expect(events).toMatchObject(['begins', { code: 'CONDITION_FAILED' }, 'begins', 1]);
+  });
+
+  test('runs again although it catches each rejection, and timers run between those', async () => {
+    let [rejections, turns] = [0, 0];
+    let looping = Promise.resolve();
+    const loop = async (tx: Transaction) => {
+      while (runs < 2 || rejections < 300)
+        try {
+          if (rejections > 0) tx.kv().put('never', '');
+          await depthOf((key) => get(tx, key));
+        } catch {
+          if (rejections++ > turns + 5) return;
+          setImmediate(() => turns++);
+        }
+    };
+    await afterSwap((tx, run) => (run === 1 ? (looping = loop(tx)) : Promise.resolve()));
+    await looping;
+    expect([runs, rejections >= 300, await log.kv().get('never')]).toEqual([2, true, null]);
+  });
+
+  test('is stopped in a recursion that branches', async () => {
+    const visit = async (tx: Transaction, key: string, depth: number): Promise<void> => {
+      const parent = await get(tx, key);
+      if (parent !== '' && depth < 4)
+        await Promise.all(Array.from({ length: depth < 3 ? 26 : 1 }, () => visit(tx, parent, depth + 1)));
+    };
+    const stopped = jest.fn();
+    await afterSwap((tx) => visit(tx, 'a', 0).catch(stopped));
+    expect([runs, stopped.mock.calls.length]).toEqual([2, 1]);
+  });
+});
+
+test('a function that loops on a true state lets its deadline pass, and then gets a rejection', async () => {
+  const giveUpAt = performance.now() + 20_000;
+  let looping: Promise<void> = Promise.resolve();
+  const loop = async (tx: Transaction) => {
+    tx.kv().put('own', '');
+    while (performance.now() < giveUpAt) await get(tx, 'own');
+  };
+  const error = await errorOf(log.transaction((tx) => (looping = loop(tx)), { deadline: 50 }));
+  expect([error.code, (await errorOf(looping)).code]).toEqual(['BUSY', 'BUSY']);
+});
+
+describe('an ordinary function gets no rejection', () => {
+  const rejected = jest.fn();
+  const inARow = async (tx: Transaction, keys: string[]) => {
+    for (const key of keys) await get(tx, key).catch(rejected);
+  };
+  const many = (key: string, count = 4 * CLIENT_LOOP_ROUNDS) => Array<string>(count).fill(key);
+  afterEach(() => expect(rejected).not.toHaveBeenCalled());
+
+  test('if it repeats the reads of one state, although that has changed', async () => {
+    expect(await afterSwap((tx) => inARow(tx, many('a')))).toEqual([undefined, 1]);
+  });
+
+  test('if it reads a mixed state in many tasks at once', async () => {
+    await afterSwap((tx) => Promise.all(many('b').map((key) => inARow(tx, [key, 'a', key]))));
+    expect(runs).toBe(2);
+  });
+
+  test('if it reads a mixed state in many requests, and repeats few reads', async () => {
+    const keys = [...many('b', CLIENT_LOOP_ROUNDS - 10), ...many('k', 30).map((key, at) => `${key}${at}`)];
+    expect(await afterSwap((tx) => inARow(tx, keys.reverse()))).toEqual([undefined, 2]);
+  });
+
+  test.each(['passes', 'fails'])('if the early check of its reads %s, which is made once', async (how) => {
+    const check = jest.spyOn(TransactionReads.prototype, 'check');
+    if (how === 'fails') check.mockRejectedValueOnce(new RequestError('BUSY', 'busy'));
+    await log.transaction(async (tx) => {
+      await get(tx, 'a');
+      await set({ b: 'new' });
+      await inARow(tx, many('b'));
+      tx.append('done', '');
+    });
+    expect(check).toHaveBeenCalledTimes(1);
+  });
+});
+
+describe('the second attempt', () => {
+  test.each([
+    ['ten keys', 10, 5, false],
+    ['keys that are too long for a batch', 20, 1000, false],
+    ['keys under a lock', 3, 5, true],
+  ])('reads %s in one state, although all change after each get', async (_, count, length, isLocked) => {
+    const keys = Array.from({ length: count }, (_, at) => String(at).padEnd(length, 'k'));
+    const options = isLocked ? { holding: await log.kv().hold('lock', '', { ttlMs: 300_000 }) } : {};
+    const send = jest.spyOn(GetSender.prototype, 'send');
+    const { result } = await log.transaction(async (tx) => {
+      if (++runs > 2) return [];
+      send.mockClear();
+      const values = [];
+      for (const key of keys) {
+        await set(Object.fromEntries(keys.map((each) => [each, `${runs} ${values.length}`])));
+        values.push(await get(tx, key));
+      }
+      return values;
+    }, options);
+    expect([result, send.mock.calls.map(([sent]) => sent)]).toEqual([keys.map(() => '2 0'), [keys]]);
+    await log.close();
+  });
+
+  test('has no condition and no error for a key that it does not read again', async () => {
+    const send = jest.spyOn(GetSender.prototype, 'send');
+    const work = async (tx: Transaction, run: number) => {
+      if (run === 1) {
+        await Promise.all([get(tx, 'b'), get(tx, 'refused')]);
+        send.mockImplementationOnce(async function (this: GetSender, ...given) {
+          const read = await this.send(...given);
+          return { ...read, results: read.results.with(2, new RequestError('FORBIDDEN', 'no')) };
+        });
+      } else if (run === 2) await set({ b: 'changed' });
+      tx.append('done', '');
+    };
+    expect(await afterSwap(work)).toEqual([undefined, 2]);
+  });
+
+  test('checks a new key that it reads later than the others', async () => {
+    const work = async (tx: Transaction, run: number) => {
+      await get(tx, 'b');
+      if (run === 2) await set({ a: 'later', c: 'later' });
+      return run === 1 ? [] : [await get(tx, 'a'), await get(tx, 'c')];
+    };
+    expect(await afterSwap(work)).toEqual([['later', 'later'], 3]);
+  });
+
+  test('is followed by one with late reads, if the function writes and reads a busy key last', async () => {
+    jest.spyOn(Math, 'random').mockReturnValue(0);
+    const work = async (tx: Transaction, run: number) => {
+      if (run < 5) await set({ b: String(run) });
+      tx.append('done', await get(tx, 'b'));
+    };
+    expect(await afterSwap(work)).toEqual([undefined, 3]);
+  });
+});
+
+describe('a function whose key is written by its own client', () => {
+  const hasStorage = 'getBuiltinModule' in process;
+  const charge = () => log.transaction(async (tx) => tx.kv().put('a', `${await get(tx, 'a')}-`));
+
+  /** Makes this many attempts with a conflict. Then it moves the clock to this time of the deadline of 60 s. */
+  async function afterConflicts(count: number, write: () => Promise<unknown>, laterMs = 59_000) {
+    const [warn, run, disable] = [
+      jest.spyOn(console, 'warn').mockReturnValue(),
+      jest.spyOn(AsyncLocalStorage.prototype, 'run'),
+      jest.spyOn(AsyncLocalStorage.prototype, 'disable'),
+    ];
+    const [now, from] = [performance.now.bind(performance), performance.now()];
+    jest.spyOn(Math, 'random').mockReturnValue(0);
+    const work = async (tx: Transaction) => {
+      await get(tx, 'a');
+      await write();
+      tx.append('order', '');
+      if (++runs === count)
+        jest.spyOn(performance, 'now').mockReturnValue(Math.max(now(), from + laterMs + 500));
+    };
+    const { code, message } = await errorOf(log.transaction(work));
+    const traces = run.mock.calls.filter(([store]) => store instanceof NestedWrites).length;
+    expect(disable).toHaveBeenCalledTimes(traces);
+    return { error: `${code} ${message}`, warnings: warn.mock.calls.length, traces };
+  }
+
+  test('in another task gets no warning, and the usual error', async () => {
+    const wanted: (() => void)[] = [];
+    const task = setInterval(() => wanted.splice(0).forEach((done) => void charge().then(done)), 1);
+    const seen = await afterConflicts(8, () => new Promise<void>((resolve) => wanted.push(resolve)));
+    clearInterval(task);
+    expect(seen).toMatchObject({ warnings: 0, traces: Number(hasStorage) });
+    expect(seen.error).toMatch(hasStorage ? /^CONDITION_FAILED what/ : /^CONDITION_FAILED if/);
+  });
+
+  test('in the function warns once for the process, and the error begins with the repeated writes', async () => {
+    const seen = [await afterConflicts(4, charge)];
+    jest.restoreAllMocks();
+    runs = 0;
+    seen.push(await afterConflicts(8, () => log.kv().put('a', ''), 61_000));
+    expect(seen).toMatchObject([1, 0].map((warnings) => (hasStorage ? { warnings, traces: 1 } : {})));
+    const words = `${hasStorage ? '' : 'if '}the function writes "a" through the client,.* may have been stored at each attempt`;
+    expect(seen[0]?.error).toMatch(new RegExp(`^CONDITION_FAILED ${words}`));
+    expect(seen[1]?.error).toMatch(new RegExp(`^BUSY ${words}`));
+  });
+
+  test('a few times is not traced, and the error names the doubt', async () => {
+    const seen = await afterConflicts(3, charge);
+    expect([seen.traces, seen.error]).toEqual([
+      0,
+      expect.stringMatching(/^CONDITION_FAILED if the function/),
+    ]);
+  });
+
+  test('never, but by another client, is not traced', async () => {
+    const seen = await afterConflicts(8, () => set({ a: '' }));
+    expect([seen.traces, seen.error]).toEqual([0, expect.stringMatching(/^CONDITION_FAILED what/)]);
+  });
+});
