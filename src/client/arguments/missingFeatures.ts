@@ -8,13 +8,16 @@ export type MissingFeatures = ReadonlyMap<string, string>;
 
 const EXPIRY =
   'ttl ttlSeconds ex px exat pxat lease expire expires expiry expireIn expiresIn expireAt expiresAt expiration expirationTtl';
+const KEEP_TTL = 'keepTtl preserveTtl retainTtl keepExpiry preserveExpiry ignoreLease';
 const IF_ABSENT = 'nx ifNotExists ifAbsent onlyIfNew ifNoneMatch';
 const IF_UNCHANGED =
   'cas xx ifExists ifMatch previousSeq prevIndex prevValue expectedRevision expectedVersion';
 
 const GIVE_TTL = 'to let a pair expire, give its put ttlMs, a number of ms';
+const REPEAT_TTL = 'a put without ttlMs makes the pair permanent, so give ttlMs to each put';
 
 export const OF_PAIR_WRITES = featuresOf({
+  [KEEP_TTL]: REPEAT_TTL,
   [EXPIRY]: GIVE_TTL,
   [IF_ABSENT]: 'to write only if there is no pair, pass ifIndex: 0',
   [IF_UNCHANGED]: 'to write only if the pair exists and is unchanged, pass its index as ifIndex',
@@ -32,11 +35,13 @@ export const OF_APPENDS = featuresOf({
 });
 
 export const OF_BATCHES = featuresOf({
+  [KEEP_TTL]: REPEAT_TTL,
   'atomic transaction':
     'it stops at the first failure and keeps the earlier logs, so write what belongs together in a transaction',
 });
 
 export const OF_TRANSACTIONS = featuresOf({
+  [KEEP_TTL]: REPEAT_TTL,
   [`ttlMs ${EXPIRY}`]: GIVE_TTL,
 });
 
