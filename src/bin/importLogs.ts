@@ -30,13 +30,15 @@ ${DEFAULT_CLUSTER_HELP}`;
 
 const STDIN = '-';
 
-/** The result of an import: a sentence, and the fields for --json. */
+/** The result of an import: a sentence, and its numbers. --json prints `logs` and `skipped`. */
 interface Imported {
   readonly text: string;
   /** The number of logs in the input. All are stored now. */
   readonly logs: number;
   /** The number of logs that were not sent, because another run of the import had stored them. */
   readonly skipped: number;
+  /** The number of puts with a TTL in the input; 0 if this run has sent nothing. */
+  readonly ttls: number;
 }
 
 export const program = defineProgram(USAGE, {
@@ -55,10 +57,10 @@ export const program = defineProgram(USAGE, {
     if (file === STDIN && values.progress !== undefined)
       throw badArgument('--progress does not work with stdin: save the input to a file, and import that');
     limitHeap();
-    const { text, ...result } = await (file === STDIN
+    const { text, ttls, ...result } = await (file === STDIN
       ? fromStdin(values, shell)
       : fromFile(file, values, shell));
-    return { lines: [escapeControls(text)], result };
+    return { lines: [escapeControls(text)], result, warnings: ttls === 0 ? [] : [ttlNote(ttls)] };
   },
 });
 
@@ -69,11 +71,11 @@ async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): 
   if (fstatSync(0).isDirectory()) throw badArgument('stdin is a directory: give it a file of NDJSON');
   const client = connectTo(await findCluster(values, env), { deadline: TRANSFER_DEADLINE_MS });
   try {
-    const logs = await importStream(stdin, client, stopSignal(), (read) => {
+    const { logs, ttls } = await importStream(stdin, client, stopSignal(), (read) => {
       // The progress line would overwrite what the user types.
       if (!stdin.isTTY) line.show(`${logsInWords(read)} read`);
     });
-    return { text: `${logsInWords(logs)} imported`, logs, skipped: 0 };
+    return { text: `${logsInWords(logs)} imported`, logs, skipped: 0, ttls };
   } finally {
     stdin.destroy();
   }
@@ -103,7 +105,8 @@ async function fromFile(
         stored === before ? line.restart(before) : line.count(stored, logs, 'logs'),
       note: (text) => line.note(text),
     }).run();
-    return { text: resultInWords(logs, skipped, progressFile), logs, skipped };
+    const ttls = skipped < logs ? file.ttlCount : 0;
+    return { text: resultInWords(logs, skipped, progressFile), logs, skipped, ttls };
   } finally {
     await file.close();
   }
@@ -114,6 +117,11 @@ function resultInWords(logs: number, skipped: number, { name }: ProgressFile): s
   if (skipped < logs)
     return `${logsInWords(logs)} imported, the first ${grouped(skipped)} of them by another run`;
   return `nothing was stored: this file was imported already (${logsInWords(logs)}); to import it again, remove ${name}`;
+}
+
+function ttlNote(count: number): string {
+  const subject = count === 1 ? '1 TTL begins' : `${grouped(count)} TTLs begin`;
+  return `note: ${subject} anew with this import, so a pair that has expired since its export is back for its whole TTL`;
 }
 
 function logsInWords(count: number): string {

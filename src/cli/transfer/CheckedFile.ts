@@ -4,7 +4,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { FileError, RequestError, toError } from '../../errors';
 import { IMPORT_BLOCK_BYTES } from '../../limits';
 import { isMissing } from '../../storage/directory/durableFile';
-import type { InputLog } from './logOfLine';
+import { countTtls, type InputLog } from './logOfLine';
 import { readLogs } from './readLogs';
 
 /**
@@ -22,6 +22,8 @@ export class CheckedFile {
    */
   firstLog: string | null = null;
   logCount = 0;
+  /** The number of puts with a TTL. */
+  ttlCount = 0;
   /** The SHA-256 of each block, in base64. The last block is shorter than the others, and may be empty. */
   private readonly hashes: string[] = [];
 
@@ -60,6 +62,7 @@ export class CheckedFile {
         const [first] = logs;
         if (first !== undefined) file.firstLog ??= hashOf(JSON.stringify([first.key, first.value]));
         file.logCount += logs.length;
+        file.ttlCount += countTtls(logs);
         onProgress(file.bytes, stats.size);
       }
     } catch (thrown) {

@@ -2,12 +2,13 @@ import { AppendManyError, type LogClient, type NewLog } from '../../client';
 import { FileError, toError } from '../../errors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import { grouped } from '../process/ProgressLine';
-import { newLogOf } from './logOfLine';
+import { countTtls, newLogOf } from './logOfLine';
 import { readLogs } from './readLogs';
 import { withEnding } from './transferErrors';
 
 /**
- * Stores the logs of stdin as they come, and resolves with their number. It stops at the first bad line.
+ * Stores the logs of stdin as they come, and stops at the first bad line. Resolves with the number of logs,
+ * and of the puts with a TTL among them.
  *
  * @param onProgress is called with the number of logs that are read
  * @throws RequestError or FileError, whose message says how many logs are stored
@@ -17,18 +18,21 @@ export async function importStream(
   client: Pick<LogClient, 'appendMany' | 'since'>,
   signal: AbortSignal,
   onProgress: (read: number) => void,
-): Promise<number> {
+): Promise<{ logs: number; ttls: number }> {
+  let ttls = 0;
   async function* logs(): AsyncGenerator<NewLog> {
     let read = 0;
     for await (const some of readLogs(chunksOf(input), 'stdin')) {
       for (const log of some) yield newLogOf(log);
+      ttls += countTtls(some);
       onProgress((read += some.length));
     }
   }
   try {
     // A wrong address or token is reported before the first line comes.
     await client.since({ signal, deadline: TRANSFER_FIRST_DEADLINE_MS });
-    return (await client.appendMany(logs(), { signal })).count;
+    const { count } = await client.appendMany(logs(), { signal });
+    return { logs: count, ttls };
   } catch (thrown) {
     if (!(thrown instanceof AppendManyError)) throw withEnding(thrown, 'nothing was stored');
     throw withEnding(thrown.cause, storedInWords(thrown));

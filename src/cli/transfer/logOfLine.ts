@@ -111,11 +111,17 @@ function anyLog(text: string): Content {
   return { key: stringOf(key), value: value.startsWith('"') ? stringOf(value) : value, kv, ttlMs };
 }
 
+/** How many of these logs put a pair with a TTL. */
+export function countTtls(logs: readonly InputLog[]): number {
+  return logs.filter(({ ttlMs }) => ttlMs !== undefined).length;
+}
+
 function ttlOf(source: string | undefined, kv: PairWrite | undefined): number | undefined {
   if (source === undefined) return undefined;
   if (kv !== 'put') throw bad('only a put takes "ttlMs": write "kv":"put", or remove it');
   const ms = Number(source);
   if (isTtl(ms)) return ms;
+  if (/^"\d+"$/.test(source)) throw bad('"ttlMs" must be a number, not a string: leave out its quotes');
   throw bad(
     `"ttlMs" must be a whole number of ms, from ${TTL_MS_MIN} to ${TTL_MS_MAX} (ten years): correct it, or remove it`,
   );

@@ -4,7 +4,7 @@ import { AppendManyError, RequestError, type LogClient } from '../../../../src/c
 
 const NO_ANSWER = new RequestError('UNKNOWN_OUTCOME', 'no answer came');
 
-function run(client: Partial<Pick<LogClient, 'appendMany' | 'since'>>): Promise<number> {
+function run(client: Partial<Pick<LogClient, 'appendMany' | 'since'>>): Promise<unknown> {
   const all = { since: () => Promise.resolve(''), appendMany: jest.fn(), ...client };
   return importStream(Readable.from([]), all, new AbortController().signal, () => undefined);
 }

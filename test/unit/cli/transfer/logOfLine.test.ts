@@ -33,7 +33,7 @@ test('a put that just fits into a request is too long with a TTL', () => {
 test.each([
   ['"value":"v","ttlMs":1000', 'only a put takes "ttlMs"'],
   ['"kv":"delete","ttlMs":1000', 'only a put takes "ttlMs"'],
-  ['"value":"v","kv":"put","ttlMs":"1000"', 'must be a whole number of ms'],
+  ['"value":"v","kv":"put","ttlMs":"1000"', 'leave out its quotes'],
   ['"value":"v","kv":"put","ttlMs":1000.5', 'must be a whole number of ms'],
   ['"value":"v","kv":"put","ttlMs":999', 'must be a whole number of ms'],
   ['"value":"v","kv":"put","ttlMs":1800000000000', 'must be a whole number of ms'],
