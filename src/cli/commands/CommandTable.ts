@@ -16,7 +16,14 @@ import { isPairCommand, KV } from './pairWords';
 import { exactTail, tail } from './tailCommands';
 import { transaction } from './transactionCommand';
 import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
-import { nearestName, JoinedCommands, separatorAdvice, isProgram, shellAdvice } from './suggestions';
+import {
+  clusterAdvice,
+  nearestName,
+  JoinedCommands,
+  separatorAdvice,
+  isProgram,
+  shellAdvice,
+} from './suggestions';
 import type { ClusterStatus, Command, PromptCommand } from './Command';
 import { wholeNumber } from './wholeNumber';
 
@@ -250,7 +257,8 @@ function splitWord(line: string): SplitLine | null {
   let start = 0;
   while (isBlank(line, start)) start++;
   if (start === line.length) return null;
-  let end = start;
+  // A no-break space before the name becomes a part of it, so that the error can name that cause.
+  let end = start + 1;
   while (end < line.length && !endsName(line, end)) end++;
   return { name: line.slice(start, end), text: line.slice(end + 1) };
 }
@@ -270,7 +278,7 @@ export function findCommand(name: string, commands: readonly Command[] = COMMAND
 /**
  * Parses the text after a command's name.
  *
- * @throws RequestError BAD_ARGUMENT. It names a semicolon or CR in the text as the likely cause.
+ * @throws RequestError BAD_ARGUMENT. It names a semicolon, CR or no-break space as the likely cause.
  */
 export function parseArguments(command: Command, text: string): unknown {
   try {
@@ -307,7 +315,7 @@ export function unknownCommand(
   const nearest = name.length <= NAME_SHOWN_MAX && !isOfPairs ? nearestName(name, names) : null;
   const choice = isOfPairs ? names.filter(isPairCommand) : names;
   const guess = nearest === null ? `use one of ${choice.join(', ')}` : `did you mean ${nearest}?`;
-  const advice = cause ?? separatorAdvice(name) ?? guess;
+  const advice = cause ?? separatorAdvice(name) ?? clusterAdvice(name) ?? guess;
   const shown = escapeControls(JSON.stringify(shownName(name)));
   return new RequestError('BAD_COMMAND', `there is no command ${shown}: ${advice}`);
 }

@@ -99,6 +99,11 @@ export const ONLY_CR = 'CR alone does not end a line: save the commands with LF 
 const SEMICOLON =
   'a semicolon does not separate commands: put each command on its own line, and spaces between words';
 
+/** Characters that look like a space. Text copied from a web page may have them in place of spaces. */
+const OTHER_SPACE = /(?! )\p{Space_Separator}/u;
+
+const NO_BREAK = 'a no-break space or other special space does not separate words: type plain spaces';
+
 /**
  * Finds out why a line has several commands, or none that can be read. It only gives advice, and splits no
  * line.
@@ -139,5 +144,13 @@ export class JoinedCommands {
  */
 export function separatorAdvice(text: string): string | null {
   if (text.includes('\r')) return ONLY_CR;
-  return text.includes(';') ? SEMICOLON : null;
+  if (text.includes(';')) return SEMICOLON;
+  return OTHER_SPACE.test(text) ? NO_BREAK : null;
+}
+
+/** Advice for a command that only the prompt of a whole cluster has; null for any other word. */
+export function clusterAdvice(word: string): string | null {
+  return ['kill', 'use'].includes(word)
+    ? `${word} N works only at the prompt of npm start, in a terminal`
+    : null;
 }
