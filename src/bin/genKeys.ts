@@ -26,6 +26,14 @@ npx mokka-cluster gen-keys --join FILE --address tcp://HOST:PORT
 Prints new key pairs. With --out it writes the files of a new cluster instead, and never overwrites a file.
 With --join it writes the key of a new member next to FILE, and prints the commands that add the member.`;
 
+const HOW_TO_USE = [
+  '',
+  `These keys are not saved, and no node uses them yet. Put each publicKey into a member of ${CLUSTER_FILE_NAME}.`,
+  'Beside it, save {"secretKey":"…"} of pair[1] as node-0.key (mode 0600), and so on.',
+  'To get all these files with new keys, and the commands that start the nodes, run:',
+  '  npx mokka-cluster gen-keys --out cluster',
+];
+
 const DEFAULT_NODES = 3;
 const DEFAULT_HOST = '127.0.0.1';
 
@@ -53,7 +61,10 @@ const OPTIONS = {
 export const program = defineProgram(USAGE, {
   options: OPTIONS,
   npmError: badArgument,
-  run: (values) => ({ lines: genKeys(values) }),
+  run: (values, _words, { errIsTerminal }) => {
+    const printsKeys = (values.out ?? values.join) === undefined;
+    return { lines: genKeys(values), warnings: printsKeys && errIsTerminal === true ? HOW_TO_USE : [] };
+  },
 });
 
 function genKeys(values: Values<typeof OPTIONS>): string[] {

@@ -6,6 +6,7 @@ import { watchOutput } from '../cli/process/watchOutput';
 import { shellStyle } from '../cli/render/render';
 import type { Shell } from '../cli/shell/Program';
 import { packageVersion } from '../system/packageVersion';
+import { runtimeAdvice } from '../system/runtime';
 import { findProgram } from './programs';
 import { runProgram } from './runProgram';
 
@@ -18,6 +19,7 @@ const shell: Shell = {
   out: (line) => void stdout.write(`${line}\n`),
   write: (text) => void stdout.write(text),
   err: (line) => void stderr.write(`${line}\n`),
+  errIsTerminal: stderr.isTTY,
   progress: new ProgressLine(),
   drained: async (signal) => {
     if (stdout.writableNeedDrain) await once(stdout, 'drain', { signal });
@@ -34,10 +36,16 @@ const shell: Shell = {
   },
 };
 
-if (findProgram(args[0])?.serves !== true) watchOutput();
+const listed = findProgram(args[0]);
+if (listed?.serves !== true) watchOutput();
 else for (const stream of [stdout, stderr]) stream.on('error', () => undefined);
 // A closed stdout ends the process at once, which would leave the progress line on the terminal.
 process.once('exit', () => shell.progress.clear());
+// Bun and Deno are not refused at the start, because some programs work there.
+process.once('exit', (status) => {
+  const advice = runtimeAdvice();
+  if (status !== 0 && listed?.local !== undefined && advice !== null) shell.err(`note: ${advice}`);
+});
 
 if (args[0] === '--version') shell.out(packageVersion());
 else void runProgram(args, shell).then((status) => (process.exitCode = status));

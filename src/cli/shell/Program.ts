@@ -11,6 +11,8 @@ export interface Shell {
   /** Writes to stdout, without a line end. */
   readonly write: (text: string) => void;
   readonly err: (line: string) => void;
+  /** Whether `err` writes to a terminal, where a person reads it. */
+  readonly errIsTerminal?: boolean;
   readonly progress: ProgressLine;
   /** Resolves when `out` can take more. Rejects if `signal` is aborted first. */
   readonly drained: (signal: AbortSignal) => Promise<void>;

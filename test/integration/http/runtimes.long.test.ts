@@ -6,6 +6,8 @@ import { runToEnd } from '../../support/processes/StartedProgram';
 import { fake, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, respond } from '../../support/fakes/FakeNode';
 import { unless } from '../../support/processes/disturbances';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { freeStartPort } from '../../support/ports';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
@@ -55,3 +57,20 @@ for (const { name, command } of RUNTIMES) {
     },
   );
 }
+
+for (const [name, program, ...options] of [
+  ['Bun', 'bun'],
+  ['Deno', 'deno', 'run', '-A', '--unstable-detect-cjs'],
+] as const)
+  unless(spawnSync(program, ['--version']).status === 0 ? null : `${name} is not installed`)(
+    `in ${name}, a node that cannot start says that it needs Node.js`,
+    async () => {
+      const node = { INDEX: '0', START_PORT: String(await freeStartPort()), HTTP_PORT: 'off' };
+      const env = { PATH: process.env['PATH'], HOME: folder, DENO_NO_UPDATE_CHECK: '1', ...node };
+      const { stderr } = await runToEnd([program, ...options, ...MOKKA_CLUSTER, 'node'], {
+        cwd: folder,
+        env,
+      });
+      expect(stderr).toContain(`this is ${name}, but a node and its tools need Node.js`);
+    },
+  );
