@@ -53,6 +53,7 @@ export interface UnmetCondition {
   readonly key: string;
   /**
    * Whether the log has reached the index of each condition. Then no try of the transaction is ever stored.
+   * An earlier request counts as a try only if it had the same idempotency key, or session and nonce.
    */
   readonly final: boolean;
 }
@@ -113,6 +114,8 @@ export class TrimmedError extends RequestError {
 }
 
 export { ForbiddenKeyError } from './client/clientErrors';
+/** @internal */
+export { UnknownFieldsError } from './client/clientErrors';
 
 // `mokka-cluster` and `mokka-cluster/client` both export these names, and an editor may auto-import them from
 // either. For earlier releases they stay separate classes, because their errors differ in `name`.
@@ -164,10 +167,13 @@ export interface ErrorFields extends Partial<UnmetCondition> {
   readonly index?: number;
   /** With FORBIDDEN, for a log that was read by its index: when the leader made it, ms since 1970. */
   readonly createdAt?: number;
+  /** With BAD_ARGUMENT: the fields, parameters, headers or options that the node does not know. */
+  readonly unknownFields?: readonly string[];
 }
 
 /** The fields of an error, if it has any. */
 export function errorFields(error: Error): ErrorFields {
+  if (error instanceof client.UnknownFieldsError) return { unknownFields: error.unknownFields };
   if (error instanceof client.ForbiddenKeyError) {
     const { prefixes, index, createdAt } = error;
     return index === undefined || createdAt === undefined ? { prefixes } : { prefixes, index, createdAt };

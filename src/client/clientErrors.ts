@@ -88,6 +88,23 @@ export class TransactionRefusedError extends ConditionFailedError {
   }
 }
 
+/** The most names in `unknownFields`, and their greatest length. A huge request must get a short error. */
+const UNKNOWN_FIELDS_MAX = 8;
+const UNKNOWN_FIELD_LENGTH_MAX = 64;
+
+/** BAD_ARGUMENT: the node does not know some fields, parameters, headers or options. @internal */
+export class UnknownFieldsError extends RequestError {
+  /** The unknown names. A nested field has its path, as in `logs.0.color`. */
+  readonly unknownFields: readonly string[];
+
+  constructor(names: readonly string[], message: string) {
+    super('BAD_ARGUMENT', message);
+    this.unknownFields = names
+      .filter((name) => name.length <= UNKNOWN_FIELD_LENGTH_MAX)
+      .slice(0, UNKNOWN_FIELDS_MAX);
+  }
+}
+
 /** TRIMMED: the requested logs are trimmed on every node. */
 export class TrimmedError extends RequestError {
   override readonly name = 'TrimmedError';

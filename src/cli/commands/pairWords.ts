@@ -1,6 +1,6 @@
 /** The syntax of the `kv` commands, in a line at the prompt and as command-line arguments. */
 import { IDENTITY } from '../../client/arguments/checkArguments';
-import { RequestError } from '../../errors';
+import { RequestError, UnknownFieldsError } from '../../errors';
 import { isTtl, PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
 import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
 import { fromBase64, readKey, toBase64 } from './addWords';
@@ -171,7 +171,10 @@ function readOption(name: PairCommandName, option: string, text: string, options
   if (option === 'prefix' && name === 'kv delete')
     throw bad('--prefix only works at a shell: npx mokka-cluster kv delete --prefix PREFIX');
   if (!isOption(option))
-    throw bad(`there is no such option: ${usageOf(name)}; put a key that begins with -- in double quotes`);
+    throw new UnknownFieldsError(
+      [`--${option}`],
+      `there is no such option: ${usageOf(name)}; put a key that begins with -- in double quotes`,
+    );
   if (option in options) throw bad(`--${option} is given twice: give it once`);
   if (PAIR_OPTIONS[option].type === 'boolean') {
     if (text.startsWith('=')) throw bad(`--${option} does not take a value`);

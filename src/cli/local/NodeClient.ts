@@ -7,6 +7,7 @@ import {
   toError,
   TransactionRefusedError,
   TrimmedError,
+  UnknownFieldsError,
 } from '../../errors';
 import {
   CLIENT_ANSWER_MS_MAX,
@@ -22,7 +23,7 @@ import { SOCKET_NAME } from '../socket/CommandSocket';
 
 /**
  * The error in a node's answer. `lastIndex` comes with CONDITION_FAILED, and `floor` with TRIMMED.
- * `condition`, `key` and `final` come with a refused transaction.
+ * `condition`, `key` and `final` come with a refused transaction, and `unknownFields` with BAD_ARGUMENT.
  */
 const errorSchema = z.object({
   code: z.string(),
@@ -32,6 +33,7 @@ const errorSchema = z.object({
   condition: z.number().optional(),
   key: z.string().optional(),
   final: z.boolean().optional(),
+  unknownFields: z.array(z.string()).optional(),
 });
 
 type AnswerError = z.output<typeof errorSchema>;
@@ -132,7 +134,17 @@ export class NodeClient {
   async request(line: string): Promise<unknown> {
     const answer = await this.send(line);
     if (answer.ok) return answer.result;
-    const { code, message, lastIndex, floor, condition, key = '', final = false } = answer.error;
+    const {
+      code,
+      message,
+      lastIndex,
+      floor,
+      condition,
+      key = '',
+      final = false,
+      unknownFields,
+    } = answer.error;
+    if (unknownFields !== undefined) throw new UnknownFieldsError(unknownFields, message);
     if (floor !== undefined) throw new TrimmedError(floor, message);
     if (lastIndex !== undefined && condition !== undefined)
       throw new TransactionRefusedError({ condition, key, final }, lastIndex, message);

@@ -6,6 +6,7 @@ import {
   RequestError,
   TransactionRefusedError,
   TrimmedError,
+  UnknownFieldsError,
 } from '../clientErrors';
 import { CLIENT_RETRY_AFTER_MS_MAX } from '../clientLimits';
 import { isPrefixes } from './answerShapes';
@@ -126,13 +127,18 @@ export function reportedError(
   messageField: 'detail' | 'message',
 ): RequestError | null {
   const fields = (content ?? {}) as Record<string, unknown>;
-  const { code, lastIndex, floor, condition, key, final, [messageField]: message } = fields;
+  const { code, lastIndex, floor, condition, key, final, unknownFields, [messageField]: message } = fields;
   if (!isCode(code) || typeof message !== 'string') return null;
   if (code === 'CONDITION_FAILED' && whole(lastIndex))
     return whole(condition) && typeof key === 'string'
       ? new TransactionRefusedError({ condition, key, final: final === true }, lastIndex, message)
       : new ConditionFailedError(lastIndex, message);
   if (code === 'TRIMMED' && whole(floor)) return new TrimmedError(floor, message);
+  if (code === 'BAD_ARGUMENT' && Array.isArray(unknownFields))
+    return new UnknownFieldsError(
+      unknownFields.filter((name) => typeof name === 'string'),
+      message,
+    );
   return code === 'FORBIDDEN' ? forbiddenOf(fields, message) : new RequestError(code, message);
 }
 

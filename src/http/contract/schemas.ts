@@ -14,6 +14,11 @@ const index = z.int().min(1).describe('a log’s index: 1, 2, 3, … without gap
 
 const prefixes = z.array(z.string()).optional();
 
+const unknownFields = z
+  .array(z.string())
+  .optional()
+  .describe('with BAD_ARGUMENT: the first fields, parameters or headers that the node does not know');
+
 const pairWrite = z.enum(['put', 'delete'], 'must be put or delete').optional();
 
 const TTL_RANGE = `must be a whole number of ms, from ${TTL_MS_MIN} to ${TTL_MS_MAX} (ten years): leave it out for a pair that stays`;
@@ -213,7 +218,7 @@ const UNMET_CONDITION = {
     .boolean()
     .optional()
     .describe(
-      'true: the log has reached the index of each condition, so no try of the transaction is ever stored',
+      'true: the log has reached the index of each condition, so no try with this Idempotency-Key, or session and nonce, is ever stored. Without such a name, an earlier request may be stored',
     ),
 };
 
@@ -238,6 +243,7 @@ export function lineSchemaOf(command: 'add_log' | 'transaction', result: z.ZodTy
           lastIndex: z.int().optional().describe('with CONDITION_FAILED'),
           floor: z.int().optional().describe('with TRIMMED'),
           prefixes: prefixes.describe('with FORBIDDEN'),
+          unknownFields,
           ...(command === 'transaction' && UNMET_CONDITION),
         }),
       }),
@@ -354,6 +360,7 @@ export const problemSchema = z
     ),
     index: z.int().optional().describe('with FORBIDDEN for a log that was read by its index: that index'),
     createdAt: z.int().optional().describe('with FORBIDDEN for such a log: its time, ms since 1970'),
+    unknownFields,
     ...UNMET_CONDITION,
   })
   .describe('An error (RFC 9457).');

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../client/sharedLimits';
 import { SESSION } from '../../entry/payload';
 import { sha256OfText } from '../../entry/sha256';
-import { RequestError } from '../../errors';
+import { RequestError, UnknownFieldsError } from '../../errors';
 import type { Conditions, PushOptions, ServedNode, TransactionLog } from '../../api';
 import { identitySchema, isWholeNumber } from '../contract/schemas';
 import type { Incoming } from '../answers/messages';
@@ -79,10 +79,13 @@ export function refuseIgnored({ headers }: Incoming, query: Readonly<Record<stri
   const header = Object.keys(headers).find(
     (name) => name.startsWith('mokka') && !known.includes(name) && isOfAPush(name),
   );
-  const parameter = ignoredParameter(query);
-  if (header === undefined && parameter === undefined) return;
-  const what = header === undefined ? `the query parameter ${parameter}` : `the header ${header}`;
-  throw badArgument(`${what} is not supported, and nothing was stored: use ${PUSH_HEADERS.join(', ')}`);
+  const name = header ?? ignoredParameter(query);
+  if (name === undefined) return;
+  const kind = header === undefined ? 'query parameter' : 'header';
+  throw new UnknownFieldsError(
+    [name],
+    `the ${kind} ${name} is not supported, and nothing was stored: use ${PUSH_HEADERS.join(', ')}`,
+  );
 }
 
 /**

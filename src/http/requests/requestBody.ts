@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
 import { TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../client/sharedLimits';
-import { RequestError, toError } from '../../errors';
+import { RequestError, toError, UnknownFieldsError } from '../../errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, JSON_PARTS_MAX } from '../../limits/http';
 import type { MemoryBudget } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';
@@ -179,12 +179,29 @@ function closingQuote(json: string, opening: number): number {
   return json.length;
 }
 
+const QUOTED_NUMBER = 'must be a number, not a string: leave out its quotes';
+
 /** Checks a value with a schema. @throws RequestError BAD_ARGUMENT, which says what is wrong */
 export function checked<Schema extends z.ZodType>(content: unknown, schema: Schema): z.output<Schema> {
   const parsed = schema.safeParse(content);
   if (parsed.success) return parsed.data;
-  const faults = parsed.error.issues.map(({ path, message }) => [path.join('.'), message].join(' ').trim());
-  throw new RequestError('BAD_ARGUMENT', faults.join('; '));
+  const { issues } = parsed.error;
+  const message = issues
+    .map((issue) => `${issue.path.join('.')} ${faultOf(issue, content)}`.trim())
+    .join('; ');
+  const unknown = issues.flatMap((issue) =>
+    issue.code === 'unrecognized_keys' ? issue.keys.map((key) => [...issue.path, key].join('.')) : [],
+  );
+  throw unknown.length > 0
+    ? new UnknownFieldsError(unknown, message)
+    : new RequestError('BAD_ARGUMENT', message);
+}
+
+/** What is wrong with a field. A schema's message gives a range, which a number in quotes seems to meet. */
+function faultOf(issue: z.core.$ZodIssue, content: unknown): string {
+  if (issue.code !== 'invalid_type' || issue.expected !== 'number') return issue.message;
+  const given = issue.path.reduce((parent, name): unknown => Reflect.get(Object(parent), name), content);
+  return typeof given === 'string' && /^\d+$/.test(given) ? QUOTED_NUMBER : issue.message;
 }
 
 /**

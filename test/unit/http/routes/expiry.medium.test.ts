@@ -42,7 +42,7 @@ describe('ttlMs', () => {
     async (...request) => expect(await send(...request)).toMatch(/ttlMs is only for a put/),
   );
 
-  test.each([999, 0, 1000.5, '30000', null, 1_800_000_000_000])('the time %j is refused', async (ttlMs) => {
+  test.each([999, 0, 1000.5, '30s', null, 1_800_000_000_000])('the time %j is refused', async (ttlMs) => {
     expect(await send('PUT /v1/kv/k', { value: 'v', ttlMs })).toContain('ttlMs must be a whole number of ms');
   });
 

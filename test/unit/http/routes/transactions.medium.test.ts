@@ -214,7 +214,7 @@ describe('a program’s own node', () => {
     [withCondition({ key: 'k' }), 'conditions.0 must have either ifIndex or ifNoLogAfter'],
     [withCondition({ key: 'k', ifIndex: 1, ifNoLogAfter: 1 }), 'conditions.0 must have either'],
     [withCondition({ key: 'k', ifIndex: 0 }), 'for a missing pair, send ifNoLogAfter'],
-    [withCondition({ key: 'k', ifNoLogAfter: '7' }), 'conditions.0.ifNoLogAfter must be a whole number'],
+    [withCondition({ key: 'k', ifNoLogAfter: 7.5 }), 'conditions.0.ifNoLogAfter must be a whole number'],
     [{ logs: Array<object>(2000).fill(LOG) }, 'a transaction of at most 256 logs'],
   ])('refuses the wrong body %#, and names its fault', async (content, detail) => {
     expect(await post('/v1/log', content)).toEqual([400, expect.stringContaining(detail)]);
