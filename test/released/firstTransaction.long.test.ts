@@ -112,7 +112,7 @@ test('a put with a TTL is refused on each way, by 0.5.0 and by the nodes beside 
     const url = ['--url', `http://127.0.0.1:${http.portOf(index)}`];
     const put = ['kv', 'put', '--ttl', '30s', 'timed', 'v'];
     for (const words of [put, [...put, ...url], ['import', file, ...url]])
-      expect((await shell(TODAY, index, ...words)).stderr).toMatch(/earlier release|CHANGE_REFUSED|ttlMs/);
+      expect((await shell(TODAY, index, ...words)).stderr).toMatch(/CHANGE_REFUSED/);
   }
   expect(await levelsAndEnds()).toEqual(Array(3).fill([2, 1]));
 });

@@ -7,7 +7,7 @@ import { REMOTE_OPTIONS, type RemoteCluster } from '../../cli/remote/remoteClust
 import { NODE_OPTION, type NodeChoice } from '../../cli/shell/chosenNode';
 import { JSON_OPTION } from '../../cli/shell/Program';
 import { checkedNode } from '../../cli/shell/urlVariable';
-import { programFailure } from '../../cli/shell/programFailure';
+import { explainRefusal } from '../../client/answers/nodeFeatures';
 import { RequestError } from '../../errors';
 
 /** The options of all programs that show or change the members. */
@@ -22,26 +22,18 @@ export async function requestMembers(
   env: NodeJS.ProcessEnv,
 ): Promise<ClusterMembers> {
   const chosen = await checkedNode(choice, env, change !== null);
-  return 'cluster' in chosen ? overHttp(chosen.cluster, change) : overSocket(chosen.directory, change);
-}
-
-async function overHttp(cluster: RemoteCluster, change: MemberChange | null): Promise<ClusterMembers> {
-  const node = new ClusterOverHttp(cluster);
   try {
-    return await (change === null ? node.getMembers() : node.changeMembers(change));
+    return await ('cluster' in chosen
+      ? overHttp(chosen.cluster, change)
+      : overSocket(chosen.directory, change));
   } catch (thrown) {
-    const { code, message } = programFailure(thrown);
-    // For earlier releases: their nodes do not have these paths.
-    if (code === 'BAD_COMMAND' && message.includes('no such path')) throw earlierRelease('the node');
-    throw thrown;
+    throw explainRefusal(thrown, ['members']);
   }
 }
 
-function earlierRelease(node: string): RequestError {
-  return new RequestError(
-    'BAD_COMMAND',
-    `${node} runs an earlier release, which cannot show or change the members: upgrade it first`,
-  );
+function overHttp(cluster: RemoteCluster, change: MemberChange | null): Promise<ClusterMembers> {
+  const node = new ClusterOverHttp(cluster);
+  return change === null ? node.getMembers() : node.changeMembers(change);
 }
 
 async function overSocket(directory: string, change: MemberChange | null): Promise<ClusterMembers> {
@@ -50,9 +42,6 @@ async function overSocket(directory: string, change: MemberChange | null): Promi
     const line = change === null ? SHOW : `${CHANGE} ${JSON.stringify(change)}`;
     return (await client.request(line)) as ClusterMembers;
   } catch (thrown) {
-    // For earlier releases: their nodes do not know these commands.
-    if (thrown instanceof RequestError && thrown.code === 'BAD_COMMAND')
-      throw earlierRelease(`the node on ${directory}`);
     if (change !== null && thrown instanceof NodeUnreachableError && thrown.sent)
       throw new RequestError(
         'UNKNOWN_OUTCOME',

@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import { explainRefusal } from '../../client/answers/nodeFeatures';
 import { RequestError } from '../../errors';
 import type { BackupSource } from '../../storage/backup/takeBackup';
 import { decodeEntries } from '../../entry/entryFrames';
@@ -33,12 +34,7 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
     head: async () => {
       const line = extent === 'confirmed' ? HEAD : `${HEAD}${ending} ${UNCONFIRMED}`;
       const answer = await requestHead(client, line, FEATURE_WORDS).catch((error: unknown) => {
-        // For earlier releases: some lack the commands for the whole log.
-        if (extent !== 'all' || !isUnknownCommand(error)) throw error;
-        throw new RequestError(
-          'BAD_COMMAND',
-          '--all needs a node of release 0.4.0 or later: restart the node with this release',
-        );
+        throw explainRefusal(error, extent === 'all' ? ['backupOfAll'] : []);
       });
       const { floor, ...head } = headSchema.parse(answer);
       return { ...head, floor: decodePoint(Buffer.from(floor, 'hex')) };
@@ -71,10 +67,6 @@ async function requestHead(client: NodeClient, line: string, features: readonly 
 
 /** For earlier releases: nodes of 0.2.0 have no receipts, and do not know the command. */
 function noneOfEarlier(error: unknown): z.infer<typeof receiptsSchema> {
-  if (isUnknownCommand(error)) return { receipts: null };
+  if (error instanceof RequestError && error.code === 'BAD_COMMAND') return { receipts: null };
   throw error;
-}
-
-function isUnknownCommand(error: unknown): boolean {
-  return error instanceof RequestError && error.code === 'BAD_COMMAND';
 }

@@ -2,6 +2,7 @@
  * `kv delete --prefix` at a shell: it counts the pairs, has the user confirm, and deletes them page by page.
  */
 import type { NodeInfo, Pair, PairPage } from '../../api';
+import { hasFeature } from '../../client/answers/nodeFeatures';
 import { withoutOutcome } from '../../client/clientErrors';
 import { NOTHING, onAbort, onTimeout } from '../../client/waits';
 import { ConditionFailedError, RequestError, toError } from '../../errors';
@@ -215,7 +216,7 @@ export class PrefixDeletion {
  * any member.
  */
 function knowsIdentity({ version }: Pick<NodeInfo, 'version'>): boolean {
-  return typeof version === 'string' && !/^0\.[0-5]\./.test(version);
+  return hasFeature(version, 'writeIdentity');
 }
 
 function interrupted(): RequestError {

@@ -27,7 +27,7 @@ import type { Output, Shell } from './Program';
 import { ResultPrinter } from './ResultPrinter';
 import { shellHelp, type HelpRow } from './shellHelp';
 import { pairCommand, printPairs, readPairWords } from './shellPairs';
-import { explainEarlierNode, readTransaction } from './shellTransaction';
+import { readTransaction } from './shellTransaction';
 import type { OneShot } from './shellWords';
 import { socketRunner } from './socketRunner';
 import { checkedNode } from './urlVariable';
@@ -57,7 +57,7 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   const runner = await runnerFor(chosen, shot, name === 'trim' || deletedPrefix !== undefined, environment);
   if (deletedPrefix !== undefined)
     return new PrefixDeletion(runner, deletedPrefix, shell, environment.signal).run(shot);
-  if (transaction !== null) return answer(runner, transaction, shot, environment).catch(explainEarlierNode);
+  if (transaction !== null) return answer(runner, transaction, shot, environment);
   if (isPairCommand(name)) return answerOfPairs(runner, name, shot, environment);
   const parsed = plain ?? (await parseAdd(shot, environment));
   return (shot.follow ? follow : answer)(runner, parsed, shot, environment);

@@ -30,18 +30,6 @@ export async function readTransaction({ words: [, ...words], choice }: OneShot):
   return { command, line: exactTransactionLine(given.transaction, given.options), given };
 }
 
-/**
- * For earlier releases: their nodes know neither the command `transaction` nor its HTTP path. Rethrows their
- * BAD_COMMAND with the advice to upgrade.
- */
-export function explainEarlierNode(thrown: unknown): never {
-  if (!(thrown instanceof RequestError) || thrown.code !== 'BAD_COMMAND') throw thrown;
-  throw new RequestError(
-    'BAD_COMMAND',
-    'the node runs an earlier release, which has no transactions; nothing was stored: upgrade all members',
-  );
-}
-
 /** Reads a file, or stdin for `-`. It stops with TOO_LARGE after HTTP_TRANSACTION_BYTES_MAX bytes. */
 async function readAll(file: string, source: string): Promise<Buffer> {
   const chunks: Buffer[] = [];

@@ -1,4 +1,5 @@
 import type { NodeInfo } from '../../api';
+import { explainRefusal, type FeatureName } from '../../client/answers/nodeFeatures';
 import { RequestError } from '../../errors';
 import { FollowedNode } from '../local/FollowedNode';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
@@ -7,7 +8,8 @@ import { trimmedNote } from '../commands/keyCommands';
 import { followLogs } from '../commands/logLists';
 import { isPairCommand, type PairWords } from '../commands/pairWords';
 import { exactTail, type TailedList } from '../commands/tailCommands';
-import type { CommandRunner } from './CommandRunner';
+import { TRANSACTION } from '../commands/transactionWords';
+import type { CommandRunner, ParsedCommand } from './CommandRunner';
 
 /** Sends commands to the node of this machine that has this data directory. */
 export function socketRunner(directory: string): CommandRunner {
@@ -19,12 +21,9 @@ export function socketRunner(directory: string): CommandRunner {
       try {
         return await shared.request(line);
       } catch (thrown) {
-        if (command === exactTail && thrown instanceof RequestError) checkKnowsKeys(thrown);
-        if (isPairCommand(command.name) && thrown instanceof RequestError)
-          checkKnowsPairs(thrown, given as PairWords);
         if (command.effect === 'write' && thrown instanceof NodeUnreachableError && thrown.sent)
           throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may or may not be committed`);
-        throw thrown;
+        throw explainRefusal(thrown, featuresOf(command, given));
       }
     },
     // `info` gets its own connection. On the shared one, its answer would queue behind that of a waiting add.
@@ -48,8 +47,7 @@ export function socketRunner(directory: string): CommandRunner {
           show(logs.filter(({ log }) => log.key.startsWith(prefix ?? '')));
         await followLogs(node, first.next, showSelected, signal);
       } catch (thrown) {
-        if (following.key !== undefined && thrown instanceof RequestError) checkKnowsKeys(thrown);
-        throw thrown;
+        throw explainRefusal(thrown, following.key === undefined ? [] : ['keyFilter']);
       } finally {
         node.close();
       }
@@ -57,35 +55,12 @@ export function socketRunner(directory: string): CommandRunner {
   };
 }
 
-/**
- * For earlier releases: their nodes do not know the commands behind `tail --key`.
- *
- * @throws RequestError BAD_COMMAND
- */
-function checkKnowsKeys({ code }: { readonly code: string }): void {
-  if (code === 'BAD_COMMAND')
-    throw new RequestError(
-      'BAD_COMMAND',
-      'the node runs an earlier release, which has no tail --key: upgrade it, or give its HTTP address with --url',
-    );
-}
-
-/** For earlier releases: their nodes do not know `kv`, or its newer options. @throws RequestError */
-function checkKnowsPairs({ code, message }: RequestError, { identity }: PairWords): void {
-  const lacksOption = message.startsWith('there is no such option');
-  if (lacksOption && identity !== undefined)
-    throw new RequestError(
-      'CHANGE_REFUSED',
-      'the node runs an earlier release, which has no --identity; nothing was stored: upgrade all members',
-    );
-  if (lacksOption)
-    throw new RequestError(
-      'BAD_COMMAND',
-      'the node runs an earlier release, which has no --ttl; nothing was stored: upgrade all members',
-    );
-  if (code === 'BAD_COMMAND')
-    throw new RequestError(
-      'BAD_COMMAND',
-      'the node runs an earlier release, which has no pairs: upgrade all members',
-    );
+/** For earlier releases: the features that a command needs of a node. */
+function featuresOf(command: ParsedCommand['command'], given: unknown): FeatureName[] {
+  if (command === exactTail) return ['keyFilter'];
+  if (command.name === TRANSACTION) return ['transactions'];
+  if (!isPairCommand(command.name)) return [];
+  if (command.effect !== 'write') return ['pairReads'];
+  // A node of 0.5.0 does not say which option it has refused.
+  return ['pairWrites', (given as PairWords).ttlMs === undefined ? 'writeIdentity' : 'ttl'];
 }

@@ -1,5 +1,6 @@
+import { lacksFeature } from '../answers/nodeFeatures';
 import { askedKeyOf, checkKey } from '../arguments/checkArguments';
-import { badArgument, RequestError } from '../clientErrors';
+import { badArgument } from '../clientErrors';
 import type { KeyOptions, LogEntry } from '../contract';
 
 /**
@@ -45,7 +46,6 @@ export class KeyFilter {
 
   /** Whether an error says that the node does not know the filter. */
   isUnknownTo(thrown: unknown): boolean {
-    const isRefusal = thrown instanceof RequestError && thrown.code === 'BAD_ARGUMENT';
-    return !this.selectsAll && isRefusal && /Unrecognized keys?: .*"key(Prefix)?"/.test(thrown.message);
+    return !this.selectsAll && lacksFeature(thrown, 'keyFilter');
   }
 }

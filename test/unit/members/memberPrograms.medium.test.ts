@@ -143,7 +143,7 @@ test('the error for a node of an earlier release says that it runs one', async (
   for (const words of [['members'], ['remove_member', '2']] as const) {
     const [name, ...rest] = words;
     const { status, stderr } = await run(name, ...rest, '--node', '0');
-    expect([status, stderr]).toEqual([2, expect.stringMatching(/node-0 runs an earlier release/)]);
+    expect([status, stderr]).toEqual([2, expect.stringMatching(/runs a release before 0.3.0/)]);
   }
   await earlier.stop();
 });

@@ -131,5 +131,5 @@ test('only a backup of all has the entries that are not known to be committed', 
 });
 
 test('a backup of all from a node of an earlier release names the release that it needs', async () => {
-  await expect(backupSourceOf(clientOf(logOf(entries)), 'all').head()).rejects.toThrow('0.4.0 or later');
+  await expect(backupSourceOf(clientOf(logOf(entries)), 'all').head()).rejects.toThrow('before 0.4.0');
 });

@@ -49,9 +49,9 @@ test.each([
   ['another refusal of the first try', [refused(false)], 14, { condition: 0, final: false }],
   [
     'the answer of an earlier release',
-    [(answer: ServerResponse) => refuse(answer, 404, 'BAD_COMMAND')],
-    2,
-    { message: expect.stringContaining('an earlier release') as string },
+    [(answer: ServerResponse) => refuse(answer, 404, 'BAD_COMMAND', { detail: '/openapi.json lists them' })],
+    18,
+    { message: expect.stringContaining('a release before 0.6.0') as string },
   ],
 ])('%s has its true outcome', async (_, tries, status, error) => {
   expect(await run(tries)).toMatchObject({ status, answer: { error } });

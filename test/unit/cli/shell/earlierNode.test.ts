@@ -33,7 +33,7 @@ test.each(['tail --key a', 'tail --follow --key a', 'tail --follow --from 1 --ke
   '%s at a node of an earlier release names that cause',
   async (words) => {
     const { status, stderr } = await runInProcess(words.split(' '), { env: { DATA_DIR: directory } });
-    expect([status, stderr]).toEqual([2, expect.stringMatching(/an earlier release.*--url/)]);
+    expect([status, stderr]).toEqual([2, expect.stringMatching(/before 0.4.0.*--url/)]);
   },
 );
 
@@ -43,14 +43,11 @@ test('import and export beside nodes of an earlier release name that cause', asy
 
 test('kv at a node of an earlier release names that cause', async () => {
   const { status, stderr } = await runInProcess(['kv', 'put', 'a', 'b'], { env: { DATA_DIR: directory } });
-  expect([status, stderr]).toEqual([2, expect.stringContaining('an earlier release, which has no pairs')]);
+  expect([status, stderr]).toEqual([18, expect.stringContaining('before 0.5.0, which has no pairs')]);
 });
 
 test('transaction at a node of an earlier release names that cause', async () => {
   const words = ['transaction', '{"conditions":[]}'];
   const { status, stderr } = await runInProcess(words, { env: { DATA_DIR: directory } });
-  expect([status, stderr]).toEqual([
-    2,
-    expect.stringContaining('an earlier release, which has no transactions'),
-  ]);
+  expect([status, stderr]).toEqual([18, expect.stringContaining('before 0.6.0, which has no transactions')]);
 });
