@@ -314,6 +314,11 @@ export const infoSchema = z.object({
   ...program,
 });
 
+const lag = {
+  behind: z.int().nullable().describe('how many entries it is behind the leader; null: unknown'),
+  loadsPairs: z.boolean().optional().describe('true while it loads its pairs after its start; else absent'),
+};
+
 export const statusSchema = z.object({
   members: z.array(
     z.object({
@@ -322,7 +327,7 @@ export const statusSchema = z.object({
       role: z.enum(['leader', 'follower', 'candidate', 'unknown']),
       reachable: z.boolean(),
       reason: z.string().optional(),
-      behind: z.int().nullable().describe('how many entries it is behind the leader; null: unknown'),
+      ...lag,
       clockOffset: z.number().nullable().describe('its clock minus this node’s, in ms'),
       http: z.string().nullable().describe('the address of its HTTP server, if the configuration has it'),
       ...program,
@@ -503,7 +508,7 @@ export const membersSchema = z
           .describe('the number of the member that this learner replaces; null: none, or it has left'),
         leads: z.boolean(),
         reachable: z.boolean(),
-        behind: z.int().nullable().describe('how many entries it is behind the leader; null: unknown'),
+        ...lag,
         ...program,
       }),
     ),
