@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import dns from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { REMOTE_LOOKUP_THREADS } from '../../limits';
+import { OWN_SESSION } from '../../system/processes';
 
 type Callback = Parameters<LookupFunction>[2];
 
@@ -57,6 +58,8 @@ export class LookupProcess {
         stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
         env: { ...process.env, UV_THREADPOOL_SIZE: String(REMOTE_LOOKUP_THREADS) },
         windowsHide: true,
+        // Ctrl-Z must not suspend the child: `hold` goes on, and needs look-ups to renew its lock.
+        ...OWN_SESSION,
       });
       // A failed start has no pid, and a failed send is followed by `disconnect`.
       child.on('error', () => undefined);
