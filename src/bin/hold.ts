@@ -2,6 +2,7 @@
 import { hostname } from 'node:os';
 import { HOLD_USAGE, holdWords, type HoldWords } from '../cli/hold/holdWords';
 import { runUnderLock } from '../cli/hold/runUnderLock';
+import { stopWithNpm } from '../cli/hold/stopWithNpm';
 import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { defineProgram, type Output, type Shell } from '../cli/shell/Program';
@@ -11,8 +12,8 @@ import { withEnding } from '../cli/transfer/transferErrors';
 import type { Lock, LogClient } from '../client';
 import { RequestError, toError } from '../errors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../limits';
-import { HOLD_TTL_MS_DEFAULT } from '../limits/hold';
-import { ProcessGroup } from '../system/ProcessGroup';
+import { HOLD_GRACE_MS, HOLD_TTL_MS_DEFAULT } from '../limits/hold';
+import { CommandSession } from '../system/CommandSession';
 import { mirrorInterrupt, statusOfSignal, STOP_SIGNALS } from '../system/signals';
 import { durationText } from '../text/duration';
 import { escapeControls } from '../text/escapeControls';
@@ -20,8 +21,9 @@ import { escapeControls } from '../text/escapeControls';
 const USAGE = `${HOLD_USAGE}
 
 Waits for the lock KEY, runs COMMAND, and releases the lock when COMMAND ends. The exit status is that of COMMAND.
-COMMAND gets the index of the lock in MOKKA_LOCK_INDEX. Signals are passed on to its process group.
-If the lock is lost, that group is killed before the lock can expire, and hold fails with LOCK_LOST.
+COMMAND gets the index of the lock in MOKKA_LOCK_INDEX. Signals are passed on to it and its processes.
+If the lock is lost, they are killed before the lock can expire, and hold fails with LOCK_LOST.
+Processes that outlive COMMAND get ${durationText(HOLD_GRACE_MS)} to end, and are then stopped.
 ${DEFAULT_CLUSTER_HELP}`;
 
 /** The exit statuses that a shell uses for a command that it cannot execute, or cannot find. */
@@ -48,6 +50,7 @@ export const program = defineProgram(USAGE, {
     const given = holdWords(values, words, args);
     const client = connectTo(await findCluster(values, shell.env), { deadline: TRANSFER_FIRST_DEADLINE_MS });
     mirrorInterrupt();
+    stopWithNpm(shell.env);
     try {
       const lock = await take(client, given, shell);
       if (typeof lock !== 'string') return await runWith(lock, given, shell);
@@ -91,12 +94,13 @@ async function take(
 }
 
 /** @throws RequestError LOCK_LOST */
-async function runWith(lock: Lock, { file, args, ttlMs }: HoldWords, { env }: Shell): Promise<Output> {
+async function runWith(lock: Lock, { file, args, ttlMs }: HoldWords, { env, err }: Shell): Promise<Output> {
   lock.signal.throwIfAborted();
-  const start = (): ProcessGroup =>
-    new ProcessGroup(file, args, { ...env, MOKKA_LOCK_INDEX: String(lock.index) });
+  const start = (): CommandSession =>
+    new CommandSession(file, args, { ...env, MOKKA_LOCK_INDEX: String(lock.index) });
+  const warn = (line: string): void => err(escapeControls(`warning: ${line}`));
   try {
-    const status = await runUnderLock(start, lock.signal, ttlMs);
+    const status = await runUnderLock(start, lock.signal, ttlMs, warn);
     if (status !== null) return { status };
   } catch (thrown) {
     return notStarted(file, toError(thrown));

@@ -41,5 +41,5 @@ export function statusOfSignal(signal: NodeJS.Signals): number {
 
 /** The signals that ask a program to end. */
 export const STOP_SIGNALS: readonly NodeJS.Signals[] = IS_WINDOWS
-  ? ['SIGINT', 'SIGBREAK']
+  ? ['SIGINT', 'SIGTERM', 'SIGBREAK']
   : ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'];

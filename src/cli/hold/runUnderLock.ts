@@ -1,36 +1,36 @@
-import { HOLD_KILL_PART, HOLD_LEFT_MS_MAX, HOLD_LEFT_POLL_MS } from '../../limits/hold';
-import type { ProcessGroup } from '../../system/ProcessGroup';
+import {
+  HOLD_GRACE_MS,
+  HOLD_KILL_PART,
+  HOLD_KILLED_MS_MAX,
+  HOLD_LEFT_MS_MAX,
+  HOLD_LEFT_POLL_MS,
+} from '../../limits/hold';
+import type { CommandSession } from '../../system/CommandSession';
 import { STOP_SIGNALS } from '../../system/signals';
 
 const PASSED_SIGNALS = [...STOP_SIGNALS, 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 
 /**
- * Starts a command, and waits until its whole process group has ended. It passes signals on to the group, and
- * kills it if the lock is lost.
+ * Starts a command, and waits until its whole session has ended. It passes signals on, and kills the session
+ * if the lock is lost.
  *
  * @param lost is aborted when the lock is lost; it must not be aborted yet
+ * @param warn gets a line for each process that had to be stopped after the command's end, or still runs
  * @returns the command's exit status, or null if the lock was lost before it ended
  * @throws the error of a command that cannot be started
  */
 export async function runUnderLock(
-  start: () => ProcessGroup,
+  start: () => CommandSession,
   lost: AbortSignal,
   ttlMs: number,
+  warn: (line: string) => void,
 ): Promise<number | null> {
-  let group: ProcessGroup | undefined;
+  let job: Job | undefined;
   let killTimer: NodeJS.Timeout | undefined;
-  let hasSentTerm = false;
-  const pass = (signal: NodeJS.Signals): void => {
-    hasSentTerm ||= signal === 'SIGTERM';
-    group?.send(signal);
-  };
-  const terminate = (): void => {
-    // Many programs skip their cleanup at a second SIGTERM.
-    if (!hasSentTerm) pass('SIGTERM');
-  };
+  const pass = (signal: NodeJS.Signals): void => job?.send(signal);
   const onLost = (): void => {
-    terminate();
-    killTimer = setTimeout(() => pass('SIGKILL'), ttlMs * HOLD_KILL_PART);
+    killTimer = setTimeout(() => job?.sendOnce('SIGKILL'), ttlMs * HOLD_KILL_PART);
+    job?.sendOnce('SIGTERM');
   };
   const ignore = (): void => undefined;
   for (const signal of PASSED_SIGNALS) process.on(signal, pass);
@@ -39,19 +39,69 @@ export async function runUnderLock(
   process.on('SIGTSTP', ignore);
   lost.addEventListener('abort', onLost);
   try {
-    group = start();
-    const status = await group.exited;
+    job = new Job(start());
+    const status = await job.session.exited;
     const isLost = lost.aborted;
-    terminate();
-    const endsAt = performance.now() + HOLD_LEFT_MS_MAX;
-    while (group.isRunning && performance.now() < endsAt)
-      await new Promise((resolve) => setTimeout(resolve, HOLD_LEFT_POLL_MS));
+    for (const line of await job.endRemaining()) warn(line);
     return isLost ? null : status;
   } finally {
-    group?.end();
+    job?.session.end();
     clearTimeout(killTimer);
     lost.removeEventListener('abort', onLost);
     for (const signal of PASSED_SIGNALS) process.off(signal, pass);
     process.off('SIGTSTP', ignore);
   }
+}
+
+/** A command's session, and how far its stop has come. */
+class Job {
+  private readonly sent = new Set<NodeJS.Signals>();
+  /** The processes that were signalled to stop after the command's end. Undefined until that end. */
+  private stopped: Set<string> | undefined;
+
+  constructor(readonly session: CommandSession) {}
+
+  send(signal: NodeJS.Signals): void {
+    if (this.stopped !== undefined && isStop(signal))
+      for (const name of this.session.remaining()) this.stopped.add(name);
+    this.sent.add(signal);
+    this.session.send(signal);
+  }
+
+  /** Sends a signal unless it was sent before. Many programs skip their cleanup at a second SIGTERM. */
+  sendOnce(signal: NodeJS.Signals): void {
+    if (!this.sent.has(signal)) this.send(signal);
+  }
+
+  /** Waits for the processes that outlive the command, and then stops them. Returns warnings about them. */
+  async endRemaining(): Promise<string[]> {
+    const { session, sent } = this;
+    this.stopped = new Set();
+    await this.poll(HOLD_GRACE_MS, () => session.wasKilled || [...sent].some(isStop));
+    if (session.isRunning) this.sendOnce('SIGTERM');
+    await this.poll(HOLD_LEFT_MS_MAX, () => sent.has('SIGKILL'));
+    if (session.isRunning) this.sendOnce('SIGKILL');
+    await this.poll(HOLD_KILLED_MS_MAX, () => {
+      // A process may have started a new group just before it was killed.
+      session.send('SIGKILL');
+      return false;
+    });
+    const running = session.remaining();
+    return [...new Set([...this.stopped, ...running])].map((name) =>
+      running.includes(name)
+        ? `${name} could not be stopped, and may run beside the next holder: end it yourself`
+        : `${name} outlived the command, and was stopped: if its work matters, let the command wait for it`,
+    );
+  }
+
+  /** Waits until the session has ended or `isDone` returns true, but no longer than `ms`. */
+  private async poll(ms: number, isDone: () => boolean): Promise<void> {
+    const endsAt = performance.now() + ms;
+    while (this.session.isRunning && performance.now() < endsAt && !isDone())
+      await new Promise((resolve) => setTimeout(resolve, HOLD_LEFT_POLL_MS));
+  }
+}
+
+function isStop(signal: NodeJS.Signals): boolean {
+  return signal === 'SIGKILL' || STOP_SIGNALS.includes(signal);
 }

@@ -108,7 +108,7 @@ export function watchNpm(onGone: () => void): void {
 }
 
 /** The pids of this process, its parent and so on, up to npm. If they cannot be read, only the first two. */
-function chainToNpm(): number[] {
+export function chainToNpm(): number[] {
   const script = `npm_lifecycle_event=${process.env['npm_lifecycle_event'] ?? ''}`;
   const chain = [process.pid, process.ppid];
   for (let last = process.ppid; isPartOf(script, last);) {

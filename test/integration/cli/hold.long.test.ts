@@ -1,14 +1,21 @@
+import { gunzipSync } from 'node:zlib';
+import { readFileSync } from 'node:fs';
 import type { LogClient } from '../../../src/client';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
-import { clientOf, start } from '../../support/cluster/transferShell';
-import type { StartedProgram } from '../../support/processes/StartedProgram';
+import { clientOf, fileOf, start } from '../../support/cluster/transferShell';
+import { withLinuxFile } from '../../support/processes/linuxOnly';
+import { isAlive } from '../../support/processes/linuxProcesses';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { StartedProgram } from '../../support/processes/StartedProgram';
 import { until } from '../../support/until';
 
 /** A program has `ended` only when every process that shares its stdout has. So that also shows the end of its group. */
 
 /** It prints its process id, and has a child. Both ignore SIGTERM. */
 const STUBBORN = 'trap "" TERM; sleep 600 & echo $$; wait';
+
+const withProc = withLinuxFile('/proc/self', 'the session of a command');
 
 let http: HttpCluster;
 let log: LogClient;
@@ -108,10 +115,57 @@ test('signals reach the command, which keeps the lock until it ends, and Ctrl-Z 
   await expectReleased('d');
 });
 
-test('a process that outlives the command and ignores SIGTERM is killed', async () => {
-  expect(await hold('e', 'sh', '-c', 'trap "" TERM; sleep 600 &').ended).toMatchObject({ status: 0 });
+test('a process that outlives the command and ignores SIGTERM is killed, and reported', async () => {
+  expect(await hold('e', 'sh', '-c', 'trap "" TERM; sleep 600 &').ended).toMatchObject({
+    status: 0,
+    stderr: expect.stringMatching(/^warning: process (\d+ \(sleep\)|group \d+) /) as string,
+  });
   await expectReleased('e');
 });
+
+test('a filter that outlives the command writes its whole file', async () => {
+  const file = fileOf(http, 'f.gz', '');
+  const script = 'seq 300000 | tee >(sort -r | gzip > "$0") > /dev/null';
+  expect(await hold('filter', 'bash', '-c', script, file).ended).toMatchObject({ status: 0, stderr: '' });
+  expect(gunzipSync(readFileSync(file)).toString().split('\n')).toHaveLength(300_001);
+});
+
+withProc.each(['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGKILL', 'loss'] as const)(
+  'after %s, a job under timeout ends with hold, and one under setsid goes on',
+  async (how) => {
+    const job = `sh -c 'trap "" TERM; echo $$; exec sleep 100 >&- 2>&-'`;
+    const program = await running(`--ttl 5s ${how}`, `echo $(setsid ${job} &); timeout 100 ${job}; true`);
+    const inside = Number(await until(SERVES_WITHIN_MS, 'the job runs', () => program.lines[1]));
+    const outside = Number(program.lines[0]);
+    try {
+      if (how === 'loss') await log.kv().delete(how);
+      else program.child.kill(how);
+      const { child } = program;
+      await until(SERVES_WITHIN_MS, 'hold ends', () => child.exitCode ?? child.signalCode ?? undefined);
+      await (await log.kv().hold(how, 'next', { ttlMs: 60_000 })).release();
+      expect([inside, outside].map(isAlive)).toEqual([false, true]);
+    } finally {
+      for (const pid of [inside, outside].filter(isAlive)) process.kill(pid, 'SIGKILL');
+    }
+  },
+);
+
+withProc.each(['SIGTERM', 'SIGKILL'] as const)(
+  '%s to npx gives the command SIGTERM, and the lock is released',
+  async (signal) => {
+    const script = 'trap "echo stopped; exit" TERM; echo ready; sleep 20 & wait';
+    const call = `node "${MOKKA_CLUSTER[0]}" hold npx -- sh -c '${script}'; true`;
+    const npx = new StartedProgram(['npx', '--offline', '-c', call], {
+      cwd: http.cluster.dataDirectory,
+      env: { ...process.env, DATA_DIR: http.cluster.dataDirectory },
+    });
+    started.push(npx);
+    await until(SERVES_WITHIN_MS, 'the command runs', () => npx.lines[0]);
+    npx.child.kill(signal);
+    expect((await npx.ended).stdout).toBe('ready\nstopped\n');
+    await expectReleased('npx');
+  },
+);
 
 test('kill -9 of hold ends the group of the command', async () => {
   const program = await running('f', `trap "echo passed" WINCH; ${STUBBORN}; wait`);

@@ -1,54 +1,78 @@
 import { runUnderLock } from '../../../../src/cli/hold/runUnderLock';
-import type { ProcessGroup } from '../../../../src/system/ProcessGroup';
+import type { CommandSession } from '../../../../src/system/CommandSession';
 
 let sent: string[];
 let exit: (status: number) => void;
-let group: { isRunning: boolean };
+let session: { isRunning: boolean; wasKilled: boolean };
+let warnings: string[];
 let lost: AbortController;
 let run: Promise<number | null>;
 beforeEach(() => {
   jest.useFakeTimers();
-  [sent, lost] = [[], new AbortController()];
+  [sent, warnings, lost] = [[], [], new AbortController()];
   const fake = {
     isRunning: true,
+    wasKilled: false,
+    remaining: () => (session.isRunning ? ['gzip'] : []),
     exited: new Promise<number>((resolve) => (exit = resolve)),
     send: (signal: string) => sent.push(signal),
     end: () => sent.push('end'),
   };
-  group = fake;
-  run = runUnderLock(() => fake as unknown as ProcessGroup, lost.signal, 10_000);
+  session = fake;
+  run = runUnderLock(
+    () => fake as unknown as CommandSession,
+    lost.signal,
+    10_000,
+    (line) => warnings.push(line),
+  );
 });
 afterEach(() => jest.useRealTimers());
 
-test('a lost lock of 10 s gives the group SIGTERM at once, and SIGKILL after 500 ms', async () => {
+test('a lost lock of 10 s gives the session SIGTERM at once, and SIGKILL after 500 ms', async () => {
   lost.abort();
   await jest.advanceTimersByTimeAsync(499);
   expect(sent).toEqual(['SIGTERM']);
   await jest.advanceTimersByTimeAsync(1);
   expect(sent).toEqual(['SIGTERM', 'SIGKILL']);
-  group.isRunning = false;
+  session.isRunning = false;
   exit(0);
   expect(await run).toBeNull();
 });
 
 test.each([
-  ['end', 10, false],
-  ['stay', 2000, true],
-])('the run ends if processes that outlive the command %s, after %i ms', async (_, ms, isRunning) => {
+  [4990, [], /^$/],
+  [5000, ['SIGTERM'], /^gzip outlived the command, and was stopped[^|]*$/],
+  [6990, ['SIGTERM'], /was stopped/],
+  [7000, ['SIGTERM', 'SIGKILL'], /was stopped[^|]*$/],
+  [7990, ['SIGTERM', 'SIGKILL'], /was stopped/],
+  [8000, ['SIGTERM', 'SIGKILL'], /^gzip could not be stopped[^|]*$/],
+])('a process that outlives the command by %i ms gets %j, and the warning %s', async (ms, signals, text) => {
   exit(3);
-  await jest.advanceTimersByTimeAsync(ms - 1);
-  expect(sent).toEqual(['SIGTERM']);
-  group.isRunning = isRunning;
-  await jest.advanceTimersByTimeAsync(1);
-  expect(sent).toEqual(['SIGTERM', 'end']);
-  expect(await run).toBe(3);
+  await jest.advanceTimersByTimeAsync(ms);
+  session.isRunning = false;
+  await jest.advanceTimersByTimeAsync(10);
+  expect([await run, ...new Set(sent)]).toEqual([3, ...signals, 'end']);
+  expect(warnings.join('|')).toMatch(text);
+});
+
+test.each([
+  ['a loss', ['SIGTERM'], () => lost.abort()],
+  ['SIGHUP', ['SIGHUP', 'SIGTERM'], () => process.emit('SIGHUP', 'SIGHUP')],
+  ['a kill of the command', ['SIGTERM'], () => (session.wasKilled = true)],
+  ['a resize of the terminal', ['SIGWINCH'], () => process.emit('SIGWINCH', 'SIGWINCH')],
+])('after %s, processes that outlive the command get %j at once', async (_, signals, happen) => {
+  happen();
+  exit(0);
+  await jest.advanceTimersByTimeAsync(0);
+  expect(sent).toEqual(signals);
+  await jest.runAllTimersAsync();
 });
 
 test('a lock that is lost after the command has ended keeps its status, sends one SIGTERM, and leaves no timer', async () => {
   exit(3);
   await jest.advanceTimersByTimeAsync(0);
   lost.abort();
-  group.isRunning = false;
+  session.isRunning = false;
   await jest.advanceTimersByTimeAsync(10);
   expect([sent, jest.getTimerCount()]).toEqual([['SIGTERM', 'end'], 0]);
   expect(await run).toBe(3);
@@ -56,7 +80,7 @@ test('a lock that is lost after the command has ended keeps its status, sends on
 
 test('Ctrl-Z is ignored while the command runs, and no longer', async () => {
   const listeners = process.listenerCount('SIGTSTP');
-  group.isRunning = false;
+  session.isRunning = false;
   exit(0);
   await run;
   expect(process.listenerCount('SIGTSTP')).toBe(listeners - 1);
