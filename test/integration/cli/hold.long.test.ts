@@ -102,7 +102,8 @@ test('with --wait 0s, hold takes a free lock, and waits for no holder', async ()
 });
 
 test('signals reach the command, which keeps the lock until it ends, and Ctrl-Z stops nothing', async () => {
-  const traps = 'for s in HUP USR1 TERM; do trap "echo $s" $s; done';
+  // Without a trap, bash ignores a SIGINT that comes just as its child ends.
+  const traps = 'trap "exit 130" INT; for s in HUP USR1 TERM; do trap "echo $s" $s; done';
   const program = await running('d', `${traps}; echo ready; while :; do sleep 0.05; done`);
   program.child.kill('SIGTSTP');
   for (const name of ['HUP', 'USR1', 'TERM'] as const) {
