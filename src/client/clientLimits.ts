@@ -226,6 +226,12 @@ export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;
 export const CLIENT_RENEWAL_KEYS_LENGTH_MAX = 128 * 1024;
 
 /**
+ * After this many renewals of a lock without an answer, the next uses a new connection. On a slow link, one
+ * overdue answer is usual, and must not close the idle connections each time.
+ */
+export const CLIENT_RENEWALS_UNANSWERED_MAX = 2;
+
+/**
  * Without a renewal, a lock's signal aborts after this fraction of its TTL. The rest is for late timers, for
  * clocks that differ, and for ending the work.
  */

@@ -5,6 +5,7 @@ import {
   CLIENT_LOCK_RENEW_SHARE,
   CLIENT_LOCK_RETRY_SHARE,
   CLIENT_RENEWAL_KEYS_LENGTH_MAX,
+  CLIENT_RENEWALS_UNANSWERED_MAX,
 } from '../clientLimits';
 import { pauseAfter } from '../nodes/Deadline';
 import type { NodeRequests } from '../nodes/NodeRequests';
@@ -22,6 +23,8 @@ interface Plan {
   dueAt: number;
   /** The node that got the lock's last renewal; null once a renewal is confirmed. */
   waitsFor: string | null;
+  /** How many renewals of the lock were sent since one was last answered. */
+  unanswered: number;
 }
 
 /**
@@ -45,7 +48,7 @@ export class Renewals {
 
   add(lock: HeldLock): void {
     if (this.plans.size === 0) this.node = this.requests.endpoints.current;
-    const plan = { lock, dueAt: 0, waitsFor: null };
+    const plan = { lock, dueAt: 0, waitsFor: null, unanswered: 0 };
     this.plans.set(lock, plan);
     this.schedule(plan, nextRenewalOf(lock));
   }
@@ -86,6 +89,8 @@ export class Renewals {
       this.schedule(plan, isDue ? now + retryMs : plan.dueAt);
     }
     if (due.some(({ waitsFor }) => waitsFor === this.node)) this.leave(this.node);
+    if (due.some(({ unanswered }) => unanswered >= CLIENT_RENEWALS_UNANSWERED_MAX))
+      this.requests.endpoints.reconnect();
     for (const batch of batchesOf(due)) void this.send(batch, this.node);
   }
 
@@ -101,10 +106,14 @@ export class Renewals {
     // A response that comes after the TTL is of no use. The timeout also limits the number of open requests.
     const ms = Math.min(requests.idle, Math.max(...locks.map(({ ttlMs }) => ttlMs)));
     const [request, sent] = [requests.newRequest(undefined, node), new Moment()];
-    for (const plan of batch) plan.waitsFor = node;
+    for (const plan of batch) {
+      plan.waitsFor = node;
+      plan.unanswered++;
+    }
     this.open.add(request);
     try {
       const answer = await requests.answerTo(request, { ...RENEW, body }, () => ms);
+      for (const plan of batch) plan.unanswered = 0;
       const { results } = contentOf(answer, isRenewed);
       if (results.length !== batch.length) throw noAnswer(answer);
       this.faults = 0;

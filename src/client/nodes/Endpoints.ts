@@ -95,6 +95,14 @@ export class Endpoints {
     this.prefer(inTurn.reduce((best, next) => (this.retryAfter(next) < this.retryAfter(best) ? next : best)));
   }
 
+  /**
+   * Makes the next request to each address use a new connection. Call it before the retry of a request that
+   * counts as lost. A NAT may have dropped all idle connections, and each retry would take another dead one.
+   */
+  reconnect(): void {
+    for (const url of this.urls) this.stateOf(url).reconnects = true;
+  }
+
   /** The remaining time of an address's Retry-After, ms. */
   retryAfter(url = this.current): number {
     return Math.max(0, this.stateOf(url).retryAt - performance.now());

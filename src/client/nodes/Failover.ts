@@ -164,6 +164,7 @@ export class Failover<T> {
       if (this.open.length === 1 && node !== late.node) return node;
       await wait(Math.min(Math.max(0, left + silentMs()), CLIENT_PAUSE_MS_MAX), signal);
     }
+    if (!signal.aborted) this.endpoints.reconnect();
     // Behind a balancer, a probe tests only the node behind its own connection. So each try needs its own
     // probe.
     const next = this.endpoints.after(late.node);

@@ -17,6 +17,7 @@ export interface Sent {
   readonly node: string;
   readonly body: Body;
   readonly at: number;
+  readonly reconnects: boolean;
   isOpen: boolean;
 }
 
@@ -68,13 +69,14 @@ export class LockCluster {
     return last?.kv === 'put' ? last : null;
   }
 
-  private send(url: URL, { headers, body: text = '' }: OutgoingRequest): Transfer {
+  private send(url: URL, { headers, body: text = '', reconnects = false }: OutgoingRequest): Transfer {
     const lines = text.split('\n').flatMap((line) => (line === '' ? [] : (JSON.parse(line) as Body)));
     const request = {
       kind: kindOf(url, lines[0]),
       node: url.host,
       body: lines[0] ?? {},
       at: performance.now(),
+      reconnects,
       isOpen: true,
     };
     this.sent.push(request);

@@ -16,7 +16,12 @@ test.each([
     const node = `node ${searches.push(performance.now())}`;
     return new Promise((resolve) => setTimeout(resolve, searchMs, node));
   };
-  const endpoints = { prefer: () => undefined, stateOf: () => ({}), after: () => 'next' };
+  const endpoints = {
+    reconnect: () => undefined,
+    prefer: () => undefined,
+    stateOf: () => ({}),
+    after: () => 'next',
+  };
   const attempt = (): Promise<never> => new Promise(() => tries.push(performance.now()));
   const work = { times: new AnswerTimes(), length: 0, attempt };
   const failover = new Failover(endpoints as never, { find } as never, { leftMs: () => 0 } as never, work);
