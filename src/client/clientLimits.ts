@@ -265,6 +265,12 @@ export const CLIENT_LOCK_REFUSALS_MAX = 3;
 export const CLIENT_LOCK_TURNS_MAX = 4;
 
 /**
+ * The time for the last try of a `hold`, after its deadline, ms. Only an answer shows whether the lock is
+ * taken or the cluster is down. A read and a put fit into this time, also between continents.
+ */
+export const CLIENT_LOCK_LAST_TRY_MS = 1_000;
+
+/**
  * A cancelled `hold` waits this many ms for its put in flight, so that it can delete the pair. If the put
  * takes longer, the pair is left to expire.
  */

@@ -75,7 +75,7 @@ export interface HoldOptions {
   readonly signal?: AbortSignal | undefined;
   /**
    * How long to wait, ms. By default there is no limit, whatever `connect` was given. 0 takes the lock only
-   * if it is free.
+   * if it is free. After any other deadline, a last try may take a second more.
    */
   readonly deadline?: number | undefined;
 }

@@ -4,6 +4,7 @@ import type { ClientCalls } from '../calls/ClientCalls';
 import { ConditionFailedError, RequestError, TransactionRefusedError } from '../clientErrors';
 import {
   CLIENT_ABANDONED_PUT_MS,
+  CLIENT_LOCK_LAST_TRY_MS,
   CLIENT_LOCK_LIVE_SHARE,
   CLIENT_LOCK_REFUSALS_MAX,
   CLIENT_LOCK_RETRY_SHARE,
@@ -20,6 +21,7 @@ import { ENDED, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits'
 import type { HeldLock, LockPut } from './HeldLock';
 import type { Claim, LockWrites } from './LockWrites';
 import { Moment } from './Moment';
+import { notFree, type BlockingPair } from './takenLocks';
 
 /** The parts of its client that a call of `hold` uses. */
 interface HoldParts {
@@ -28,6 +30,8 @@ interface HoldParts {
   readonly writes: LockWrites;
   /** Makes the lock of a stored put, and begins to renew it. */
   renewing(index: number, identity: string, sent: Moment): HeldLock;
+  /** Called for each pair whose end the call begins to wait for. */
+  waitsFor(pair: BlockingPair): void;
 }
 
 /** After these errors, and after temporary ones, a hold reads the key again. */
@@ -36,52 +40,68 @@ const READ_AGAIN = ['TRIMMED', 'POSITION_FOREIGN', 'STALE_NONCE'];
 /**
  * One call of `hold`, until it has a lock. It never judges a pair by its value: only the answer to its own
  * put makes it the holder.
+ *
+ * At its deadline the call stops waiting, and makes a last try. So CONDITION_FAILED always rests on a new
+ * answer, and never on a pair that was seen before an outage.
  */
 export class Hold {
-  /** The index of the other holder's pair, whose end this call waits for; 0: none is known. */
-  takenAt = 0;
+  /** The last pair of another holder that this call has seen. */
+  private blocking: BlockingPair | null = null;
   private step: 'waiting' | 'reading' | 'putting' = 'waiting';
+  /** Whether the time for the last try is over. */
   private isLate = false;
   /** The number of refused puts since this call last saw a pair. */
   private refusals = 0;
-  /**
-   * Whether the deadline is 0, so that the call waits for no other holder. Its requests then have the
-   * client's deadline.
-   */
-  private readonly triesOnce: boolean;
-  /** The error of the last try; null if a read has succeeded since. */
+  private readonly waitMs: number;
+  private readonly waiting = new AbortController();
+  /** Aborted at the deadline, when the last try begins. */
+  readonly lastTry: AbortSignal = this.waiting.signal;
+  /** The error of the previous try; null if a read has succeeded since. */
   private failure: RequestError | null = null;
   private readonly stop = new AbortController();
   /** Ends the call. Its reason is the call's error. */
   readonly signal: AbortSignal = this.stop.signal;
   private readonly limit: TimeLimit;
-  private readonly cancels: readonly Cancel[];
+  private readonly cancels: Cancel[];
 
   constructor(
     private readonly parts: HoldParts,
     private readonly put: LockPut,
     { deadline, signal }: HoldOptions,
   ) {
-    const waitMs = msOf(deadline ?? Infinity);
-    this.triesOnce = waitMs <= 0;
-    const ms = this.triesOnce ? msOf(parts.calls.deadline) : waitMs;
+    const waitMs = (this.waitMs = Math.max(0, msOf(deadline ?? Infinity)));
+    const ms = waitMs === 0 ? msOf(parts.calls.deadline) : waitMs + CLIENT_LOCK_LAST_TRY_MS;
     this.limit = { deadline: ms, endsAt: performance.now() + ms, signal: this.signal };
     const late = (): void => {
       this.isLate = true;
-      // A read in flight times out by itself at the deadline, and its error names the cause.
+      // A read in flight times out by itself, and its error names the cause.
       if (this.step !== 'reading') this.late();
     };
     this.cancels = [parts.calls.link(this.stop, signal), onTimeout(ms, late)];
+    if (waitMs === 0) this.waiting.abort(ENDED);
+    else this.cancels.push(onTimeout(waitMs, () => this.waiting.abort(ENDED)));
   }
 
-  /** Removes the timer for the deadline of the `hold` call, and the abort listeners. */
+  /** Removes the timers of the `hold` call, and the abort listeners. */
   end(): void {
     for (const cancel of this.cancels) cancel();
   }
 
-  /** Fails the call if it may not wait. Call it before each wait for another holder. */
-  mustWait(): void {
-    if (this.triesOnce) this.stop.abort(this.notTaken(0));
+  /** Records that the key has this pair now. In its last try, the call then fails. */
+  blockedBy(pair: BlockingPair): void {
+    this.blocking = pair;
+    if (this.lastTry.aborted) this.stop.abort(notFree(this.put.key, pair, this.waitMs));
+  }
+
+  /** Reads whether the lock is taken, while an earlier call of this client has the turn. Never rejects. */
+  async readOutOfTurn(signal: AbortSignal): Promise<void> {
+    const { calls, gets } = this.parts;
+    try {
+      const { found } = await new TransactionReads(calls, gets, { ...this.limit, signal }).pair(this.put.key);
+      if (found !== null && !signal.aborted) this.blockedBy(found);
+    } catch (thrown) {
+      if (!signal.aborted) this.stop.abort(thrown);
+    }
   }
 
   /**
@@ -122,8 +142,8 @@ export class Hold {
       identity,
       since: last - index < CLIENT_STREAM_LOG_GROWTH_MAX ? (since ?? undefined) : undefined,
     });
-    this.takenAt = found?.index ?? 0;
     this.failure = null;
+    if (found !== null) this.waitFor(found);
     if (this.isLate) this.late();
     if (found !== null) return this.follow(index + 1, identity, freeAfter);
     if (this.refusals < CLIENT_LOCK_REFUSALS_MAX || since == null) return this.tryPut(freeAfter(index));
@@ -131,6 +151,13 @@ export class Hold {
     // again after a delete, so a delayed try may be stored even after the put was refused. The harm is small:
     // nobody renews that pair, so it blocks the lock only until it expires.
     return this.tryPut({ condition: { key: this.put.key, ifIndex: 0 }, identity, since });
+  }
+
+  /** Begins to wait for the end of this pair. @throws the call's error, if it may wait no longer */
+  private waitFor(pair: BlockingPair): void {
+    this.blockedBy(pair);
+    this.signal.throwIfAborted();
+    this.parts.waitsFor(pair);
   }
 
   /**
@@ -145,11 +172,11 @@ export class Hold {
     const { key, ttlMs } = this.put;
     const following = new AbortController();
     const end = (): void => following.abort(ENDED);
-    const unlisten = onAbort(this.signal, end);
+    const cancels = [onAbort(this.signal, end), onAbort(this.lastTry, end)];
+    let isTaken = true;
     let cancelEnd = NOTHING;
     this.step = 'waiting';
     this.refusals = 0;
-    this.mustWait();
     try {
       this.signal.throwIfAborted();
       // A node with too many readers refuses the stream. The stream's retries therefore end after one TTL, so
@@ -158,8 +185,9 @@ export class Hold {
       for await (const logs of followTogether(this.parts.calls, options)) {
         cancelEnd();
         const last = logs.findLast(({ kv }) => kv !== undefined);
-        if (last !== undefined) [this.takenAt, this.refusals] = [last.kv === 'put' ? last.index : 0, 0];
-        if (this.takenAt > 0) continue;
+        if (last !== undefined) [isTaken, this.refusals] = [last.kv === 'put', 0];
+        if (last?.kv === 'put') this.waitFor(last);
+        if (isTaken) continue;
         const lock = await this.tryPut(freeAfter(logs.at(-1)?.index ?? 0));
         if (lock !== null) return lock;
         if (this.refusals >= CLIENT_LOCK_REFUSALS_MAX) break;
@@ -169,8 +197,7 @@ export class Hold {
       }
       return null;
     } finally {
-      cancelEnd();
-      unlisten();
+      for (const cancel of [cancelEnd, ...cancels]) cancel();
     }
   }
 
@@ -189,6 +216,8 @@ export class Hold {
     } catch (thrown) {
       if (!isRefusal(thrown)) throw thrown;
       this.refusals++;
+      // A waiter has lost the race for a busy lock. In its last try, further races could use up its time.
+      if (this.blocking !== null) this.blockedBy(this.blocking);
       return null;
     } finally {
       this.step = 'waiting';
@@ -231,19 +260,10 @@ export class Hold {
 
   private lateError(): RequestError {
     const { endpoints } = this.parts.calls.requests;
-    const { deadline } = this.limit;
-    if (this.failure !== null && this.takenAt === 0) return this.failure;
-    if (this.step !== 'putting') return this.notTaken(deadline);
-    const doubt = 'the pair may have been put: it is not renewed, and expires';
-    return endpoints.explain(finalError(unreachable(endpoints.current, 'no answer came'), doubt, deadline));
-  }
-
-  private notTaken(ms: number): ConditionFailedError {
-    const what = this.takenAt > 0 ? 'was not free' : 'could not be taken';
-    return new ConditionFailedError(
-      this.takenAt,
-      `the lock ${JSON.stringify(this.put.key)} ${what} within ${ms} ms; nothing was stored: wait longer, or try again later`,
-    );
+    const doubt =
+      this.step === 'putting' ? 'the pair may have been put: it is not renewed, and expires' : undefined;
+    const silence = unreachable(endpoints.current, 'no answer came');
+    return this.failure ?? endpoints.explain(finalError(silence, doubt, this.limit.deadline));
   }
 }
 

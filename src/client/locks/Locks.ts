@@ -1,5 +1,4 @@
 import type { ClientCalls } from '../calls/ClientCalls';
-import { RequestSlots } from '../calls/RequestSlots';
 import { TransactionRefusedError } from '../clientErrors';
 import { CLIENT_LOCK_TURNS_MAX, CLIENT_LOST_LOCKS_MAX } from '../clientLimits';
 import type { HoldOptions } from '../pairContract';
@@ -11,12 +10,8 @@ import { Hold } from './Hold';
 import { LockWrites, type Claim } from './LockWrites';
 import type { Moment } from './Moment';
 import { Renewals } from './Renewals';
-
-/** The queue in which a client's `hold` calls for one key take turns. */
-class Turns extends RequestSlots {
-  /** How many turns have ended. */
-  ended = 0;
-}
+import { warnOfNoTtl, type BlockingPair } from './takenLocks';
+import { Turns } from './Turns';
 
 /**
  * The locks of one client. Its calls of `hold` for the same key take turns. A turn lasts from the call's
@@ -36,6 +31,8 @@ export class Locks {
   private readonly running = new Set<Promise<void>>();
   private readonly renewals: Renewals;
   private writes: LockWrites | null = null;
+  /** A client warns of only one pair without a TTL, since a program may lock any number of keys. */
+  private hasWarned = false;
 
   constructor(
     private readonly calls: ClientCalls,
@@ -56,7 +53,8 @@ export class Locks {
       options.signal?.throwIfAborted();
       const writes = (this.writes ??= new LockWrites(calls));
       const renewing = this.renewing.bind(this, writes, put);
-      const hold = new Hold({ calls, gets, writes, renewing }, put, options);
+      const waitsFor = this.waitsFor.bind(this, put.key);
+      const hold = new Hold({ calls, gets, writes, renewing, waitsFor }, put, options);
       const refuse: (reason: unknown) => void = reject;
       onAbort(hold.signal, () => refuse(hold.signal.reason));
       const run = this.inTurn(put.key, hold, resolve)
@@ -72,11 +70,8 @@ export class Locks {
   private async inTurn(key: string, hold: Hold, give: (lock: HeldLock) => void): Promise<void> {
     const turn = this.turns.get(key) ?? new Turns(1);
     this.turns.set(key, turn);
-    hold.takenAt = this.locks.get(key)?.lock.index ?? 0;
-    if (turn.isFull) hold.mustWait();
-    await turn.take(Infinity, hold.signal);
+    await turn.enter(hold);
     try {
-      hold.takenAt = 0;
       for (let isGiven = false; !isGiven;) {
         const lock = await hold.take(this.claims.get(key));
         const ended = this.locks.get(key)?.ended;
@@ -85,6 +80,7 @@ export class Locks {
         isGiven = lock.end === null;
         if (isGiven) {
           hold.end();
+          turn.took(lock);
           give(lock);
         }
         await ended;
@@ -95,6 +91,13 @@ export class Locks {
       // Force a read now and then. A put without a read nearly always beats the waiters of other clients.
       else if (++turn.ended % CLIENT_LOCK_TURNS_MAX === 0) this.forgetRelease(key);
     }
+  }
+
+  private waitsFor(key: string, pair: BlockingPair): void {
+    this.turns.get(key)?.blockedBy(pair);
+    if (pair.ttlMs !== undefined || this.hasWarned) return;
+    this.hasWarned = true;
+    warnOfNoTtl(key);
   }
 
   private forget(key: string): void {

@@ -98,4 +98,11 @@ export const LOCK_PLANTS: readonly ClientPlant[] = [
     rule: 'Takeover',
     plant: () => wrap(Hold.prototype, 'take', (take) => take(undefined)),
   },
+  {
+    name: 'queued-means-taken',
+    story: 'A hold reports a taken lock, only because an earlier call of its client has the turn.',
+    rule: 'Taken',
+    plant: () =>
+      wrap(Hold.prototype, 'readOutOfTurn', (_, hold) => Promise.resolve(hold.blockedBy({ index: 0 }))),
+  },
 ];

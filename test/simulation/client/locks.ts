@@ -1,6 +1,7 @@
 /** The activities that hold locks. */
 import os from 'node:os';
-import type { Lock, RequestOptions } from '../../../src/client';
+import { ConditionFailedError, type Lock, type RequestOptions } from '../../../src/client';
+import { CLIENT_LOCK_LAST_TRY_MS } from '../../../src/client/clientLimits';
 import type { SimulatedCluster } from '../simulator/SimulatedCluster';
 import { LASTING_MS } from './checks/LockChecks';
 import { MS } from './ClientProcess';
@@ -79,12 +80,21 @@ async function hold(program: Program, key: string, options: RequestOptions): Pro
   const got: Lock[] = [];
   let isReleased = false;
   const take = async (): Promise<void> => {
-    const lock = await client.kv(PREFIX).hold(key, process.name, { ...options, ttlMs });
+    const lock = await client
+      .kv(PREFIX)
+      .hold(key, process.name, { ...options, ttlMs })
+      .catch((thrown: unknown) => {
+        if (thrown instanceof ConditionFailedError) locks.foundTaken(PREFIX + key, thrown.lastIndex);
+        throw thrown;
+      });
     locks.got(process, PREFIX + key, lock, ttlMs, () => isReleased || (closes && roundSignal.aborted));
     got.push(lock);
   };
-  await program.call(`hold ${key}`, options, { codes, within: Infinity }, () =>
-    times.during(take, () => locks.waits(PREFIX + key, begunAt, LASTING_MS)),
+  await program.call(
+    `hold ${key}`,
+    { ...options, wait: CLIENT_LOCK_LAST_TRY_MS },
+    { codes, within: Infinity },
+    () => times.during(take, () => locks.waits(PREFIX + key, begunAt, LASTING_MS)),
   );
   const [lock] = got;
   // Its put may be in flight for a second, and the delete is tried for the lock's TTL.

@@ -33,6 +33,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'turn-stays-taken': 606,
   'plain-logs-block-hold': 2600,
   'no-takeover': 610,
+  'queued-means-taken': 600,
 };
 
 async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {

@@ -43,6 +43,7 @@ export type { ClientPlant };
  * - Lock is kept: a lock of 5 s outlasts the failure of one node.
  * - Waiter: a lock with a waiter soon has a holder.
  * - Takeover: an outage of the cluster deletes no pair whose program holds it again.
+ * - Taken: a hold fails with CONDITION_FAILED only if it has seen a pair of its key.
  */
 export const CLIENT_PLANTS: readonly ClientPlant[] = [
   {

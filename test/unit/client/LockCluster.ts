@@ -57,8 +57,17 @@ export class LockCluster {
   }
 
   write(key: string, value: string, kv?: 'put' | 'delete'): LogEntry {
+    const ttl = kv === 'put' && { ttlMs: 1000 };
     const log = { key, value: { value, nonce: 0 } };
-    const entry = { index: this.logs.length + 1, term: 1, hash: '', createdAt: 5, log, ...(kv && { kv }) };
+    const entry = {
+      index: this.logs.length + 1,
+      term: 1,
+      hash: '',
+      createdAt: 5,
+      log,
+      ...(kv && { kv }),
+      ...ttl,
+    };
     this.logs.push(entry);
     for (const wake of this.readers) wake();
     return entry;
@@ -143,7 +152,9 @@ export class LockCluster {
       const key = url.searchParams.get('key') ?? '';
       const pair = this.pairOf(key);
       const pairs =
-        pair === null ? [] : [{ key, value: pair.log.value.value, index: pair.index, createdAt: 5 }];
+        pair === null
+          ? []
+          : [{ key, value: pair.log.value.value, index: pair.index, createdAt: 5, ttlMs: pair.ttlMs }];
       return [200, { pairs, next: null, index }];
     }
     if (kind === 'renew') return [200, { results: this.resultsOf(body) }];

@@ -93,10 +93,7 @@ describe('a hold on a link whose answers take 50 ms', () => {
     expect(error).toMatchObject({ code: 'CONDITION_FAILED', lastIndex: 1 });
   });
 
-  test('does not say at its deadline that a key without a pair is not free', async () => {
-    const log = cluster.client();
-    void hold(log);
-    const error = await outcomeOf(hold(log, { deadline: 10 }));
-    expect(String(error)).toContain('could not be taken within 10 ms');
+  test('takes a free lock with a deadline that is shorter than an answer', async () => {
+    expect(await outcomeOf(hold(cluster.client(), { deadline: 10 }))).toMatchObject({ index: 1 });
   });
 });

@@ -207,7 +207,7 @@ describe('hold', () => {
   ] as const)('whose %s is %j fails with %s, and leaves no timer', async (kind, fate, code) => {
     cluster.fate = only(kind, fate);
     const call = track(hold(log, { deadline: 500 }));
-    await pass(1500);
+    await pass(2500);
     expect([call.error, jest.getTimerCount()]).toMatchObject([{ code }, 0]);
   });
 
@@ -215,7 +215,7 @@ describe('hold', () => {
     jest.spyOn(Math, 'random').mockReturnValue(0.99);
     jest.spyOn(TransactionReads.prototype, 'pair').mockRejectedValue(new RequestError('NO_LEADER', 'none'));
     const call = track(hold(log, { deadline: 1 }));
-    await pass(1);
+    await pass(1001);
     expect(call.error).toMatchObject({ code: 'NO_LEADER' });
   });
 

@@ -64,6 +64,12 @@ export class LockChecks {
     });
   }
 
+  /** A hold has failed with CONDITION_FAILED, and names the pair with this index. */
+  foundTaken(key: string, index: number): void {
+    if (this.logs.pairsAt(index).get(key) !== index)
+      this.cluster.violated(`Taken: a hold reports that ${key} is taken, but log ${index} is no put of it`);
+  }
+
   /** A transaction under this lock appends this tag. */
   writesUnder(process: ClientProcess, key: string, { index }: Lock, tag: string): void {
     this.writes.set(tag, { process, key, index });
