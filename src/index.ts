@@ -3,10 +3,10 @@ import type { Db, MemberStatus } from './api';
 
 export { startNode, type EmbeddedNode } from './embedded/startNode';
 export type { StartOptions } from './embedded/startOptions';
-export { AppendManyError, type LogClient } from './client';
+export { AppendManyError, keepHolding, type LogClient } from './client';
 export type { Codec, ListOptions, Pair, PairChange, Pairs, PutOptions, WatchOptions } from './client';
 export type { Transaction, TransactionPairs, TransactionResult } from './client';
-export type { HoldOptions, Lock, TransactionOptions } from './client';
+export type { HoldOptions, KeepHoldingOptions, Lock, TransactionOptions } from './client';
 export type { Membership, OrOwnIdentity, PairWrite, TransactionRange } from './client';
 export { openCommandSocket, type CommandSocketOptions } from './cli/socket/openCommandSocket';
 export type { CommandSocket } from './cli/socket/CommandSocket';

@@ -2,14 +2,14 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { hostname } from 'node:os';
-import { connect, type Lock, type Transaction } from 'mokka-cluster/client';
-import { keepHolding } from './keepHolding';
+import { connect, keepHolding, type Lock, type Transaction } from 'mokka-cluster/client';
 
-const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
+const { MOKKA_URL = '', MOKKA_TOKEN = '', TTL_MS = '10000' } = process.env;
 const PARTITIONS = 8;
 
 const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: Infinity });
 const name = `${hostname()}-${process.pid}`;
+const ttlMs = Number(TTL_MS);
 const partitionOf = (key: string): number =>
   createHash('sha256').update(key).digest().readUInt32BE() % PARTITIONS;
 
@@ -46,7 +46,7 @@ function takeShare(workers: string[]): void {
       const stop = new AbortController();
       mine.set(partition, stop);
       const work = (signal: AbortSignal, lock: Lock): Promise<void> => consume(partition, signal, lock);
-      keepHolding(log.kv('group/locks/'), [partition, name], work, stop.signal).catch(fail);
+      keepHolding(log.kv('group/locks/'), partition, name, { ttlMs, signal: stop.signal }, work).catch(fail);
     }
   }
 }
@@ -67,5 +67,6 @@ function fail(error: unknown): void {
   process.exit(1);
 }
 
-keepHolding(log.kv('group/workers/'), [name, ''], (signal) => once(signal, 'abort')).catch(fail);
+process.once('SIGTERM', () => void log.close());
+keepHolding(log.kv('group/workers/'), name, '', { ttlMs }, (signal) => once(signal, 'abort')).catch(fail);
 watchWorkers().catch(fail);

@@ -1,11 +1,11 @@
 /** Each instance announces itself, and knows the live ones. `instances.ts NAME ADDRESS` is one: see docs/recipes.md. */
 import { once } from 'node:events';
-import { connect } from 'mokka-cluster/client';
-import { keepHolding } from './keepHolding';
+import { connect, keepHolding } from 'mokka-cluster/client';
 
-const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
+const { MOKKA_URL = '', MOKKA_TOKEN = '', TTL_MS = '10000' } = process.env;
 
-const instances = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: Infinity }).kv('instances/');
+const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: Infinity });
+const instances = log.kv('instances/');
 
 async function printLiveOnes(): Promise<void> {
   const live = new Map<string, string>();
@@ -21,8 +21,9 @@ async function printLiveOnes(): Promise<void> {
 async function main([name, address]: string[]): Promise<void> {
   if (name === undefined || address === undefined)
     throw new Error('give a name and an address, such as  a 10.0.0.1:80');
+  process.once('SIGTERM', () => void log.close());
   await Promise.all([
-    keepHolding(instances, [name, address], (signal) => once(signal, 'abort')),
+    keepHolding(instances, name, address, { ttlMs: Number(TTL_MS) }, (signal) => once(signal, 'abort')),
     printLiveOnes(),
   ]);
 }

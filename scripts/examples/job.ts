@@ -1,12 +1,12 @@
 /** A job that one instance runs at a time, once in each period: see docs/recipes.md. */
 import { hostname } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
-import { connect, type Lock } from 'mokka-cluster/client';
-import { keepHolding } from './keepHolding';
+import { connect, keepHolding, type Lock } from 'mokka-cluster/client';
 
-const { MOKKA_URL = '', MOKKA_TOKEN = '', PERIOD_MS = '5000' } = process.env;
+const { MOKKA_URL = '', MOKKA_TOKEN = '', PERIOD_MS = '5000', TTL_MS = '10000' } = process.env;
 
 const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: Infinity });
+const name = `${hostname()}-${process.pid}`;
 const period = Number(PERIOD_MS);
 
 /** Stands for your work. It takes half a period, and ends at its signal. */
@@ -35,7 +35,8 @@ async function runEachPeriod(signal: AbortSignal, holding: Lock): Promise<void> 
 
 async function main(): Promise<void> {
   if (!(period > 0)) throw new Error('PERIOD_MS must be a number above 0');
-  await keepHolding(log.kv('locks/'), ['report', `${hostname()}-${process.pid}`], runEachPeriod);
+  process.once('SIGTERM', () => void log.close());
+  await keepHolding(log.kv('locks/'), 'report', name, { ttlMs: Number(TTL_MS) }, runEachPeriod);
 }
 
 main().catch((error: unknown) => {

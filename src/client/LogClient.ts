@@ -331,10 +331,14 @@ export class LogClient {
    *
    * `close` waits until each earlier `append`, `appendMany` and `transaction` has its result, and then
    * releases all locks. It never rejects, and may be called again.
+   *
+   * Before all that, it stops each `keepHolding`. The client takes calls until their work has ended.
    */
   close(): Promise<void> {
-    this[GETS].close();
-    return this[CALLS].close();
+    return this[LOCKS].afterLoops(() => {
+      this[GETS].close();
+      return this[CALLS].close();
+    });
   }
 
   /** Closes the client at the end of an `await using`. */

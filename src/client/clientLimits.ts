@@ -271,6 +271,12 @@ export const CLIENT_LOCK_TURNS_MAX = 4;
 export const CLIENT_LOCK_LAST_TRY_MS = 1_000;
 
 /**
+ * How long a stopped `keepHolding` waits for its work by default, ms. Docker kills a process that long after
+ * SIGTERM.
+ */
+export const CLIENT_LOCK_GRACE_MS = 10_000;
+
+/**
  * A cancelled `hold` waits this many ms for its put in flight, so that it can delete the pair. If the put
  * takes longer, the pair is left to expire.
  */

@@ -36,10 +36,12 @@ export type {
   TransactionRange,
   Trimmed,
 } from './contract';
+export { keepHolding } from './keepHolding';
 export { LogClient } from './LogClient';
 export type {
   Codec,
   HoldOptions,
+  KeepHoldingOptions,
   ListOptions,
   Lock,
   Pair,

@@ -80,6 +80,21 @@ export interface HoldOptions {
   readonly deadline?: number | undefined;
 }
 
+/** The TTL of the lock of `keepHolding`, how that call stops, and where it reports. */
+export interface KeepHoldingOptions {
+  /** The lock expires this many ms after its last renewal: 1,000 to 300,000. */
+  readonly ttlMs: number;
+  /** Stops the call, as `log.close()` does. */
+  readonly signal?: AbortSignal | undefined;
+  /** How long a stop waits for the work, ms; 10,000 by default. The lock is then left to expire. */
+  readonly graceMs?: number | undefined;
+  /**
+   * Gets each loss of the lock as a LOCK_LOST error, and the work's errors after a loss or a stop. By default
+   * they go to `console.warn`. If it throws, the call stops, and rejects with that error.
+   */
+  readonly onError?: ((error: unknown) => void) | undefined;
+}
+
 /** A lock from {@link Pairs.hold}: a pair with a TTL, which the client keeps renewing. See docs/locks.md. */
 export interface Lock {
   /** The lock's key, without the prefix that `kv` was given. */

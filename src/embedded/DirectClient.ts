@@ -1,5 +1,5 @@
 import { RequestError } from '../client/clientErrors';
-import { CALLS, LogClient } from '../client/LogClient';
+import { CALLS, LOCKS, LogClient } from '../client/LogClient';
 import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 import type { Input } from '../node/leave';
 import { waitAtMost } from '../system/waitAtMost';
@@ -33,8 +33,14 @@ export class DirectClient implements Input {
    * Stops the client in two phases, so call it twice. The first `stop` refuses new calls of `log`, ends the
    * readers, and waits for the other calls. The second must come after the node has disconnected. It passes
    * on the node's last answers, and ends the remaining calls. Each phase waits for `deadline` ms at most.
+   *
+   * The work of each `keepHolding` ends before the first phase, within its own `graceMs`.
    */
-  async stop(deadline: number): Promise<void> {
+  stop(deadline: number): Promise<void> {
+    return this.log[LOCKS].afterLoops(() => this.stopCalls(deadline));
+  }
+
+  private async stopCalls(deadline: number): Promise<void> {
     const { server } = this;
     const calls = this.log[CALLS];
     if (this.ending === null) {

@@ -15,15 +15,16 @@ export interface LockPut {
 }
 
 /**
- * Why a lock has ended. `late` means that it was not renewed in time. After `late` and `released`, its pair
- * may still exist.
+ * Why a lock has ended. `late` means that it was not renewed in time. Its pair may still exist, except
+ * after `changed`.
  */
-export type LockEnd = 'late' | 'changed' | 'released';
+export type LockEnd = 'late' | 'changed' | 'released' | 'abandoned';
 
 const ENDS: Readonly<Record<LockEnd, string>> = {
   late: 'was not renewed in time',
   changed: 'has lost its pair, which has expired or was changed',
   released: 'was released',
+  abandoned: 'is left to expire, because its work has not ended within graceMs of the stop',
 };
 
 /** The locks that callers have got, from any client. */
@@ -100,6 +101,11 @@ export class HeldLock {
     this.finish('changed');
   }
 
+  /** Ends the lock without a delete, because its work may still run. */
+  abandon(): void {
+    this.finish('abandoned');
+  }
+
   async release(): Promise<void> {
     this.check();
     this.finish('released');
@@ -122,7 +128,13 @@ export class HeldLock {
     this.end = end;
     clearTimeout(this.timer);
     const cause = end === 'released' ? null : this.failure;
-    this.aborting.abort(lockLost(this.key, `${ENDS[end]}${cause ? ` (${cause.message})` : ''}`, cause));
+    const advice =
+      end === 'abandoned'
+        ? 'let the work end at its signal, and await no close() or stop() in it'
+        : undefined;
+    this.aborting.abort(
+      lockLost(this.key, `${ENDS[end]}${cause ? ` (${cause.message})` : ''}`, cause, advice),
+    );
     this.afterEnd = this.onEnd(this);
   }
 }
@@ -135,8 +147,13 @@ export function heldLockOf(holding: unknown): HeldLock {
 }
 
 /** The error for a lock that is no longer held. */
-export function lockLost(key: string, what: string, cause: Error | null): RequestError {
-  const message = `the lock ${JSON.stringify(key)} ${what}: end its work, or hold it anew to go on`;
+export function lockLost(
+  key: string,
+  what: string,
+  cause: Error | null,
+  advice = 'end its work, or hold it anew to go on',
+): RequestError {
+  const message = `the lock ${JSON.stringify(key)} ${what}: ${advice}`;
   return new RequestError('LOCK_LOST', message, cause === null ? undefined : { cause });
 }
 
@@ -144,7 +161,7 @@ export function lockLost(key: string, what: string, cause: Error | null): Reques
  * Makes a signal call `check` whenever its state is read. A timer alone would abort it too late: no timer
  * fires during synchronous work, and other code may run first after the process was suspended.
  */
-function checkedOnUse(signal: AbortSignal, check: () => void): AbortSignal {
+export function checkedOnUse(signal: AbortSignal, check: () => void): AbortSignal {
   const inherited = Object.getPrototypeOf(signal) as object;
   const get = (name: string) => (): unknown => {
     check();

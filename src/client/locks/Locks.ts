@@ -1,12 +1,13 @@
 import type { ClientCalls } from '../calls/ClientCalls';
 import { TransactionRefusedError } from '../clientErrors';
 import { CLIENT_LOCK_TURNS_MAX, CLIENT_LOST_LOCKS_MAX } from '../clientLimits';
-import type { HoldOptions } from '../pairContract';
+import type { HoldOptions, KeepHoldingOptions } from '../pairContract';
 import type { GetQueue } from '../pairs/GetQueue';
 import { TransactionSize } from '../transactions/TransactionSize';
 import { NOTHING, onAbort } from '../waits';
 import { HeldLock, type LockPut } from './HeldLock';
 import { Hold } from './Hold';
+import { HoldingLoop, type LoopWork } from './HoldingLoop';
 import { LockWrites, type Claim } from './LockWrites';
 import type { Moment } from './Moment';
 import { Renewals } from './Renewals';
@@ -29,6 +30,9 @@ export class Locks {
   private readonly claims = new Map<string, Claim>();
   /** A promise for each `hold`, which resolves at the end of its turn. */
   private readonly running = new Set<Promise<void>>();
+  /** The running calls of `keepHolding`. */
+  private readonly loops = new Set<HoldingLoop>();
+  private areLoopsStopped = false;
   private readonly renewals: Renewals;
   private writes: LockWrites | null = null;
   /** A client warns of only one pair without a TTL, since a program may lock any number of keys. */
@@ -39,7 +43,7 @@ export class Locks {
     private readonly gets: GetQueue,
   ) {
     this.renewals = new Renewals(calls.requests);
-    calls.releaseLocks = () => this.close();
+    calls.releaseLocks = () => this.afterLoops(() => this.close());
   }
 
   /**
@@ -65,6 +69,28 @@ export class Locks {
         });
       this.running.add(run);
     });
+  }
+
+  /** Implements `keepHolding`. Like `follow`, it fails when the embedded node of `node.log` has failed. */
+  async keepHolding(put: LockPut, options: KeepHoldingOptions, work: LoopWork): Promise<void> {
+    if (this.areLoopsStopped) return;
+    const loop = new HoldingLoop((signal) => this.hold(put, { ttlMs: put.ttlMs, signal }), work, options);
+    this.loops.add(loop);
+    await this.calls
+      .linked(loop.stop, options.signal, () => loop.run())
+      .finally(() => this.loops.delete(loop));
+    this.calls.throwIfFailed(loop.stop.signal);
+  }
+
+  /**
+   * Stops each `keepHolding`, and calls `next` when their work has ended. Without any it calls `next`
+   * synchronously, so that a call right after `close()` is refused.
+   */
+  afterLoops(next: () => Promise<void>): Promise<void> {
+    this.areLoopsStopped = true;
+    const loops = [...this.loops];
+    for (const { stop } of loops) stop.abort();
+    return loops.length === 0 ? next() : Promise.all(loops.map(({ workEnded }) => workEnded)).then(next);
   }
 
   private async inTurn(key: string, hold: Hold, give: (lock: HeldLock) => void): Promise<void> {

@@ -4,8 +4,10 @@ import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
 import type { LogEntry, RequestOptions } from '../contract';
 import type { HeldLock, LockPut } from '../locks/HeldLock';
+import type { LoopWork } from '../locks/HoldingLoop';
 import type {
   HoldOptions,
+  KeepHoldingOptions,
   ListOptions,
   Lock,
   Pair,
@@ -24,12 +26,21 @@ import { ValidPairs } from './ValidPairs';
 
 type Changes = AsyncGenerator<PairChange<unknown>, void, undefined>;
 
+/** The locks of the client. */
+interface PairLocks {
+  hold(put: LockPut, options: HoldOptions): Promise<HeldLock>;
+  keepHolding(put: LockPut, options: KeepHoldingOptions, work: LoopWork): Promise<void>;
+}
+
+/** The key of the method behind the function `keepHolding`. Another copy of the package finds it too. */
+export const KEEP_HOLDING = 'mokka-cluster:keepHolding';
+
 /** The object that `log.kv` returns. */
 export class PairClient implements Pairs<unknown> {
   constructor(
     private readonly calls: ClientCalls,
     private readonly gets: GetQueue,
-    private readonly locks: { hold(put: LockPut, options: HoldOptions): Promise<HeldLock> },
+    private readonly locks: PairLocks,
     private readonly codec: PairCodec,
   ) {}
 
@@ -49,11 +60,27 @@ export class PairClient implements Pairs<unknown> {
   }
 
   async hold(key: string, value: unknown, options: HoldOptions): Promise<Lock> {
-    const { codec } = this;
+    return this.forCaller(await this.locks.hold(this.lockPut(key, value, options), options));
+  }
+
+  [KEEP_HOLDING](
+    key: string,
+    value: unknown,
+    options: KeepHoldingOptions,
+    work: (signal: AbortSignal, lock: Lock) => unknown,
+  ): Promise<void> {
+    const put = this.lockPut(key, value, options);
+    return this.locks.keepHolding(put, options, (signal, lock) => work(signal, this.forCaller(lock)));
+  }
+
+  private lockPut(key: string, value: unknown, options: HoldOptions): LockPut {
     this.calls.check('hold', options);
-    const whole = codec.wholeKey(key);
-    const put = { key: whole, value: codec.encode(whole, value), ttlMs: lockMsOf(options.ttlMs) };
-    return (await this.locks.hold(put, options)).forCaller(codec.shortKey(whole));
+    const whole = this.codec.wholeKey(key);
+    return { key: whole, value: this.codec.encode(whole, value), ttlMs: lockMsOf(options.ttlMs) };
+  }
+
+  private forCaller(lock: HeldLock): Lock {
+    return lock.forCaller(this.codec.shortKey(lock.key));
   }
 
   async *list(options: ListOptions = {}): AsyncGenerator<Pair<unknown>, void, undefined> {

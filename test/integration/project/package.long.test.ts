@@ -89,7 +89,6 @@ test('the package holds the build, its sources, the pages, the deployment files 
       'group.ts',
       'instances.ts',
       'job.ts',
-      'keepHolding.ts',
       'outbox.sql',
       'reconcile.sql',
       'relay.ts',

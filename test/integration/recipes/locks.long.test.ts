@@ -110,6 +110,20 @@ test('a job goes on when its instance is frozen or killed, and the leader is kil
   expect(stored).toEqual([...new Set(stored)].sort());
 });
 
+test.each([
+  ['Live instances', 'instances/a'],
+  ['A job that runs once', 'locks/report'],
+  ['A group of workers', 'group/locks/7'],
+])('the program of "%s" releases its lock at SIGTERM, and ends with 0', async (heading, key) => {
+  const before = (await log.kv().delete(key)).index;
+  const { child } = start(heading);
+  await eventually('it holds', async () => ((await log.kv().get(key))?.index ?? 0) > before);
+  child.kill('SIGTERM');
+  await eventually('it ends', () => (child.exitCode ?? child.signalCode) !== null);
+  started.pop();
+  expect([child.exitCode, await log.kv().get(key)]).toEqual([0, null]);
+});
+
 describe('a group of workers', () => {
   const GROUP = 'A group of workers';
   const USERS = 40;

@@ -105,4 +105,16 @@ export const LOCK_PLANTS: readonly ClientPlant[] = [
     plant: () =>
       wrap(Hold.prototype, 'readOutOfTurn', (_, hold) => Promise.resolve(hold.blockedBy({ index: 0 }))),
   },
+  {
+    name: 'close-skips-work',
+    story: 'A close releases the lock of a keepHolding without waiting for its work.',
+    rule: 'Work ends first',
+    plant: () => wrap(Locks.prototype, 'afterLoops', (_, __, next) => next()),
+  },
+  {
+    name: 'late-work-is-released',
+    story: 'A stop releases the lock of work that has not ended in time.',
+    rule: 'Work ends first',
+    plant: () => wrap(HeldLock.prototype, 'abandon', (_, lock) => void lock.release()),
+  },
 ];

@@ -1,6 +1,6 @@
 /** The activities that hold locks. */
 import os from 'node:os';
-import { ConditionFailedError, type Lock, type RequestOptions } from '../../../src/client';
+import { ConditionFailedError, keepHolding, type Lock, type RequestOptions } from '../../../src/client';
 import { CLIENT_LOCK_LAST_TRY_MS } from '../../../src/client/clientLimits';
 import type { SimulatedCluster } from '../simulator/SimulatedCluster';
 import { LASTING_MS } from './checks/LockChecks';
@@ -11,8 +11,11 @@ import { codesOf } from './writers';
 
 const PREFIX = 'lock/';
 
+/** How long a stopped `keepHolding` waits for its work, ms. */
+const GRACE_MS = 200;
+
 /** Two of them, so that a hold also waits behind its own client. */
-export const LOCK_ACTIVITIES: readonly Activity[] = [work, work, stayAlive];
+export const LOCK_ACTIVITIES: readonly Activity[] = [work, work, stayAlive, keepWorking];
 
 /** The machine's uptime is the simulator's time, whatever the wall clock shows. */
 export function simulateUptime(cluster: SimulatedCluster): Undo {
@@ -61,6 +64,38 @@ async function stayAlive(program: Program): Promise<void> {
   });
 }
 
+/** Works in `keepHolding` until the round is over. The work ends some time after its signal, or too late. */
+async function keepWorking(program: Program): Promise<void> {
+  const { process, random, client, roundSignal, closes } = program;
+  const { locks, times } = program.world;
+  const [key, ttlMs, begunAt] = [`${PREFIX}job`, someTtlMs(program), process.now()];
+  const run = async (signal: AbortSignal, lock: Lock): Promise<void> => {
+    locks.got(process, key, lock, ttlMs, () => roundSignal.aborted);
+    await new Promise((resolve) => signal.addEventListener('abort', resolve));
+    await process.sleep(random.pick([0, GRACE_MS / 2, 2 * GRACE_MS]));
+    locks.workEnds(key, lock);
+  };
+  const onError = (error: unknown): void => process.note(`keepHolding reports ${String(error)}`);
+  const options = { ttlMs, graceMs: GRACE_MS, onError, signal: closes ? undefined : roundSignal };
+  const keep = async (): Promise<void> => {
+    await keepHolding(client.kv(), key, process.name, options, run);
+    if (!roundSignal.aborted) process.violated('No end: keepHolding has ended without a stop');
+  };
+  await program.call('keepHolding', {}, { codes: codesOf(program, []), within: Infinity }, () =>
+    times.during(keep, () => locks.waits(key, begunAt, LASTING_MS)),
+  );
+  lingerAfterHold(program, ttlMs);
+}
+
+function someTtlMs({ world, random }: Program): number {
+  return world.profile.callWithin >= 60_000 ? LASTING_MS : random.pick([1000, 1000, 2000, LASTING_MS]);
+}
+
+/** The put of a cancelled hold may be in flight for a second, and the delete is tried for the lock's TTL. */
+function lingerAfterHold(program: Program, ttlMs: number): void {
+  program.lingersMs = Math.max(program.lingersMs, 1.1 * (1000 + ttlMs));
+}
+
 interface Held {
   readonly lock: Lock;
   release(): Promise<unknown>;
@@ -68,9 +103,9 @@ interface Held {
 
 /** null: the call has failed. */
 async function hold(program: Program, key: string, options: RequestOptions): Promise<Held | null> {
-  const { process, random, client, roundSignal, closes } = program;
-  const { locks, profile, times } = program.world;
-  const ttlMs = profile.callWithin >= 60_000 ? LASTING_MS : random.pick([1000, 1000, 2000, LASTING_MS]);
+  const { process, client, roundSignal, closes } = program;
+  const { locks, times } = program.world;
+  const ttlMs = someTtlMs(program);
   const begunAt = process.now();
   const codes = [
     ...codesOf(program, []),
@@ -97,8 +132,7 @@ async function hold(program: Program, key: string, options: RequestOptions): Pro
     () => times.during(take, () => locks.waits(PREFIX + key, begunAt, LASTING_MS)),
   );
   const [lock] = got;
-  // Its put may be in flight for a second, and the delete is tried for the lock's TTL.
-  if (lock === undefined) program.lingersMs = Math.max(program.lingersMs, 1.1 * (1000 + ttlMs));
+  if (lock === undefined) lingerAfterHold(program, ttlMs);
   const release = (): Promise<unknown> => {
     isReleased = true;
     return program.call(`release ${key}`, {}, {}, async () => await lock?.release());

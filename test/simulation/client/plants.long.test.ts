@@ -34,6 +34,8 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'plain-logs-block-hold': 2600,
   'no-takeover': 610,
   'queued-means-taken': 600,
+  'close-skips-work': 600,
+  'late-work-is-released': 600,
 };
 
 async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {

@@ -44,6 +44,7 @@ export type { ClientPlant };
  * - Waiter: a lock with a waiter soon has a holder.
  * - Takeover: an outage of the cluster deletes no pair whose program holds it again.
  * - Taken: a hold fails with CONDITION_FAILED only if it has seen a pair of its key.
+ * - Work ends first: `keepHolding` releases no lock while its work runs.
  */
 export const CLIENT_PLANTS: readonly ClientPlant[] = [
   {

@@ -64,6 +64,12 @@ export class LockChecks {
     });
   }
 
+  /** Call it as the last step of the work of a `keepHolding`. */
+  workEnds(key: string, { index, signal }: Lock): void {
+    if (String(signal.reason).includes('was released'))
+      this.cluster.violated(`Work ends first: ${key} ${index} is released while its work runs`);
+  }
+
   /** A hold has failed with CONDITION_FAILED, and names the pair with this index. */
   foundTaken(key: string, index: number): void {
     if (this.logs.pairsAt(index).get(key) !== index)

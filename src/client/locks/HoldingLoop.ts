@@ -1,0 +1,104 @@
+import { RequestError } from '../clientErrors';
+import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
+import type { KeepHoldingOptions } from '../pairContract';
+import { describeCause, fieldsOf } from '../transports/Transport';
+import { NOTHING, onAbort, onTimeout } from '../waits';
+import { checkedOnUse, type HeldLock } from './HeldLock';
+
+/** The work of a `keepHolding`, with the client's own view of its lock. */
+export type LoopWork = (signal: AbortSignal, lock: HeldLock) => unknown;
+
+/** One call of `keepHolding`. It never releases a lock while the work runs, and never runs the work twice at once. */
+export class HoldingLoop {
+  /** Abort it to stop the loop. */
+  readonly stop = new AbortController();
+  /** Resolves when the present run of the work has ended, or is given up. It does not wait for the release. */
+  workEnded: Promise<unknown> = Promise.resolve();
+  /** The error that `onError` has thrown. */
+  private failure: { readonly thrown: unknown } | null = null;
+
+  constructor(
+    private readonly hold: (signal: AbortSignal) => Promise<HeldLock>,
+    private readonly work: LoopWork,
+    private readonly options: KeepHoldingOptions,
+  ) {}
+
+  /** Holds and works until the stop, or until the work ends by itself. */
+  async run(): Promise<void> {
+    const { signal } = this.stop;
+    for (let goesOn = true; goesOn && !signal.aborted;) {
+      const lock = await this.hold(signal).catch((thrown: unknown) => {
+        if (!signal.aborted) throw thrown;
+      });
+      if (lock === undefined) break;
+      // The work begins after `workEnded` is set, because its first statement may close the client.
+      const working = Promise.resolve().then(() => this.workUnder(lock));
+      this.workEnded = working.catch(NOTHING);
+      goesOn = await working.finally(() => lock.release());
+    }
+    if (this.failure !== null) throw this.failure.thrown;
+  }
+
+  /** Runs the work once. Returns whether the lock has ended first. */
+  private async workUnder(lock: HeldLock): Promise<boolean> {
+    const stop = this.stop.signal;
+    const ending = new AbortController();
+    const signal = checkedOnUse(ending.signal, () => lock.check());
+    const isLost = (): boolean => lock.signal.aborted && lock.end !== 'released';
+    const lockEnded = (): void => {
+      ending.abort(lock.signal.reason);
+      if (isLost()) this.report(lock.signal.reason, lock);
+    };
+    const cancels = [onAbort(lock.signal, lockEnded), onAbort(stop, () => ending.abort(stop.reason))];
+    try {
+      if (!stop.aborted && !lock.signal.aborted) await this.withinGrace(lock, signal);
+    } catch (thrown) {
+      if (!isAbortBy(signal, thrown)) {
+        if (!isLost() && !stop.aborted) throw thrown;
+        this.report(thrown, lock);
+      }
+    } finally {
+      lock.check();
+      for (const cancel of cancels) cancel();
+      // This ends tasks that the work has left running, such as the rest of a failed `Promise.all`.
+      ending.abort();
+    }
+    return lock.end !== null;
+  }
+
+  /** Awaits the work. If it still runs `graceMs` after the stop, this leaves the lock to expire, and returns. */
+  private async withinGrace(lock: HeldLock, signal: AbortSignal): Promise<void> {
+    const { work, options } = this;
+    let [giveUp, cancelTimer] = [NOTHING, NOTHING];
+    const givenUp = new Promise<void>((resolve) => (giveUp = resolve)).then(() => lock.abandon());
+    const unlisten = onAbort(this.stop.signal, () => {
+      cancelTimer = onTimeout(options.graceMs ?? CLIENT_LOCK_GRACE_MS, giveUp);
+    });
+    try {
+      await Promise.race([work(signal, lock), givenUp]);
+    } finally {
+      unlisten();
+      cancelTimer();
+    }
+  }
+
+  private report(error: unknown, { key }: HeldLock): void {
+    const { onError } = this.options;
+    const next = this.stop.signal.aborted ? 'is stopping' : 'will hold again';
+    try {
+      if (onError != null) onError(error);
+      else
+        console.warn(`mokka-cluster: keepHolding of ${JSON.stringify(key)} ${next}: ${describeCause(error)}`);
+    } catch (thrown) {
+      this.failure ??= { thrown };
+      this.stop.abort(thrown);
+    }
+  }
+}
+
+/** Whether an error only says that this signal has aborted. A transaction has its own error for a lost lock. */
+function isAbortBy(signal: AbortSignal, thrown: unknown): boolean {
+  if (!signal.aborted) return false;
+  const isLoss = thrown instanceof RequestError && thrown.code === 'LOCK_LOST';
+  return isLoss || thrown === signal.reason || fieldsOf(thrown).cause === signal.reason;
+}
