@@ -36,7 +36,7 @@ export type {
   TransactionRange,
   Trimmed,
 } from './contract';
-export { keepHolding } from './keepHolding';
+export { keepHolding } from './locks/keepHolding';
 export { LogClient } from './LogClient';
 export type {
   Codec,

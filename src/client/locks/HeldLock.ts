@@ -20,6 +20,9 @@ export interface LockPut {
  */
 export type LockEnd = 'late' | 'changed' | 'released' | 'abandoned';
 
+/** The work of a `keepHolding`, with the client's own view of its lock. */
+export type LoopWork = (signal: AbortSignal, lock: HeldLock) => unknown;
+
 const ENDS: Readonly<Record<LockEnd, string>> = {
   late: 'was not renewed in time',
   changed: 'has lost its pair, which has expired or was changed',

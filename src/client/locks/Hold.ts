@@ -14,7 +14,7 @@ import {
 import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { HoldOptions } from '../pairContract';
 import type { GetQueue } from '../pairs/GetQueue';
-import { followTogether } from '../reads/readers';
+import { followTogether, readPage } from '../reads/readers';
 import { TransactionReads } from '../transactions/TransactionReads';
 import type { TimeLimit } from '../WaitingCalls';
 import { ENDED, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
@@ -216,14 +216,27 @@ export class Hold {
     } catch (thrown) {
       if (!isRefusal(thrown)) throw thrown;
       this.refusals++;
-      // A waiter has lost the race for a busy lock. In its last try, further races could use up its time.
-      if (this.blocking !== null) this.blockedBy(this.blocking);
-      return null;
     } finally {
       this.step = 'waiting';
       cancelTimer();
       unlisten();
     }
+    if (this.lastTry.aborted) await this.failIfRaceLost(claim);
+    return null;
+  }
+
+  /**
+   * Ends a last try whose put was refused, if the lock has had another holder during the call. A new read
+   * would not do: a busy lock can be free at each read, and taken at each put.
+   */
+  private async failIfRaceLost({ condition, identity }: Claim): Promise<void> {
+    let pair = this.blocking;
+    if (pair === null && 'ifNoLogAfter' in condition) {
+      const range = { key: condition.key, from: condition.ifNoLogAfter + 1, identity };
+      const { logs } = await readPage(this.parts.calls, { ...range, signal: this.signal });
+      pair = logs.find(({ kv }) => kv === 'put') ?? null;
+    }
+    if (pair !== null) this.blockedBy(pair);
   }
 
   /**

@@ -3,16 +3,13 @@ import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
 import type { KeepHoldingOptions } from '../pairContract';
 import { describeCause, fieldsOf } from '../transports/Transport';
 import { NOTHING, onAbort, onTimeout } from '../waits';
-import { checkedOnUse, type HeldLock } from './HeldLock';
+import { checkedOnUse, type HeldLock, type LoopWork } from './HeldLock';
 
-/** The work of a `keepHolding`, with the client's own view of its lock. */
-export type LoopWork = (signal: AbortSignal, lock: HeldLock) => unknown;
-
-/** One call of `keepHolding`. It never releases a lock while the work runs, and never runs the work twice at once. */
+/** One call of `keepHolding`. While its work runs, it neither releases the lock nor begins another run. */
 export class HoldingLoop {
   /** Abort it to stop the loop. */
   readonly stop = new AbortController();
-  /** Resolves when the present run of the work has ended, or is given up. It does not wait for the release. */
+  /** Resolves when the present run of the work has ended, or is given up. The release comes later. */
   workEnded: Promise<unknown> = Promise.resolve();
   /** The error that `onError` has thrown. */
   private failure: { readonly thrown: unknown } | null = null;
@@ -66,7 +63,7 @@ export class HoldingLoop {
     return lock.end !== null;
   }
 
-  /** Awaits the work. If it still runs `graceMs` after the stop, this leaves the lock to expire, and returns. */
+  /** Awaits the work. If it still runs `graceMs` after the stop, the lock is left to expire. */
   private async withinGrace(lock: HeldLock, signal: AbortSignal): Promise<void> {
     const { work, options } = this;
     let [giveUp, cancelTimer] = [NOTHING, NOTHING];
@@ -96,7 +93,7 @@ export class HoldingLoop {
   }
 }
 
-/** Whether an error only says that this signal has aborted. A transaction has its own error for a lost lock. */
+/** Whether an error only says that this signal has aborted. A transaction has its own LOCK_LOST. */
 function isAbortBy(signal: AbortSignal, thrown: unknown): boolean {
   if (!signal.aborted) return false;
   const isLoss = thrown instanceof RequestError && thrown.code === 'LOCK_LOST';

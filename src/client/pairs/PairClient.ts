@@ -3,8 +3,7 @@ import { limitOf, onInvalidOf } from '../arguments/laterOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
 import type { LogEntry, RequestOptions } from '../contract';
-import type { HeldLock, LockPut } from '../locks/HeldLock';
-import type { LoopWork } from '../locks/HoldingLoop';
+import type { HeldLock, LockPut, LoopWork } from '../locks/HeldLock';
 import type {
   HoldOptions,
   KeepHoldingOptions,

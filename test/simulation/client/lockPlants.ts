@@ -103,7 +103,9 @@ export const LOCK_PLANTS: readonly ClientPlant[] = [
     story: 'A hold reports a taken lock, only because an earlier call of its client has the turn.',
     rule: 'Taken',
     plant: () =>
-      wrap(Hold.prototype, 'readOutOfTurn', (_, hold) => Promise.resolve(hold.blockedBy({ index: 0 }))),
+      wrap(Hold.prototype, 'readOutOfTurn', (_, hold) =>
+        Promise.resolve().then(() => hold.blockedBy({ index: 0 })),
+      ),
   },
   {
     name: 'close-skips-work',

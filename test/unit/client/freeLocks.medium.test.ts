@@ -39,6 +39,19 @@ describe('a hold whose key gets a plain log before each of its puts', () => {
     expect(await log.kv().get('a')).toMatchObject({ index, value: 'me' });
   });
 
+  test('reports a taken lock at its deadline, if a holder also comes and goes each time', async () => {
+    disturb(() =>
+      log
+        .kv()
+        .put('a', 'other', { ttlMs: 60_000 })
+        .then(() => log.kv().delete('a')),
+    );
+    await expect(hold(log, { deadline: 0 })).rejects.toMatchObject({
+      code: 'CONDITION_FAILED',
+      lastIndex: 2,
+    });
+  });
+
   test('leaves the pair of a writer that comes first', async () => {
     disturb((_, { condition }) => 'ifIndex' in condition && log.kv().put('a', 'other'));
     await expect(hold(log, { deadline: 0 })).rejects.toThrow(ConditionFailedError);

@@ -1,7 +1,7 @@
-import { wrongType } from './arguments/checkArguments';
-import { badArgument } from './clientErrors';
-import type { KeepHoldingOptions, Lock, Pairs } from './pairContract';
-import { KEEP_HOLDING, type PairClient } from './pairs/PairClient';
+import { wrongType } from '../arguments/checkArguments';
+import { badArgument } from '../clientErrors';
+import type { KeepHoldingOptions, Lock, Pairs } from '../pairContract';
+import { KEEP_HOLDING, type PairClient } from '../pairs/PairClient';
 
 /**
  * Runs `work` under a lock. After a loss of the lock it awaits the work, holds again, and runs the work anew.
@@ -9,8 +9,8 @@ import { KEEP_HOLDING, type PairClient } from './pairs/PairClient';
  * resolves after a stop, or when the work returns while the lock is held. See docs/locks.md.
  *
  * @param pairs the result of `log.kv`
- * @param work must end at its `signal`, which aborts at a loss and at a stop. After a stop, `lock` still holds
- * for the work's last writes.
+ * @param work must end at its `signal`, which aborts at a loss and at a stop. After a stop, `lock` still
+ * holds for the work's last writes.
  * @throws the work's error, unless a loss or a stop came first; RequestError, as `hold` does
  */
 export async function keepHolding<Value>(
