@@ -15,6 +15,7 @@ import {
 import { checkOptions } from './arguments/checkOptions';
 import { identityOfLog } from './arguments/laterOptions';
 import { namedSession, randomSession } from './arguments/sessions';
+import { atCaller } from './atCaller';
 import { ClientCalls } from './calls/ClientCalls';
 import { badArgument } from './clientErrors';
 import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX } from './clientLimits';
@@ -200,7 +201,7 @@ export class LogClient {
    */
   async latest(key: string, options: RequestOptions = {}): Promise<LogEntry | null> {
     this[CALLS].check('latest', options);
-    return this[CALLS].readLog(keyPathOf(key), options);
+    return this[CALLS].readLog(keyPathOf(key), options, key);
   }
 
   /**
@@ -214,7 +215,11 @@ export class LogClient {
     const below = before === undefined ? Infinity : wholeNumber('before', before);
     const range = before === undefined ? '' : `&before=${below}`;
     const path = `${keyPathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`;
-    return this[CALLS].request({ path }, options, (answer) => historyIn(answer, below));
+    try {
+      return await this[CALLS].request({ path }, options, (answer) => historyIn(answer, below));
+    } catch (thrown) {
+      throw atCaller(thrown, options.signal, key);
+    }
   }
 
   /**

@@ -1,3 +1,4 @@
+import { atCaller } from '../atCaller';
 import { AppendManyError, RequestError, withoutOutcome, type RequestErrorCode } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from '../clientLimits';
 import type { Appended, LogEntry, NewLog } from '../contract';
@@ -33,6 +34,8 @@ export class ManyAppends {
   private count = 0;
   private last: LogEntry | null = null;
   private hasFailed = false;
+  /** The key of the first log that a node has not stored. */
+  private refusedKey: string | undefined;
   private wake: () => void = () => undefined;
   private reject: (error: AppendManyError) => void = () => undefined;
 
@@ -62,6 +65,8 @@ export class ManyAppends {
         void this.feed(logs).then(resolve);
       });
       return { count: this.count, last: this.last };
+    } catch (thrown) {
+      throw atCaller(thrown, signal, this.refusedKey);
     } finally {
       for (const cancel of cancels) cancel();
     }
@@ -119,8 +124,11 @@ export class ManyAppends {
     }
   }
 
-  private readonly refused = (cause: unknown): void =>
+  private readonly refused = (cause: unknown): void => {
+    const [first] = this.waiting.keys();
+    this.refusedKey ??= first !== undefined && 'key' in first ? first.key : undefined;
     this.fail(cause instanceof RequestError ? cause.code : 'INTERNAL', cause);
+  };
 
   private fail(code: RequestErrorCode, cause: unknown): void {
     if (this.hasFailed) return;

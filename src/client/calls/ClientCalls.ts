@@ -24,6 +24,7 @@ import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
 import type { PutOptions } from '../pairContract';
 import type { TimeLimit } from '../WaitingCalls';
 import { NOTHING, onAbort, onTimeout, type Cancel } from '../waits';
+import { atCaller } from '../atCaller';
 import { OwnWrites } from './OwnWrites';
 import { RequestSlots, tooManyWait } from './RequestSlots';
 
@@ -159,8 +160,12 @@ export class ClientCalls {
       };
       const refuse: Append['reject'] = reject;
       const failed = (reason: unknown): void => {
-        refuse(reason);
-        this.appendEnded();
+        const refused = Promise.resolve().then(() => {
+          refuse(atCaller(reason, options.signal, key));
+          this.appendEnded();
+        });
+        // `resolve` comes too late to have an effect. But it leads V8 from that callback to the caller.
+        void refused.then(resolve as () => void);
       };
       const append = this.appendOf({ key, value, kv }, options, stored, failed);
       this.waitingAppends++;
@@ -264,13 +269,12 @@ export class ClientCalls {
     if (--this.waitingAppends === 0) this.onLastAppend();
   }
 
-  /** Reads one log; null if there is none. */
-  async readLog(path: string, options: RequestOptions): Promise<LogEntry | null> {
+  /** Reads one log; null if there is none. An error names the key, if one is given. */
+  async readLog(path: string, options: RequestOptions, key?: string): Promise<LogEntry | null> {
     try {
-      return await this.read(path, options, isEntry);
+      return await this.request({ path }, options, logIn);
     } catch (thrown) {
-      if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
-      throw thrown;
+      throw atCaller(thrown, options.signal, key);
     }
   }
 
@@ -373,6 +377,16 @@ export class ClientCalls {
           ? 'nonce needs the session option of connect'
           : 'since needs an idempotencyKey: pass both with every try of the append',
     );
+  }
+}
+
+/** The log in an answer; null if the node has none. @throws RequestError or Fault */
+function logIn(answer: NodeAnswer): LogEntry | null {
+  try {
+    return contentOf(answer, isEntry);
+  } catch (thrown) {
+    if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
+    throw thrown;
   }
 }
 

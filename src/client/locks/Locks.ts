@@ -1,3 +1,4 @@
+import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { TransactionRefusedError } from '../clientErrors';
 import { CLIENT_LOCK_TURNS_MAX, CLIENT_LOST_LOCKS_MAX } from '../clientLimits';
@@ -74,7 +75,11 @@ export class Locks {
   /** Implements `keepHolding`. Like `follow`, it fails when the embedded node of `node.log` has failed. */
   async keepHolding(put: LockPut, options: KeepHoldingOptions, work: LoopWork): Promise<void> {
     if (this.areLoopsStopped) return;
-    const loop = new HoldingLoop((signal) => this.hold(put, { ttlMs: put.ttlMs, signal }), work, options);
+    const hold = (signal: AbortSignal): Promise<HeldLock> =>
+      this.hold(put, { ttlMs: put.ttlMs, signal }).catch((thrown: unknown) => {
+        throw atCaller(thrown, signal, put.key);
+      });
+    const loop = new HoldingLoop(hold, work, options);
     this.loops.add(loop);
     await this.calls
       .linked(loop.stop, options.signal, () => loop.run())

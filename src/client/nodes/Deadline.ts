@@ -1,4 +1,5 @@
 import { msOf } from '../arguments/checkArguments';
+import { atCaller } from '../atCaller';
 import { Fault, RequestError } from '../clientErrors';
 import { CLIENT_PAUSE_MS, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import { timeToWake, wait } from '../waits';
@@ -60,7 +61,9 @@ export class Deadline {
   async pause(thrown: unknown, msMin: number, doubtText?: string): Promise<void> {
     this.signal?.throwIfAborted();
     if (!(thrown instanceof Fault))
-      throw thrown instanceof RequestError ? finalError(thrown, this.doubtText) : thrown;
+      throw thrown instanceof RequestError
+        ? atCaller(finalError(thrown, this.doubtText), this.signal)
+        : thrown;
     if (thrown.mayBeDone) this.doubt(doubtText);
     const [pauseMs, left] = [msMin + pauseAfter(this.faults++), this.left];
     await wait(Math.min(pauseMs, left), this.signal, this.gone);

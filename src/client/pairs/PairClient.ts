@@ -1,5 +1,6 @@
 import { checkKey, lockMsOf, wrongType } from '../arguments/checkArguments';
 import { limitOf, onInvalidOf } from '../arguments/laterOptions';
+import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
 import type { LogEntry, RequestOptions } from '../contract';
@@ -54,12 +55,22 @@ export class PairClient implements Pairs<unknown> {
 
   async get(key: string, options: RequestOptions = {}): Promise<Pair<unknown> | null> {
     this.calls.check('get', options);
-    const pair = await this.gets.get(this.codec.wholeKey(key), options);
-    return pair && this.codec.decode(pair);
+    const whole = this.codec.wholeKey(key);
+    try {
+      const pair = await this.gets.get(whole, options);
+      return pair && this.codec.decode(pair);
+    } catch (thrown) {
+      throw atCaller(thrown, options.signal, whole);
+    }
   }
 
   async hold(key: string, value: unknown, options: HoldOptions): Promise<Lock> {
-    return this.forCaller(await this.locks.hold(this.lockPut(key, value, options), options));
+    const put = this.lockPut(key, value, options);
+    try {
+      return this.forCaller(await this.locks.hold(put, options));
+    } catch (thrown) {
+      throw atCaller(thrown, options.signal, put.key);
+    }
   }
 
   [KEEP_HOLDING](

@@ -1,8 +1,8 @@
 import type { AsyncLocalStorage } from 'node:async_hooks';
 import type { OwnWrites } from '../calls/OwnWrites';
+import { CLIENT_OWN_CONFLICTS } from '../clientLimits';
 import { runtime } from '../transports/Transport';
 import { NOTHING } from '../waits';
-import { CLIENT_OWN_CONFLICTS } from './limits';
 
 const ADVICE = 'pass tx on, and write through it';
 

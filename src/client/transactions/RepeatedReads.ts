@@ -1,5 +1,5 @@
+import { CLIENT_LOOP_BLOCK_MS, CLIENT_LOOP_READS, CLIENT_LOOP_ROUNDS } from '../clientLimits';
 import { inBackground, NOTHING, wait } from '../waits';
-import { CLIENT_LOOP_BLOCK_MS, CLIENT_LOOP_READS, CLIENT_LOOP_ROUNDS } from './limits';
 
 /** The attempt whose reads are watched. */
 interface WatchedAttempt {

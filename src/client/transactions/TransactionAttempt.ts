@@ -76,6 +76,11 @@ export class TransactionAttempt implements WaitingCall {
     return [...this.pairs.keys()];
   }
 
+  /** The key that an error names: that of the first write, or else of a read. */
+  get firstKey(): string | undefined {
+    return this.writes[0]?.key ?? [...this.pairKeys, ...this.latestLogs.keys()][0];
+  }
+
   get readCount(): number {
     return this.reads.length;
   }

@@ -1,10 +1,12 @@
 import { msOf, wrongType } from '../arguments/checkArguments';
+import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { ConditionFailedError, RequestError, TransactionRefusedError } from '../clientErrors';
 import {
   CLIENT_CONFLICT_PAUSE_MS_MAX,
   CLIENT_CONFLICT_PAUSE_ATTEMPTS,
   CLIENT_LAST_SHARE_OF_DEADLINE,
+  CLIENT_LOOP_END_MS,
   CLIENT_TURN_MS_MAX,
 } from '../clientLimits';
 import { heldLockOf, lockLost, type HeldLock } from '../locks/HeldLock';
@@ -13,7 +15,6 @@ import type { Transaction, TransactionResult } from '../transactionContract';
 import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
 import { NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
 import { KeyTurns } from './KeyTurns';
-import { CLIENT_LOOP_END_MS } from './limits';
 import { NestedWrites } from './NestedWrites';
 import { TransactionReads } from './TransactionReads';
 import { TransactionAttempt, type Ending } from './TransactionAttempt';
@@ -21,8 +22,8 @@ import { txOf } from './txOf';
 
 type Work<Result> = (tx: Transaction) => Result | PromiseLike<Result>;
 
-/** The outcome of one attempt: the result, or the conflict after which the function may run again. */
-type Outcome<Result> = TransactionResult<Result> | TransactionRefusedError;
+/** The outcome of one attempt: the result, the function's error, or a conflict, after which it runs again. */
+type Outcome<Result> = TransactionResult<Result> | { readonly thrown: unknown } | TransactionRefusedError;
 
 /**
  * Runs the transactions of one client. An attempt collects its writes, and commits them on the condition that
@@ -59,7 +60,15 @@ export class Transactions {
       const begunAt = performance.now();
       const reads = new TransactionReads(this.calls, this.gets, limit, expectedKeys);
       const attempt: TransactionAttempt = new TransactionAttempt(reads, limit, lock, nested);
-      const outcome = await this.attemptOnce(work, attempt, calledAt).finally(endTurn);
+      let outcome: Outcome<Result>;
+      try {
+        outcome = await this.attemptOnce(work, attempt, calledAt);
+      } catch (thrown) {
+        throw atCaller(thrown, limit.signal, attempt.firstKey);
+      } finally {
+        endTurn();
+      }
+      if ('thrown' in outcome) throw outcome.thrown;
       if (!(outcome instanceof TransactionRefusedError)) return outcome;
       if (nested === null) nested = new NestedWrites(this.calls.ownWrites, outcome.key);
       else nested.conflicted(outcome.key);
@@ -145,8 +154,7 @@ export class Transactions {
       lock.changed();
       throw lock.signal.reason;
     }
-    if ('thrown' in ending) throw ending.thrown;
-    return { result: ending.result, logs: [] };
+    return 'thrown' in ending ? ending : { result: ending.result, logs: [] };
   }
 
   /**

@@ -216,7 +216,9 @@ test('a get that is sent alone after its batch has failed keeps its deadline, an
   jest.spyOn(Math, 'random').mockReturnValue(0.99);
   const errors = Promise.all(['a', 'b'].map((key) => errorOf(pairs.get(key, { deadline: 100 }))));
   await jest.advanceTimersByTimeAsync(100);
-  expect((await errors).map(({ message }) => message)).toEqual(Array(2).fill('NO_LEADER (tried for 100 ms)'));
+  expect((await errors).map(({ message }) => message)).toEqual(
+    ['a', 'b'].map((key) => `NO_LEADER (tried for 100 ms) (key "${key}")`),
+  );
 });
 
 test('a node without an offer gets single requests, as many at once as underWay allows', async () => {

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError, type LogClient, type Transaction } from '../../../src/client';
 import { GetSender } from '../../../src/client/pairs/GetSender';
-import { CLIENT_LOOP_ROUNDS } from '../../../src/client/transactions/limits';
+import { CLIENT_LOOP_ROUNDS } from '../../../src/client/clientLimits';
 import { NestedWrites } from '../../../src/client/transactions/NestedWrites';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';

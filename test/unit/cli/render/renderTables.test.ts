@@ -84,6 +84,11 @@ test('status shows the versions, and moves addresses that do not fit to the next
   ]);
 });
 
+test('status calls no member up to date that still loads its pairs', () => {
+  const members = [0, 50_000].map((behind) => ({ ...member, behind, loadsPairs: true }));
+  expect(renderStatus(members, style(120))).toMatch(/ loading pairs .*\n.* 50000 behind /);
+});
+
 test('status has the level of the cluster where it is above 0, below the members', () => {
   const members = [member, { ...member, node: 1 }];
   const text = renderStatus(members, style(80));

@@ -1,0 +1,26 @@
+import { RequestError } from './clientErrors';
+import { CLIENT_SHOWN_KEY_LENGTH_MAX } from './clientLimits';
+
+/**
+ * Returns a copy of a call's error that names the key, and whose stack has the functions that await the call.
+ * The original comes from a timer or a socket, and all calls of a batch may share it.
+ *
+ * Call it in a promise's callback or after an `await`, where V8 knows these functions. So a call that
+ * succeeds need not record a stack. The reason of a signal stays as it is, since programs compare it.
+ */
+export function atCaller(thrown: unknown, signal: AbortSignal | undefined, key?: unknown): unknown {
+  if (!(thrown instanceof RequestError) || thrown === signal?.reason || thrown.code === 'LOCK_LOST')
+    return thrown;
+  const copy = new Error(typeof key === 'string' ? withKey(thrown.message, key) : thrown.message);
+  Object.setPrototypeOf(copy, Object.getPrototypeOf(thrown) as object);
+  for (const [name, field] of Object.entries(Object.getOwnPropertyDescriptors(thrown)))
+    if (!Object.hasOwn(copy, name)) Object.defineProperty(copy, name, field);
+  (Error as Partial<ErrorConstructor>).captureStackTrace?.(copy, atCaller);
+  return copy;
+}
+
+function withKey(message: string, key: string): string {
+  if (message.includes(JSON.stringify(key))) return message;
+  const rest = key.length > CLIENT_SHOWN_KEY_LENGTH_MAX ? '…' : '';
+  return `${message} (key ${JSON.stringify(key.slice(0, CLIENT_SHOWN_KEY_LENGTH_MAX))}${rest})`;
+}
