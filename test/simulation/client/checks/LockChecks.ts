@@ -9,6 +9,9 @@ import type { TimeChecks } from './TimeChecks';
 /** A lock with this time outlasts the failure of any one node, ms. */
 export const LASTING_MS = 5000;
 
+/** Each plain log of a lock's key refuses one put. A hold needs only a few refusals to get past them. */
+const REFUSALS_MAX = 100;
+
 /** A lock whose signal has not aborted. Its key is whole. */
 interface LiveLock {
   readonly process: ClientProcess;
@@ -98,6 +101,12 @@ export class LockChecks {
 
   /** Call it when no request can arrive any more. */
   end(): void {
+    let refusals = 0;
+    for (const { key, kv } of this.logs.all.filter((log) => log.key === 'lock/shared')) {
+      refusals = kv === null ? refusals + 1 : 0;
+      if (refusals === REFUSALS_MAX)
+        this.cluster.violated(`Waiter: plain logs have refused ${refusals} puts of ${key} in a row`);
+    }
     for (const [tag, { key, index }] of this.writes) {
       const at = this.logs.indexOf(tag);
       if (at !== undefined && this.logs.pairsAt(at).get(key) !== index)
