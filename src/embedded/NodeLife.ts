@@ -1,4 +1,5 @@
 import { RequestError, StartError, toError } from '../errors';
+import { runtimeAdvice } from '../system/runtime';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 
 /**
@@ -51,5 +52,6 @@ export class NodeLife {
 /** The error, with the code that `cluster_node` prints for it. */
 export function withCode(thrown: unknown): StartError | RequestError {
   const cause = toError(thrown);
-  return cause instanceof StartError ? cause : new RequestError('INTERNAL', cause.message, { cause });
+  if (cause instanceof StartError) return cause;
+  return new RequestError('INTERNAL', [cause.message, runtimeAdvice() ?? []].flat().join('; '), { cause });
 }

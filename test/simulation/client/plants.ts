@@ -10,6 +10,7 @@ import { NodeSearch } from '../../../src/client/nodes/NodeSearch';
 import { GetQueue } from '../../../src/client/pairs/GetQueue';
 import { PairWatch } from '../../../src/client/pairs/PairWatch';
 import { LogStream } from '../../../src/client/reads/LogStream';
+import { TransactionAttempt } from '../../../src/client/transactions/TransactionAttempt';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { HttpRequest } from '../../../src/client/transports/HttpRequest';
 import { KeepAlives } from '../../../src/http/answers/KeepAlives';
@@ -35,7 +36,7 @@ export type { ClientPlant };
  * - Nothing left: soon after the last call, there is no listener, timer or open request; without `close`, a second later.
  * - Pairs: a read of pairs is never stale. A watch never goes back, and at each mark has the pairs of that index.
  * - Transactions: one attempt at most is stored, under its own name, and its reads are current then. Results and watches show only
- *   states that existed.
+ *   states that existed. A function that loops on another state is stopped.
  * - Holding: a write under a lock is stored only while the pair is that lock's, and its function runs once.
  * - One holder: no two signals of a lock are live at once, unless a program is paused.
  * - Lock is live: a pair exists while its signal is live, with the same exception. `hold` returns no aborted lock.
@@ -238,6 +239,24 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
     story: 'The reads of a transaction without writes are not checked.',
     rule: 'Transactions',
     plant: () => wrap(TransactionReads.prototype, 'check', () => Promise.resolve()),
+  },
+  {
+    name: 'loop-unchecked',
+    story: 'The reads of a function that loops are not checked before it ends.',
+    rule: 'Transactions',
+    plant: () => wrap(TransactionAttempt.prototype, 'checkEarly', () => Promise.resolve()),
+  },
+  {
+    name: 'later-read-shares-index',
+    story: 'In an attempt that has read its expected keys together, each other read counts as one of them.',
+    rule: 'Transactions',
+    plant: () =>
+      wrap(TransactionReads.prototype, 'pair', async (pair, reads, key) => {
+        const read = await pair(key);
+        return reads['together'] === null
+          ? read
+          : { ...read, from: 0, asOf: { ...read.asOf, index: Infinity } };
+      }),
   },
   {
     name: 'foreign-sent-again',

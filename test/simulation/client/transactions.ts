@@ -1,5 +1,6 @@
 /** The activities that run transactions. They share their keys with the other writers. */
 import { TrimmedError, type Transaction } from '../../../src/client';
+import { CLIENT_LOOP_ROUNDS } from '../../../src/client/clientLimits';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import type { Run } from './checks/TransactionChecks';
 import { KEYS as PAIR_KEYS, PREFIX } from './pairs';
@@ -10,6 +11,9 @@ import { codesOf, KEYS, QUIET_KEY } from './writers';
 
 /** See {@link readBeforeRestore}. */
 const RESTORED_KEY = 'restored';
+
+/** A check of the reads comes in the second turn of a loop. If it fails at the deadline, the end takes some more. */
+const LOOP_TURNS_MAX = 20;
 
 const KINDS = ['writes', 'writes', 'writes', 'writes', 'returns', 'throws'] as const;
 
@@ -39,6 +43,8 @@ function transact(program: Program): Promise<boolean> {
     runs.push(run);
     if (kind === 'foreign') run.reads.push(() => false);
     await (kind === 'foreign' ? readLatest(program, tx, RESTORED_KEY) : readSome(program, tx, run));
+    if (kind !== 'foreign' && from % 2 === 0 && !transactions.isOfOneState(run, from))
+      await loop(program, tx);
     if (kind === 'throws') throw ownError;
     if (kind !== 'returns') writeSome(program, tx, run);
     return run;
@@ -65,6 +71,16 @@ function transact(program: Program): Promise<boolean> {
       program.openAppends--;
     }
   });
+}
+
+/** Reads on and on, as a correct function may on a state that never existed. The client must stop that. */
+async function loop({ process, world }: Program, tx: Transaction): Promise<void> {
+  tx.kv(PREFIX).delete('loop');
+  for (let turns = 0; turns < LOOP_TURNS_MAX; turns++) {
+    for (let reads = 0; reads < CLIENT_LOOP_ROUNDS; reads++) await tx.kv(PREFIX).get('loop');
+    await process.sleep(100);
+  }
+  world.transactions.violated('a function loops on a state that never existed');
 }
 
 async function readSome(program: Program, tx: Transaction, run: Run): Promise<void> {

@@ -28,9 +28,12 @@ export class TransactionChecks {
   }
 
   /** A run without writes has given its caller a result or an error. @param from the last log before the call */
-  answered({ reads }: Run, from: number): void {
-    if (!this.logs.hasHad(from, (index) => reads.every((isTrue) => isTrue(index))))
-      this.violated(`a result is of no state since log ${from}`);
+  answered(run: Run, from: number): void {
+    if (!this.isOfOneState(run, from)) this.violated(`a result is of no state since log ${from}`);
+  }
+
+  isOfOneState({ reads }: Run, from: number): boolean {
+    return this.logs.hasHad(from, (index) => reads.every((isTrue) => isTrue(index)));
   }
 
   /** A node may answer a name with the late refusal of an earlier try. So no two runs may share one. */
@@ -57,7 +60,7 @@ export class TransactionChecks {
       }
   }
 
-  private violated(words: string): void {
+  violated(words: string): void {
     this.cluster.violated(`Transactions: ${words}`);
   }
 }
