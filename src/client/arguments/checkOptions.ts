@@ -80,6 +80,10 @@ const OPTIONS = {
   put: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'identity', 'ttlMs', ...NAME] },
   delete: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'identity', ...NAME] },
   hold: { own: ['ttlMs', ...REQUEST], foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity', ...OF_WAITS] },
+  keepHolding: {
+    own: ['ttlMs', 'signal', 'graceMs', 'onError'],
+    foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity', ...OF_WAITS],
+  },
   list: {
     own: [...REQUEST, 'after', 'limit', 'onInvalid'],
     foreign: ['key', ...OF_RANGES],

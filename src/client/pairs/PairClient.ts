@@ -65,6 +65,7 @@ export class PairClient implements Pairs<unknown> {
   }
 
   async hold(key: string, value: unknown, options: HoldOptions): Promise<Lock> {
+    this.calls.check('hold', options);
     const put = this.lockPut(key, value, options);
     try {
       return this.forCaller(await this.locks.hold(put, options));
@@ -79,12 +80,12 @@ export class PairClient implements Pairs<unknown> {
     options: KeepHoldingOptions,
     work: (signal: AbortSignal, lock: Lock) => unknown,
   ): Promise<void> {
+    this.calls.check('keepHolding', options);
     const put = this.lockPut(key, value, options);
     return this.locks.keepHolding(put, options, (signal, lock) => work(signal, this.forCaller(lock)));
   }
 
   private lockPut(key: string, value: unknown, options: HoldOptions): LockPut {
-    this.calls.check('hold', options);
     const whole = this.codec.wholeKey(key);
     return { key: whole, value: this.codec.encode(whole, value), ttlMs: lockMsOf(options.ttlMs) };
   }

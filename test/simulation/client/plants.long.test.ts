@@ -22,6 +22,8 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'rerun-keeps-name': 30,
   'missing-pair-unchecked': 70,
   'reads-unchecked': 30,
+  'loop-unchecked': 31,
+  'later-read-shares-index': 73,
   'foreign-sent-again': 34,
   'more-forgotten': 30,
   'holding-trusts-signal': 5600,
