@@ -52,6 +52,32 @@ async function floors(): Promise<(number | undefined)[]> {
   return (await http.cluster.infos()).map(({ floor }) => floor);
 }
 
+test('followers that start with a late clock, one after the other, begin no pause', async () => {
+  const { cluster } = http;
+  const leader = await cluster.leader();
+  const problems = async () => (await cluster.infos()).map(({ problem }) => problem ?? '');
+  const untilAll = (wanted: RegExp) =>
+    until(
+      SERVES_WITHIN_MS,
+      `each problem is ${wanted}`,
+      async () => (await problems()).every((each) => wanted.test(each)) || undefined,
+    );
+  for (const node of MEMBERS.filter((each) => each !== leader.options.index)) {
+    await cluster.node(node).kill();
+    setClock(node, -1);
+    start(node);
+    await cluster.leader();
+    await until(
+      SERVES_WITHIN_MS,
+      'the clock is named',
+      async () => (await leader.info()).problem?.includes('behind') === true || undefined,
+    );
+    setClock(node, 0);
+    await untilAll(/^$/);
+  }
+  expect(await problems()).toEqual(['', '', '']);
+});
+
 test('retention by age removes no log when one or two clocks jump, info reports the jump, and time passed while stopped counts', async () => {
   const value = 'v'.repeat(VALUE_BYTES_MAX);
   // A full store is polled each second.

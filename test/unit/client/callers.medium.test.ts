@@ -88,3 +88,9 @@ test('the reason of a signal and the error of a function stay the same objects',
   stop.abort(own);
   for (const error of await Promise.all(calls.map(errorOf))) expect(error).toBe(own);
 });
+
+test('a misspelt option of keepHolding is named', async () => {
+  const options = { ttlMs: 5000, gracems: 1 };
+  const held = keepHolding((await refused(403, 'FORBIDDEN')).kv(), 'ann', '', options, () => undefined);
+  expect((await errorOf(held)).message).toContain('graceMs');
+});

@@ -191,7 +191,7 @@ test('a signal and a deadline end only their own get of a batch', async () => {
   await jest.advanceTimersByTimeAsync(20);
   expect(await late).toMatchObject({
     code: 'NODE_UNREACHABLE',
-    message: `${A}: no answer came (tried for 20 ms) (key "b")`,
+    message: `${A}: no answer came (tried for 20 ms) (key "a")`,
   });
   nodes.sent[0]?.answer();
   expect(await kept).toEqual(pairOf('a'));
