@@ -20,7 +20,8 @@ export function atCaller(thrown: unknown, signal: AbortSignal | undefined, key?:
 }
 
 function withKey(message: string, key: string): string {
-  if (message.includes(JSON.stringify(key))) return message;
+  // Of a transaction's many keys, the message may already name the one at fault.
+  if (message.includes(JSON.stringify(key)) || message.includes('the key "')) return message;
   const rest = key.length > CLIENT_SHOWN_KEY_LENGTH_MAX ? '…' : '';
   return `${message} (key ${JSON.stringify(key.slice(0, CLIENT_SHOWN_KEY_LENGTH_MAX))}${rest})`;
 }

@@ -219,17 +219,26 @@ export const CLIENT_TURN_MS_MAX = 1_000;
  */
 export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;
 
-/**
- * A transaction's function may be in an endless loop once it has repeated this many reads, each after the
- * result of the one before. An ordinary function repeats a few.
- */
-export const CLIENT_LOOP_ROUNDS = 256;
+/** A transaction's function may be in a loop after this many reads. Without repeats it cannot make more. */
+export const CLIENT_LOOP_READS = 256;
 
 /**
- * A transaction's function may also be in an endless loop after this many reads in all. A recursion that
- * branches would fill the memory before it has made CLIENT_LOOP_ROUNDS.
+ * The loop of a transaction's function seems endless after this time, ms. A loop over the items of an order
+ * ends sooner.
  */
-export const CLIENT_LOOP_READS = 16_384;
+export const CLIENT_LOOP_MS_MAX = 1000;
+
+/** CLIENT_LOOP_MS_MAX is cut to this share of the remaining deadline, so that another attempt fits. */
+export const CLIENT_LOOP_SHARE_OF_DEADLINE = 1 / 8;
+
+/**
+ * The loop of a transaction's function also seems endless after this many reads. A recursion that branches
+ * would otherwise fill the memory.
+ */
+export const CLIENT_LOOP_READS_MAX = 65_536;
+
+/** Each read of a loop that was stopped rejects after this share of the time since that stop. */
+export const CLIENT_LOOP_PAUSE_SHARE = 0.001;
 
 /** A transaction's function that repeats its reads gives way to the event loop after this time, ms. */
 export const CLIENT_LOOP_BLOCK_MS = 10;

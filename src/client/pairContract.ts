@@ -90,9 +90,9 @@ export interface KeepHoldingOptions {
   readonly graceMs?: number | undefined;
   /**
    * Gets each loss of the lock as a LOCK_LOST error, and the work's errors after a loss or a stop. By default
-   * they go to `console.warn`. If it throws, the call stops, and rejects with that error.
+   * they go to `console.warn`. If it throws or rejects, the call stops, and rejects with that error.
    */
-  readonly onError?: ((error: unknown) => void) | undefined;
+  readonly onError?: ((error: unknown) => unknown) | undefined;
 }
 
 /** A lock from {@link Pairs.hold}: a pair with a TTL, which the client keeps renewing. See docs/locks.md. */

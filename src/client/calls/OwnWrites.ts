@@ -1,7 +1,7 @@
 import type { Cancel } from '../waits';
 
 /** Gets the monotonic time at which a write was called. It runs in that call's asynchronous context. */
-type Listener = (calledAt: number) => void;
+type Listener = (key: string, calledAt: number) => void;
 
 /** Reports a client's writes of some keys. A write costs next to nothing while nobody listens. */
 export class OwnWrites {
@@ -18,6 +18,6 @@ export class OwnWrites {
   /** @param calledAt when the call began, if not just now */
   report(key: string, calledAt?: number): void {
     if (this.listeners.size > 0)
-      this.listeners.get(key)?.forEach((each) => each(calledAt ?? performance.now()));
+      this.listeners.get(key)?.forEach((each) => each(key, calledAt ?? performance.now()));
   }
 }

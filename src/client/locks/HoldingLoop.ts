@@ -36,7 +36,7 @@ export class HoldingLoop {
     if (this.failure !== null) throw this.failure.thrown;
   }
 
-  /** Runs the work once. Returns whether the lock has ended first. */
+  /** Runs the work once. Returns whether the lock was lost first. */
   private async workUnder(lock: HeldLock): Promise<boolean> {
     const stop = this.stop.signal;
     const ending = new AbortController();
@@ -60,7 +60,7 @@ export class HoldingLoop {
       // This ends tasks that the work has left running, such as the rest of a failed `Promise.all`.
       ending.abort();
     }
-    return lock.end !== null;
+    return isLost();
   }
 
   /** Awaits the work. If it still runs `graceMs` after the stop, the lock is left to expire. */
@@ -72,7 +72,13 @@ export class HoldingLoop {
       cancelTimer = onTimeout(options.graceMs ?? CLIENT_LOCK_GRACE_MS, giveUp);
     });
     try {
-      await Promise.race([work(signal, lock), givenUp]);
+      const working = Promise.resolve(work(signal, lock));
+      void givenUp
+        .then(() => working)
+        .catch((thrown: unknown) => {
+          if (!isAbortBy(signal, thrown)) this.report(thrown, lock);
+        });
+      await Promise.race([working, givenUp]);
     } finally {
       unlisten();
       cancelTimer();
@@ -82,13 +88,16 @@ export class HoldingLoop {
   private report(error: unknown, { key }: HeldLock): void {
     const { onError } = this.options;
     const next = this.stop.signal.aborted ? 'is stopping' : 'will hold again';
+    const failed = (thrown: unknown): void => {
+      this.failure ??= { thrown };
+      this.stop.abort(thrown);
+    };
     try {
-      if (onError != null) onError(error);
+      if (onError != null) Promise.resolve(onError(error)).catch(failed);
       else
         console.warn(`mokka-cluster: keepHolding of ${JSON.stringify(key)} ${next}: ${describeCause(error)}`);
     } catch (thrown) {
-      this.failure ??= { thrown };
-      this.stop.abort(thrown);
+      failed(thrown);
     }
   }
 }

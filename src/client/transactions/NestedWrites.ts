@@ -21,20 +21,20 @@ let tracedCount = 0;
  * promise of the process. So it is on for a single attempt, after CLIENT_OWN_CONFLICTS.
  */
 export class NestedWrites {
-  /** The conflicts in a row on `key` with writes that this client began while the function ran. */
+  /** The keys that the last attempt has read. */
+  private watchedKeys: readonly string[] = [];
+  /** The watched key that this client has written last. */
+  private key = '';
+  /** The conflicts in a row after this client had begun to write a watched key while the function ran. */
   private ownConflicts = 0;
   /** Whether the function makes those writes; null while that is not known. */
   private isNested: boolean | null = null;
-  /** Who wrote `key` during the last attempt. `unknown` is the function or another task. */
+  /** The source of the writes of watched keys during the last attempt. It is `unknown` without a trace. */
   private writer: 'nobody' | 'unknown' | 'function' | 'another task' = 'nobody';
   /** Call it once, when the function has ended, or is given up. */
   endWatch = NOTHING;
 
-  /** @param key the key of the last conflict */
-  constructor(
-    private readonly writes: OwnWrites,
-    private key: string,
-  ) {}
+  constructor(private readonly writes: OwnWrites) {}
 
   /** Calls the transaction's function, and watches the client's writes until {@link endWatch}. */
   watch(call: () => void): void {
@@ -42,12 +42,14 @@ export class NestedWrites {
     const storage =
       this.isNested === null && this.ownConflicts >= CLIENT_OWN_CONFLICTS ? sharedStorage() : null;
     this.writer = 'nobody';
-    const unlisten = this.writes.listen(this.key, (calledAt) => {
-      if (calledAt < begunAt || this.writer === 'function') return;
+    const written = (key: string, calledAt: number): void => {
+      if (calledAt < begunAt || this.writer === 'function' || this.isNested !== null) return;
+      this.key = key;
       this.writer = storage === null ? 'unknown' : storage.getStore() === this ? 'function' : 'another task';
-    });
+    };
+    const cancels = this.watchedKeys.map((key) => this.writes.listen(key, written));
     this.endWatch = () => {
-      unlisten();
+      for (const cancel of cancels) cancel();
       if (storage !== null && --tracedCount === 0) storage.disable();
     };
     if (storage === null) call();
@@ -57,11 +59,10 @@ export class NestedWrites {
     }
   }
 
-  /** The watched attempt had a conflict on this key. */
-  conflicted(key: string): void {
-    if (this.isNested === true) return;
-    const writer = key === this.key ? this.writer : 'nobody';
-    this.key = key;
+  /** An attempt that has read these keys had a conflict. */
+  conflicted(readKeys: readonly string[]): void {
+    const { writer, key } = this;
+    this.watchedKeys = readKeys;
     this.ownConflicts = writer === 'nobody' ? 0 : this.ownConflicts + 1;
     if (writer === 'another task') this.isNested = false;
     if (writer !== 'function') return;

@@ -1,8 +1,17 @@
-import { CLIENT_LOOP_BLOCK_MS, CLIENT_LOOP_READS, CLIENT_LOOP_ROUNDS } from '../clientLimits';
+import {
+  CLIENT_LOOP_BLOCK_MS,
+  CLIENT_LOOP_MS_MAX,
+  CLIENT_LOOP_PAUSE_SHARE,
+  CLIENT_LOOP_READS,
+  CLIENT_LOOP_READS_MAX,
+  CLIENT_LOOP_SHARE_OF_DEADLINE,
+} from '../clientLimits';
 import { inBackground, NOTHING, wait } from '../waits';
 
 /** The attempt whose reads are watched. */
 interface WatchedAttempt {
+  /** When the deadline passes, monotonic ms. */
+  readonly endsAt: number;
   /** The number of reads that needed a request. */
   readonly readCount: number;
   /** Whether the reads so far may show a state that never existed. */
@@ -16,26 +25,27 @@ interface WatchedAttempt {
  * them lets no timer run. And a correct function may loop for ever on a state that never existed, such as two
  * folders that are each other's parent.
  *
- * So after many reads, the next ones wait for a timer, and for a check of what was read.
+ * So after many reads, some wait for a timer. If the loop goes on and on, what it has read is checked. That
+ * comes late, because a function that would end by itself may not handle a rejection.
  */
 export class RepeatedReads {
   /** The calls of `get` and `latest` that have not given their result. Only this class sets it. */
   openCalls = 0;
+  private calls = 0;
   /** The longest chain of calls in which each began after the result of the one before. */
   private rounds = 0;
-  private calls = 0;
-  /** The `rounds` and `calls` at which the function last seemed to loop. */
-  private last = { rounds: 0, calls: 0 };
-  /** When the function last gave way, or first seemed to loop, monotonic ms; null until then. */
-  private gaveWayAt: number | null = null;
+  /** When the function is to give way next, and from when its loop seems endless, monotonic ms. */
+  private due: { giveWayAt: number; readonly checkAt: number } | null = null;
+  /** The `readCount` at the last check. */
+  private checkedCount = 0;
   private pause: Promise<void> | null = null;
-  private stopped: { readonly reason: unknown } | null = null;
+  private stopped: { readonly reason: unknown; readonly at: number } | null = null;
 
   constructor(private readonly attempt: WatchedAttempt) {}
 
-  /** Whether the function has seemed to loop, and its attempt is given up. */
+  /** Whether the function has made many reads, and its attempt is given up. */
   get isStoppedLoop(): boolean {
-    return this.stopped !== null && this.gaveWayAt !== null;
+    return this.stopped !== null && this.due !== null;
   }
 
   /** Makes a call of `get` or `latest`. Its result is delayed or rejected only in a long loop. */
@@ -53,40 +63,42 @@ export class RepeatedReads {
 
   /** The attempt is given up. If its function loops, each further read rejects with this reason. */
   stop(reason: unknown): void {
-    this.stopped ??= { reason };
-  }
-
-  private nextPause(): Promise<void> | null {
-    const { attempt, rounds, last } = this;
-    const calls = ++this.calls;
-    const repeats = rounds - last.rounds - attempt.readCount;
-    if (repeats < CLIENT_LOOP_ROUNDS && calls - last.calls < CLIENT_LOOP_READS) return null;
-    this.last = { rounds, calls };
-    const blockedMs = performance.now() - (this.gaveWayAt ??= performance.now());
-    if (attempt.mayBeMixed || blockedMs >= CLIENT_LOOP_BLOCK_MS) this.pause = this.giveWay();
-    return this.pause;
-  }
-
-  private async giveWay(): Promise<void> {
-    await wait(0);
-    if (this.attempt.mayBeMixed) await this.attempt.checkEarly();
-    this.gaveWayAt = performance.now();
-    this.pause = null;
+    this.stopped ??= { reason, at: performance.now() };
   }
 
   private afterPause<Found>(read: Promise<Found>): Promise<Found> {
-    const pause = this.pause ?? this.nextPause();
-    if (pause === null) return read;
+    if (++this.calls > CLIENT_LOOP_READS) this.pause ??= this.nextPause();
+    if (this.pause === null) return read;
     read.catch(NOTHING);
-    return pause.then(() => {
+    return this.pause.then(() => {
       if (this.stopped !== null) throw this.stopped.reason;
       return read;
     });
   }
 
+  /** Begins to give way, and to check the reads, if that is due. */
+  private nextPause(): Promise<void> | null {
+    const { attempt } = this;
+    const now = performance.now();
+    const due = (this.due ??= {
+      giveWayAt: now + CLIENT_LOOP_BLOCK_MS,
+      checkAt: now + Math.min(CLIENT_LOOP_MS_MAX, CLIENT_LOOP_SHARE_OF_DEADLINE * (attempt.endsAt - now)),
+    });
+    const isLong = now >= due.checkAt && this.rounds - attempt.readCount >= CLIENT_LOOP_READS;
+    const checks = (isLong || this.calls >= CLIENT_LOOP_READS_MAX) && attempt.readCount > this.checkedCount;
+    if (checks) this.checkedCount = attempt.readCount;
+    else if (now < due.giveWayAt) return null;
+    return wait(0).then(async () => {
+      if (checks && attempt.mayBeMixed) await attempt.checkEarly();
+      due.giveWayAt = performance.now() + CLIENT_LOOP_BLOCK_MS;
+      this.pause = null;
+    });
+  }
+
+  /** A function that catches each rejection never ends. It must not keep the process alive, or busy. */
   private async rejectLater(): Promise<never> {
-    // A function that catches each rejection never ends. It must not keep the process alive.
-    await new Promise<void>((resolve) => inBackground(1, resolve));
+    const ms = CLIENT_LOOP_PAUSE_SHARE * (performance.now() - (this.stopped?.at ?? 0));
+    await new Promise<void>((resolve) => inBackground(ms, resolve));
     throw this.stopped?.reason;
   }
 }

@@ -35,8 +35,6 @@ export class TransactionAttempt implements WaitingCall {
   private readonly reads: Read<unknown>[] = [];
   /** The number of reads in flight. */
   private openReads = 0;
-  /** The number of reads that {@link checkEarly} has checked. */
-  private checkedCount = 0;
   private identity: string | undefined;
   private isLate = false;
 
@@ -76,9 +74,14 @@ export class TransactionAttempt implements WaitingCall {
     return [...this.pairs.keys()];
   }
 
+  /** The keys of all reads from a node. */
+  get readKeys(): string[] {
+    return [...this.pairs.keys(), ...this.latestLogs.keys()];
+  }
+
   /** The key that an error names: that of the first write, or else of a read. */
   get firstKey(): string | undefined {
-    return this.writes[0]?.key ?? [...this.pairKeys, ...this.latestLogs.keys()][0];
+    return this.writes[0]?.key ?? this.readKeys[0];
   }
 
   get readCount(): number {
@@ -86,7 +89,7 @@ export class TransactionAttempt implements WaitingCall {
   }
 
   get mayBeMixed(): boolean {
-    return !this.hasEnded && this.reads.length > this.checkedCount && !this.hasReadOneState;
+    return !this.hasEnded && !this.hasReadOneState;
   }
 
   /**
@@ -112,7 +115,6 @@ export class TransactionAttempt implements WaitingCall {
 
   /** Checks the reads while the function runs. Any failure but a conflict is left to the attempt's end. */
   async checkEarly(): Promise<void> {
-    this.checkedCount = this.reads.length;
     try {
       await this.source.check(this.conditionsOf(this.reads));
     } catch (thrown) {

@@ -70,8 +70,8 @@ export class Transactions {
       }
       if ('thrown' in outcome) throw outcome.thrown;
       if (!(outcome instanceof TransactionRefusedError)) return outcome;
-      if (nested === null) nested = new NestedWrites(this.calls.ownWrites, outcome.key);
-      else nested.conflicted(outcome.key);
+      nested ??= new NestedWrites(this.calls.ownWrites);
+      nested.conflicted(attempt.readKeys);
       const wasCommit = attempt.writes.length > 0 && attempt.conflict === null;
       // A function may succeed only because it reads a busy key last, just before its commit. So every second
       // commit has reads from the moments at which the function asks for them.

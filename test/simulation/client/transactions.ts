@@ -1,6 +1,6 @@
 /** The activities that run transactions. They share their keys with the other writers. */
 import { TrimmedError, type Transaction } from '../../../src/client';
-import { CLIENT_LOOP_ROUNDS } from '../../../src/client/clientLimits';
+import { CLIENT_LOOP_READS } from '../../../src/client/clientLimits';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import type { Run } from './checks/TransactionChecks';
 import { KEYS as PAIR_KEYS, PREFIX } from './pairs';
@@ -12,7 +12,7 @@ import { codesOf, KEYS, QUIET_KEY } from './writers';
 /** See {@link readBeforeRestore}. */
 const RESTORED_KEY = 'restored';
 
-/** A check of the reads comes in the second turn of a loop. If it fails at the deadline, the end takes some more. */
+/** A check of the reads comes in the fourth turn of a loop. If it fails at the deadline, the end takes some more. */
 const LOOP_TURNS_MAX = 20;
 
 const KINDS = ['writes', 'writes', 'writes', 'writes', 'returns', 'throws'] as const;
@@ -77,8 +77,8 @@ function transact(program: Program): Promise<boolean> {
 async function loop({ process, world }: Program, tx: Transaction): Promise<void> {
   tx.kv(PREFIX).delete('loop');
   for (let turns = 0; turns < LOOP_TURNS_MAX; turns++) {
-    for (let reads = 0; reads < CLIENT_LOOP_ROUNDS; reads++) await tx.kv(PREFIX).get('loop');
-    await process.sleep(100);
+    for (let reads = 0; reads < CLIENT_LOOP_READS; reads++) await tx.kv(PREFIX).get('loop');
+    await process.sleep(500);
   }
   world.transactions.violated('a function loops on a state that never existed');
 }

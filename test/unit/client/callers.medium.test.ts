@@ -94,3 +94,9 @@ test('a misspelt option of keepHolding is named', async () => {
   const held = keepHolding((await refused(403, 'FORBIDDEN')).kv(), 'ann', '', options, () => undefined);
   expect((await errorOf(held)).message).toContain('graceMs');
 });
+
+test('an error that names one key of a transaction gets no other', async () => {
+  const log = await refused(403, 'FORBIDDEN', { detail: 'the key "b" is not allowed' });
+  const error = await errorOf(log.transaction((tx) => ['a', 'b'].forEach((key) => tx.append(key, ''))));
+  expect(error.message.match(/"."/g)).toEqual(['"b"']);
+});

@@ -123,9 +123,9 @@ describe('keepHolding', () => {
     expect(work.mock.calls.map(([signal]) => signal.aborted)).toEqual([true]);
   });
 
-  test('whose work releases the lock holds anew, and reports nothing', async () => {
+  test('whose work releases the lock ends, and reports nothing', async () => {
     await keep((_, lock) => lock.index === 1 && lock.release());
-    expect([cluster.writes.length, reported()]).toEqual([4, []]);
+    expect([cluster.writes.length, reported()]).toEqual([2, []]);
   });
 
   test('reports an error of the work after a stop, and resolves', async () => {
@@ -144,6 +144,25 @@ describe('keepHolding', () => {
     cluster.results = ['changed'];
     await pass(200);
     expect(await call).toBe('Error: enough');
+  });
+
+  test('whose onError rejects ends with that error', async () => {
+    const call = keep(() => sleep(2000), {
+      graceMs: 0,
+      onError: () => Promise.reject(new Error('no alert')),
+    });
+    await pass(100);
+    await cluster.client().transaction((tx) => tx.kv().delete('a'));
+    await pass(3000);
+    expect(await call).toBe('Error: no alert');
+  });
+
+  test('reports an error of the work that comes after graceMs', async () => {
+    void keep(() => sleep(2000).then(() => Promise.reject(new Error('late'))), { graceMs: 10 });
+    await pass(100);
+    void log.close();
+    await pass(2000);
+    expect(reported().at(-1)).toBe('Error: late');
   });
 
   test('rejects if its hold is refused', async () => {

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError, type LogClient, type Transaction } from '../../../src/client';
 import { GetSender } from '../../../src/client/pairs/GetSender';
-import { CLIENT_LOOP_ROUNDS } from '../../../src/client/clientLimits';
+import { CLIENT_LOOP_MS_MAX, CLIENT_LOOP_READS } from '../../../src/client/clientLimits';
 import { NestedWrites } from '../../../src/client/transactions/NestedWrites';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
@@ -43,7 +43,7 @@ async function afterSwap<Result>(work: (tx: Transaction, run: number) => Promise
 /** Walks up the parents. It gives up at last, so that a fault does not freeze the test. */
 async function depthOf(parentOf: (key: string) => Promise<string>): Promise<number> {
   let depth = 0;
-  for (let at = 'a'; at !== '' && depth < 10_000; depth++) at = await parentOf(at);
+  for (let at = 'a'; at !== '' && depth < 100_000; depth++) at = await parentOf(at);
   return depth;
 }
 
@@ -79,17 +79,6 @@ describe('a function that loops on a state that never existed', () => {
     await looping;
     expect([runs, rejections >= 300, await log.kv().get('never')]).toEqual([2, true, null]);
   });
-
-  test('is stopped in a recursion that branches', async () => {
-    const visit = async (tx: Transaction, key: string, depth: number): Promise<void> => {
-      const parent = await get(tx, key);
-      if (parent !== '' && depth < 4)
-        await Promise.all(Array.from({ length: depth < 3 ? 26 : 1 }, () => visit(tx, parent, depth + 1)));
-    };
-    const stopped = jest.fn();
-    await afterSwap((tx) => visit(tx, 'a', 0).catch(stopped));
-    expect([runs, stopped.mock.calls.length]).toEqual([2, 1]);
-  });
 });
 
 test('a function that loops on a true state lets its deadline pass, and then gets a rejection', async () => {
@@ -108,21 +97,25 @@ describe('an ordinary function gets no rejection', () => {
   const inARow = async (tx: Transaction, keys: string[]) => {
     for (const key of keys) await get(tx, key).catch(rejected);
   };
-  const many = (key: string, count = 4 * CLIENT_LOOP_ROUNDS) => Array<string>(count).fill(key);
+  const many = (key: string) => Array<string>(2 * CLIENT_LOOP_READS).fill(key);
+  /** Repeats a read for so long that the loop seems endless. */
+  const forLong = async (tx: Transaction, key: string) => {
+    await inARow(tx, many(key));
+    jest.spyOn(performance, 'now').mockReturnValue(performance.now() + CLIENT_LOOP_MS_MAX);
+    await inARow(tx, many(key));
+  };
+  beforeEach(() => {
+    const now = Math.ceil(performance.now());
+    jest.spyOn(performance, 'now').mockReturnValue(now);
+  });
   afterEach(() => expect(rejected).not.toHaveBeenCalled());
 
-  test('if it repeats the reads of one state, although that has changed', async () => {
-    expect(await afterSwap((tx) => inARow(tx, many('a')))).toEqual([undefined, 1]);
+  test('if it repeats the reads of one state for long, although that has changed', async () => {
+    expect(await afterSwap((tx) => forLong(tx, 'a'))).toEqual([undefined, 1]);
   });
 
-  test('if it reads a mixed state in many tasks at once', async () => {
-    await afterSwap((tx) => Promise.all(many('b').map((key) => inARow(tx, [key, 'a', key]))));
-    expect(runs).toBe(2);
-  });
-
-  test('if it reads a mixed state in many requests, and repeats few reads', async () => {
-    const keys = [...many('b', CLIENT_LOOP_ROUNDS - 10), ...many('k', 30).map((key, at) => `${key}${at}`)];
-    expect(await afterSwap((tx) => inARow(tx, keys.reverse()))).toEqual([undefined, 2]);
+  test('if it repeats the reads of a mixed state, and soon ends', async () => {
+    expect(await afterSwap((tx) => inARow(tx, many('b')))).toEqual([undefined, 2]);
   });
 
   test.each(['passes', 'fails'])('if the early check of its reads %s, which is made once', async (how) => {
@@ -131,7 +124,7 @@ describe('an ordinary function gets no rejection', () => {
     await log.transaction(async (tx) => {
       await get(tx, 'a');
       await set({ b: 'new' });
-      await inARow(tx, many('b'));
+      await forLong(tx, 'b');
       tx.append('done', '');
     });
     expect(check).toHaveBeenCalledTimes(1);
@@ -209,6 +202,7 @@ describe('a function whose key is written by its own client', () => {
     const [now, from] = [performance.now.bind(performance), performance.now()];
     jest.spyOn(Math, 'random').mockReturnValue(0);
     const work = async (tx: Transaction) => {
+      await get(tx, 'b');
       await get(tx, 'a');
       await write();
       tx.append('order', '');
@@ -234,7 +228,7 @@ describe('a function whose key is written by its own client', () => {
     const seen = [await afterConflicts(4, charge)];
     jest.restoreAllMocks();
     runs = 0;
-    seen.push(await afterConflicts(8, () => log.kv().put('a', ''), 61_000));
+    seen.push(await afterConflicts(8, () => Promise.all([set({ b: '' }), log.kv().put('a', '')]), 61_000));
     expect(seen).toMatchObject([1, 0].map((warnings) => (hasStorage ? { warnings, traces: 1 } : {})));
     const words = `${hasStorage ? '' : 'if '}the function writes "a" through the client,.* may have been stored at each attempt`;
     expect(seen[0]?.error).toMatch(new RegExp(`^CONDITION_FAILED ${words}`));
