@@ -42,7 +42,9 @@ export async function runUnderLock(
     job = new Job(start());
     const status = await job.session.exited;
     const isLost = lost.aborted;
-    for (const line of await job.endRemaining()) warn(line);
+    const warnings = await job.endRemaining();
+    if (warnings.length > 0 && lost.aborted !== isLost) warn('the lock was lost after the command had ended');
+    for (const line of warnings) warn(line);
     return isLost ? null : status;
   } finally {
     job?.session.end();

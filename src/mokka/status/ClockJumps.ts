@@ -9,6 +9,9 @@ import type { Clock } from '../context';
 import type { SenderState } from '../messages/ElectionPacket';
 import type { MemberClocks, TimeRange } from './MemberClocks';
 
+const DOUBT =
+  'A clock was set forward before this node had heard all members. While it leads, no pair of more than 5 minutes expires, and settings.retain.days removes no log, for an hour at most. Start all members, and check their clocks.';
+
 type PauseReport = Pick<SenderState, 'clockPauseMs' | 'clockPauseId'>;
 
 /**
@@ -31,6 +34,12 @@ export class ClockJumps {
   private known = 0;
   /** Until when this node waits for another one to report a pause, monotonic ms: see CLOCK_REPORT_WAIT_MS. */
   private waitsUntil = -Infinity;
+  /**
+   * Until when this node distrusts the time, monotonic ms, because a known clock has moved forward to another
+   * one. Only the unheard clocks can show that this was a correction. The doubt ends when they do. It is not
+   * reported, since the leader may know better.
+   */
+  private doubtsUntil = -Infinity;
   /** This node's `ownAhead` at its first tick, or when it last reported that its clock was set. */
   private reportedAhead: number | null = null;
   /**
@@ -47,7 +56,7 @@ export class ClockJumps {
    * would see the same jump at the next election, and begin the pause again.
    */
   constructor(
-    private readonly clocks: Pick<MemberClocks, 'range' | 'known' | 'ownAhead'>,
+    private readonly clocks: Pick<MemberClocks, 'range' | 'known' | 'unheard' | 'apart' | 'ownAhead'>,
     private readonly clock: Clock,
     private readonly wallClock: Clock,
     private readonly restMs: number,
@@ -65,11 +74,16 @@ export class ClockJumps {
     // The clock of a new member may move the median. A move back makes no log older.
     const isEarlier = range.latest < last.earliest - CLOCK_APART_MS && known <= this.known;
     if (isLater || isEarlier) this.pauseFor(this.restMs);
-    else if (last.earliest > -Infinity && range.earliest > last.earliest + CLOCK_APART_MS)
+    else if (last.earliest > -Infinity && range.earliest > last.earliest + CLOCK_APART_MS) {
       this.waitsUntil = now + CLOCK_REPORT_WAIT_MS;
+      if (known === this.known) this.doubtsUntil = now + this.restMs;
+    }
+    if (now < this.doubtsUntil && this.clocks.unheard === 0 && this.clocks.apart === null)
+      this.doubtsUntil = now;
     this.range = { earliest: nearestIn(range, last.earliest), latest: nearestIn(range, last.latest) };
     this.known = known;
-    const isTrusted = this.pauseMs === 0 && now >= this.waitsUntil && range.earliest > -Infinity;
+    const isTrusted =
+      this.pauseMs === 0 && now >= Math.max(this.waitsUntil, this.doubtsUntil) && range.earliest > -Infinity;
     return isTrusted ? Math.round(now + range.earliest) : null;
   }
 
@@ -110,7 +124,7 @@ export class ClockJumps {
    */
   get warning(): string | null {
     const { pauseMs } = this;
-    if (pauseMs === 0) return null;
+    if (pauseMs === 0) return this.clock.now() < this.doubtsUntil ? DOUBT : null;
     const until = new Date(this.wallClock.now() + pauseMs).toISOString().replace(/\.\d+/, '');
     return `The cluster’s time has jumped. No pair of more than 5 minutes expires, and settings.retain.days removes no log for ${Math.ceil(pauseMs / 60_000)} min, until ${until} by this node’s clock. Check the clocks of all members before then.`;
   }

@@ -72,6 +72,11 @@ export class MemberClocks implements Clock {
     return this.peers.size + 1;
   }
 
+  /** How many voters have sent nothing since this node started. */
+  get unheard(): number {
+    return this.members.voters.filter((voter) => voter !== this.self && !this.peers.has(voter)).length;
+  }
+
   /** The time of the cluster, by the known clocks. */
   now(): number {
     return Math.round(this.clock.now() + this.aheadAt(this.aheads.length >> 1));
@@ -82,8 +87,7 @@ export class MemberClocks implements Clock {
    * it knows two of three clocks, these two are the bounds. If it knows all, both bounds are the median.
    */
   get range(): TimeRange {
-    const { self, peers, ownAhead } = this;
-    const unheard = this.members.voters.filter((voter) => voter !== self && !peers.has(voter)).length;
+    const { peers, ownAhead, unheard } = this;
     const middle = (peers.size + unheard) >> 1;
     return {
       earliest: middle < unheard ? -Infinity : this.aheadAt(middle - unheard, ownAhead),

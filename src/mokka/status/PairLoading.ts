@@ -1,4 +1,3 @@
-import { READY_BEHIND_ENTRIES } from '../../limits/http';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 
 /**
@@ -11,6 +10,8 @@ export class PairLoading {
   /** Only this class sets it. */
   isLoading: boolean;
   private hasEnded = false;
+  /** The first commitIndex that a leader has reported; 0 until then. Later ones could outrun this node. */
+  private target = 0;
 
   /** @param onChange reports a change of {@link isLoading} to the other members */
   constructor(
@@ -23,7 +24,8 @@ export class PairLoading {
   /** Called after each packet, tick and callback. */
   step(): void {
     if (this.hasEnded) return;
-    const { pairs, leader } = this.log;
+    const { pairs, leader, leaderCommitIndex } = this.log;
+    this.target ||= leaderCommitIndex;
     this.hasEnded = !pairs.isBehind && this.hasCaughtUp;
     // A node that has no leader, and has indexed all its entries, has nothing to load for now.
     const isLoading = pairs.isUsed && !this.hasEnded && (pairs.isBehind || leader !== null);
@@ -32,11 +34,13 @@ export class PairLoading {
     this.onChange();
   }
 
-  /** Whether this node is known to have nearly all committed entries. Those that it lacks have pairs too. */
+  /**
+   * Whether this node has the entries that it missed while it was down. After a trim, a few thousand of them
+   * can hold all pairs. A node that cannot store them has another problem, which `info` names.
+   */
   private get hasCaughtUp(): boolean {
-    const { leads, leaderCommitIndex, localLog } = this.log;
-    return (
-      leads || (leaderCommitIndex > 0 && leaderCommitIndex - localLog.commitIndex < READY_BEHIND_ENTRIES)
-    );
+    const { leads, localLog, divergedFrom } = this.log;
+    if (leads || localLog.room === 'none' || divergedFrom !== null) return true;
+    return this.target > 0 && localLog.commitIndex >= this.target;
   }
 }
