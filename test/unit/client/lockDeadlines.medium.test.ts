@@ -57,6 +57,25 @@ describe('at the deadline', () => {
     expect(await all).toEqual([code, code]);
   });
 
+  test('a queued hold finds the lock taken when the hold before it loses to another client', async () => {
+    void outcomeOf(log);
+    const queued = outcomeOf(log, 0);
+    await pass(25);
+    cluster.write('a', 'other', 'put');
+    await pass(3000);
+    expect(await queued).toBe('CONDITION_FAILED');
+  });
+
+  test('a hold behind a release in flight gets the lock, and cancels its unanswered read', async () => {
+    const first = log.kv().hold('a', 'me', { ttlMs: 60_000 });
+    await pass(100);
+    cluster.fate = ({ kind }) => (kind === 'get' ? 'frozen' : 10);
+    void (await first).release();
+    const queued = outcomeOf(log, 0);
+    await pass(100);
+    expect([await queued, cluster.of('get').map(({ isOpen }) => isOpen)]).toEqual(['held', [false, false]]);
+  });
+
   test('two waiters with puts in flight learn which of them has won', async () => {
     cluster.write('a', 'other', 'put');
     const all = Promise.all([outcomeOf(log, 500), outcomeOf(cluster.client(), 500)]);

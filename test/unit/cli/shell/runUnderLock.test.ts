@@ -85,3 +85,20 @@ test('Ctrl-Z is ignored while the command runs, and no longer', async () => {
   await run;
   expect(process.listenerCount('SIGTSTP')).toBe(listeners - 1);
 });
+
+test('a process that outlives the command and ends by itself gets no warning after a resize', async () => {
+  exit(0);
+  await jest.advanceTimersByTimeAsync(0);
+  process.emit('SIGWINCH', 'SIGWINCH');
+  session.isRunning = false;
+  await jest.advanceTimersByTimeAsync(10);
+  expect([await run, warnings]).toEqual([0, []]);
+});
+
+test('a process that survives the SIGKILL after a loss is reported a second after the command ends', async () => {
+  lost.abort();
+  await jest.advanceTimersByTimeAsync(500);
+  exit(137);
+  await jest.advanceTimersByTimeAsync(1000);
+  expect(warnings).toEqual([expect.stringMatching(/^gzip could not be stopped/)]);
+});

@@ -213,3 +213,13 @@ test('a push that the leader defers is soon sent again, once, with those behind 
   const sent = [0.5, 0.5, 1].map((share) => (pass(share * PUSH_DEFERRED_RETRY_MS), forwarded()));
   expect(sent).toEqual([[], [2, 3], []]);
 });
+
+test('a push that is deferred before it was sent, by a late answer to an earlier call, is sent once', () => {
+  const { api, push, forwarded, refuse, store, pass } = pusher(false);
+  const sequence = api.sequence();
+  for (const nonce of [1, 2]) void push(sequence, nonce);
+  refuse(2, 'NO_LEADER');
+  store(1);
+  pass(PUSH_DEFERRED_RETRY_MS);
+  expect(forwarded()).toEqual([1, 2]);
+});

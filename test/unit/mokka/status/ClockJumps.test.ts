@@ -178,3 +178,8 @@ test('the clocks are read once for a jump that several members report, and again
   });
   expect(reads).toEqual([1, 1, 2]);
 });
+
+test('a node that knows two of three clocks begins a pause when they are set back one after the other', () => {
+  const node = watcherOf(3);
+  expect([node.trusts(0, 0), node.trusts(-60, 0), node.trusts(-60, -60)]).toEqual([true, true, false]);
+});

@@ -1,0 +1,53 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { OwnWrites } from '../../../src/client/calls/OwnWrites';
+import { CLIENT_OWN_CONFLICTS } from '../../../src/client/clientLimits';
+import { NestedWrites } from '../../../src/client/transactions/NestedWrites';
+import { NOTHING } from '../../../src/client/waits';
+
+const hasStorage = 'getBuiltinModule' in process;
+const writes = new OwnWrites();
+const write = () => writes.report('a');
+
+afterEach(() => jest.restoreAllMocks());
+
+/** Ends an attempt with a conflict, and returns the message for its transaction. */
+function endWithConflict(nested: NestedWrites, key = 'a'): string | null {
+  nested.endWatch();
+  nested.conflicted(key);
+  return nested.explain('late');
+}
+
+/** Begins the attempt that is traced. */
+function traced(call: () => void): NestedWrites {
+  const nested = new NestedWrites(writes, 'a');
+  for (let count = 0; count < CLIENT_OWN_CONFLICTS; count++) {
+    nested.watch(write);
+    endWithConflict(nested);
+  }
+  nested.watch(call);
+  return nested;
+}
+
+test.each([
+  ['the write was called before the attempt', () => writes.report('a', -1), 'a'],
+  ['its conflict is on another key than the write', write, 'b'],
+])('a function is not suspected if %s', (_, call, key) => {
+  const nested = new NestedWrites(writes, 'a');
+  nested.watch(call);
+  expect(endWithConflict(nested, key)).toBeNull();
+});
+
+test('a function that writes its key is named, although another task writes that key later', () => {
+  jest.spyOn(console, 'warn').mockReturnValue();
+  const nested = traced(write);
+  write();
+  expect(endWithConflict(nested)).toMatch(hasStorage ? /^the function writes/ : /^if the function/);
+});
+
+test('the tracing of two attempts stays on until both have ended', () => {
+  const disable = jest.spyOn(AsyncLocalStorage.prototype, 'disable');
+  const counts = [traced(NOTHING), traced(NOTHING)].map(
+    (each) => (each.endWatch(), disable.mock.calls.length),
+  );
+  expect(counts).toEqual([0, Number(hasStorage)]);
+});
