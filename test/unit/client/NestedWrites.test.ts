@@ -10,16 +10,22 @@ const write = () => writes.report('a');
 
 afterEach(() => jest.restoreAllMocks());
 
+function afterConflict(): NestedWrites {
+  const nested = new NestedWrites(writes);
+  nested.conflicted(['a']);
+  return nested;
+}
+
 /** Ends an attempt with a conflict, and returns the message for its transaction. */
-function endWithConflict(nested: NestedWrites, key = 'a'): string | null {
+function endWithConflict(nested: NestedWrites): string | null {
   nested.endWatch();
-  nested.conflicted(key);
+  nested.conflicted(['a']);
   return nested.explain('late');
 }
 
 /** Begins the attempt that is traced. */
 function traced(call: () => void): NestedWrites {
-  const nested = new NestedWrites(writes, 'a');
+  const nested = afterConflict();
   for (let count = 0; count < CLIENT_OWN_CONFLICTS; count++) {
     nested.watch(write);
     endWithConflict(nested);
@@ -29,12 +35,12 @@ function traced(call: () => void): NestedWrites {
 }
 
 test.each([
-  ['the write was called before the attempt', () => writes.report('a', -1), 'a'],
-  ['its conflict is on another key than the write', write, 'b'],
-])('a function is not suspected if %s', (_, call, key) => {
-  const nested = new NestedWrites(writes, 'a');
+  ['the write was called before the attempt', () => writes.report('a', -1)],
+  ['it has not read the written key', () => writes.report('b')],
+])('a function is not suspected if %s', (_, call) => {
+  const nested = afterConflict();
   nested.watch(call);
-  expect(endWithConflict(nested, key)).toBeNull();
+  expect(endWithConflict(nested)).toBeNull();
 });
 
 test('a function that writes its key is named, although another task writes that key later', () => {

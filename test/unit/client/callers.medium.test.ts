@@ -69,6 +69,12 @@ test('calls that fail together each name their own key, and a long one is cut', 
   ]);
 });
 
+test('a key of 200 characters is not cut, and a key that the node names is not repeated', async () => {
+  const [log, long] = [await refused(403, 'FORBIDDEN', { detail: 'not "a"' }), 'b'.repeat(200)];
+  expect((await errorOf(log.latest(long))).message).toContain(`(key "${long}")`);
+  expect((await errorOf(log.latest('a'))).message.split('"a"')).toHaveLength(2);
+});
+
 test('an error keeps its class and its fields', async () => {
   const error = await errorOf(
     (await refused(412, 'CONDITION_FAILED', { lastIndex: 7 })).append('a', '', { ifLast: 1 }),

@@ -1,5 +1,6 @@
 import { getEventListeners, once } from 'node:events';
 import { keepHolding, startNode, type KeepHoldingOptions, type Lock, type LogClient } from '../../../src';
+import { RequestError } from '../../../src/client';
 import { LockCluster } from './LockCluster';
 
 type Work = (signal: AbortSignal, lock: Lock) => unknown;
@@ -85,6 +86,26 @@ describe('keepHolding', () => {
     expect(await Promise.all([waiting, log.close(), keep(work)])).toEqual(['done', undefined, 'done']);
     expect(await keep(work)).toContain('the client is closed');
     expect(work).not.toHaveBeenCalled();
+  });
+
+  test('runs no work if it begins while close awaits the work of another', async () => {
+    void keep(saveLate);
+    await pass(0);
+    void log.close();
+    const work = jest.fn();
+    await Promise.all([keepHolding(log.kv(), 'b', '', { ttlMs: 1000 }, work), pass(2000)]);
+    expect(work).not.toHaveBeenCalled();
+  });
+
+  test('reports a loss once, although the work throws its own LOCK_LOST', async () => {
+    const call = keep(async (signal, { index }) => {
+      if (index > 1) return;
+      cluster.write('a', '', 'delete');
+      await once(signal, 'abort');
+      throw new RequestError('LOCK_LOST', 'lost');
+    });
+    await pass(1000);
+    expect([await call, reported().length]).toEqual(['done', 1]);
   });
 
   test('warns of a loss at once, and holds again when the work has ended', async () => {

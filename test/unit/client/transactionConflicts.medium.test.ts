@@ -50,6 +50,7 @@ async function depthOf(parentOf: (key: string) => Promise<string>): Promise<numb
 describe('a function that loops on a state that never existed', () => {
   test('gets a rejection, and runs again after it has ended', async () => {
     const events: unknown[] = [];
+    const check = jest.spyOn(TransactionReads.prototype, 'check');
     const walk = async (tx: Transaction) => {
       events.push('begins');
       const depth = await depthOf((key) => get(tx, key)).catch(
@@ -60,6 +61,7 @@ describe('a function that loops on a state that never existed', () => {
     };
     expect(await afterSwap(walk)).toEqual([1, 2]);
     expect(events).toMatchObject(['begins', { code: 'CONDITION_FAILED' }, 'begins', 1]);
+    expect(check).toHaveBeenCalledTimes(1);
   });
 
   test('runs again although it catches each rejection, and timers run between those', async () => {
@@ -167,6 +169,12 @@ describe('the second attempt', () => {
       tx.append('done', '');
     };
     expect(await afterSwap(work)).toEqual([undefined, 2]);
+  });
+
+  test('sends no batch to a node that takes none', async () => {
+    jest.spyOn(GetSender.prototype, 'keysMax', 'get').mockReturnValue(0);
+    const send = jest.spyOn(GetSender.prototype, 'send');
+    expect([await afterSwap((tx) => get(tx, 'b')), send.mock.calls.length]).toEqual([['a', 2], 0]);
   });
 
   test('checks a new key that it reads later than the others', async () => {

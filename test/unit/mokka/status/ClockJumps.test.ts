@@ -68,11 +68,11 @@ function watcherOf(size: number): Watcher {
 test.each([0, 1, 2])(
   'clock %i of three begins no pause and ages nothing, however it is set while a node starts',
   (wrong) => {
-    const knownCounts = [1, 1, 2, 2, 3];
-    for (let moves = 0; moves < 3 ** knownCounts.length; moves++) {
+    const knownCounts = [1, 1, 2, 2, 3, 3];
+    for (let moves = 0; moves < 3 ** (knownCounts.length - 1); moves++) {
       const node = watcherOf(3);
       const ages = knownCounts.map((known, step) => {
-        const days = 60 * ((Math.floor(moves / 3 ** step) % 3) - 1);
+        const days = [0, 60, -60][Math.floor(moves / 3 ** step) % 3] ?? 0;
         node.trusts(...Array.from({ length: known }, (_, at) => (at === wrong ? days : 0)));
         node.passed += CLOCK_REPORT_WAIT_MS;
         return (node.jumps.trustedTime() ?? -Infinity) - BEGIN_MS - node.passed;
@@ -183,3 +183,24 @@ test('a node that knows two of three clocks begins a pause when they are set bac
   const node = watcherOf(3);
   expect([node.trusts(0, 0), node.trusts(-60, 0), node.trusts(-60, -60)]).toEqual([true, true, false]);
 });
+
+test.each([
+  [60, true],
+  [0, false],
+])(
+  'after one of two clocks has moved to the other, a third at %i days restores the trust: %s',
+  (third, trusts) => {
+    const node = watcherOf(3);
+    node.trusts(0, 60);
+    node.trusts(60, 60);
+    node.passed = CLOCK_JUMP_REST_MS - 1;
+    expect([node.trusts(60, 60), node.jumps.report, node.jumps.warning]).toEqual([
+      false,
+      {},
+      expect.stringContaining('set forward'),
+    ]);
+    expect(node.trusts(60, 60, third)).toBe(trusts);
+    node.passed++;
+    expect([node.trusts(60, 60, third), node.jumps.warning]).toEqual([true, null]);
+  },
+);

@@ -1,4 +1,3 @@
-import { READY_BEHIND_ENTRIES } from '../../../../src/limits/http';
 import { PairLoading } from '../../../../src/mokka/status/PairLoading';
 import { PairBus } from '../pairs/PairBus';
 
@@ -25,14 +24,15 @@ test.each(['a', 'b'])(
   },
 );
 
-test('a node that has indexed its own log loads until it knows that it lacks few entries', () => {
+test('a node that has indexed its own log loads until it has the entries that its leader first reported', () => {
   const { bus, log, isLoading } = restarted();
   bus.pairsOf('b');
   expect(isLoading()).toBe(false);
   log.follow(1, 'a');
   expect(isLoading()).toBe(true);
-  log.leaderCommitted(log.localLog.commitIndex + READY_BEHIND_ENTRIES);
+  log.leaderCommitted(log.localLog.commitIndex + 1);
   expect(isLoading()).toBe(true);
+  log.leaderCommitted(1000);
   bus.elect('a', 2);
   bus.run();
   expect(isLoading()).toBe(false);
@@ -46,4 +46,13 @@ test('a node without pairs never loads, also not at the first puts', () => {
   expect(isLoading()).toBe(false);
   bus.fill('put', 100);
   expect([log.pairs.isBehind, isLoading(), reports]).toEqual([true, false, []]);
+});
+
+test('a node whose disk has no room for the entries that it lacks does not load for ever', () => {
+  const { bus, log, isLoading } = restarted();
+  bus.pairsOf('b');
+  log.follow(1, 'a');
+  log.leaderCommitted(1000);
+  bus.store('b').room = 'none';
+  expect(isLoading()).toBe(false);
 });
