@@ -3,7 +3,7 @@ import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
 import type { KeepHoldingOptions } from '../pairContract';
 import { describeCause, fieldsOf } from '../transports/Transport';
 import { NOTHING, onAbort, onTimeout } from '../waits';
-import { checkedOnUse, type HeldLock, type LoopWork } from './HeldLock';
+import { checkedOnUse, lockLost, type HeldLock, type LoopWork } from './HeldLock';
 
 /** One call of `keepHolding`. While its work runs, it neither releases the lock nor begins another run. */
 export class HoldingLoop {
@@ -67,7 +67,19 @@ export class HoldingLoop {
   private async withinGrace(lock: HeldLock, signal: AbortSignal): Promise<void> {
     const { work, options } = this;
     let [giveUp, cancelTimer] = [NOTHING, NOTHING];
-    const givenUp = new Promise<void>((resolve) => (giveUp = resolve)).then(() => lock.abandon());
+    const givenUp = new Promise<void>((resolve) => (giveUp = resolve)).then(() => {
+      if (lock.end === null) lock.abandon();
+      else
+        this.report(
+          lockLost(
+            lock.key,
+            'has ended, but its work still runs after graceMs',
+            null,
+            'let the work end at its signal',
+          ),
+          lock,
+        );
+    });
     const unlisten = onAbort(this.stop.signal, () => {
       cancelTimer = onTimeout(options.graceMs ?? CLIENT_LOCK_GRACE_MS, giveUp);
     });

@@ -78,6 +78,19 @@ describe('keepHolding', () => {
     expect([await call, cluster.writes]).toEqual(['done', ['put a me']]);
   });
 
+  test('reports work that outlasts graceMs, also if its lock was lost before', async () => {
+    void keep(() => sleep(5000), { graceMs: 10 });
+    await pass(0);
+    cluster.write('a', '', 'delete');
+    await pass(1000);
+    void log.close();
+    await pass(10);
+    expect(reported()).toEqual([
+      expect.stringContaining('lost its pair'),
+      expect.stringContaining('still runs'),
+    ]);
+  });
+
   test('runs no work if it waits at close, or begins during or after it', async () => {
     cluster.write('a', 'other', 'put');
     const work = jest.fn();

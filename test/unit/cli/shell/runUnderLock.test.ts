@@ -75,7 +75,7 @@ test('a lock that is lost after the command has ended keeps its status, sends on
   session.isRunning = false;
   await jest.advanceTimersByTimeAsync(10);
   expect([sent, jest.getTimerCount()]).toEqual([['SIGTERM', 'end'], 0]);
-  expect(await run).toBe(3);
+  expect([await run, warnings[0]]).toEqual([3, 'the lock was lost after the command had ended']);
 });
 
 test('Ctrl-Z is ignored while the command runs, and no longer', async () => {
