@@ -56,7 +56,7 @@ export class Hold {
   private readonly waiting = new AbortController();
   /** Aborted at the deadline, when the last try begins. */
   readonly lastTry: AbortSignal = this.waiting.signal;
-  /** The error of the previous try; null if a read has succeeded since. */
+  /** The temporary error of the previous try; null if it had none, or a read has succeeded since. */
   private failure: RequestError | null = null;
   private readonly stop = new AbortController();
   /** Ends the call. Its reason is the call's error. */
@@ -120,7 +120,8 @@ export class Hold {
       } catch (thrown) {
         this.signal.throwIfAborted();
         if (!mayReadAgain(thrown)) throw thrown;
-        this.failure = thrown;
+        // An error such as TRIMMED concerns one request, and would mislead the caller.
+        this.failure = READ_AGAIN.includes(thrown.code) ? null : thrown;
         this.step = 'waiting';
         // Check the clock too. After a suspension of the process, `onTimeout` sets `isLate` a moment after
         // the deadline, and a read that began in that moment would have no time.

@@ -13,6 +13,7 @@ test.each([
   ['locks keep their rules through single faults', 610],
   ['a hold takes a lock whose key gets plain logs', 2601],
   ['a hold that was paused past its deadline ends in time', 236964643],
+  ['a hold that meets a trim in its last try does not fail with TRIMMED', 3625],
   ['a replaced leader does not refuse the trim of a committed log', 1614],
   ['transactions keep their rules in a storm', 34],
 ])('%s', async (_, seed) => {
