@@ -108,7 +108,8 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 2
           resources:
-            requests: { cpu: 250m, memory: 512Mi }
+            # Enough for a million pairs with keys of 60 bytes: see Sizes in docs/performance.md.
+            requests: { cpu: 250m, memory: 768Mi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -2,7 +2,7 @@
 
 import { KiB, MiB } from './bytes';
 
-/** Pairs in a cluster. Each node keeps all keys in memory, and about 200 bytes more for each. */
+/** Pairs in a cluster. Each node keeps all keys in memory: docs/performance.md has the sizes. */
 export const PAIRS_MAX = 1_048_576;
 
 /**
