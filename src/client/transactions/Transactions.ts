@@ -73,8 +73,8 @@ export class Transactions {
       nested ??= new NestedWrites(this.calls.ownWrites);
       nested.conflicted(attempt.readKeys);
       const wasCommit = attempt.writes.length > 0 && attempt.conflict === null;
-      // A function may succeed only because it reads a busy key last, just before its commit. So every second
-      // commit has reads from the moments at which the function asks for them.
+      // A function may succeed only because it reads a busy key last, just before its commit. Reading ahead
+      // would starve it, so every second attempt of a function that writes does without.
       expectedKeys = wasCommit && expectedKeys.length > 0 ? [] : attempt.pairKeys;
       // Without a commit, the conflict was between the reads. Reading them together cures that.
       const pauseMs = wasCommit || attempts > 1 ? pauseAfter(performance.now() - begunAt) : 0;

@@ -197,7 +197,7 @@ export function checked<Schema extends z.ZodType>(content: unknown, schema: Sche
     : new RequestError('BAD_ARGUMENT', message);
 }
 
-/** What is wrong with a field. A schema's message gives a range, which a number in quotes seems to meet. */
+/** The message for an invalid field. A number in quotes gets its own, since its value may be in range. */
 function faultOf(issue: z.core.$ZodIssue, content: unknown): string {
   if (issue.code !== 'invalid_type' || issue.expected !== 'number') return issue.message;
   const given = issue.path.reduce((parent, name): unknown => Reflect.get(Object(parent), name), content);
