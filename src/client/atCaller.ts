@@ -19,6 +19,13 @@ export function atCaller(thrown: unknown, signal: AbortSignal | undefined, key?:
   return copy;
 }
 
+/** Rethrows an error without the key that {@link atCaller} has added. */
+export function throwWithoutKey(thrown: unknown): never {
+  if (thrown instanceof RequestError)
+    thrown.message = thrown.message.replace(/ \(key "(?:[^"\\]|\\.)*"…?\)$/, '');
+  throw thrown;
+}
+
 function withKey(message: string, key: string): string {
   // Of a transaction's many keys, the message may already name the one at fault.
   if (message.includes(JSON.stringify(key)) || message.includes('the key "')) return message;

@@ -11,6 +11,7 @@ import type {
 import { LogClient } from '../../client';
 import { contentOf, type NodeAnswer } from '../../client/answers/answers';
 import type { Shape } from '../../client/answers/shapes';
+import { throwWithoutKey } from '../../client/atCaller';
 import { CALLS, GETS } from '../../client/LogClient';
 import { Deadline } from '../../client/nodes/Deadline';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
@@ -26,7 +27,7 @@ const CHANGE_IN_DOUBT = 'the members may have changed: it is safe to run the com
 
 /**
  * A cluster over HTTP, as the node of one command. Its calls fail over to any address, and reject with the
- * errors of the client.
+ * errors of the client. These do not repeat the typed key, so that they read as over a node's socket.
  */
 export class ClusterOverHttp implements ClusterNode, MemberApi {
   readonly client: LogClient;
@@ -59,8 +60,9 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
     push: (key, { value }, { kv, ...condition } = {}) => {
       const { client, signal } = this;
       const options = { ...condition, signal };
-      if (kv === undefined) return client.append(key, value, options);
-      return kv === 'put' ? client.kv().put(key, value, options) : client.kv().delete(key, options);
+      if (kv === undefined) return client.append(key, value, options).catch(throwWithoutKey);
+      const written = kv === 'put' ? client.kv().put(key, value, options) : client.kv().delete(key, options);
+      return written.catch(throwWithoutKey);
     },
   };
 
@@ -81,8 +83,8 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
     return {
       getEntry: () => ({
         get: (index) => client.get(index, { signal }),
-        latest: (key) => client.latest(key, { signal }),
-        history: (key, options) => client.history(key, { ...options, signal }),
+        latest: (key) => client.latest(key, { signal }).catch(throwWithoutKey),
+        history: (key, options) => client.history(key, { ...options, signal }).catch(throwWithoutKey),
       }),
       getState: () => ({
         getInfo: () => client.info({ signal }),
