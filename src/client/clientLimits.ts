@@ -210,11 +210,11 @@ export const CLIENT_CONFLICT_PAUSE_MS_MAX = 1_000;
  * How long, in ms, a retried transaction may hold up others of its client that had a conflict on the same
  * key. Without a limit, a function that hangs would block them all.
  */
-export const CLIENT_TURN_MS_MAX = 1_000;
+export const CLIENT_RETRY_SLOT_MS_MAX = 1_000;
 
 /**
  * A transaction begins no new attempt in this last fraction of its deadline, or in the last
- * CLIENT_TURN_MS_MAX if that is shorter. A deadline that passed during the commit would leave the outcome
+ * CLIENT_RETRY_SLOT_MS_MAX if that is shorter. A deadline that passed during the commit would leave the outcome
  * unknown.
  */
 export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;

@@ -7,14 +7,14 @@ import {
   CLIENT_CONFLICT_PAUSE_ATTEMPTS,
   CLIENT_LAST_SHARE_OF_DEADLINE,
   CLIENT_LOOP_END_MS,
-  CLIENT_TURN_MS_MAX,
+  CLIENT_RETRY_SLOT_MS_MAX,
 } from '../clientLimits';
 import { heldLockOf, lockLost, type HeldLock } from '../locks/HeldLock';
 import type { GetQueue } from '../pairs/GetQueue';
 import type { Transaction, TransactionResult } from '../transactionContract';
 import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
 import { NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
-import { KeyTurns } from './KeyTurns';
+import { RetryQueues } from './RetryQueues';
 import { NestedWrites } from './NestedWrites';
 import { TransactionReads } from './TransactionReads';
 import { TransactionAttempt, type Ending } from './TransactionAttempt';
@@ -36,7 +36,7 @@ export class Transactions {
     late: (attempt) => attempt.late(),
     aborted: (attempt) => attempt.fail(attempt.signal?.reason),
   });
-  private readonly turns = new KeyTurns();
+  private readonly retries = new RetryQueues();
 
   constructor(
     private readonly calls: ClientCalls,
@@ -53,7 +53,7 @@ export class Transactions {
       throw wrongType('transaction takes a function, as in transaction(async (tx) => { … })', work);
     const lock = holding === undefined ? null : heldLockOf(holding);
     const calledAt = performance.now();
-    let endTurn = NOTHING;
+    let freeSlot = NOTHING;
     let expectedKeys: readonly string[] = [];
     let nested: NestedWrites | null = null;
     for (let attempts = 1; ; attempts++) {
@@ -66,7 +66,7 @@ export class Transactions {
       } catch (thrown) {
         throw atCaller(thrown, limit.signal, attempt.firstKey);
       } finally {
-        endTurn();
+        freeSlot();
       }
       if ('thrown' in outcome) throw outcome.thrown;
       if (!(outcome instanceof TransactionRefusedError)) return outcome;
@@ -78,12 +78,12 @@ export class Transactions {
       expectedKeys = wasCommit && expectedKeys.length > 0 ? [] : attempt.pairKeys;
       // Without a commit, the conflict was between the reads. Reading them together cures that.
       const pauseMs = wasCommit || attempts > 1 ? pauseAfter(performance.now() - begunAt) : 0;
-      const turn = await this.nextTurn(outcome.key, pauseMs, limit);
-      if (turn === null)
+      const slot = await this.retrySlot(outcome.key, pauseMs, limit);
+      if (slot === null)
         throw limit.signal?.aborted === true
           ? limit.signal.reason
           : keptChanging(outcome, attempts, limit, nested);
-      endTurn = turn;
+      freeSlot = slot;
     }
   }
 
@@ -158,16 +158,17 @@ export class Transactions {
   }
 
   /**
-   * Waits until a transaction with a conflict on this key may retry. Returns the function that ends its turn;
+   * Waits until a transaction with a conflict on this key may retry. Returns the function that frees its slot;
    * null if its deadline is too near, or its signal is aborted.
    */
-  private async nextTurn(key: string, pauseMs: number, limit: TimeLimit): Promise<Cancel | null> {
+  private async retrySlot(key: string, pauseMs: number, limit: TimeLimit): Promise<Cancel | null> {
     const { deadline, endsAt, signal } = limit;
-    const lastAt = endsAt - Math.min(CLIENT_LAST_SHARE_OF_DEADLINE * msOf(deadline), CLIENT_TURN_MS_MAX);
+    const lastAt =
+      endsAt - Math.min(CLIENT_LAST_SHARE_OF_DEADLINE * msOf(deadline), CLIENT_RETRY_SLOT_MS_MAX);
     const leftMs = lastAt - performance.now();
     await wait(Math.max(0, Math.min(pauseMs, leftMs)), signal, this.calls.gone);
     if (pauseMs >= leftMs) return null;
-    return this.turns.take(key, lastAt - performance.now(), signal).catch(() => null);
+    return this.retries.take(key, lastAt - performance.now(), signal).catch(() => null);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { ConditionFailedError, type Transaction } from '../../../src/client';
-import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
+import { RetryQueues } from '../../../src/client/transactions/RetryQueues';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, refuse, respond, type FakeNode } from '../../support/fakes/FakeNode';
 
@@ -78,29 +78,29 @@ test.each([
   expect(timers.mock.calls.map(([, ms]) => ms)).toContain(pauseMs);
 });
 
-test('a repeated transaction ends its turn at the key after each run', async () => {
-  const endTurn = jest.fn();
-  const take = jest.spyOn(KeyTurns.prototype, 'take').mockResolvedValue(endTurn);
+test('a repeated transaction frees its slot at the key after each run', async () => {
+  const freeSlot = jest.fn();
+  const take = jest.spyOn(RetryQueues.prototype, 'take').mockResolvedValue(freeSlot);
   await clientOf([await nodeWith(conflict, conflict, stored)]).transaction(work);
-  expect([take.mock.calls.map(([key]) => key), endTurn.mock.calls.length]).toEqual([['a', 'a'], 2]);
+  expect([take.mock.calls.map(([key]) => key), freeSlot.mock.calls.length]).toEqual([['a', 'a'], 2]);
 });
 
 test.each([
   [9000, 8100],
   [60_000, 59_000],
-])('with a deadline of %i ms, a repeat waits at most %i ms for its turn', async (deadline, waitMs) => {
+])('with a deadline of %i ms, a repeat waits at most %i ms for its slot', async (deadline, waitMs) => {
   jest.spyOn(performance, 'now').mockReturnValue(0);
-  const take = jest.spyOn(KeyTurns.prototype, 'take');
+  const take = jest.spyOn(RetryQueues.prototype, 'take');
   await clientOf([await nodeWith(conflict, stored)]).transaction(work, { deadline });
   expect(take.mock.calls.map(([, ms]) => ms)).toEqual([waitMs]);
 });
 
-test('a turn that is not ended holds up the next one of its key for one second', async () => {
+test('a retry that does not end holds up the next one of its key for one second', async () => {
   jest.useFakeTimers();
-  const turns = new KeyTurns();
-  await turns.take('a', Infinity, undefined);
+  const queues = new RetryQueues();
+  await queues.take('a', Infinity, undefined);
   const next = jest.fn();
-  void turns.take('a', Infinity, undefined).then(next);
+  void queues.take('a', Infinity, undefined).then(next);
   await jest.advanceTimersByTimeAsync(999);
   expect(next).not.toHaveBeenCalled();
   await jest.advanceTimersByTimeAsync(1);

@@ -1,32 +1,32 @@
 import { RequestSlots } from '../calls/RequestSlots';
-import { CLIENT_TURN_MS_MAX } from '../clientLimits';
+import { CLIENT_RETRY_SLOT_MS_MAX } from '../clientLimits';
 import { NOTHING, onTimeout, type Cancel } from '../waits';
 
 /**
  * Lets the transactions of one client that had a conflict on the same key retry one after the other. If they
  * retried together, all but one would fail again, and n of them would take n² attempts.
  */
-export class KeyTurns {
+export class RetryQueues {
   /** The queue of each key on which a transaction is retrying. Idle queues are removed. */
-  private readonly turns = new Map<string, RequestSlots>();
+  private readonly queues = new Map<string, RequestSlots>();
 
   /**
-   * Waits until it is the caller's turn to retry on this key. Resolves with the function that ends the turn.
+   * Waits for the only slot to retry on this key. Resolves with the function that frees it.
    *
-   * @throws RequestError BUSY if no turn came within `ms`; the signal's reason.
+   * @throws RequestError BUSY if the slot was not free within `ms`; the signal's reason.
    */
   async take(key: string, ms: number, signal: AbortSignal | undefined): Promise<Cancel> {
     signal?.throwIfAborted();
-    const slots = this.turns.get(key) ?? new RequestSlots(1);
-    this.turns.set(key, slots);
+    const slots = this.queues.get(key) ?? new RequestSlots(1);
+    this.queues.set(key, slots);
     await slots.take(ms, signal);
     let end = (): void => {
       end = NOTHING;
       cancelTimer();
       slots.end();
-      if (slots.isIdle) this.turns.delete(key);
+      if (slots.isIdle) this.queues.delete(key);
     };
-    const cancelTimer = onTimeout(CLIENT_TURN_MS_MAX, () => end());
+    const cancelTimer = onTimeout(CLIENT_RETRY_SLOT_MS_MAX, () => end());
     return () => end();
   }
 }
