@@ -219,6 +219,42 @@ export const CLIENT_RETRY_SLOT_MS_MAX = 1_000;
  */
 export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;
 
+/**
+ * The keys on which one client's transactions take turns. Few keys can be busy at once. On further keys,
+ * transactions retry after a pause.
+ */
+export const CLIENT_CONTENDED_KEYS_MAX = 1_024;
+
+/** A contended key is forgotten, with its last value, when it was not read for one to two such times, ms. */
+export const CLIENT_CONTENDED_MS = 5_000;
+
+/** An attempt waits for its turn for at most this fraction of its time. The rest is for its own work. */
+export const CLIENT_TURN_SHARE_OF_DEADLINE = 0.1;
+
+/**
+ * A function keeps its turn for this many round trips after its read. That allows a few more reads, and a
+ * function that waits for another transaction holds up the others only briefly.
+ */
+export const CLIENT_TURN_ROUND_TRIPS = 4;
+
+/** A longer read has probably waited for an election, and must not make turns and gaps as long, ms. */
+export const CLIENT_ROUND_TRIP_MS_MAX = 250;
+
+/** A key's turns stop when they have wasted this many round trips more than they had commits. */
+export const CLIENT_WASTED_ROUND_TRIPS_MAX = 3 * CLIENT_TURN_ROUND_TRIPS;
+
+/** They stop for the time of this many longest turns. So useless turns take about 1 % of the time. */
+export const CLIENT_TURNS_CLOSED_FACTOR = 300;
+
+/**
+ * After this many turns without a read, a client leaves the key alone for CLIENT_GAP_ROUND_TRIPS. Other
+ * clients can commit only then: at any other time, a commit comes between their read and their own.
+ */
+export const CLIENT_TURNS_BEFORE_GAP = 16;
+
+/** A longer gap lets other clients in sooner, but gives up more of the time that the turns have saved. */
+export const CLIENT_GAP_ROUND_TRIPS = 5;
+
 /** A transaction's function may be in a loop after this many reads. Without repeats it cannot make more. */
 export const CLIENT_LOOP_READS = 256;
 

@@ -7,7 +7,7 @@ import { randomSession } from '../arguments/sessions';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { RequestError } from '../clientErrors';
 import { CLIENT_LOCK_RETRY_SHARE } from '../clientLimits';
-import type { Condition } from '../transactions/TransactionReads';
+import type { Condition } from '../transactions/Read';
 import type { TimeLimit } from '../WaitingCalls';
 import { onAbort } from '../waits';
 import type { HeldLock, LockPut } from './HeldLock';

@@ -7,8 +7,9 @@ import type { Pair } from '../pairContract';
 import type { TimeLimit, WaitingCall } from '../WaitingCalls';
 import { NOTHING } from '../waits';
 import type { NestedWrites } from './NestedWrites';
+import type { Conditions, Read } from './Read';
 import { RepeatedReads } from './RepeatedReads';
-import type { Conditions, Latest, Read, TransactionReads } from './TransactionReads';
+import type { Latest, TransactionReads } from './TransactionReads';
 import { TransactionSize } from './TransactionSize';
 
 /** How a transaction's function has ended: it returned, or it threw. */
@@ -26,7 +27,7 @@ export class TransactionAttempt implements WaitingCall {
   readonly writes: LogContent[] = [];
   /** Each call of `get` and `latest` passes through this. */
   readonly repeats = new RepeatedReads(this);
-  /** The conflict that {@link checkEarly} has found. Only this class sets it. */
+  /** Why the function must run again, if that is known without a commit. Only this class sets it. */
   conflict: TransactionRefusedError | null = null;
   private readonly size = new TransactionSize();
   private readonly pairs = new Map<string, Promise<Pair | null>>();
@@ -79,6 +80,13 @@ export class TransactionAttempt implements WaitingCall {
     return [...this.pairs.keys(), ...this.latestLogs.keys()];
   }
 
+  /** The keys that it has read, and whose writes would refuse another attempt with the same reads. */
+  get changedKeys(): string[] {
+    return this.reads
+      .filter(({ condition }) => this.lastWrite(condition.key, 'ifIndex' in condition) !== undefined)
+      .map(({ condition }) => condition.key);
+  }
+
   /** The key that an error names: that of the first write, or else of a read. */
   get firstKey(): string | undefined {
     return this.writes[0]?.key ?? this.readKeys[0];
@@ -93,12 +101,12 @@ export class TransactionAttempt implements WaitingCall {
   }
 
   /**
-   * Whether there is one index at which the results of all reads were valid. They then show a state that
-   * existed during the call.
+   * Whether nodes gave the results of all reads, and there is one index at which all were valid. They then
+   * show a state that existed during the call.
    */
   private get hasReadOneState(): boolean {
     const first = Math.min(...this.reads.map(({ asOf }) => asOf.index));
-    return this.reads.every(({ from }) => from <= first);
+    return this.reads.every(({ from, isAssumed = false }) => from <= first && !isAssumed);
   }
 
   /**
@@ -175,7 +183,15 @@ export class TransactionAttempt implements WaitingCall {
   judge<Result>(ending: Ending<Result>): Ending<Result> {
     if (performance.now() >= this.endsAt) throw this.lateError();
     if ('thrown' in ending) return ending;
-    if (this.repeats.openCalls > 0)
+    const { turn } = this.source;
+    // Reads that would have shared an answer end apart in a turn. So only a run without a turn is refused.
+    if (this.repeats.openCalls > 0 && turn !== null)
+      this.conflict = new TransactionRefusedError(
+        { condition: 0, key: turn.key, final: true },
+        0,
+        'a read was open',
+      );
+    else if (this.repeats.openCalls > 0)
       throw new RequestError(
         'BAD_COMMAND',
         'the function of the transaction has ended while a read was open; nothing was stored: await each get and latest',

@@ -4,38 +4,32 @@ import { explainTransactionRefusal, withoutTransactions } from '../answers/expla
 import { keyPathOf, wholeNumberIn } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError, TrimmedError } from '../clientErrors';
-import type { LogEntry, NodePair } from '../contract';
+import type { LogEntry } from '../contract';
 import type { GetQueue } from '../pairs/GetQueue';
-import type { AsOf } from '../pairs/pairRequests';
 import type { TimeLimit } from '../WaitingCalls';
 import { ENDED, NOTHING } from '../waits';
-
-/** A condition that holds while the result of a read is current. Once it is false, it stays false. */
-export type Condition =
-  | { readonly key: string; readonly ifIndex: number }
-  | { readonly key: string; readonly ifNoLogAfter: number };
-
-/** The conditions of a commit or a check, with the cluster whose indexes they name. */
-export interface Conditions {
-  readonly conditions: readonly Condition[];
-  readonly identity: string | undefined;
-}
-
-/** A read of a transaction. */
-export interface Read<Found> {
-  readonly found: Found;
-  readonly condition: Condition;
-  readonly asOf: AsOf;
-  /** The result is known to be the same from this index up to that of `asOf`. */
-  readonly from: number;
-}
+import type { ContendedKeys } from './ContendedKeys';
+import { pairRead, type Conditions, type PairRead, type Read } from './Read';
+import { Turn } from './Turn';
 
 /** The last log of a key; null if it has none. A TrimmedError: the key has no log after the floor. */
 export type Latest = LogEntry | TrimmedError | null;
 
 const CHECK = { path: '/v1/read', method: 'POST', headers: { 'content-type': 'application/json' } } as const;
 
-type PairRead = Read<NodePair | null>;
+/** What an attempt knows of its transaction, and of the attempt before it. */
+export interface ReadPlan {
+  readonly contended: ContendedKeys;
+  /** When the transaction was called, monotonic ms. */
+  readonly calledAt: number;
+  /**
+   * The keys that the function will probably get. They are read in one request, so that they show one state
+   * however busy they are.
+   */
+  readonly expectedKeys: readonly string[];
+  /** The keys that the function will probably change. Only these are worth a turn. null: a first attempt. */
+  readonly changedKeys: readonly string[] | null;
+}
 
 /** The requests by which one attempt reads. They share its transaction's deadline and signal. */
 export class TransactionReads {
@@ -43,42 +37,35 @@ export class TransactionReads {
   private together: Map<string, Promise<PairRead>> | null = null;
   /** Call it when the function has ended. It cancels the reads that the function has not asked for. */
   end = NOTHING;
+  /** The attempt's turn, which only this class sets. With two, attempts could wait for each other. */
+  turn: Turn | null = null;
 
-  /**
-   * @param expectedKeys the keys that the function will probably get. They are read in one request, so that
-   * they show one state however busy they are.
-   */
   constructor(
     private readonly calls: ClientCalls,
     private readonly gets: GetQueue,
     private readonly limit: TimeLimit,
-    private readonly expectedKeys: readonly string[] = [],
+    private readonly plan: ReadPlan | null = null,
   ) {}
 
   pair(key: string): Promise<PairRead> {
-    if (this.expectedKeys.length > 1 && this.expectedKeys.includes(key))
-      this.together ??= this.readTogether();
+    const send = (): Promise<PairRead> => this.read(key, this.limit);
+    const inTurn = this.inTurn(key, send, (turn) => turn.pair(send));
+    if (inTurn !== null) return inTurn;
+    const expectedKeys = this.plan?.expectedKeys ?? [];
+    if (expectedKeys.length > 1 && expectedKeys.includes(key))
+      this.together ??= this.readTogether(expectedKeys);
     const read = this.together?.get(key);
-    if (read === undefined) return this.read(key, this.limit);
+    if (read === undefined) return send();
     return read.catch((thrown: unknown) => {
       if (thrown !== ENDED) throw thrown;
       // The function has ended without awaiting this get, and may not handle a rejection.
-      return this.read(key, this.limit);
+      return send();
     });
   }
 
   latest(key: string): Promise<Read<Latest>> {
-    return this.calls.requestWithin({ path: keyPathOf(key) }, this.limit, (answer) => {
-      const found = latestIn(answer);
-      const index = wholeNumberIn(answer.head?.header('mokka-as-of'));
-      if (index === null) throw withoutTransactions();
-      return {
-        found,
-        condition: { key, ifNoLogAfter: index },
-        asOf: { index, identity: identityIn(answer.since) },
-        from: found === null || found instanceof TrimmedError ? index : found.index,
-      };
-    });
+    const send = (): Promise<Read<Latest>> => this.readLatest(key);
+    return this.inTurn(key, send, (turn) => turn.read(send)) ?? send();
   }
 
   /**
@@ -95,10 +82,42 @@ export class TransactionReads {
     }
   }
 
-  private readTogether(): Map<string, Promise<PairRead>> {
+  /**
+   * Reads a contended key; null for other keys. The attempt takes its turn on the first such key. The others
+   * wait for that turn too, or their results would be out of date by then.
+   */
+  private inTurn<Result>(
+    key: string,
+    send: () => Promise<Result>,
+    readFirst: (turn: Turn) => Promise<Result>,
+  ): Promise<Result> | null {
+    if (this.plan === null) return null;
+    const { contended, calledAt, changedKeys } = this.plan;
+    const turns = contended.turnsOf(key);
+    if (turns === null || changedKeys?.includes(key) === false) return null;
+    if (this.turn !== null) return this.turn.begun.then(send);
+    this.turn = new Turn(key, turns, { calledAt, endsAt: this.limit.endsAt, isRetry: changedKeys !== null });
+    return readFirst(this.turn);
+  }
+
+  private readLatest(key: string): Promise<Read<Latest>> {
+    return this.calls.requestWithin({ path: keyPathOf(key) }, this.limit, (answer) => {
+      const found = latestIn(answer);
+      const index = wholeNumberIn(answer.head?.header('mokka-as-of'));
+      if (index === null) throw withoutTransactions();
+      return {
+        found,
+        condition: { key, ifNoLogAfter: index },
+        asOf: { index, identity: identityIn(answer.since) },
+        from: found === null || found instanceof TrimmedError ? index : found.index,
+      };
+    });
+  }
+
+  private readTogether(keys: readonly string[]): Map<string, Promise<PairRead>> {
     const ending = new AbortController();
     const limit = { ...this.limit, signal: ending.signal };
-    const reads = new Map(this.expectedKeys.map((key) => [key, this.read(key, limit)]));
+    const reads = new Map(keys.map((key) => [key, this.read(key, limit)]));
     this.gets.sendTogether(ending.signal);
     for (const read of reads.values()) read.catch(NOTHING);
     this.end = () => ending.abort(ENDED);
@@ -107,16 +126,7 @@ export class TransactionReads {
 
   private read(key: string, limit: TimeLimit): Promise<PairRead> {
     return new Promise((resolve, reject) => {
-      // A missing pair gets `ifNoLogAfter`, because `ifIndex: 0` would hold again after a put and a delete. A
-      // refusal could then never be final.
-      const got = (found: NodePair | null, asOf: AsOf): void =>
-        resolve({
-          found,
-          condition: found === null ? { key, ifNoLogAfter: asOf.index } : { key, ifIndex: found.index },
-          asOf,
-          from: (found ?? asOf).index,
-        });
-      this.gets.add(key, limit, got, reject);
+      this.gets.add(key, limit, (found, asOf) => resolve(pairRead(key, found, asOf)), reject);
     });
   }
 }

@@ -14,9 +14,10 @@ import type { GetQueue } from '../pairs/GetQueue';
 import type { Transaction, TransactionResult } from '../transactionContract';
 import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
 import { NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
-import { RetryQueues } from './RetryQueues';
+import { ContendedKeys } from './ContendedKeys';
 import { NestedWrites } from './NestedWrites';
-import { TransactionReads } from './TransactionReads';
+import { RetryQueues } from './RetryQueues';
+import { TransactionReads, type ReadPlan } from './TransactionReads';
 import { TransactionAttempt, type Ending } from './TransactionAttempt';
 import { txOf } from './txOf';
 
@@ -36,6 +37,7 @@ export class Transactions {
     late: (attempt) => attempt.late(),
     aborted: (attempt) => attempt.fail(attempt.signal?.reason),
   });
+  private readonly contended = new ContendedKeys();
   private readonly retries = new RetryQueues();
 
   constructor(
@@ -54,11 +56,11 @@ export class Transactions {
     const lock = holding === undefined ? null : heldLockOf(holding);
     const calledAt = performance.now();
     let freeSlot = NOTHING;
-    let expectedKeys: readonly string[] = [];
+    let plan: ReadPlan = { contended: this.contended, calledAt, expectedKeys: [], changedKeys: null };
     let nested: NestedWrites | null = null;
     for (let attempts = 1; ; attempts++) {
       const begunAt = performance.now();
-      const reads = new TransactionReads(this.calls, this.gets, limit, expectedKeys);
+      const reads = new TransactionReads(this.calls, this.gets, limit, plan);
       const attempt: TransactionAttempt = new TransactionAttempt(reads, limit, lock, nested);
       let outcome: Outcome<Result>;
       try {
@@ -66,6 +68,7 @@ export class Transactions {
       } catch (thrown) {
         throw atCaller(thrown, limit.signal, attempt.firstKey);
       } finally {
+        reads.turn?.end();
         freeSlot();
       }
       if ('thrown' in outcome) throw outcome.thrown;
@@ -75,9 +78,14 @@ export class Transactions {
       const wasCommit = attempt.writes.length > 0 && attempt.conflict === null;
       // A function may succeed only because it reads a busy key last, just before its commit. Reading ahead
       // would starve it, so every second attempt of a function that writes does without.
-      expectedKeys = wasCommit && expectedKeys.length > 0 ? [] : attempt.pairKeys;
-      // Without a commit, the conflict was between the reads. Reading them together cures that.
-      const pauseMs = wasCommit || attempts > 1 ? pauseAfter(performance.now() - begunAt) : 0;
+      const expectedKeys = wasCommit && plan.expectedKeys.length > 0 ? [] : attempt.pairKeys;
+      const changedKeys = wasCommit ? attempt.changedKeys : [];
+      plan = { ...plan, expectedKeys, changedKeys };
+      const hasTurns = changedKeys.includes(outcome.key) && this.contended.conflicted(outcome.key);
+      // A first conflict needs no pause if the next attempt avoids its cause: by reading the keys together,
+      // or by taking a turn.
+      const isAvoided = attempts === 1 && (!wasCommit || (hasTurns && reads.turn === null));
+      const pauseMs = isAvoided ? 0 : pauseAfter(performance.now() - begunAt - (reads.turn?.waitedMs ?? 0));
       const slot = await this.retrySlot(outcome.key, pauseMs, limit);
       if (slot === null)
         throw limit.signal?.aborted === true
@@ -135,18 +143,22 @@ export class Transactions {
     given: Ending<Result>,
     calledAt: number,
   ): Promise<Outcome<Result>> {
-    const { lock, conflict, writes } = attempt;
+    const { lock, writes, source } = attempt;
     lock?.signal.throwIfAborted();
-    if (conflict !== null) return conflict;
-    const ending = attempt.judge(given);
+    const ending = attempt.conflict === null ? attempt.judge(given) : given;
+    if (attempt.conflict !== null) return attempt.conflict;
     const isCommit = 'result' in ending && writes.length > 0;
+    source.turn?.functionEnded(isCommit ? attempt.changedKeys : []);
     try {
       if (isCommit) {
         for (const { key } of writes) this.calls.ownWrites.report(key, calledAt);
-        return { result: ending.result, logs: await this.calls.commit(writes, attempt.conditions, attempt) };
+        const { conditions } = attempt;
+        const logs = await this.calls.commit(writes, conditions, attempt);
+        source.turn?.committed(logs, conditions.identity);
+        return { result: ending.result, logs };
       }
       const checked = attempt.conditionsToCheck;
-      if (checked.conditions.length > 0) await attempt.source.check(checked);
+      if (checked.conditions.length > 0) await source.check(checked);
     } catch (thrown) {
       if (!(thrown instanceof TransactionRefusedError && (thrown.final || !isCommit)))
         throw withLock(thrown, lock);
@@ -166,7 +178,7 @@ export class Transactions {
     const lastAt =
       endsAt - Math.min(CLIENT_LAST_SHARE_OF_DEADLINE * msOf(deadline), CLIENT_RETRY_SLOT_MS_MAX);
     const leftMs = lastAt - performance.now();
-    await wait(Math.max(0, Math.min(pauseMs, leftMs)), signal, this.calls.gone);
+    if (pauseMs > 0) await wait(Math.max(0, Math.min(pauseMs, leftMs)), signal, this.calls.gone);
     if (pauseMs >= leftMs) return null;
     return this.retries.take(key, lastAt - performance.now(), signal).catch(() => null);
   }

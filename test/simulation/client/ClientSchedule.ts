@@ -20,10 +20,18 @@ import { appendBefore, LOCK_ACTIVITIES, simulateUptime } from './locks';
 import { endAnswersAtOnce } from './network/SimulatedServer';
 import { PAIR_ACTIVITIES, shortenPages } from './pairs';
 import type { ClientPlant } from './plants';
-import { appendsToLock, profileOf, usesLocks, usesPairs, usesTransactions, type Profile } from './profiles';
+import {
+  appendsToLock,
+  profileOf,
+  usesBusyKey,
+  usesLocks,
+  usesPairs,
+  usesTransactions,
+  type Profile,
+} from './profiles';
 import { Program, type Activity, type World } from './Program';
 import { READERS } from './readers';
-import { readBeforeRestore, TRANSACTION_ACTIVITIES } from './transactions';
+import { readBeforeRestore, takeTurns, TRANSACTION_ACTIVITIES } from './transactions';
 import { trim, WRITERS } from './writers';
 
 export interface ClientScheduleOptions {
@@ -123,12 +131,17 @@ function withTransactions(random: Random): Activity[] {
   return [...withPairs(random), ...TRANSACTION_ACTIVITIES];
 }
 
+function withBusyKey(random: Random): Activity[] {
+  return [takeTurns, random.pick(withTransactions(random))];
+}
+
 function withLocks(random: Random): Activity[] {
   return [...random.shuffle(WRITERS).slice(0, random.below(2)), ...LOCK_ACTIVITIES, trim];
 }
 
 function activitiesOf(seed: number): (random: Random) => Activity[] {
   if (usesLocks(seed)) return withLocks;
+  if (usesBusyKey(seed)) return withBusyKey;
   return usesTransactions(seed) ? withTransactions : usesPairs(seed) ? withPairs : someActivities;
 }
 

@@ -2,7 +2,7 @@ import { section } from '../../support/pages';
 import { casesOfShare } from '../../support/share';
 import { runClientSchedule } from './ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from './plants';
-import { PROFILES, usesLocks } from './profiles';
+import { PROFILES, usesBusyKey, usesLocks } from './profiles';
 
 /** A simulator that needs more schedules than this to find a known bug would not find an unknown one. */
 const SCHEDULES_MAX = 200;
@@ -47,7 +47,8 @@ async function failureOf(seed: number, plant: ClientPlant | null = null): Promis
 test.each(casesOfShare(CLIENT_PLANTS))('$name is caught by the rule $rule: $story', async (plant) => {
   let seed = FIRST_SEEDS[plant.name] ?? 0;
   // Only each fourth seed of a profile has transactions, and only some hundreds have locks.
-  const step = usesLocks(seed) ? 1000 : PROFILES.length * (plant.rule === 'Transactions' ? 4 : 1);
+  const rounds = usesBusyKey(seed) ? 16 : plant.rule === 'Transactions' ? 4 : 1;
+  const step = usesLocks(seed) ? 1000 : PROFILES.length * rounds;
   const end = seed + SCHEDULES_MAX * step;
   while (seed < end && (await failureOf(seed, plant))?.includes(`${plant.rule}: `) !== true) seed += step;
   expect(seed).toBeLessThan(end);

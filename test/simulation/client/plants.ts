@@ -241,6 +241,17 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
     plant: () => wrap(TransactionReads.prototype, 'check', () => Promise.resolve()),
   },
   {
+    name: 'last-commit-unchecked',
+    story:
+      "The pair of the last turn's commit counts as a read, so an attempt without writes sends no check.",
+    rule: 'Transactions',
+    plant: () =>
+      wrap(TransactionReads.prototype, 'pair', async (pair, _, key) => {
+        const { found, condition, asOf, from } = await pair(key);
+        return { found, condition, asOf, from };
+      }),
+  },
+  {
     name: 'loop-unchecked',
     story: 'The reads of a function that loops are not checked before it ends.',
     rule: 'Transactions',

@@ -76,6 +76,11 @@ export function usesTransactions(seed: number): boolean {
   return Math.floor(seed / PROFILES.length) % 4 === 3;
 }
 
+/** In each fourth round with transactions, most of these use one pair: 110 to 119, 270 to 279, and so on. */
+export function usesBusyKey(seed: number): boolean {
+  return Math.floor(seed / PROFILES.length) % 16 === 11;
+}
+
 /**
  * With the seeds 600 to 699, 1600 to 1699, and so on, the programs hold locks instead. Their clocks are then up to 5 % slow. Further
  * faults stop the whole cluster, cut off one program, or set wall clocks.

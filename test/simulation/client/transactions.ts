@@ -31,7 +31,20 @@ async function transactAtOnce(program: Program): Promise<void> {
   await Promise.all(Array.from({ length: program.random.between(2, 4) }, () => transact(program)));
 }
 
-function transact(program: Program): Promise<boolean> {
+/** Several callers change one pair, each a few times. Some call while the commit of another is in flight. */
+export async function takeTurns(program: Program): Promise<void> {
+  const { random, process } = program;
+  const caller = async (): Promise<void> => {
+    for (let left = 3; left > 0 && !program.roundSignal.aborted; left--) {
+      await transact(program, PAIR_KEYS[0]);
+      await process.sleep(random.between(0, 1 << random.between(0, 9)));
+    }
+  };
+  await Promise.all(Array.from({ length: random.between(2, 4) }, caller));
+}
+
+/** @param only the one pair that it reads and writes; without it, the keys are drawn */
+function transact(program: Program, only?: string): Promise<boolean> {
   const { random } = program;
   const { appends, logs, profile, transactions } = program.world;
   const [options, runs, from] = [program.someOptions(), transactions.newCall(), logs.last];
@@ -42,11 +55,13 @@ function transact(program: Program): Promise<boolean> {
     const run: Run = { reads: [], tags: [] };
     runs.push(run);
     if (kind === 'foreign') run.reads.push(() => false);
-    await (kind === 'foreign' ? readLatest(program, tx, RESTORED_KEY) : readSome(program, tx, run));
+    if (kind === 'foreign') await readLatest(program, tx, RESTORED_KEY);
+    else if (only === undefined) await readSome(program, tx, run);
+    else run.reads.push(await readPair(program, tx, only));
     if (kind !== 'foreign' && from % 2 === 0 && !transactions.isOfOneState(run, from))
       await loop(program, tx);
     if (kind === 'throws') throw ownError;
-    if (kind !== 'returns') writeSome(program, tx, run);
+    if (kind !== 'returns') writeSome(program, tx, run, only === undefined ? PAIR_KEYS : [only]);
     return run;
   };
   const codes = [
@@ -108,16 +123,21 @@ async function readLatest({ world }: Program, tx: Transaction, key: string): Pro
   }
 }
 
-function writeSome({ random, world }: Program, tx: Transaction, { tags }: Run): void {
+function writeSome(
+  { random, world }: Program,
+  tx: Transaction,
+  { tags }: Run,
+  pairKeys: readonly string[],
+): void {
   const nextTag = world.appends.newOrder();
   for (let left = random.between(1, 4); left > 0; left--) {
     if (tags.length > 0 && random.perMille(400)) {
-      tx.kv(PREFIX).delete(random.pick(PAIR_KEYS));
+      tx.kv(PREFIX).delete(random.pick(pairKeys));
       continue;
     }
     const tag = nextTag();
     tags.push(tag);
-    if (random.perMille(700)) tx.kv(PREFIX).put(random.pick(PAIR_KEYS), tag);
+    if (random.perMille(700)) tx.kv(PREFIX).put(random.pick(pairKeys), tag);
     else tx.append(random.pick(KEYS), tag);
   }
 }

@@ -1,0 +1,118 @@
+import {
+  CLIENT_GAP_ROUND_TRIPS,
+  CLIENT_ROUND_TRIP_MS_MAX,
+  CLIENT_TURN_ROUND_TRIPS,
+  CLIENT_TURNS_BEFORE_GAP,
+  CLIENT_TURNS_CLOSED_FACTOR,
+  CLIENT_WASTED_ROUND_TRIPS_MAX,
+} from '../clientLimits';
+import type { PairRead } from './Read';
+
+/** An attempt that wants a turn. */
+export interface Waiter {
+  /** A retry goes before all first attempts, since its transaction has waited before. */
+  readonly isRetry: boolean;
+  /** Ends the wait, with the turn or without. It may be called again. */
+  wake(): void;
+}
+
+/**
+ * The queue of one contended key. One attempt at a time has the turn, from its read of the key until the
+ * answer to its commit. Turns only avoid conflicts: the conditions of a commit keep it correct.
+ *
+ * Turns do harm if most functions are slow, wait for each other, or only read the key. So the queue counts
+ * the round trips that such turns waste. If they outnumber the commits, it closes for a while.
+ */
+export class KeyTurns {
+  /** Only this class sets `isOpen` and `holder`. */
+  isOpen = false;
+  holder: Waiter | null = null;
+  private readonly retries = new Set<Waiter>();
+  private readonly firstAttempts = new Set<Waiter>();
+  /** The key's pair after the last commit, and when that was confirmed, monotonic ms. */
+  private last: { readonly pair: PairRead; readonly at: number } | null = null;
+  /** The time of the last read, or of a quicker commit since. */
+  private roundTripMs = 0;
+  /** The commits since the last read that left other clients no time. */
+  private commitsInARow = 0;
+  private wastedRoundTrips = 0;
+  private closedUntil = -Infinity;
+
+  /** How long a function may keep the turn after its read. A timer takes at least 1 ms. */
+  get turnMs(): number {
+    return CLIENT_TURN_ROUND_TRIPS * Math.max(1, this.roundTripMs);
+  }
+
+  /** How long the holder must leave the key to other clients, before it reads; null if no gap is due. */
+  get gapMs(): number | null {
+    return this.commitsInARow < CLIENT_TURNS_BEFORE_GAP ? null : CLIENT_GAP_ROUND_TRIPS * this.roundTripMs;
+  }
+
+  /** Opens the queue, unless it has closed a moment ago. Returns whether it is open. */
+  open(): boolean {
+    return (this.isOpen ||= performance.now() >= this.closedUntil);
+  }
+
+  join(waiter: Waiter): void {
+    this.queueOf(waiter).add(waiter);
+    if (this.holder === null) this.passOn();
+  }
+
+  /** Ends a wait or a turn. It may be called again. */
+  leave(waiter: Waiter, wastedRoundTrips = 0): void {
+    this.queueOf(waiter).delete(waiter);
+    waiter.wake();
+    if (this.holder !== waiter) return;
+    this.wastedRoundTrips += wastedRoundTrips;
+    if (this.wastedRoundTrips >= CLIENT_WASTED_ROUND_TRIPS_MAX) this.close();
+    this.passOn();
+  }
+
+  /**
+   * The pair of the last commit, if it is probably current for a get that was called at `askedAt`. A
+   * transaction that was called after that commit gets none: its program may have changed the key between.
+   */
+  lastPair(calledAt: number, askedAt: number): PairRead | null {
+    const { last } = this;
+    return last !== null && calledAt < last.at && askedAt <= last.at + this.roundTripMs ? last.pair : null;
+  }
+
+  /** The holder has read the key from a node, which took this time. */
+  wasRead(ms: number): void {
+    this.roundTripMs = Math.min(ms, CLIENT_ROUND_TRIP_MS_MAX);
+    this.commitsInARow = 0;
+  }
+
+  /** The holder sends a commit that changes the key. Its function took this time after its read. */
+  committing(functionMs: number): void {
+    this.last = null;
+    if (functionMs <= this.roundTripMs / 2) this.commitsInARow++;
+  }
+
+  /** The holder's commit is confirmed after this time. `pair` is null if it has only appended to the key. */
+  committed(pair: PairRead | null, ms: number): void {
+    this.last = pair && { pair, at: performance.now() };
+    this.roundTripMs = Math.min(this.roundTripMs, ms);
+    this.wastedRoundTrips = Math.max(0, this.wastedRoundTrips - 1);
+  }
+
+  private queueOf({ isRetry }: Waiter): Set<Waiter> {
+    return isRetry ? this.retries : this.firstAttempts;
+  }
+
+  private passOn(): void {
+    const [next = null] = this.retries.size > 0 ? this.retries : this.firstAttempts;
+    this.holder = next;
+    if (next === null) return;
+    this.queueOf(next).delete(next);
+    next.wake();
+  }
+
+  private close(): void {
+    this.isOpen = false;
+    this.closedUntil = performance.now() + CLIENT_TURNS_CLOSED_FACTOR * this.turnMs;
+    this.wastedRoundTrips = 0;
+    this.last = null;
+    for (const waiter of [...this.retries, ...this.firstAttempts]) this.leave(waiter);
+  }
+}
