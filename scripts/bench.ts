@@ -6,6 +6,8 @@ import { accessSync, constants, mkdirSync, statfsSync, writeFileSync } from 'nod
 import { dirname, resolve } from 'node:path';
 import { ProgressLine } from '../src/cli/process/ProgressLine';
 import { StartError } from '../src/errors';
+import { resolveCommit } from './bench/against/commitBuild';
+import { measureAgainst } from './bench/against/measureAgainst';
 import { compareFailover, comparePeers } from './bench/measures/peers';
 import { measureCatchUp } from './bench/measures/catchUp';
 import { compareClients } from './bench/measures/clients';
@@ -42,10 +44,11 @@ async function main(): Promise<void> {
     return;
   }
   checkPlot(options.plot);
+  const against = options.against === undefined ? undefined : resolveCommit(options.against);
   const life = new RunLife();
   try {
     const progress = new ProgressLine();
-    await measure(options, life, progress);
+    await measure({ ...options, against }, life, progress);
     await life.end(0);
   } catch (thrown) {
     life.fail(thrown);
@@ -70,6 +73,7 @@ async function measure(options: BenchOptions, life: RunLife, progress: ProgressL
 
 async function runMeasures(run: Run): Promise<void> {
   const { options } = run;
+  if (options.against !== undefined) return measureAgainst(run, options.against);
   const { get, failover, peers, mode } = options;
   const measures: readonly [option: number | boolean, measure: (run: Run) => Promise<void>][] = [
     [options.kv, measurePairs],

@@ -12,6 +12,7 @@ export type Cell = string | number | boolean | null | readonly number[];
 export interface Row {
   readonly measure:
     | 'add'
+    | 'against'
     | 'application'
     | 'idle servers'
     | 'get'

@@ -31,6 +31,24 @@ const KV_ROWS = [
 ] as const;
 export type KvRow = (typeof KV_ROWS)[number];
 
+/** The parts of --against, in the order in which they run. The first needs nodes that have had no load. */
+const AGAINST_ROWS = ['appends', 'gets', 'transactions', 'busy-key'] as const;
+export type AgainstRow = (typeof AGAINST_ROWS)[number];
+
+/** The options that --against takes, and those that it takes only with the rows appends or gets. */
+const AGAINST_OPTIONS = [
+  'against',
+  'against-rows',
+  'rounds',
+  'seconds',
+  'warmup',
+  'size',
+  'node',
+  'dir',
+  'json',
+];
+const AGAINST_LEVEL_OPTIONS = ['inflight', 'clients', 'key', 'value'];
+
 /** The options of one run of the bench. */
 export interface BenchOptions {
   /** The levels of requests in flight, and those of clients with one append each. One of the lists may be empty. */
@@ -69,6 +87,9 @@ export interface BenchOptions {
   /** The locks of the row `holders`, and the clients that share them. */
   readonly kvHolders: number;
   readonly kvClients: number;
+  /** The commit that the working tree is compared with; undefined where none was named. */
+  readonly against: string | undefined;
+  readonly againstRows: readonly AgainstRow[];
   readonly http: boolean;
   readonly peers: boolean;
   /** The script that runs the peers; undefined where none was named. */
@@ -139,6 +160,14 @@ Unless another measure is named, it measures append of mokka-cluster/client. Bes
 (default 3), stands each peer that is installed, through its usual npm client: etcd, NATS JetStream with a sync before
 each answer and without, and PostgreSQL with two standbys. A note says how to install a peer that is missing.
 Other measures:
+  --against COMMIT  the working tree's figures divided by those of a commit. Two clusters run at once, and are loaded in
+                    turns of 0.2 or 1 s. Each of --rounds N (default 4) has new clusters in swapped order. It skips what
+                    the commit lacks. By default with --clients 8,64 --warmup 2. --against-rows A,B selects some of these:
+                      appends       single appends on new nodes, then the levels of --inflight and --clients
+                      gets          of pairs, at the same levels
+                      transactions  a get and a put: 1 caller, 64 on different keys, 32 on one key, 16 clients on one key
+                      busy-key      only if named: p95 at 70 % of one caller's rate, also behind a queue;
+                                    p95 of a second client; rates of slow and nested functions, and of two keys
   --readers N       ms from append at the leader until follow has the log: one reader at the leader and one at a
                     follower, alternating in --rounds N; then the last of N readers of one node, and its memory
   --watches N       the nodes' CPU for a put beside N idle watches of other prefixes, at the leader and at all nodes,
@@ -199,7 +228,7 @@ const OPTIONS = {
   inflight: { type: 'string' },
   clients: { type: 'string' },
   seconds: { type: 'string', default: '5' },
-  warmup: { type: 'string', default: '1' },
+  warmup: { type: 'string' },
   key: { type: 'string', default: '16' },
   value: { type: 'string', default: '100' },
   size: { type: 'string', default: '3' },
@@ -229,7 +258,9 @@ const OPTIONS = {
   http: { type: 'boolean', default: false },
   peers: { type: 'boolean', default: false },
   'peers-dir': { type: 'string' },
-  rounds: { type: 'string', default: '3' },
+  against: { type: 'string' },
+  'against-rows': { type: 'string', default: 'appends,gets,transactions' },
+  rounds: { type: 'string' },
   json: { type: 'boolean', default: false },
   plot: { type: 'string' },
   dir: { type: 'string' },
@@ -245,12 +276,15 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
   const taken =
     env['npm_lifecycle_event'] === 'bench' ? whyNpmTookOptions('bench', Object.keys(OPTIONS), env) : null;
   if (taken !== null) throw badOption(taken);
-  const { values, script } = parse(args);
+  const { values, script, given } = parse(args);
   if (values.help) return 'help';
+  // With an even number of rounds, each side of --against is the first equally often.
+  const defaults = values.against === undefined ? { warmup: '1', rounds: '3' } : { warmup: '2', rounds: '4' };
   const options: BenchOptions = {
+    ...againstOptionsOf(values, given),
     ...levelsOf(values),
     seconds: secondsOf('seconds', values.seconds, 0.1),
-    warmup: secondsOf('warmup', values.warmup, 0),
+    warmup: secondsOf('warmup', values.warmup ?? defaults.warmup, 0),
     keyBytes: wholeNumber('key', values.key, KEY_BYTES_MIN, KEY_BYTES_MAX),
     valueBytes: wholeNumber('value', values.value, 1, VALUE_BYTES_MAX),
     size: wholeNumber('size', values.size, 1, MEMBERS_MAX),
@@ -276,7 +310,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     peers: values.peers,
     peersScript: script,
     peersDirectory: resolve(pathOf('peers-dir', values['peers-dir']) ?? PEERS_DIRECTORY),
-    rounds: wholeNumber('rounds', values.rounds, 1, ROUNDS_MAX),
+    rounds: wholeNumber('rounds', values.rounds ?? defaults.rounds, 1, ROUNDS_MAX),
     json: values.json,
     plot: pathOf('plot', values.plot),
     directory: pathOf('dir', values.dir),
@@ -288,6 +322,8 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
 interface Parsed {
   readonly values: ReturnType<typeof parseStrictly>['values'];
   readonly script: string | undefined;
+  /** The names of the options on the command line. */
+  readonly given: readonly string[];
 }
 
 /** parseArgs, and the one optional value: the word right after --peers. */
@@ -303,7 +339,7 @@ function parse(args: readonly string[]): Parsed {
       throw badOption(`${quote(token.value)} belongs to no option`);
     script = token.value;
   }
-  return { values, script };
+  return { values, script, given: tokens.flatMap((token) => (token.kind === 'option' ? token.name : [])) };
 }
 
 /** @returns parseArgs' result; its errors as ours. */
@@ -313,6 +349,25 @@ function parseStrictly(args: readonly string[]) {
   } catch (thrown) {
     throw badOption(thrown instanceof Error ? thrown.message : String(thrown));
   }
+}
+
+function againstOptionsOf(
+  values: Parsed['values'],
+  given: Parsed['given'],
+): Pick<BenchOptions, 'against' | 'againstRows'> {
+  const { against } = values;
+  if (against === undefined) {
+    if (given.includes('against-rows')) throw badOption('--against-rows needs --against');
+    return { against, againstRows: [] };
+  }
+  const rows = values['against-rows'].split(',').map((text) => oneOf('against-rows', text, AGAINST_ROWS));
+  for (const name of given.filter((each) => !AGAINST_OPTIONS.includes(each))) {
+    if (!AGAINST_LEVEL_OPTIONS.includes(name))
+      throw badOption(`--against does not use --${name}: leave it out`);
+    if (!rows.includes('appends') && !rows.includes('gets'))
+      throw badOption(`--${name} needs appends or gets in --against-rows`);
+  }
+  return { against, againstRows: AGAINST_ROWS.filter((row) => rows.includes(row)) };
 }
 
 function kvOptionsOf(
@@ -336,12 +391,17 @@ function levelsOf(values: Parsed['values']): Pick<BenchOptions, 'inflight' | 'cl
     throw badOption(`--clients is only for the default measure: leave out --${other ?? 'mode'}`);
   const defaults = {
     inflight: defaultInflight(values),
-    clients: Number(values.value) > FLEET_VALUE_BYTES_MAX ? '1,8,64' : '1,8,64,1000',
+    clients: defaultClients(values),
   };
   const given = (values.inflight ?? values.clients) === undefined ? defaults : values;
   const listOf = (name: keyof typeof defaults, max: number): number[] =>
     given[name]?.split(',').map((text) => wholeNumber(name, text, 1, max)) ?? [];
   return { inflight: listOf('inflight', INFLIGHT_MAX), clients: listOf('clients', CLIENTS_MAX) };
+}
+
+function defaultClients(values: Parsed['values']): string {
+  if (values.against !== undefined) return '8,64';
+  return Number(values.value) > FLEET_VALUE_BYTES_MAX ? '1,8,64' : '1,8,64,1000';
 }
 
 function defaultInflight(values: Parsed['values']): string {

@@ -1,10 +1,20 @@
 import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import type * as Shipped from '../../../src/client';
 import { HOST, type Client } from './Client';
 
+/** `mokka-cluster/client` from the `dist` in this directory; by default that of the working tree. */
+export function shippedClient(build = join(__dirname, '..', '..', '..')): typeof Shipped {
+  return createRequire(__filename)(join(build, 'dist', 'client')) as typeof Shipped;
+}
+
 /** The client as a program gets it: from the build, and with its defaults. */
-export function connectShipped(ports: number | readonly number[], token: string): Shipped.LogClient {
-  const { connect } = createRequire(__filename)('../../../dist/client') as typeof Shipped;
+export function connectShipped(
+  ports: number | readonly number[],
+  token: string,
+  build?: string,
+): Shipped.LogClient {
+  const { connect } = shippedClient(build);
   return connect({ endpoints: [ports].flat().map((port) => `http://${HOST}:${port}`), token });
 }
 

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -29,6 +30,29 @@ export interface ClusterShape {
   readonly retain?: Retain | undefined;
   /** Each sync of its nodes takes this much longer, ms. */
   readonly syncDelayMs?: number;
+  /** The directory whose `dist` makes its keys and runs its nodes; by default the working tree. */
+  readonly build?: string;
+}
+
+/** Writes the keys and cluster.json of members at these consecutive ports, in a form that the build can read. */
+function writeConfig(directory: string, ports: readonly number[], build: string | undefined): void {
+  if (build === undefined) {
+    writeCluster(
+      directory,
+      ports.map((port) => ({ host: LOCALHOST, port, keys: generateKeyPair() })),
+    );
+    return;
+  }
+  const args = [
+    'gen-keys',
+    '--out',
+    directory,
+    '--nodes',
+    String(ports.length),
+    '--start-port',
+    String(ports[0]),
+  ];
+  execFileSync(process.execPath, [join(build, 'dist', 'bin', 'mokkaCluster.js'), ...args], { stdio: 'pipe' });
 }
 
 /** A cluster of real nodes with keys, ports and data of its own. */
@@ -51,10 +75,8 @@ export class BenchCluster {
   static async start(shape: ClusterShape, life: RunLife): Promise<BenchCluster> {
     const directory = life.temporaryDirectory(shape.directory);
     const ports = await freePorts(2 * shape.size);
-    const members = ports
-      .slice(0, shape.size)
-      .map((port) => ({ host: LOCALHOST, port, keys: generateKeyPair() }));
-    const clusterFile = writeCluster(join(directory, 'config'), members).at(-1) ?? '';
+    writeConfig(join(directory, 'config'), ports.slice(0, shape.size), shape.build);
+    const clusterFile = join(directory, 'config', 'cluster.json');
     if (shape.retain !== undefined) {
       const written = JSON.parse(readFileSync(clusterFile, 'utf8')) as object;
       writeFileSync(clusterFile, JSON.stringify({ ...written, settings: { retain: shape.retain } }));
@@ -85,8 +107,8 @@ export class BenchCluster {
   startNode(index: number): BenchNode {
     const { directory, clusterFile } = this;
     const httpPort = this.httpPorts[index] ?? null;
-    const { mode, syncDelayMs } = this.shape;
-    const options = { index, clusterFile, dataDirectory: directory, mode, httpPort, syncDelayMs };
+    const { mode, syncDelayMs, build } = this.shape;
+    const options = { index, clusterFile, dataDirectory: directory, mode, httpPort, syncDelayMs, build };
     return (this.#nodes[index] = new BenchNode(options, this.life));
   }
 

@@ -13,7 +13,7 @@ export type NodeMode = Mode | 'embedded';
 
 /** The directory of this package. */
 export const ROOT = resolve(__dirname, '..', '..', '..');
-const NODE_PROGRAM = [join(ROOT, 'dist', 'cluster_node.js')];
+const NODE_PROGRAM = [join('dist', 'cluster_node.js')];
 const PROGRAM_OF_MODE: Record<NodeMode, readonly string[]> = {
   client: NODE_PROGRAM,
   pipe: NODE_PROGRAM,
@@ -34,6 +34,8 @@ export interface BenchNodeOptions {
   readonly httpPort: number | null;
   /** Each of its syncs takes this much longer, ms. */
   readonly syncDelayMs?: number | undefined;
+  /** The directory whose `dist` it runs; by default the working tree. */
+  readonly build?: string | undefined;
 }
 
 /** A command that delays the syncs of the program after it. With -D the program keeps its process id. */
@@ -82,7 +84,7 @@ export class BenchNode {
     const before = syncDelayMs === undefined ? [] : delayingSyncs(syncDelayMs);
     const [command = '', ...args] = [...before, process.execPath, ...PROGRAM_OF_MODE[mode]];
     this.process = spawn(command, args, {
-      cwd: ROOT,
+      cwd: options.build ?? ROOT,
       env: {
         ...process.env,
         // Set in the user's shell, for nodes of his own.

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { serverPath } from '../../../scripts/bench/peers/installed';
@@ -349,4 +350,36 @@ test('bench --embedded reports node.log beside the client, with medians and rati
   ]);
   for (const { rate, median_rate } of rows) expect(rate ?? median_rate).toBeGreaterThan(0);
   expect(readdirSync(directory)).toEqual([]);
+});
+
+describe('bench --against', () => {
+  /** Release 0.5.0 has pairs, but no transactions. */
+  const commit = 'd0b29513';
+  const whyNoCommit =
+    spawnSync('git', ['cat-file', '-e', commit]).status === 0 ? null : `git does not have ${commit} here`;
+
+  unless(whyNoCommit)('compares appends and gets with 0.5.0, and skips its transactions', async () => {
+    const { status, stdout, stderr } = await bench(
+      '--against',
+      commit,
+      '--size',
+      '1',
+      '--rounds',
+      '2',
+      ...TINY,
+    );
+    expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
+    expect(stderr).toContain(`transactions is skipped: ${commit} has no log.transaction`);
+    const loads = ['appends: 1 in flight, new nodes', 'appends: 8 in flight', 'gets: 8 in flight'];
+    const rows = rowsOf(stdout);
+    expect(rows).toMatchObject(loads.map((load) => ({ measure: 'against', commit, load, rounds: 2 })));
+    for (const { min_ratio } of rows) expect(min_ratio).toBeGreaterThan(0);
+    expect(readdirSync(directory)).toEqual([]);
+  });
+
+  test('ends with status 2 for an unknown commit', async () => {
+    const { status, stderr } = await bench('--against', 'no-such-commit');
+    expect(stderr).toContain('bench: --against "no-such-commit": ');
+    expect(status).toBe(2);
+  });
 });

@@ -57,6 +57,31 @@ describe('readOptions', () => {
     expect(refusal('--clients 2 --get')).toContain('leave out --get');
   });
 
+  test('gives --against an even number of rounds, its own levels, and all rows but busy-key', () => {
+    expect(readOptions(['--against', 'main'], {})).toMatchObject({
+      against: 'main',
+      againstRows: ['appends', 'gets', 'transactions'],
+      rounds: 4,
+      inflight: [1, 64, 256],
+      clients: [8, 64],
+    });
+  });
+
+  test('puts appends first in --against-rows, because they need new nodes', () => {
+    expect(readOptions(['--against', 'main', '--against-rows', 'busy-key,appends'], {})).toMatchObject({
+      againstRows: ['appends', 'busy-key'],
+    });
+  });
+
+  test.each([
+    ['--against main --kv', 'does not use --kv'],
+    ['--against main --plot a.svg', 'does not use --plot'],
+    ['--against main --against-rows transactions --clients 2', '--clients needs appends or gets'],
+    ['--against-rows gets', 'needs --against'],
+  ])('refuses %s, of which a part would be ignored', (line, reason) => {
+    expect(refusal(line)).toContain(reason);
+  });
+
   test('reads the given options', () => {
     const line =
       '--inflight 8,16 --seconds 0.5 --warmup 0 --size 5 --node follower --mode library --catch-up 9';
