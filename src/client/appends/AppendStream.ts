@@ -1,7 +1,7 @@
 import { CLIENT_STREAM_LOG_GROWTH_MAX } from '../clientLimits';
 import type { LogEntry } from '../contract';
 import { LineStream } from '../nodes/LineStream';
-import type { NodeRequests } from '../nodes/NodeRequests';
+import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
 import { linesOf, outcomeOfMany, requestForLines, type NamedWrite, type Outcome } from './appendRequests';
 
@@ -35,11 +35,10 @@ export class AppendStream extends LineStream {
   /** Sends a batch, and reads its answers. @throws Fault */
   async append(logs: readonly NamedWrite[], session: string, ms: number): Promise<Outcome> {
     const { since, skipsConflicts } = this;
-    const content = requestForLines(linesOf(logs, since), session, since, {
-      staysOpen: true,
-      skipsConflicts,
-    });
-    const outcome = outcomeOfMany(logs, await this.send(content, logs.length, ms), skipsConflicts);
+    const body = linesOf(logs, since);
+    const opening = (): RequestContent =>
+      requestForLines(body, session, since, { staysOpen: true, skipsConflicts });
+    const outcome = outcomeOfMany(logs, await this.send(body, opening, logs.length, ms), skipsConflicts);
     const last = outcome.results.at(-1);
     const entry = Array.isArray(last) ? last.at(-1) : last;
     if (entry !== undefined && !(entry instanceof Error)) this.stored(entry);

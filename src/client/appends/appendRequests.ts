@@ -77,14 +77,18 @@ export interface Outcome {
  */
 export class LinesRefused extends Fault {}
 
-const POST = { path: '/v1/log', method: 'POST' } as const;
-const NDJSON = { 'content-type': 'application/x-ndjson' };
+const NDJSON = 'application/x-ndjson';
+
+/** Each field is written out, because Node.js 20 needs microseconds to spread an object and add fields. */
+function post(headers: Record<string, string>, body: string, staysOpen = false): RequestContent {
+  return { path: '/v1/log', method: 'POST', headers, body, staysOpen };
+}
 
 /**
  * An append request with an empty body. It stores nothing. Its answer has a fresh `since`, and the node's
  * role.
  */
-export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '', isShared: true };
+export const NO_APPENDS: RequestContent = { ...post({ 'content-type': NDJSON }, ''), isShared: true };
 
 /**
  * The request for one log, which nodes of all releases accept.
@@ -106,13 +110,13 @@ export async function requestForOne(
   }
   if (since !== undefined) headers['mokka-since'] = since;
   if (knowsPrefer) headers['prefer'] = 'return=minimal';
-  if (write.logs !== undefined) return { ...POST, headers, body: `{${write.fields}}` };
+  if (write.logs !== undefined) return post(headers, `{${write.fields}}`);
   const { key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex, identity } = write;
   if (ifLast !== undefined) headers['mokka-if-last'] = String(ifLast);
   if (ifKeyLast !== undefined) headers['mokka-if-key-last'] = String(ifKeyLast);
   if (ifIndex !== undefined) headers['mokka-if-index'] = String(ifIndex);
   if (identity !== undefined) headers['mokka-if-identity'] = identity;
-  return { ...POST, headers, body: JSON.stringify({ key, value, kv, ttlMs }) };
+  return post(headers, JSON.stringify({ key, value, kv, ttlMs }));
 }
 
 /**
@@ -147,14 +151,14 @@ export function requestForLines(
   { staysOpen = false, skipsConflicts = false } = {},
 ): RequestContent {
   const headers = {
-    ...NDJSON,
+    'content-type': NDJSON,
     // Some proxies damage a body whose answer has begun, which `answers=late` avoids. A request stays open
     // only where there is no proxy.
     prefer: `ordered, return=minimal${staysOpen ? '' : ', answers=late'}${skipsConflicts ? ', conflicts=skip' : ''}`,
     'mokka-session': session,
     'mokka-since': since,
   };
-  return { ...POST, headers, body, staysOpen };
+  return post(headers, body, staysOpen);
 }
 
 /**

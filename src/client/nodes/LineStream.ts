@@ -35,15 +35,15 @@ export class LineStream {
   }
 
   /**
-   * Sends a batch of lines, and reads `count` lines of the response, or up to its end. The first call opens
-   * the request. Later calls use only the body of `content`.
+   * Sends a batch of lines, and reads `count` lines of the response, or up to its end.
    *
+   * @param opening makes the request for these lines. Only the first batch needs it.
    * @throws Fault
    */
-  async send(content: RequestContent, count: number, ms: number): Promise<NodeAnswer> {
+  async send(body: string, opening: () => RequestContent, count: number, ms: number): Promise<NodeAnswer> {
     const { request } = this;
-    if (request.head !== null) request.write(content.body ?? '');
-    const head = request.head ?? (await this.requests.begin(request, content, ms));
+    if (request.head !== null) request.write(body);
+    const head = request.head ?? (await this.requests.begin(request, opening(), ms));
     let text = '';
     for (let lines = 0; lines < count && text.length <= CLIENT_ANSWER_LENGTH_MAX;) {
       const piece = await request.read(ms);

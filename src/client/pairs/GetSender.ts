@@ -92,7 +92,7 @@ export class GetSender {
         return NO_RESULTS;
       }
       const answer = await (request === stream?.request
-        ? stream.send(requestForKeys(body, true), 1, requests.idle)
+        ? stream.send(body, () => requestForKeys(body, true), 1, requests.idle)
         : requests.answerTo(request, requestForKeys(body, false)));
       this.answered(answer);
       return resultsIn(answer, keys);
