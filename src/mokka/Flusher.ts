@@ -79,11 +79,11 @@ export class Flusher {
   private get hasUrgentWork(): boolean {
     const { log, leaderAnswers, logApi, intake } = this.parts;
     if (log.needsFlush || leaderAnswers.hasAnswers || logApi.hasWork) return true;
-    return log.hasCapacity && intake.holdsForwarded;
+    return intake.holdsForwarded && log.hasCapacity;
   }
 
   private get hasOwnProposals(): boolean {
-    return this.parts.log.hasCapacity && this.parts.logApi.hasUnsent;
+    return this.parts.logApi.hasUnsent && this.parts.log.hasCapacity;
   }
 
   /**

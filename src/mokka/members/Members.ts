@@ -145,7 +145,7 @@ export class Members implements Voters {
   }
 
   private hasJoined(publicKey: string): boolean {
-    return publicKey === this.parts.self || this.parts.nodes.has(publicKey);
+    return this.parts.nodes.has(publicKey) || publicKey === this.parts.self;
   }
 
   private read(): void {
@@ -206,7 +206,6 @@ export function hasQuorum<R extends Report>(
   holdsForLeader = true,
 ): boolean {
   let count = holdsForLeader ? 1 : 0;
-  // This runs for each push, so it makes no list.
   for (const [member, report] of reports)
     if (holds(report, member) && counts(voters, member, report)) count++;
   return count >= voters.quorum;

@@ -71,6 +71,8 @@ export class Leader {
   private readonly firstIndex: number;
   /** The date of the logs that are proposed for the next flush. The clocks are read once for all of them. */
   private proposedAt: number | null = null;
+  /** Whether a follower has reported in this term that its committed entries differ. */
+  private hasMetDivergence = false;
 
   constructor(
     readonly term: number,
@@ -153,8 +155,8 @@ export class Leader {
 
   /** Whether too few voters agree with the committed entries of this leader to ever be a quorum. */
   get isBlocked(): boolean {
+    if (!this.hasMetDivergence) return false;
     let agreeing = 1;
-    // This runs for each push, so it makes no list.
     for (const { divergedAt, peer } of this.progress.values())
       if (divergedAt === null && this.members.isVoter(peer)) agreeing++;
     return agreeing < this.members.quorum;
@@ -308,6 +310,7 @@ export class Leader {
     if (message.divergedAt !== null) {
       if (message.divergedAt === 0 || message.divergedAt > this.log.writtenIndex)
         throw new ProtocolError(`a difference at ${message.divergedAt}, of ${this.log.writtenIndex} entries`);
+      this.hasMetDivergence = true;
       progress.diverged(message.divergedAt, now);
       return;
     }

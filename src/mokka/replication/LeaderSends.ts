@@ -90,7 +90,7 @@ export class LeaderSends {
 
   /** Sends a follower the entries that it lacks, unless they can wait for the next tick. */
   sendUrgent(progress: Progress, now: number): void {
-    if (!this.canWait(progress)) this.sendEntries(progress, now);
+    if (progress.nextIndex <= this.sendableTo && !this.canWait(progress)) this.sendEntries(progress, now);
   }
 
   /** Sends an append to find out where the logs match. It has the next entries, if any may be sent. */
@@ -103,7 +103,8 @@ export class LeaderSends {
    * Sends commitIndex to the followers whose users wait for a committed entry, if no append has brought it.
    */
   sendCommits(): void {
-    for (const [peer, progress] of this.progress) {
+    for (const progress of this.progress.values()) {
+      const { peer } = progress;
       const wanted = progress.readersAt === null ? progress.waitedForIndex : Infinity;
       const commitIndex = Math.min(this.log.commitIndex, wanted);
       const sent = Math.max(progress.sentCommitIndex, progress.noticedCommitIndex);

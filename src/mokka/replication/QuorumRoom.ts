@@ -41,6 +41,7 @@ export class QuorumRoom {
    */
   get fullness(): 'leader' | 'quorum' | null {
     const isFull = this.own.room !== 'some';
+    if (!isFull && this.areFollowersAmple) return null;
     if (this.hasQuorum(takesLogs, !isFull) || !this.hasQuorum(() => true)) return isFull ? 'leader' : null;
     const isStuck = rankOf(this.own) === Rank.Stuck;
     return isStuck && this.hasQuorum((disk) => rankOf(disk) > Rank.Stuck, false) ? 'leader' : 'quorum';
@@ -71,6 +72,7 @@ export class QuorumRoom {
    * of the follower that commits them.
    */
   allowsInFlight(bytes: number, commitIndex: number): boolean {
+    if (this.areFollowersAmple) return true;
     const isCurrent = ({ space, matchIndex }: Progress): boolean =>
       space === null || matchIndex >= commitIndex;
     if (!this.hasQuorum((each) => takesLogs(each) && isCurrent(each)) && this.hasQuorum(takesLogs))
@@ -104,6 +106,13 @@ export class QuorumRoom {
     if (!this.hasQuorum(() => true)) return own;
     const ofFollower = (each: Progress): number => (each.state === 'replicating' ? of(each) : -Infinity);
     return Math.min(own, quorumValue(this.members, this.followers, ofFollower, own));
+  }
+
+  /** Whether no follower reports a lack of space. A push then needs no count of quorums. */
+  private get areFollowersAmple(): boolean {
+    for (const { room, space } of this.followers.values())
+      if (room !== 'some' || space !== null) return false;
+    return true;
   }
 
   private hasQuorum(holds: (follower: Progress) => boolean, holdsForLeader = true): boolean {
