@@ -6,6 +6,7 @@ import { readNumber, writeNumber } from './numbers';
 import {
   checkPayload,
   isExpiryAt,
+  isPlainAt,
   isRunOrTtlAt,
   PAYLOAD_BYTES_MAX,
   PAYLOAD_HEADER_BYTES,
@@ -156,6 +157,11 @@ function contentOf(bytes: Buffer): Buffer {
   return bytes.subarray(HEADER_BYTES, bytes.length - HASH_BYTES);
 }
 
+/** Whether an entry is the log of a plain append. No rule of pairs, expiry or transactions concerns it. */
+export function isPlainLog({ kind, bytes }: Entry): boolean {
+  return kind === EntryKind.Log && isPlainAt(bytes, HEADER_BYTES);
+}
+
 /** Whether an entry is a put or a delete; null for any other. */
 export function entryPairWrite({ kind, bytes }: Entry): PairWrite | null {
   return kind === EntryKind.Log ? readPairWrite(bytes, HEADER_BYTES) : null;
@@ -244,7 +250,8 @@ export function entryIdentity(entry: Entry): string | null {
  * transaction, only the first log has the id.
  */
 export function entryPushId(entry: Entry): PushId | null {
-  if (entry.kind !== EntryKind.Log || (runOf(entry)?.position ?? 0) > 0 || isExpiry(entry)) return null;
+  if (entry.kind !== EntryKind.Log) return null;
+  if (!isPlainLog(entry) && ((runOf(entry)?.position ?? 0) > 0 || isExpiry(entry))) return null;
   return {
     session: readSession(entry.bytes, HEADER_BYTES),
     nonce: entryNonce(entry),

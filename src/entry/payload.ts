@@ -169,6 +169,7 @@ export function checkPayload(bytes: Buffer, start: number, end: number): void {
     throw new MalformedEntryError(`a key of ${keyBytes} or a value of ${valueBytes} bytes is out of range`);
   if (end - start !== PAYLOAD_HEADER_BYTES + keyBytes + valueBytes + trailerBytes(kind))
     throw new MalformedEntryError('a payload is not as long as it says');
+  if (kind <= PAIR_WRITE_BITS) return;
   const run = readRun(bytes, start, end);
   if (run !== null && run.position >= run.count)
     throw new MalformedEntryError('a log is after the end of its transaction');
@@ -189,6 +190,11 @@ function trailerBytes(kind: number): number {
 
 export function trailerBytesAt(bytes: Buffer, start: number): number {
   return trailerBytes(kindOf(bytes, start));
+}
+
+/** Whether the payload at an offset is a plain append: no put or delete, and of no transaction. */
+export function isPlainAt(bytes: Buffer, start: number): boolean {
+  return bytes[start + KIND_AT] === 0;
 }
 
 export function isExpiryAt(bytes: Buffer, start: number): boolean {

@@ -1,6 +1,6 @@
 import { IDENTITY } from '../client/arguments/checkArguments';
 import { invariant } from '../errors';
-import { EntryKind, entryHash, followsHash, isRunOrTtl, type Entry } from '../entry/Entry';
+import { EntryKind, entryHash, followsHash, isPlainLog, isRunOrTtl, type Entry } from '../entry/Entry';
 import { GENESIS, type LogPoint } from '../entry/LogPoint';
 import { continuesRun, endsRun, runEnd } from '../entry/run';
 import type { Membership } from '../api';
@@ -152,6 +152,7 @@ function isEntry(point: LogPoint): point is Entry {
 }
 
 function runFault(entry: Entry, previous: Entry): string | null {
+  if (isPlainLog(entry) && isPlainLog(previous)) return null;
   if (endsRun(previous)) return continuesRun(entry) ? 'a transaction lacks its beginning' : null;
   const isNext = continuesRun(entry) && runEnd(entry) === runEnd(previous) && entry.term === previous.term;
   return isNext ? null : 'a transaction lacks its end';
@@ -179,9 +180,11 @@ export function lastIndex(store: LogStore): number {
 
 function checkOrder(entries: readonly Entry[], after: LogPoint | null): void {
   let previous = after;
+  let fault: string | null = null;
+  const describe = (): string => String(fault);
   for (const entry of entries) {
-    const fault = orderFault(entry, previous);
-    invariant(fault === null, () => String(fault));
+    fault = orderFault(entry, previous);
+    invariant(fault === null, describe);
     previous = entry;
   }
 }

@@ -10,6 +10,7 @@ import {
   entryPushId,
   EntryKind,
   isPairEntry,
+  isPlainLog,
   isRunOrTtl,
   type Entry,
 } from '../../entry/Entry';
@@ -302,7 +303,7 @@ export class LocalLog {
    */
   stage(term: number, createdAt: number, push: { id: PushId | null; payload: Buffer } | null): Entry {
     const { last, recent } = this;
-    const index = this.lastIndex + 1;
+    const index = (last?.index ?? 0) + 1;
     const logNumber = (last?.logNumber ?? 0) + (push === null ? 0 : 1);
     const entry =
       last === null && push === null
@@ -352,6 +353,7 @@ export class LocalLog {
    * a run. It includes at least one entry, if any is staged.
    */
   stagedWithin(maxBytes: number): number {
+    if (this.stagedBytes <= maxBytes) return this.lastIndex;
     let bytes = 0;
     const { writtenIndex } = this;
     let to = writtenIndex;
@@ -567,15 +569,19 @@ export class LocalLog {
 
   /** Remembers a leader's entries, and returns them as they are kept in memory. */
   private keep(entries: readonly Entry[]): readonly Entry[] {
-    // Entries of a new feature may arrive before the heartbeat that reports its level.
-    if (this.level < TRANSACTIONS.level && entries.some(isRunOrTtl))
-      saveLevel(this.store, TRANSACTIONS.level);
-    if (this.level < PAIRS.level && entries.some(isPairEntry)) saveLevel(this.store, PAIRS.level);
+    if (!entries.every(isPlainLog)) this.saveLevelOf(entries);
     for (const entry of entries) {
       this.pushes.add(entry.index, entryPushId(entry));
       this.trims.add(entry);
     }
     return this.recent.addReceived(entries);
+  }
+
+  /** Entries of a new feature may arrive before the heartbeat that reports its level. */
+  private saveLevelOf(entries: readonly Entry[]): void {
+    if (this.level < TRANSACTIONS.level && entries.some(isRunOrTtl))
+      saveLevel(this.store, TRANSACTIONS.level);
+    if (this.level < PAIRS.level && entries.some(isPairEntry)) saveLevel(this.store, PAIRS.level);
   }
 
   private truncateFrom(from: number): void {

@@ -1,6 +1,6 @@
 import { ProtocolError } from '../../errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
-import type { Entry } from '../../entry/Entry';
+import { isPlainLog, type Entry } from '../../entry/Entry';
 import { encodeExpiry, payloadPairWrite, type PushId } from '../../entry/payload';
 import type { LogStore } from '../../storage/LogStore';
 import type { AppendedMessage } from '../messages/LogMessage';
@@ -215,8 +215,9 @@ export class Leader {
 
   private stageLog(id: PushId | null, payload: Buffer): Entry {
     const entry = this.log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), { id, payload });
-    this.pairs.staged(entry, payload);
     this.copies.pushed(entry.bytes.length);
+    if (isPlainLog(entry)) return entry;
+    this.pairs.staged(entry, payload);
     if (payloadPairWrite(payload) === 'delete' && this.room.fullness !== null)
       this.sends.neededIndex = entry.index;
     return entry;

@@ -1,5 +1,5 @@
 /** A push as a leader takes it, and what may come of it. */
-import { payloadPairWrite, payloadTtlMs, type PairWrite, type PushId } from '../../entry/payload';
+import { isPlainAt, payloadPairWrite, payloadTtlMs, type PairWrite, type PushId } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { EXPIRY, PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
 import type { PushedTransaction, Refusal, Unmet } from '../messages/LogMessage';
@@ -60,6 +60,7 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
 
 /** The feature that a push uses; null for a plain append. */
 export function featureOf({ payload, transaction }: Proposal): StoredFeature | null {
+  if (isPlainAt(payload, 0)) return null;
   return featureFor(transaction !== undefined, payloadPairWrite(payload), payloadTtlMs(payload));
 }
 

@@ -60,7 +60,8 @@ export class PushChecks {
       log.readBack.hurry();
       return 'NO_LEADER';
     }
-    if (featureOf(push) !== null && !pairs.isKnown) return 'NO_LEADER';
+    if (featureOf(push) === null) return this.checkConditions(push) ?? this.refusalByRoom(null);
+    if (!pairs.isKnown) return 'NO_LEADER';
     const failed = this.checkConditions(push);
     if (failed !== null) return failed;
     const write = (transaction?.later.length ?? 0) === 0 ? payloadPairWrite(payload) : null;

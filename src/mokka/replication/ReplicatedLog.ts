@@ -216,6 +216,7 @@ export class ReplicatedLog {
    * commit first, their disks are idle, so the next flush need not wait.
    */
   private get awaitsSync(): boolean {
+    if (!this.localLog.isSaving) return false;
     const { savedIndex, commitIndex, writtenIndex } = this.localLog;
     return savedIndex < writtenIndex && commitIndex < writtenIndex;
   }
