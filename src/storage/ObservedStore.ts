@@ -42,11 +42,14 @@ export class ObservedStore implements LogStore {
    * wrongly assumes that a register was saved.
    */
   readonly setMemberRegister?: (register: MemberRegister) => void;
+  private readonly store: LogStore;
+  private readonly observer: WriteObserver;
 
-  constructor(
-    private readonly store: LogStore,
-    private readonly observer: WriteObserver,
-  ) {
+  /** A store that is observed already gets no second layer, since each append reads it dozens of times. */
+  constructor(given: LogStore, observer: WriteObserver) {
+    const isObserved = given instanceof ObservedStore;
+    const store = (this.store = isObserved ? given.store : given);
+    this.observer = isObserved ? nested(observer, given.observer) : observer;
     if (store.setMemberRegister !== undefined)
       this.setMemberRegister = (register) =>
         this.observe('members', () => store.setMemberRegister?.(register));
@@ -219,4 +222,19 @@ export class ObservedStore implements LogStore {
       return false;
     });
   }
+}
+
+function nested(outer: WriteObserver, inner: WriteObserver): WriteObserver {
+  return {
+    call: (kind, write) =>
+      outer.call(kind, () => {
+        let isInFlight = false;
+        inner.call(kind, () => (isInFlight = write()));
+        return isInFlight;
+      }),
+    reported: () => {
+      inner.reported();
+      outer.reported();
+    },
+  };
 }

@@ -339,9 +339,9 @@ export class DurableLogStore implements LogStore {
     this.checkUsable();
     checkAppend(this, entries, commitIndex);
     const pieces = entries.length === 0 && commitIndex === this.commitIndex ? [] : this.piecesOf(entries);
-    for (const [at, piece] of pieces.entries()) {
+    for (const piece of pieces) {
       // A crash between two pieces leaves the first entries, and the old commitIndex.
-      const committed = at === pieces.length - 1 ? commitIndex : this.commitIndex;
+      const committed = piece === pieces.at(-1) ? commitIndex : this.commitIndex;
       this.remember(piece, committed);
       this[UNSYNCED].add(piece, committed);
     }

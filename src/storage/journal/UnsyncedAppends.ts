@@ -124,6 +124,8 @@ export class UnsyncedAppends {
 
   /** Takes the first appends: as many as fit into a record and follow each other. */
   private takeBatch(): Batch {
+    const only = this.unwritten.length === 1 ? this.unwritten.shift() : undefined;
+    if (only !== undefined) return only;
     const room = entryRoomOf(this.limits.JOURNAL_BYTES);
     const batch = { entries: new Array<Entry>(), commitIndex: 0, bytes: 0, count: 0 };
     for (let next = this.unwritten.at(0); next !== undefined; next = this.unwritten.at(0)) {
@@ -139,7 +141,8 @@ export class UnsyncedAppends {
   }
 
   private stateFor({ entries, commitIndex }: Batch): JournalState {
-    return { ...this.store.makeRoom(entries), commitIndex };
+    const { hardState, floor, stored } = this.store.makeRoom(entries);
+    return { hardState, commitIndex, floor, stored };
   }
 
   private awaitSync(): void {

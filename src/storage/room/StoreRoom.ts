@@ -106,11 +106,11 @@ export class StoreRoom {
   }
 
   of(takenBytes: number): Room {
-    const { bytesMax } = this;
+    const { bytesMax, usersEnd } = this;
     const used = takenBytes + this.keptBytes;
-    if (used >= this.usersEnd) return 'none';
+    if (used >= usersEnd) return 'none';
     // A trim gives room at once, but its files are removed later.
-    if (takenBytes + this.trimmedBytes >= this.usersEnd + this.copyMargin / 2) return 'none';
+    if (takenBytes + this.trimmedBytes >= usersEnd + this.copyMargin / 2) return 'none';
     // Copies of pairs may exceed `bytesMax`. So the bytes reserved for copies do not count against deletes
     // here.
     if (bytesMax !== null && takenBytes >= bytesMax + reserveOf(bytesMax)) return 'none';
