@@ -19,7 +19,8 @@ export class SortedList<Value> {
    * is the only one.
    */
   private readonly pieces: Deque<Value>[] = [new Deque()];
-  private count = 0;
+  /** Only this class sets it. */
+  length = 0;
   /** An upper bound of the numbers of all values. */
   private highest = -Infinity;
 
@@ -28,10 +29,6 @@ export class SortedList<Value> {
    * may have the same number.
    */
   constructor(private readonly numberOf: (value: Value) => number) {}
-
-  get length(): number {
-    return this.count;
-  }
 
   get first(): Value | undefined {
     return this.pieces[0]?.at(0);
@@ -50,7 +47,7 @@ export class SortedList<Value> {
 
   /** Adds a value after those with lower numbers. */
   add(value: Value): void {
-    this.count++;
+    this.length++;
     const number = this.numberOf(value);
     const { pieces } = this;
     const isLast = number >= this.highest || number >= this.endOf(pieces.length - 1);
@@ -81,7 +78,7 @@ export class SortedList<Value> {
         const there = piece.at(index);
         if (there === value) {
           piece.remove(index);
-          this.count--;
+          this.length--;
           if (piece.length === 0 && this.pieces.length > 1) this.pieces.splice(at, 1);
           return true;
         }
@@ -93,7 +90,7 @@ export class SortedList<Value> {
   private shift(): void {
     const piece = this.pieces[0];
     piece?.shift();
-    this.count--;
+    this.length--;
     if (piece?.length === 0 && this.pieces.length > 1) this.pieces.shift();
   }
 

@@ -1,5 +1,6 @@
 import { ENTRY_BYTES_MAX, ENTRY_BYTES_MIN, parseEntry, type Entry } from './Entry';
 import { MalformedEntryError } from '../errors';
+import { writeUint32 } from './numbers';
 
 /** The size in bytes of each entry's length prefix. */
 export const LENGTH_BYTES = 4;
@@ -28,7 +29,7 @@ export function framedBytes(entries: readonly Entry[]): number {
 export function writeEntries(entries: readonly Entry[], into: Buffer, start: number): number {
   let at = start;
   for (const { bytes } of entries) {
-    at = into.writeUInt32BE(bytes.length, at);
+    at = writeUint32(bytes.length, into, at);
     // For small pieces this takes a third of the time of Buffer's copy.
     into.set(bytes, at);
     at += bytes.length;

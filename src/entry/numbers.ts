@@ -19,6 +19,18 @@ export function writeNumber(number: number, into: Buffer, at: number): void {
   writeHalf(number, into, at + 3);
 }
 
+/**
+ * Writes a number of 4 bytes, big-endian, and returns the offset after it. writeUInt32BE would make five
+ * more calls to check its arguments.
+ */
+export function writeUint32(number: number, into: Buffer, at: number): number {
+  into[at] = number >>> 24;
+  into[at + 1] = number >>> 16;
+  into[at + 2] = number >>> 8;
+  into[at + 3] = number;
+  return at + 4;
+}
+
 /** Reads a number of 3 bytes, big-endian. */
 export function readHalf(bytes: Buffer, at: number): number {
   return ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);

@@ -7,7 +7,7 @@ import { KEY_BYTES_MAX } from '../client/sharedLimits';
 import { RequestError, MalformedEntryError } from '../errors';
 import { VALUE_BYTES_MAX } from '../limits/log';
 import { checkTtl, TTL_BYTES } from './copy';
-import { readHalf, readNumber, writeNumber } from './numbers';
+import { readHalf, readNumber, writeNumber, writeUint32 } from './numbers';
 
 export type { PairWrite };
 
@@ -133,7 +133,7 @@ export function encodePayload(
   writeSession(id.session, payload, 0);
   payload.writeDoubleBE(id.nonce, 8);
   payload.writeUInt16BE(keyBytes, 16);
-  payload.writeUInt32BE(bytes - valueAt, 18);
+  writeUint32(bytes - valueAt, payload, 18);
   payload[KIND_AT] = kind;
   if (ttlMs !== null) writeNumber(ttlMs, payload, bytes);
   if (run !== null) payload.set([run.position, run.count - 1], payload.length - RUN_POSITION_BYTES);
@@ -286,6 +286,6 @@ export function readSession(bytes: Buffer, at: number): string {
 export function writeSession(name: string, into: Buffer, at: number): void {
   if (name !== lastSession.name)
     lastSession = { name, high: parseInt(name.slice(0, 8), 16), low: parseInt(name.slice(8), 16) };
-  into.writeUInt32BE(lastSession.high, at);
-  into.writeUInt32BE(lastSession.low, at + 4);
+  writeUint32(lastSession.high, into, at);
+  writeUint32(lastSession.low, into, at + 4);
 }

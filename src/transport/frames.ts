@@ -1,5 +1,6 @@
 import { ProtocolError } from '../errors';
 import { ANSWER_PACKETS_MAX } from '../limits/connections';
+import { writeUint32 } from '../entry/numbers';
 
 /**
  * Encodes requests and answers as axon's req and rep sockets do. A request is [packet, id] or only [id]. An
@@ -83,12 +84,19 @@ export function encodeFrame(
   const frame = Buffer.allocUnsafe(length);
   frame[0] = VERSION_BITS | (head.length + packets.length + tail.length);
   let at = META_BYTES;
-  for (const arg of head) at += arg.copy(frame, frame.writeUInt32BE(arg.length, at)) + LENGTH_BYTES;
+  for (const arg of head) at = writeArgument(arg, frame, at);
   for (const packet of packets) {
-    at = frame.writeUInt32BE(packet.length + 1, at);
+    at = writeUint32(packet.length + 1, frame, at);
     frame[at++] = PACKET_KIND;
-    at += packet.copy(frame, at);
+    frame.set(packet, at);
+    at += packet.length;
   }
-  for (const arg of tail) at += arg.copy(frame, frame.writeUInt32BE(arg.length, at)) + LENGTH_BYTES;
+  for (const arg of tail) at = writeArgument(arg, frame, at);
   return frame;
+}
+
+/** Writes an argument with its length, and returns the offset after it. */
+function writeArgument(arg: Buffer, frame: Buffer, at: number): number {
+  frame.set(arg, writeUint32(arg.length, frame, at));
+  return at + LENGTH_BYTES + arg.length;
 }

@@ -159,7 +159,8 @@ export class LeaderSends {
   }
 
   private owesTo(progress: Progress): boolean {
-    return progress.canSend && progress.nextIndex <= this.sendableToFollower(progress);
+    const { nextIndex } = progress;
+    return nextIndex <= this.sendableTo && progress.canSend && nextIndex <= this.sendableToFollower(progress);
   }
 
   /** Returns the index up to which entries may be sent to a follower now. */

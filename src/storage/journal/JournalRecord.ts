@@ -5,6 +5,7 @@ import { sha256OfBytes } from '../../entry/sha256';
 import { laterVersion } from '../laterVersion';
 import type { StoredExtent } from '../segments/Segment';
 import { SECTOR_BYTES } from '../StoreDisk';
+import { writeNumber, writeUint32 } from '../../entry/numbers';
 
 /**
  * A record of a journal. Records begin at sector boundaries, so writing one cannot damage the one before it.
@@ -85,11 +86,11 @@ export function encodeRecord(
   body: Buffer | readonly Entry[],
 ): string {
   into.set(generation);
-  into.writeUInt32BE(number, NUMBER_AT);
-  into.writeUInt8(KINDS.indexOf(kind), KIND_AT);
-  into.writeUIntBE(commitIndex, COMMIT_INDEX_AT, NUMBER_BYTES);
-  into.writeUIntBE(stored.index, STORED_INDEX_AT, NUMBER_BYTES);
-  into.writeUIntBE(stored.first, STORED_FIRST_AT, NUMBER_BYTES);
+  writeUint32(number, into, NUMBER_AT);
+  into[KIND_AT] = KINDS.indexOf(kind);
+  writeNumber(commitIndex, into, COMMIT_INDEX_AT);
+  writeNumber(stored.index, into, STORED_INDEX_AT);
+  writeNumber(stored.first, into, STORED_FIRST_AT);
   into.writeUInt32BE(stored.bytes, STORED_BYTES_AT);
   into.write(hash, HASH_AT, 'latin1');
   let end: number;
@@ -97,7 +98,7 @@ export function encodeRecord(
     into.set(body, BODY_AT);
     end = BODY_AT + body.length;
   } else end = writeEntries(body, into, BODY_AT);
-  into.writeUInt32BE(end - BODY_AT, BODY_BYTES_AT);
+  writeUint32(end - BODY_AT, into, BODY_BYTES_AT);
   const own = hashOf(into, end);
   into.write(own, HASH_AT, 'latin1');
   into.fill(0, end, sectors(end));
