@@ -9,6 +9,7 @@ import { isNativeError } from 'node:util/types';
 import * as client from './client/clientErrors';
 import type { RequestErrorCode } from './client/clientErrors';
 
+// Re-export no value with `export { … } from`. That makes a getter, and slows each call of `invariant`.
 export type { RequestErrorCode };
 
 /**
@@ -113,9 +114,12 @@ export class TrimmedError extends RequestError {
   }
 }
 
-export { ForbiddenKeyError } from './client/clientErrors';
+export const ForbiddenKeyError = client.ForbiddenKeyError;
+export type ForbiddenKeyError = client.ForbiddenKeyError;
 /** @internal */
-export { UnknownFieldsError } from './client/clientErrors';
+export const UnknownFieldsError = client.UnknownFieldsError;
+/** @internal */
+export type UnknownFieldsError = client.UnknownFieldsError;
 
 // `mokka-cluster` and `mokka-cluster/client` both export these names, and an editor may auto-import them from
 // either. For earlier releases they stay separate classes, because their errors differ in `name`.

@@ -99,7 +99,8 @@ export abstract class SafeElection extends Mokka {
   /** @internal */
   protected readonly outbox: Outbox = {
     send: (peer, message) => {
-      const [node, version] = [this.nodes.get(peer), this.versionOf(peer)];
+      const node = this.nodes.get(peer);
+      const version = this.versionOf(peer);
       // Check responses too: the peer may have been downgraded since it sent its request.
       if (node !== undefined && knowsMessage(version, message.type))
         this.write(node.address, encodeLogMessage(message, version));
@@ -502,7 +503,8 @@ export abstract class SafeElection extends Mokka {
     // The other kinds create files. That takes several times as long, and no election waits for it.
     if (kind !== 'append' && kind !== 'hardState') return;
     this.writeTimes.measured(writeMs, now);
-    this.slowDiskLog.wrote({ place: this.store.place, writeMs, ...this.timing }, now);
+    const { heartbeat, electionTimeout } = this.timing;
+    this.slowDiskLog.wrote({ place: this.store.place, writeMs, heartbeat, electionTimeout }, now);
   }
 
   // For earlier releases: their subclasses may call these methods. `guard` existed in 0.2.0 and 0.1.0, the

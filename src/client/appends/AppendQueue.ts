@@ -152,12 +152,12 @@ export class AppendQueue {
     { node, appends, sendsThem }: Batch,
     { results, failure, mayHaveStoredMore }: Outcome,
   ): Fault | null {
-    for (const [at, result] of results.entries()) {
+    results.forEach((result, at) => {
       const append = appends[at];
-      if (append === undefined || !this.waiting.end(append)) continue;
+      if (append === undefined || !this.waiting.end(append)) return;
       if (result instanceof RequestError) append.reject(result);
       else append.resolve(result);
-    }
+    });
     const failed = appends[results.length];
     if (failure === null || failed === undefined) {
       if (sendsThem) this.batchLogs = Math.min(CLIENT_BATCH_LOGS_MAX, 2 * this.batchLogs);

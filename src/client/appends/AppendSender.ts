@@ -97,18 +97,19 @@ export class AppendSender {
     const length = logs.reduce((sum, log) => sum + lengthOf(log), 0);
     // A single long log cannot be split to suit a slow link, so it gets a longer timeout.
     const ms = requests.idle + slowestMs(Math.max(0, length - this.batchLength.max));
-    const attempt = (request: HttpRequest): Promise<[HttpRequest, Outcome]> =>
-      this.outcomeOf(request, logs, ms).then((outcome) => [request, outcome]);
+    const attempt = (request: HttpRequest): Promise<{ request: HttpRequest; outcome: Outcome }> =>
+      this.outcomeOf(request, logs, ms).then((outcome) => ({ request, outcome }));
     let isWhole = false;
     const sentAt = performance.now();
     try {
-      const [request, outcome] = await requests.failOver(first, { times, length, attempt, onDoubt });
+      const { request, outcome } = await requests.failOver(first, { times, length, attempt, onDoubt });
       if (outcome.failure instanceof Fault) requests.endpoints.failed(request.node, outcome.failure);
       isWhole = request === first && outcome.failure === null;
       return outcome;
     } finally {
-      this.batchLength.took(length, performance.now() - sentAt, isWhole);
-      this.storedAt = isWhole ? performance.now() : -Infinity;
+      const now = performance.now();
+      this.batchLength.took(length, now - sentAt, isWhole);
+      this.storedAt = isWhole ? now : -Infinity;
       if (!isWhole) this.closeStream();
     }
   }

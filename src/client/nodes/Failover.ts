@@ -70,7 +70,9 @@ export class Failover<T> {
   /** Begins a try. @param extraMs how much longer than usual its first sign of life may take */
   private begin(request: HttpRequest, extraMs = 0): void {
     const { work, open } = this;
-    const [number, begunAt, { lateMs }] = [++this.count, performance.now(), work.times];
+    const { lateMs } = work.times;
+    const number = ++this.count;
+    const begunAt = performance.now();
     open.push(request);
     // Drop the second try and keep the first, which has come furthest.
     if (open.length > CLIENT_OPEN_TRIES_MAX) this.giveUp(open.splice(1, 1));
@@ -181,7 +183,7 @@ export class Failover<T> {
 
   private end(): void {
     this.stopWatching();
-    this.giveUp(this.open.splice(0));
+    if (this.open.length > 0) this.giveUp(this.open.splice(0));
   }
 
   private giveUp(requests: readonly HttpRequest[]): void {

@@ -67,5 +67,5 @@ export class UnreadAnswers {
 }
 
 function releaseAll(releases: Release[]): void {
-  for (const release of releases.splice(0)) release();
+  if (releases.length > 0) for (const release of releases.splice(0)) release();
 }

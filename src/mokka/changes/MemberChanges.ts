@@ -121,6 +121,7 @@ export class MemberChanges {
    * requests that are refused anyway, or change nothing, are answered without a register.
    */
   private beginIfRequested(): void {
+    if (this.waiting.length === 0) return;
     const { founders } = this.members;
     this.waiting = this.waiting.filter(({ change, done }) => {
       const plan = planChange({ ...founders, term: 0, electors: [] }, change, this.leader);

@@ -209,7 +209,8 @@ export class LocalLog {
    * there.
    */
   pointAt(index: number): LogPoint | null {
-    return index === this.floor.index ? this.floor : this.entryAt(index);
+    const { floor } = this;
+    return index === floor.index ? floor : this.entryAt(index);
   }
 
   /** The number of logs up to an index. If that index is trimmed, the number of logs up to the floor. */
@@ -275,7 +276,7 @@ export class LocalLog {
    */
   readRuns(from: number, maxBytes: number, maxCount: number): Entry[] {
     const entries = this.read(from, maxBytes, maxCount);
-    const [first] = entries;
+    const first = entries[0];
     const length = wholeLength(entries);
     if (first === undefined || length === entries.length) return entries;
     if (length > 0) return entries.slice(0, length);
@@ -417,7 +418,7 @@ export class LocalLog {
    * names an entry that this log does not have.
    */
   replaceFrom(entries: readonly Entry[], commitIndex: number): boolean {
-    const [first] = entries;
+    const first = entries[0];
     invariant(this.staged.length === 0, () => 'a follower has staged entries');
     invariant(
       first === undefined || (first.index > this.commitIndex && first.index <= this.lastIndex + 1),

@@ -60,7 +60,7 @@ export class PendingTrims {
    * log, or one of the new entries. Floors below this log's own floor are not checked.
    */
   fit(entries: readonly Entry[], log: PointedLog): boolean {
-    const [first] = entries;
+    const first = entries[0];
     return entries.every((entry) => {
       if (entry.kind !== EntryKind.Trim || first === undefined) return true;
       const { floor } = entryTrim(entry);

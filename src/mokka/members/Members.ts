@@ -223,8 +223,15 @@ export function quorumValue<R extends Report>(
   leaderValue: number,
 ): number {
   const values = [leaderValue];
-  for (const [member, report] of reports) if (counts(voters, member, report)) values.push(valueOf(report));
-  return values.sort((a, b) => b - a)[voters.quorum - 1] ?? 0;
+  // Each value is inserted in falling order. For so few, `sort` takes longer to prepare itself.
+  reports.forEach((report, member) => {
+    if (!counts(voters, member, report)) return;
+    const value = valueOf(report);
+    let at = values.length;
+    for (; at > 0 && (values[at - 1] ?? 0) < value; at--) values[at] = values[at - 1] ?? 0;
+    values[at] = value;
+  });
+  return values[voters.quorum - 1] ?? 0;
 }
 
 interface RegisterReport extends Report {

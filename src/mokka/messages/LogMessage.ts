@@ -83,7 +83,7 @@ export interface AppendedMessage {
    * The space on the follower's disk. Left out while the disk has ample space and some room. Since protocol
    * 11.
    */
-  readonly space?: Space;
+  readonly space?: Space | undefined;
 }
 
 /** Makes a process of a rejoining member a voter again, if its log reaches `index`. */

@@ -323,9 +323,10 @@ export class Follower {
    * 4).
    */
   private missingFrom(entries: readonly Entry[]): readonly Entry[] {
+    if ((entries[0]?.index ?? Infinity) > this.log.lastIndex) return entries;
     const known = entries.findIndex((entry) => !this.log.isSameAt(entry.index, entryHash(entry)));
     const missing = known < 0 ? [] : entries.slice(known);
-    const [first] = missing;
+    const first = missing[0];
     // A leader's log only grows in its term (Raft, 5.3).
     if (first !== undefined && first.index <= this.verifiedIndex)
       throw new ProtocolError(`would replace its own entry ${first.index}`);
@@ -380,7 +381,7 @@ export class Follower {
       commitIndex: this.log.commitIndex,
       voter: this.options.store.membership === 'voter',
       room,
-      ...(space !== null && { space }),
+      space: space ?? undefined,
     });
     this.reportedRoom = room;
     this.reportedSpace = space;

@@ -52,6 +52,7 @@ export class ReaderReports {
 
   /** On a leader: looks for the followers' filters in the staged entries. Call it before these are sent. */
   matchStaged(): void {
+    if (this.received.size === 0) return;
     for (const [peer, { hashes }] of this.received)
       if (this.hasStaged(hashes)) this.log.leading?.hasReaders(peer, this.context.clock.now());
   }

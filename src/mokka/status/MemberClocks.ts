@@ -100,7 +100,8 @@ export class MemberClocks implements Clock {
    */
   readonly dates: Clock = {
     now: () => {
-      const [own, now] = [this.wallClock.now(), this.clock.now()];
+      const own = this.wallClock.now();
+      const now = this.clock.now();
       const time = Math.round(now + this.aheadAt((this.aheads.length + 1) >> 1, own - now));
       // A peer may send any time, even one that is too large for an entry.
       return Math.abs(own - time) > CLOCK_APART_MS ? Math.min(time, ENTRY_NUMBER_MAX) : own;

@@ -658,7 +658,7 @@ export class DurableLogStore implements LogStore {
 
   private remember(entries: readonly Entry[], commitIndex: number): void {
     const { empties, tail } = this.loaded;
-    const [first] = entries;
+    const first = entries[0];
     const { recentKeys } = this.parts.segments;
     if (first !== undefined && first.index <= lastIndex(this)) {
       empties.cutFrom(first.index);

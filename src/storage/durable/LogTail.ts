@@ -42,14 +42,14 @@ export class LogTail {
 
   /** Adds entries. They replace all entries from the first one's index on. */
   append(entries: readonly Entry[]): void {
-    const [first] = entries;
+    const first = entries[0];
     if (first === undefined) return;
     const kept = first.index - this.from;
     invariant(
       kept >= this.committed && kept <= this.list.length,
       () => `entry ${first.index} in a tail from ${this.from}, of which ${this.committed} are committed`,
     );
-    for (const { bytes } of this.list.splice(kept)) this.sum -= bytes.length;
+    while (this.list.length > kept) this.sum -= this.list.pop()?.bytes.length ?? 0;
     for (const entry of entries) {
       this.list.push(entry);
       this.sum += entry.bytes.length;

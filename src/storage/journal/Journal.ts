@@ -322,7 +322,7 @@ export class Journal {
    * Notes that the current file has these entries. They replace all entries from the first one's index on.
    */
   private noteEntries(entries: readonly Entry[]): void {
-    const [first] = entries;
+    const first = entries[0];
     const last = entries.at(-1);
     if (first === undefined || last === undefined) return;
     for (const generation of this.older) generation.highest = Math.min(generation.highest, first.index - 1);
