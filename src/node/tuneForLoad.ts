@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 
-/** A flag of V8 that is set for a while, and V8's default. */
+/** Flags of V8 that are set for a while, and V8's defaults. */
 interface Switch {
   readonly on: string;
   readonly off: string;
@@ -10,9 +10,13 @@ interface Switch {
  * How much a function must run before V8 considers optimising it. Most of a node's code runs once for a batch
  * of adds, hundreds of times a second. With the defaults it is not optimised for minutes, and a single add
  * takes a third longer. The V8 of Node.js 20 counts bytes of executed bytecode. Later versions count calls.
- * With lower values, the compiler costs more time than it saves.
+ * With lower values, the compiler costs more time than it saves. Node.js 20 would also optimise short
+ * functions first, although it compiles them again as parts of their callers.
  */
-const OPTIMISE_AFTER_BYTES: Switch = { on: '--interrupt-budget=4000', off: '--interrupt-budget=67584' };
+const OPTIMISE_AFTER_BYTES: Switch = {
+  on: '--interrupt-budget=4000 --max-bytecode-size-for-early-opt=0',
+  off: '--interrupt-budget=67584 --max-bytecode-size-for-early-opt=81',
+};
 const OPTIMISE_AFTER_CALLS: Switch = {
   on: '--invocation-count-for-turbofan=300',
   off: '--invocation-count-for-turbofan=3000',
@@ -24,6 +28,12 @@ const OPTIMISE_AFTER_CALLS: Switch = {
  */
 const LOAD_LOGS_MIN = 50;
 const LOAD_WINDOW_MS = 500;
+
+/**
+ * V8 fixes how long a function must run when it has been called a few times. So early optimising is also on
+ * during this many first commits. Otherwise it would reach the code of an add only after a thousand adds.
+ */
+const FIRST_COMMITS = 32;
 
 /**
  * Keeps V8's young generation from growing. Nearly all objects of a start survive. V8 would conclude that the
@@ -95,8 +105,8 @@ export function tuneForLoad(): void {
 
 /** Switches between {@link tuneForLoad} and {@link tuneForIdle}, as the load of a node comes and goes. */
 export function tuneByLoad(node: Commits): void {
-  let [latest, windowFrom] = [0, 0];
-  let [isCounting, isLoaded] = [false, false];
+  let [latest, windowFrom, commits] = [0, 0, 0];
+  let [isCounting, isEarly, isLoaded] = [false, false, false];
   const beginWindow = (): void => {
     windowFrom = latest;
     isCounting = true;
@@ -107,12 +117,16 @@ export function tuneByLoad(node: Commits): void {
       beginWindow();
       return;
     }
-    if (isLoaded) tuneForIdle();
-    isCounting = isLoaded = false;
+    if (isEarly || isLoaded) tuneForIdle();
+    isCounting = isEarly = isLoaded = false;
   };
   node.on('commit', (logNumber) => {
     latest = logNumber;
     if (!isCounting) beginWindow();
+    if (++commits <= FIRST_COMMITS && !isEarly) {
+      isEarly = true;
+      setFlags(flagsOf(process.versions.node).early);
+    }
     if (isLoaded || latest - windowFrom < LOAD_LOGS_MIN) return;
     isLoaded = true;
     tuneForLoad();
@@ -140,11 +154,12 @@ export function tuneByPairs(countPairs: () => number): void {
  * The flags for a version of Node.js. Only tried versions have any: Node.js may change these flags in any
  * version, V8 reports unknown ones on this process's stderr, and no program can ask for them beforehand.
  */
-export function flagsOf(version: string): Record<'idle' | 'load', readonly string[]> {
-  if (!isKnown(version)) return { idle: [], load: [] };
+export function flagsOf(version: string): Record<'idle' | 'early' | 'load', readonly string[]> {
+  if (!isKnown(version)) return { idle: [], early: [], load: [] };
   const early = version.startsWith('20.') ? OPTIMISE_AFTER_BYTES : OPTIMISE_AFTER_CALLS;
   return {
     idle: [early.off, NO_YOUNG_GROWTH.on, heapGrowing(), NO_PRETENURING],
+    early: [early.on],
     load: [early.on, NO_YOUNG_GROWTH.off, heapGrowing(), NO_PRETENURING],
   };
 }
