@@ -45,6 +45,12 @@ export const SLOW_SYNC_MS = 2;
 export const SLOW_SYNCS_LEAD = 16;
 
 /**
+ * A sync under half of SLOW_SYNC_MS counts as this many quick ones. It shows that the disk can be fast, so
+ * the slow ones have probably waited for a CPU. Another thread would wait for one too.
+ */
+export const FAST_SYNC_WEIGHT = 4;
+
+/**
  * Slow syncs between two attempts to start the thread for syncs. A start fails while the process has no free
  * file descriptors. An attempt costs as much as a few syncs.
  */

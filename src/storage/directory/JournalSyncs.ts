@@ -1,6 +1,6 @@
 import { fdatasyncSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
-import { SLOW_SYNC_MS, SLOW_SYNCS_LEAD, THREAD_RETRY_SYNCS } from '../../limits/disk';
+import { FAST_SYNC_WEIGHT, SLOW_SYNC_MS, SLOW_SYNCS_LEAD, THREAD_RETRY_SYNCS } from '../../limits/disk';
 import { errorOf } from '../../system/systemErrors';
 import type { RunningSync } from '../StoreDisk';
 import { SyncThread } from './SyncThread';
@@ -37,7 +37,8 @@ export class JournalSyncs {
   }
 
   private measured(ms: number): void {
-    this.lead = ms >= SLOW_SYNC_MS ? Math.min(this.lead + 1, SLOW_SYNCS_LEAD) : Math.max(this.lead - 1, 0);
+    const change = ms >= SLOW_SYNC_MS ? 1 : ms < SLOW_SYNC_MS / 2 ? -FAST_SYNC_WEIGHT : -1;
+    this.lead = Math.max(0, Math.min(this.lead + change, SLOW_SYNCS_LEAD));
     if (this.lead === SLOW_SYNCS_LEAD) this.isSlow = true;
     else if (this.lead === 0) this.isSlow = false;
   }

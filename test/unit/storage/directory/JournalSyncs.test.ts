@@ -50,6 +50,10 @@ describe('the syncs of a journal', () => {
     expect(threads).not.toHaveBeenCalled();
   });
 
+  test('of a fast disk start no thread, even if three of four wait for a CPU', () => {
+    for (let round = 0; round < 50; round++) expect(sync(5, 3) + sync(0.5, 1)).toBe('cccc');
+  });
+
   test('move to one thread while the disk is slow, and back when it is fast', () => {
     for (let round = 0; round < 2; round++) {
       expect(sync(NETWORK_MS, 100)).toBe('c'.repeat(16) + 't'.repeat(84));
