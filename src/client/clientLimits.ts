@@ -246,6 +246,9 @@ export const CLIENT_WASTED_ROUND_TRIPS_MAX = 3 * CLIENT_TURN_ROUND_TRIPS;
 /** They stop for the time of this many longest turns. So useless turns take about 1 % of the time. */
 export const CLIENT_TURNS_CLOSED_FACTOR = 300;
 
+/** The longest stop of a key's turns, ms. The program may use the key in another way by then. */
+export const CLIENT_TURNS_CLOSED_MS_MAX = 30_000;
+
 /**
  * After this many turns without a read, a client leaves the key alone for CLIENT_GAP_ROUND_TRIPS. Other
  * clients can commit only then: at any other time, a commit comes between their read and their own.

@@ -4,6 +4,7 @@ import {
   CLIENT_TURN_ROUND_TRIPS,
   CLIENT_TURNS_BEFORE_GAP,
   CLIENT_TURNS_CLOSED_FACTOR,
+  CLIENT_TURNS_CLOSED_MS_MAX,
   CLIENT_WASTED_ROUND_TRIPS_MAX,
 } from '../clientLimits';
 import type { PairRead } from './Read';
@@ -36,6 +37,8 @@ export class KeyTurns {
   /** The commits since the last read that left other clients no time. */
   private commitsInARow = 0;
   private wastedRoundTrips = 0;
+  /** How long the queue has closed last. That time doubles until turns are useful again. */
+  private closedMs = 0;
   private closedUntil = -Infinity;
 
   /** How long a function may keep the turn after its read. A timer takes at least 1 ms. */
@@ -94,6 +97,7 @@ export class KeyTurns {
     this.last = pair && { pair, at: performance.now() };
     this.roundTripMs = Math.min(this.roundTripMs, ms);
     this.wastedRoundTrips = Math.max(0, this.wastedRoundTrips - 1);
+    if (this.wastedRoundTrips === 0) this.closedMs = 0;
   }
 
   private queueOf({ isRetry }: Waiter): Set<Waiter> {
@@ -110,7 +114,9 @@ export class KeyTurns {
 
   private close(): void {
     this.isOpen = false;
-    this.closedUntil = performance.now() + CLIENT_TURNS_CLOSED_FACTOR * this.turnMs;
+    const ms = Math.max(CLIENT_TURNS_CLOSED_FACTOR * this.turnMs, 2 * this.closedMs);
+    this.closedMs = Math.min(ms, CLIENT_TURNS_CLOSED_MS_MAX);
+    this.closedUntil = performance.now() + this.closedMs;
     this.wastedRoundTrips = 0;
     this.last = null;
     for (const waiter of [...this.retries, ...this.firstAttempts]) this.leave(waiter);
