@@ -20,10 +20,9 @@ async function writeAtOnce(program: Program): Promise<void> {
   await Promise.all(Array.from({ length: program.random.between(1, 4) }, () => write(program)));
 }
 
-function write(program: Program): Promise<boolean> {
+export function write(program: Program, key = program.random.pick(KEYS)): Promise<boolean> {
   const { random, client } = program;
   const { logs, profile } = program.world;
-  const key = random.pick(KEYS);
   const ifIndex = random.pick([0, logs.pairsAt(logs.last).get(PREFIX + key) ?? 0]);
   const options = {
     ...program.someOptions(),

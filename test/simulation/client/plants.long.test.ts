@@ -22,6 +22,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'rerun-keeps-name': 30,
   'missing-pair-unchecked': 70,
   'reads-unchecked': 30,
+  'last-commit-unchecked': 111,
   'loop-unchecked': 31,
   'later-read-shares-index': 73,
   'foreign-sent-again': 34,

@@ -3,7 +3,7 @@ import { TrimmedError, type Transaction } from '../../../src/client';
 import { CLIENT_LOOP_READS } from '../../../src/client/clientLimits';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import type { Run } from './checks/TransactionChecks';
-import { KEYS as PAIR_KEYS, PREFIX } from './pairs';
+import { KEYS as PAIR_KEYS, PREFIX, write } from './pairs';
 import { TRANSACTION_TIME_FACTOR } from './profiles';
 import type { Activity, Program } from './Program';
 import { wrap, type Undo } from './wrap';
@@ -14,6 +14,11 @@ const RESTORED_KEY = 'restored';
 
 /** A check of the reads comes in the fourth turn of a loop. If it fails at the deadline, the end takes some more. */
 const LOOP_TURNS_MAX = 20;
+
+const BUSY_KEY = '1';
+
+/** How long {@link callDuringCommit} watches the log for a commit, ms. */
+const COMMIT_WATCH_MS = 100;
 
 const KINDS = ['writes', 'writes', 'writes', 'writes', 'returns', 'throws'] as const;
 
@@ -36,15 +41,38 @@ export async function takeTurns(program: Program): Promise<void> {
   const { random, process } = program;
   const caller = async (): Promise<void> => {
     for (let left = 3; left > 0 && !program.roundSignal.aborted; left--) {
-      await transact(program, PAIR_KEYS[0]);
+      await transact(program, BUSY_KEY);
       await process.sleep(random.between(0, 1 << random.between(0, 9)));
     }
   };
   await Promise.all(Array.from({ length: random.between(2, 4) }, caller));
+  if (!program.roundSignal.aborted) await callDuringCommit(program);
 }
 
-/** @param only the one pair that it reads and writes; without it, the keys are drawn */
-function transact(program: Program, only?: string): Promise<boolean> {
+/**
+ * A plain write follows a commit at once. A transaction is called when both are committed, and the answer is
+ * still on its way. So the pair of that commit is out of date before the call.
+ */
+async function callDuringCommit(program: Program): Promise<void> {
+  const { process, roundSignal, world } = program;
+  const calls: Promise<unknown>[] = [];
+  const follow = async (): Promise<void> => {
+    // The commit is queued within two microtasks.
+    await Promise.resolve().then().then();
+    if (!roundSignal.aborted) calls.push(write(program, BUSY_KEY));
+    const { last } = world.logs;
+    for (let ms = 0; ms < COMMIT_WATCH_MS && world.logs.last === last; ms++) await process.sleep(1);
+    if (!roundSignal.aborted) await transact(program, BUSY_KEY);
+  };
+  await transact(program, BUSY_KEY, () => calls.length === 0 && calls.push(follow()));
+  for (const call of calls) await call;
+}
+
+/**
+ * @param only the one pair that it reads and writes; without it, the keys are drawn
+ * @param onReturn called when its function returns
+ */
+function transact(program: Program, only?: string, onReturn?: () => void): Promise<boolean> {
   const { random } = program;
   const { appends, logs, profile, transactions } = program.world;
   const [options, runs, from] = [program.someOptions(), transactions.newCall(), logs.last];
@@ -62,6 +90,7 @@ function transact(program: Program, only?: string): Promise<boolean> {
       await loop(program, tx);
     if (kind === 'throws') throw ownError;
     if (kind !== 'returns') writeSome(program, tx, run, only === undefined ? PAIR_KEYS : [only]);
+    onReturn?.();
     return run;
   };
   const codes = [
