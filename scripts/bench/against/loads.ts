@@ -6,6 +6,9 @@ const TURN_MS = 200;
 /** For loads whose calls take so long that a short turn would be little more than its start and end, ms. */
 const LONG_TURN_MS = 1000;
 
+/** A second client gets a busy key at the end of a turn at the latest, so a short turn would hide its wait, ms. */
+const SECOND_CLIENT_TURN_MS = 5000;
+
 /** More clients make only a few calls each in a short turn. */
 const SHORT_TURN_CLIENTS_MAX = 256;
 
@@ -39,7 +42,13 @@ const TRANSACTIONS: readonly Entry[] = [
 const BUSY_KEY: readonly Entry[] = [
   { name: 'steady 70 %', call: 'oneKey', figure: 'steadyP95' },
   { name: 'steady 70 %, behind a queue', call: 'oneKey', figure: 'queuedP95' },
-  { name: 'second client beside 32 callers', call: 'oneKey', callers: 32, figure: 'secondClientP95' },
+  {
+    name: 'second client beside 32 callers',
+    call: 'oneKey',
+    callers: 32,
+    figure: 'secondClientP95',
+    turnMs: SECOND_CLIENT_TURN_MS,
+  },
   { name: '8 slow callers', call: 'slow', callers: 8 },
   { name: '1 slow and 7 quick callers', call: 'oneSlow', callers: 8 },
   { name: '8 callers, nested read', call: 'nested', callers: 8 },
@@ -77,7 +86,7 @@ export function loadsOf(row: AgainstRow, { inflight, clients, seconds, warmup }:
     ],
     gets: levels('get'),
     transactions: TRANSACTIONS,
-    'busy-key': BUSY_KEY.map((entry) => ({ ...entry, turnMs: LONG_TURN_MS })),
+    'busy-key': BUSY_KEY.map((entry) => ({ turnMs: LONG_TURN_MS, ...entry })),
   };
   const usual = { callers: 1, clients: 1, figure: 'rate', turnMs: TURN_MS, seconds, warmup } as const;
   return entries[row].map((entry) => ({ ...usual, ...entry, name: `${row}: ${entry.name}` }));

@@ -233,6 +233,6 @@ function keptChanging(
   return new ConditionFailedError(
     lastIndex,
     nested.explain(cause) ??
-      `${cause}; nothing was stored through tx: if the function writes that key through a client, use tx instead; else raise the deadline, or spread the work over more keys`,
+      `${cause}; nothing was stored through tx: if many transactions wait for that key, raise the deadline, or spread the work over more keys; if the function writes it through a client, use tx instead`,
   );
 }
