@@ -21,9 +21,13 @@ export function writeNumber(number: number, into: Buffer, at: number): void {
 
 /**
  * Writes a number of 4 bytes, big-endian, and returns the offset after it. writeUInt32BE would make five
- * more calls to check its arguments.
+ * more calls for its checks.
+ *
+ * @throws RangeError when it does not fit.
  */
 export function writeUint32(number: number, into: Buffer, at: number): number {
+  if (number !== number >>> 0 || at + 4 > into.length)
+    throw new RangeError(`${number} does not fit at ${at}`);
   into[at] = number >>> 24;
   into[at + 1] = number >>> 16;
   into[at + 2] = number >>> 8;
