@@ -228,6 +228,12 @@ export const CLIENT_CONTENDED_KEYS_MAX = 1_024;
 /** A contended key is forgotten, with its last value, when it was not read for one to two such times, ms. */
 export const CLIENT_CONTENDED_MS = 5_000;
 
+/**
+ * The first attempts that wait for a turn on one key. Further ones read at once, since they may only want to
+ * read. Those that write have a conflict, and queue as retries.
+ */
+export const CLIENT_TURN_WAITERS_MAX = 64;
+
 /** An attempt waits for its turn for at most this fraction of its time. The rest is for its own work. */
 export const CLIENT_TURN_SHARE_OF_DEADLINE = 0.1;
 

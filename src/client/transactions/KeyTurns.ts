@@ -2,6 +2,7 @@ import {
   CLIENT_GAP_ROUND_TRIPS,
   CLIENT_ROUND_TRIP_MS_MAX,
   CLIENT_TURN_ROUND_TRIPS,
+  CLIENT_TURN_WAITERS_MAX,
   CLIENT_TURNS_BEFORE_GAP,
   CLIENT_TURNS_CLOSED_FACTOR,
   CLIENT_TURNS_CLOSED_MS_MAX,
@@ -51,6 +52,11 @@ export class KeyTurns {
     return this.commitsInARow < CLIENT_TURNS_BEFORE_GAP ? null : CLIENT_GAP_ROUND_TRIPS * this.roundTripMs;
   }
 
+  /** Whether a further first attempt would wait too long. */
+  get isFull(): boolean {
+    return this.firstAttempts.size >= CLIENT_TURN_WAITERS_MAX;
+  }
+
   /** Opens the queue, unless it has closed a moment ago. Returns whether it is open. */
   open(): boolean {
     return (this.isOpen ||= performance.now() >= this.closedUntil);
@@ -77,7 +83,7 @@ export class KeyTurns {
    */
   lastPair(calledAt: number, askedAt: number): PairRead | null {
     const { last } = this;
-    return last !== null && calledAt < last.at && askedAt <= last.at + this.roundTripMs ? last.pair : null;
+    return last !== null && calledAt < last.at && askedAt <= last.at + this.turnMs ? last.pair : null;
   }
 
   /** The holder has read the key from a node, which took this time. */
@@ -86,10 +92,11 @@ export class KeyTurns {
     this.commitsInARow = 0;
   }
 
-  /** The holder sends a commit that changes the key. Its function took this time after its read. */
-  committing(functionMs: number): void {
+  /** The holder sends a commit that changes the key. */
+  committing(): void {
+    const { last } = this;
+    if (last !== null && performance.now() - last.at <= this.roundTripMs / 2) this.commitsInARow++;
     this.last = null;
-    if (functionMs <= this.roundTripMs / 2) this.commitsInARow++;
   }
 
   /** The holder's commit is confirmed after this time. `pair` is null if it has only appended to the key. */

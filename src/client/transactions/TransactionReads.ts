@@ -96,7 +96,9 @@ export class TransactionReads {
     const turns = contended.turnsOf(key);
     if (turns === null || changedKeys?.includes(key) === false) return null;
     if (this.turn !== null) return this.turn.begun.then(send);
-    this.turn = new Turn(key, turns, { calledAt, endsAt: this.limit.endsAt, isRetry: changedKeys !== null });
+    const isRetry = changedKeys !== null;
+    if (turns.isFull && !isRetry) return null;
+    this.turn = new Turn(key, turns, { calledAt, endsAt: this.limit.endsAt, isRetry });
     return readFirst(this.turn);
   }
 

@@ -22,8 +22,8 @@ export class Turn implements Waiter {
   /** How long {@link begun} took. Only this class sets it. */
   waitedMs = 0;
   wake = NOTHING;
-  /** When the function got its read, and later when the commit was sent, monotonic ms. */
-  private stepAt = 0;
+  /** When the commit was sent, monotonic ms. */
+  private commitSentAt = 0;
   private cancelTimer = NOTHING;
 
   constructor(
@@ -61,11 +61,13 @@ export class Turn implements Waiter {
   functionEnded(changedKeys: readonly string[]): void {
     if (!this.isHeld || !changedKeys.includes(this.key)) return this.end(1);
     this.cancelTimer();
-    this.turns.committing(this.nextStep());
+    this.commitSentAt = performance.now();
+    this.turns.committing();
   }
 
   committed(logs: readonly LogEntry[], identity: string | undefined): void {
-    if (this.isHeld) this.turns.committed(pairAfter(this.key, logs, identity), this.nextStep());
+    if (this.isHeld)
+      this.turns.committed(pairAfter(this.key, logs, identity), performance.now() - this.commitSentAt);
   }
 
   /** Ends the wait or the turn. It may be called again. */
@@ -99,14 +101,6 @@ export class Turn implements Waiter {
   }
 
   private limitFunction(): void {
-    this.nextStep();
     if (this.isHeld) this.cancelTimer = onTimeout(this.turns.turnMs, () => this.end(CLIENT_TURN_ROUND_TRIPS));
-  }
-
-  /** Returns the time that the last step took. */
-  private nextStep(): number {
-    const { stepAt } = this;
-    this.stepAt = performance.now();
-    return this.stepAt - stepAt;
   }
 }
