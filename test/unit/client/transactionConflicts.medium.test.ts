@@ -3,6 +3,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError, type LogClient, type Transaction } from '../../../src/client';
 import { GetSender } from '../../../src/client/pairs/GetSender';
 import { CLIENT_LOOP_MS_MAX, CLIENT_LOOP_READS } from '../../../src/client/clientLimits';
+import { ContendedKeys } from '../../../src/client/transactions/ContendedKeys';
+import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
 import { NestedWrites } from '../../../src/client/transactions/NestedWrites';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
@@ -254,5 +256,34 @@ describe('a function whose key is written by its own client', () => {
   test('never, but by another client, is not traced', async () => {
     const seen = await afterConflicts(8, () => set({ a: '' }));
     expect([seen.traces, seen.error]).toEqual([0, expect.stringMatching(/^CONDITION_FAILED what/)]);
+  });
+});
+
+describe('a contended key', () => {
+  test('counts exactly, with many callers of two clients', async () => {
+    const add = async (tx: Transaction) => {
+      const count = Number(await get(tx, 'count'));
+      tx.kv().put('count', String(count + 1));
+      return count;
+    };
+    const counts = Array.from({ length: 24 }, (_, at) => at);
+    const ended = await Promise.all(counts.map((at) => (at % 6 === 0 ? node.log : log).transaction(add)));
+    expect(ended.map(({ result }) => result).sort((one, other) => one - other)).toEqual(counts);
+    expect((await log.kv().get('count'))?.value).toBe('24');
+  });
+
+  test.each<[string, (tx: Transaction) => void]>([
+    ['a put', (tx) => tx.kv().put('a', 'é')],
+    ['a put with a TTL', (tx) => tx.kv().put('a', 'é', { ttlMs: 300_000 })],
+    ['a delete', (tx) => tx.kv().delete('a')],
+  ])('gives the next in turn what a get returns after %s, without a read', async (_, write) => {
+    const turns = new KeyTurns();
+    jest.spyOn(ContendedKeys.prototype, 'turnsOf').mockReturnValue(turns);
+    const check = jest.spyOn(TransactionReads.prototype, 'check');
+    const [, { result }] = await Promise.all([
+      log.transaction((tx) => get(tx, 'a').then(() => write(tx))),
+      log.transaction((tx) => (runs++, tx.kv().get('a')), { deadline: 600_000 }),
+    ]);
+    expect([result, runs, check.mock.calls.length]).toEqual([await log.kv().get('a'), 1, 1]);
   });
 });
