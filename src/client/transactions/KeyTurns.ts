@@ -38,7 +38,7 @@ export class KeyTurns {
   /** The commits since the last read that left other clients no time. */
   private commitsInARow = 0;
   private wastedRoundTrips = 0;
-  /** How long the queue has closed last. That time doubles until turns are useful again. */
+  /** How long the queue has closed last. That time doubles if it closes again within as long. */
   private closedMs = 0;
   private closedUntil = -Infinity;
 
@@ -104,7 +104,6 @@ export class KeyTurns {
     this.last = pair && { pair, at: performance.now() };
     this.roundTripMs = Math.min(this.roundTripMs, ms);
     this.wastedRoundTrips = Math.max(0, this.wastedRoundTrips - 1);
-    if (this.wastedRoundTrips === 0) this.closedMs = 0;
   }
 
   private queueOf({ isRetry }: Waiter): Set<Waiter> {
@@ -121,7 +120,8 @@ export class KeyTurns {
 
   private close(): void {
     this.isOpen = false;
-    const ms = Math.max(CLIENT_TURNS_CLOSED_FACTOR * this.turnMs, 2 * this.closedMs);
+    const isSoon = performance.now() - this.closedUntil < this.closedMs;
+    const ms = Math.max(CLIENT_TURNS_CLOSED_FACTOR * this.turnMs, isSoon ? 2 * this.closedMs : 0);
     this.closedMs = Math.min(ms, CLIENT_TURNS_CLOSED_MS_MAX);
     this.closedUntil = performance.now() + this.closedMs;
     this.wastedRoundTrips = 0;

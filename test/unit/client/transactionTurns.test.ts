@@ -4,6 +4,7 @@ import type { Transaction } from '../../../src/client';
 import {
   CLIENT_CONTENDED_KEYS_MAX,
   CLIENT_CONTENDED_MS,
+  CLIENT_TURN_WAITERS_MAX,
   CLIENT_TURNS_BEFORE_GAP,
 } from '../../../src/client/clientLimits';
 import { ContendedKeys } from '../../../src/client/transactions/ContendedKeys';
@@ -186,9 +187,9 @@ describe('the pair of the last commit', () => {
   });
 
   test.each([
-    [10, 'check'],
-    [11, 'get'],
-  ])('is used for one round trip: a get after %i ms sends a %s', async (ms, request) => {
+    [40, 'check'],
+    [41, 'get'],
+  ])('is used for the time of a turn: a get after %i ms sends a %s', async (ms, request) => {
     await together(add, (tx) => wait(20 + ms).then(() => get(tx)));
     expect(store.requests).toEqual(['get', 'commit', request]);
   });
@@ -199,7 +200,7 @@ describe('the pair of the last commit', () => {
 });
 
 describe('the gap for other clients', () => {
-  const row = times(CLIENT_TURNS_BEFORE_GAP, add);
+  const row = times(1 + CLIENT_TURNS_BEFORE_GAP, add);
 
   test('follows each row of turns, and the key is read after it', async () => {
     setTimeout(() => store.put('a', '100'), 200);
@@ -210,8 +211,8 @@ describe('the gap for other clients', () => {
   });
 
   test('ends at the limit of the wait', async () => {
-    const { ms } = await together(...row.map((work) => call(work)), call(add, 1_800));
-    expect(ms.slice(-2)).toEqual([170, 180 + 20]);
+    const { ms } = await together(...row.map((work) => call(work)), call(add, 1_900));
+    expect(ms.slice(-2)).toEqual([180, 190 + 20]);
   });
 
   test('is left out if the functions take over half a round trip', async () => {
@@ -270,6 +271,14 @@ describe('a transaction that waits for its turn', () => {
     });
   });
 
+  test('is not joined by more than the limit: a reader ends at once, and a writer retries first', async () => {
+    const { runs, ms } = await together(...times(1 + CLIENT_TURN_WAITERS_MAX, add), read, add);
+    expect([runs.slice(-3), ms.slice(-2)]).toEqual([
+      [1, 1, 2],
+      [10, 40],
+    ]);
+  });
+
   test('rejects at once if it is aborted, and holds up nobody', async () => {
     const aborting = new AbortController();
     setTimeout(() => aborting.abort('stop'), 5);
@@ -293,8 +302,8 @@ describe('a transaction that waits for its turn', () => {
 
 describe('an attempt that goes on without its turn', () => {
   test('does not put off the gap by its read', async () => {
-    const row = times(CLIENT_TURNS_BEFORE_GAP, add).map((work) => call(work));
-    expect((await together(...row, call(read, 500), add)).ms.at(-1)).toBe(170 + 50 + 20);
+    const row = times(1 + CLIENT_TURNS_BEFORE_GAP, add).map((work) => call(work));
+    expect((await together(...row, call(read, 500), add)).ms.at(-1)).toBe(180 + 50 + 20);
   });
 
   test('does not start from the last commit', async () => {
@@ -378,7 +387,7 @@ describe('the turns of a key', () => {
     ]);
   });
 
-  test('stop twice as long each time, up to 30 s, until they are useful again', () => {
+  test('stop twice as long each time, up to 30 s, until they have run for as long', () => {
     const [turns, waiter] = [new KeyTurns(), { isRetry: false, wake: NOTHING }];
     const secondsOfStop = () => {
       turns.join(waiter);
@@ -389,11 +398,9 @@ describe('the turns of a key', () => {
     };
     turns.wasRead(10);
     expect([secondsOfStop(), secondsOfStop(), secondsOfStop()]).toEqual([12, 24, 30]);
-    turns.join(waiter);
-    turns.leave(waiter, 4);
     turns.committed(null, 10);
     expect(secondsOfStop()).toBe(30);
-    for (let commits = 0; commits < 100; commits++) turns.committed(null, 10);
+    jest.advanceTimersByTime(30_000);
     expect(secondsOfStop()).toBe(12);
   });
 });
