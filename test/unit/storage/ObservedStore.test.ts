@@ -3,7 +3,7 @@ import { ObservedStore, type WriteKind } from '../../../src/storage/ObservedStor
 
 const kinds: (WriteKind | 'late' | 'reported')[] = [];
 
-function observed(store: MemoryLogStore): ObservedStore {
+function observed(store: MemoryLogStore | ObservedStore): ObservedStore {
   return new ObservedStore(store, {
     call: (kind, write) => {
       kinds.push(kind);
@@ -71,4 +71,13 @@ test('a late append that a store reports twice is counted once', () => {
   observed(store).append([], 0, () => undefined);
   for (let count = 0; count < 2; count++) append.mock.calls[0]?.[2]?.(null);
   expect(kinds).toEqual(['append', 'late', 'reported']);
+});
+
+test('a store that is observed twice is read through one layer, and both observers see a late append', () => {
+  const append = jest.spyOn(store, 'append').mockImplementation(() => undefined);
+  const twice = observed(observed(store));
+  twice.append([], 0, () => undefined);
+  append.mock.calls[0]?.[2]?.(null);
+  expect(twice['store']).toBe(store);
+  expect(kinds).toEqual(['append', 'append', 'late', 'late', 'reported', 'reported']);
 });

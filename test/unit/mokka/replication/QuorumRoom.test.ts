@@ -69,3 +69,9 @@ test('the spare space of a follower that lacks committed entries allows no more 
   Object.assign(followers[0] ?? {}, { matchIndex: 1 });
   expect([room.allowsInFlight(1, 0), room.allowsInFlight(1, 1)]).toEqual([true, false]);
 });
+
+test('while all disks are ample, a push is allowed without counting a quorum', () => {
+  const { room } = quorumRoom(AMPLE, AMPLE, AMPLE);
+  const isVoter = jest.spyOn(room['members'], 'isVoter');
+  expect([room.allowsInFlight(1, 0), room.fullness, isVoter.mock.calls]).toEqual([true, null, []]);
+});
