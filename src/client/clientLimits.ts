@@ -264,6 +264,12 @@ export const CLIENT_TURNS_BEFORE_GAP = 16;
 /** A longer gap lets other clients in sooner, but gives up more of the time that the turns have saved. */
 export const CLIENT_GAP_ROUND_TRIPS = 5;
 
+/**
+ * For this time after another client's write of a key, each turn reads it, ms. With gaps alone, that client
+ * would wait about five times as long.
+ */
+export const CLIENT_SHARED_KEY_MS = 5_000;
+
 /** A transaction's function may be in a loop after this many reads. Without repeats it cannot make more. */
 export const CLIENT_LOOP_READS = 256;
 

@@ -1,6 +1,8 @@
 import { CLIENT_CONTENDED_KEYS_MAX, CLIENT_CONTENDED_MS } from '../clientLimits';
+import type { LogEntry } from '../contract';
 import { inBackground } from '../waits';
 import { KeyTurns } from './KeyTurns';
+import type { Condition } from './Read';
 
 /**
  * The keys on which the transactions of one client take turns. A key is contended from a conflict of a
@@ -24,6 +26,15 @@ export class ContendedKeys {
     if (!keys.has(key) && keys.size < CLIENT_CONTENDED_KEYS_MAX)
       keys.set(key, { turns: new KeyTurns(), wasUsed: true });
     return keys.get(key)?.turns.open() ?? false;
+  }
+
+  /** A commit of this client is confirmed, with a turn or without. Commits are reported in their order. */
+  committed(conditions: readonly Condition[], logs: readonly LogEntry[]): void {
+    if (this.keys.size === 0) return;
+    for (const condition of conditions) {
+      const readIndex = 'ifIndex' in condition ? condition.ifIndex : 0;
+      this.keys.get(condition.key)?.turns.noteCommit(readIndex, logs.at(-1)?.index ?? 0);
+    }
   }
 
   private readonly forgetUnused = (): void => {

@@ -1,6 +1,7 @@
 import {
   CLIENT_GAP_ROUND_TRIPS,
   CLIENT_ROUND_TRIP_MS_MAX,
+  CLIENT_SHARED_KEY_MS,
   CLIENT_TURN_ROUND_TRIPS,
   CLIENT_TURN_WAITERS_MAX,
   CLIENT_TURNS_BEFORE_GAP,
@@ -37,6 +38,10 @@ export class KeyTurns {
   private roundTripMs = 0;
   /** The commits since the last read that left other clients no time. */
   private commitsInARow = 0;
+  /** The last index of the client's last commit that had read the key. */
+  private ownIndex = Infinity;
+  /** Until then each turn reads the key, which gives other writers time, monotonic ms. */
+  private sharedUntil = -Infinity;
   private wastedRoundTrips = 0;
   /** How long the queue has closed last. That time doubles if it closes again within as long. */
   private closedMs = 0;
@@ -101,9 +106,19 @@ export class KeyTurns {
 
   /** The holder's commit is confirmed after this time. `pair` is null if it has only appended to the key. */
   committed(pair: PairRead | null, ms: number): void {
-    this.last = pair && { pair, at: performance.now() };
+    const at = performance.now();
+    this.last = pair === null || at < this.sharedUntil ? null : { pair, at };
     this.roundTripMs = Math.min(this.roundTripMs, ms);
     this.wastedRoundTrips = Math.max(0, this.wastedRoundTrips - 1);
+  }
+
+  /**
+   * A commit of this client that ends at `index` has found the pair of `readIndex`. If that pair is later
+   * than the client's commit before, somebody else writes the key.
+   */
+  noteCommit(readIndex: number, index: number): void {
+    if (readIndex > this.ownIndex) this.sharedUntil = performance.now() + CLIENT_SHARED_KEY_MS;
+    this.ownIndex = index;
   }
 
   private queueOf({ isRetry }: Waiter): Set<Waiter> {

@@ -203,11 +203,23 @@ describe('the gap for other clients', () => {
   const row = times(1 + CLIENT_TURNS_BEFORE_GAP, add);
 
   test('follows each row of turns, and the key is read after it', async () => {
-    setTimeout(() => store.put('a', '100'), 200);
-    const { ms, results } = await together(...row, ...row, add);
+    const { ms } = await together(...row, ...row, add);
     const quick = times(row.length - 1, 10);
     expect(ms.map((each, at) => each - (ms[at - 1] ?? 0))).toEqual([20, ...quick, 70, ...quick, 70]);
-    expect(results[row.length]).toBe(100);
+    expect(store.requests.filter((request) => request === 'get')).toHaveLength(3);
+  });
+
+  test('is followed by a read in each turn for 5 s, if another client has used it', async () => {
+    setTimeout(() => store.put('a', '100'), 200);
+    const { ms, results } = await together(...row, add, add, add);
+    expect([results.at(-1), ms.slice(-3)]).toEqual([102, [250, 270, 290]]);
+    jest.advanceTimersByTime(5_000);
+    expect((await together(add, add)).ms).toEqual([20, 30]);
+  });
+
+  test('does not count as used after an own commit without a turn', async () => {
+    await together(slow(45));
+    expect((await together(add, add)).ms).toEqual([20, 30]);
   });
 
   test('ends at the limit of the wait', async () => {
@@ -272,7 +284,7 @@ describe('a transaction that waits for its turn', () => {
   });
 
   test('is not joined by more than the limit: a reader ends at once, and a writer retries first', async () => {
-    const { runs, ms } = await together(...times(1 + CLIENT_TURN_WAITERS_MAX, add), read, add);
+    const { runs, ms } = await together(...times(1 + CLIENT_TURN_WAITERS_MAX, add), read, slow(1));
     expect([runs.slice(-3), ms.slice(-2)]).toEqual([
       [1, 1, 2],
       [10, 40],
