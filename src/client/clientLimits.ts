@@ -214,8 +214,8 @@ export const CLIENT_RETRY_SLOT_MS_MAX = 1_000;
 
 /**
  * A transaction begins no new attempt in this last fraction of its deadline, or in the last
- * CLIENT_RETRY_SLOT_MS_MAX if that is shorter. A deadline that passed during the commit would leave the outcome
- * unknown.
+ * CLIENT_RETRY_SLOT_MS_MAX if that is shorter. A deadline that passed during the commit would leave the
+ * outcome unknown.
  */
 export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;
 

@@ -22,7 +22,7 @@ export interface PairedLoad {
   /** Each caller makes one call at a time. They are spread evenly over the clients. */
   readonly callers: number;
   readonly clients: number;
-  /** What a turn yields: calls a second, or one of the p95s in ms. */
+  /** The result of a turn: calls a second, or one of the p95s in ms. */
   readonly figure: 'rate' | 'steadyP95' | 'queuedP95' | 'secondClientP95';
   readonly turnMs: number;
   /** The time of all measured turns of one side, and that of the turns before them, s. */

@@ -39,7 +39,7 @@ export function pairRead(key: string, found: NodePair | null, asOf: AsOf): PairR
   };
 }
 
-/** What a get would find right after the logs of a commit; null if they neither put nor delete the key. */
+/** The pair of a key right after the logs of a commit; null if they neither put nor delete the key. */
 export function pairAfter(
   key: string,
   logs: readonly LogEntry[],

@@ -17,7 +17,7 @@ export type Latest = LogEntry | TrimmedError | null;
 
 const CHECK = { path: '/v1/read', method: 'POST', headers: { 'content-type': 'application/json' } } as const;
 
-/** What an attempt knows of its transaction, and of the attempt before it. */
+/** Decides how an attempt reads. It comes from the transaction's call, and from the attempt before. */
 export interface ReadPlan {
   readonly contended: ContendedKeys;
   /** When the transaction was called, monotonic ms. */

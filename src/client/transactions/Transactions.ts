@@ -76,16 +76,13 @@ export class Transactions {
       nested ??= new NestedWrites(this.calls.ownWrites);
       nested.conflicted(attempt.readKeys);
       const wasCommit = attempt.writes.length > 0 && attempt.conflict === null;
-      // A function may succeed only because it reads a busy key last, just before its commit. Reading ahead
-      // would starve it, so every second attempt of a function that writes does without.
-      const expectedKeys = wasCommit && plan.expectedKeys.length > 0 ? [] : attempt.pairKeys;
-      const changedKeys = wasCommit ? attempt.changedKeys : [];
-      plan = { ...plan, expectedKeys, changedKeys };
-      const hasTurns = changedKeys.includes(outcome.key) && this.contended.conflicted(outcome.key);
+      plan = planAfter(attempt, wasCommit, plan);
+      const hasTurns =
+        plan.changedKeys?.includes(outcome.key) === true && this.contended.conflicted(outcome.key);
       // A first conflict needs no pause if the next attempt avoids its cause: by reading the keys together,
       // or by taking a turn.
       const isAvoided = attempts === 1 && (!wasCommit || (hasTurns && reads.turn === null));
-      const pauseMs = isAvoided ? 0 : pauseAfter(performance.now() - begunAt - (reads.turn?.waitedMs ?? 0));
+      const pauseMs = isAvoided ? 0 : pauseAfter(attempt, begunAt);
       const slot = await this.retrySlot(outcome.key, pauseMs, limit);
       if (slot === null)
         throw limit.signal?.aborted === true
@@ -171,8 +168,8 @@ export class Transactions {
   }
 
   /**
-   * Waits until a transaction with a conflict on this key may retry. Returns the function that frees its slot;
-   * null if its deadline is too near, or its signal is aborted.
+   * Waits until a transaction with a conflict on this key may retry. Returns the function that frees its
+   * slot; null if its deadline is too near, or its signal is aborted.
    */
   private async retrySlot(key: string, pauseMs: number, limit: TimeLimit): Promise<Cancel | null> {
     const { deadline, endsAt, signal } = limit;
@@ -219,8 +216,17 @@ function isPromise<Result>(given: Result | PromiseLike<Result>): given is Promis
   return typeof (given as Partial<PromiseLike<Result>> | null | undefined)?.then === 'function';
 }
 
-/** The pause, in ms, after an attempt that took `attemptMs` and had a conflict. */
-function pauseAfter(attemptMs: number): number {
+/** How the next attempt reads, after this one had a conflict. */
+function planAfter(attempt: TransactionAttempt, wasCommit: boolean, plan: ReadPlan): ReadPlan {
+  // A function may succeed only because it reads a busy key last, just before its commit. Reading ahead
+  // would starve it, so every second attempt of a function that writes does without.
+  const expectedKeys = wasCommit && plan.expectedKeys.length > 0 ? [] : attempt.pairKeys;
+  return { ...plan, expectedKeys, changedKeys: wasCommit ? attempt.changedKeys : [] };
+}
+
+/** The pause, in ms, after an attempt that had a conflict. Its wait for a turn does not count. */
+function pauseAfter({ source }: TransactionAttempt, begunAt: number): number {
+  const attemptMs = performance.now() - begunAt - (source.turn?.waitedMs ?? 0);
   return Math.random() * Math.min(CLIENT_CONFLICT_PAUSE_MS_MAX, CLIENT_CONFLICT_PAUSE_ATTEMPTS * attemptMs);
 }
 

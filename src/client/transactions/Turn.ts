@@ -59,7 +59,10 @@ export class Turn implements Waiter {
 
   /** The function has ended. The turn goes on only if its commit changes the key. */
   functionEnded(changedKeys: readonly string[]): void {
-    if (!this.isHeld || !changedKeys.includes(this.key)) return this.end(1);
+    if (!this.isHeld || !changedKeys.includes(this.key)) {
+      this.end(1);
+      return;
+    }
     this.cancelTimer();
     this.commitSentAt = performance.now();
     this.turns.committing();
