@@ -58,7 +58,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'retains-fewer-bytes': 35,
   'retains-more': 16,
   'trim-before-copies': 30_002,
-  'copy-of-deleted-pair': 30_496,
+  'copy-of-deleted-pair': 30_962,
   'pairs-before-own-commit': 30_381,
   'if-index-before-tail': 30_076,
   'pairs-without-limit': 30_151,
