@@ -1,5 +1,5 @@
 import { CLIENT_CLOCK_NOISE_MS } from '../clientLimits';
-import { runtime } from '../transports/Transport';
+import { fromOs } from '../transports/Transport';
 
 /**
  * A point in time, whose age includes any suspension of the machine. The monotonic clock stops during a
@@ -21,13 +21,5 @@ export class Moment {
 }
 
 function uptimeMs(): number {
-  const { getBuiltinModule, versions } = runtime();
-  // Deno would ask for a permission.
-  const os = versions?.['deno'] === undefined ? getBuiltinModule?.('node:os') : undefined;
-  try {
-    return 1000 * (os as typeof import('node:os')).uptime() || Date.now();
-  } catch {
-    // There is no such module, or a sandbox refuses the call.
-    return Date.now();
-  }
+  return 1000 * (fromOs((os) => os.uptime()) ?? 0) || Date.now();
 }

@@ -111,6 +111,11 @@ export class LogStream {
     }
   }
 
+  /** The index of the first log that {@link take} has neither returned nor skipped. */
+  get position(): number {
+    return this.next;
+  }
+
   private get ended(): boolean {
     return this.signal?.aborted === true;
   }

@@ -160,7 +160,11 @@ export function interruptible<Item>(
 }
 
 /** The index that the option `from` stands for. */
-async function firstIndex(calls: ClientCalls, from: unknown, request: RequestOptions): Promise<number> {
+export async function firstIndex(
+  calls: ClientCalls,
+  from: unknown,
+  request: RequestOptions,
+): Promise<number> {
   if (from === 'end') return (await calls.beforeAppends(endOf(calls, request))) + 1;
   if (typeof from === 'string' && /[^\d\s]/.test(from))
     throw wrongType("from must be a whole number, 'end' or a Date", from);

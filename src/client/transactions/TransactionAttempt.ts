@@ -7,7 +7,7 @@ import type { Pair } from '../pairContract';
 import type { TimeLimit, WaitingCall } from '../WaitingCalls';
 import { NOTHING } from '../waits';
 import type { NestedWrites } from './NestedWrites';
-import type { Conditions, Read } from './Read';
+import type { Condition, Conditions, Read } from './Read';
 import { RepeatedReads } from './RepeatedReads';
 import type { Latest, TransactionReads } from './TransactionReads';
 import { TransactionSize } from './TransactionSize';
@@ -34,6 +34,8 @@ export class TransactionAttempt implements WaitingCall {
   private readonly latestLogs = new Map<string, Promise<Latest>>();
   /** The reads that have their result. */
   private readonly reads: Read<unknown>[] = [];
+  /** The sources of the commit's other conditions: the lock, and those of {@link require}. */
+  private readonly required: Pick<Read<unknown>, 'condition'>[] = [];
   /** The number of reads in flight. */
   private openReads = 0;
   private identity: string | undefined;
@@ -50,7 +52,7 @@ export class TransactionAttempt implements WaitingCall {
     readonly lock: HeldLock | null,
     readonly nested: NestedWrites | null,
   ) {
-    if (lock !== null) this.size.addRead(lock.key);
+    if (lock !== null) this.require(lock.condition);
     this.identity = lock?.identity;
     this.deadline = limit.deadline;
     this.endsAt = limit.endsAt;
@@ -62,12 +64,12 @@ export class TransactionAttempt implements WaitingCall {
    * that fails.
    */
   get conditions(): Conditions {
-    return this.conditionsOf(this.lock === null ? this.reads : [this.lock, ...this.reads]);
+    return this.conditionsOf([...this.required, ...this.reads]);
   }
 
   /** The conditions to check if nothing is written. Reads of one state need none. */
   get conditionsToCheck(): Conditions {
-    return this.hasReadOneState ? this.conditionsOf(this.lock === null ? [] : [this.lock]) : this.conditions;
+    return this.hasReadOneState ? this.conditionsOf(this.required) : this.conditions;
   }
 
   /** The keys of the pairs that were read from a node. */
@@ -132,6 +134,13 @@ export class TransactionAttempt implements WaitingCall {
       this.repeats.stop(new ConditionFailedError(thrown.lastIndex, message));
       this.onConflict();
     }
+  }
+
+  /** Adds a condition whose key need not be read. It counts as a read. */
+  require(condition: Condition): void {
+    this.checkOpen();
+    this.size.addRead(condition.key);
+    this.required.push({ condition });
   }
 
   write(log: LogContent): void {

@@ -21,7 +21,7 @@ import { TransactionReads, type ReadPlan } from './TransactionReads';
 import { TransactionAttempt, type Ending } from './TransactionAttempt';
 import { txOf } from './txOf';
 
-type Work<Result> = (tx: Transaction) => Result | PromiseLike<Result>;
+type Work<Result, Tx = Transaction> = (tx: Tx) => Result | PromiseLike<Result>;
 
 /** The outcome of one attempt: the result, the function's error, or a conflict, after which it runs again. */
 type Outcome<Result> = TransactionResult<Result> | { readonly thrown: unknown } | TransactionRefusedError;
@@ -45,9 +45,15 @@ export class Transactions {
     private readonly gets: GetQueue,
   ) {}
 
-  /** Implements {@link LogClient.transaction}: makes attempts until one has no conflict. */
-  async run<Result>(
-    work: Work<Result>,
+  /** Implements {@link LogClient.transaction}. */
+  run<Result>(work: Work<Result>, limit: TimeLimit, holding: unknown): Promise<TransactionResult<Result>> {
+    return this.runWith(txOf, work, limit, holding);
+  }
+
+  /** Makes attempts until one has no conflict. @param viewOf makes the function's argument for an attempt */
+  async runWith<Result, Tx>(
+    viewOf: (attempt: TransactionAttempt) => Tx,
+    work: Work<Result, Tx>,
     limit: TimeLimit,
     holding: unknown,
   ): Promise<TransactionResult<Result>> {
@@ -64,7 +70,7 @@ export class Transactions {
       const attempt: TransactionAttempt = new TransactionAttempt(reads, limit, lock, nested);
       let outcome: Outcome<Result>;
       try {
-        outcome = await this.attemptOnce(work, attempt, calledAt);
+        outcome = await this.attemptOnce(() => work(viewOf(attempt)), attempt, calledAt);
       } catch (thrown) {
         throw atCaller(thrown, limit.signal, attempt.firstKey);
       } finally {
@@ -97,7 +103,7 @@ export class Transactions {
    * function ends, so it comes before the client's later writes.
    */
   private attemptOnce<Result>(
-    work: Work<Result>,
+    work: () => Result | PromiseLike<Result>,
     attempt: TransactionAttempt,
     calledAt: number,
   ): Promise<Outcome<Result>> {
@@ -130,8 +136,8 @@ export class Transactions {
         cancelTimer = onTimeout(CLIENT_LOOP_END_MS, () => ended({ thrown: attempt.conflict }));
       };
       this.running.add(attempt);
-      if (nested === null) whenEnded(work, txOf(attempt), ended);
-      else nested.watch(() => whenEnded(work, txOf(attempt), ended));
+      if (nested === null) whenEnded(work, ended);
+      else nested.watch(() => whenEnded(work, ended));
     });
   }
 
@@ -198,13 +204,12 @@ function withLock(cause: unknown, lock: HeldLock | null): unknown {
  * the function returns no promise.
  */
 function whenEnded<Result>(
-  work: Work<Result>,
-  tx: Transaction,
+  work: () => Result | PromiseLike<Result>,
   ended: (ending: Ending<Result>) => void,
 ): void {
   const failed = (thrown: unknown): void => ended({ thrown });
   try {
-    const returned = work(tx);
+    const returned = work();
     if (isPromise(returned)) returned.then((result) => ended({ result }), failed);
     else ended({ result: returned });
   } catch (thrown) {

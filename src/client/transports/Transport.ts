@@ -50,11 +50,24 @@ export class NotSent extends Error {
 /** The part of Node's `process` that the client uses. Browsers have none. */
 interface Runtime {
   readonly getBuiltinModule?: (name: string) => unknown;
+  readonly pid?: number;
   readonly versions?: Readonly<Record<string, string | undefined>>;
 }
 
 export function runtime(): Runtime {
   return (globalThis as { process?: Runtime }).process ?? {};
+}
+
+/** Reads something from `node:os`; undefined if there is no such module, or a sandbox refuses the call. */
+export function fromOs<Result>(read: (os: typeof import('node:os')) => Result): Result | undefined {
+  const { getBuiltinModule, versions } = runtime();
+  // Deno would ask for a permission.
+  const os = versions?.['deno'] === undefined ? getBuiltinModule?.('node:os') : undefined;
+  try {
+    return read(os as typeof import('node:os'));
+  } catch {
+    return undefined;
+  }
 }
 
 /**
