@@ -26,7 +26,7 @@ const browserGlobals = [
 const layers = [
   ...within('client', ['', 'arguments', 'answers', 'transports', 'nodes', 'appends', 'calls', 'reads']),
   ...within('client', ['locks/Moment.ts', 'locks/HeldLock.ts', 'pairs', 'transactions', 'locks']),
-  ...within('client', ['LogClient.ts', 'index.ts']),
+  ...within('client', ['LogClient.ts', 'consumers', 'index.ts']),
   ...['errors.ts', 'limits', 'text', 'system', 'collections', 'entry', 'api.ts'],
   ...within('config', ['input', 'members', '']),
   ...within('http', ['page', 'answers', 'access', 'contract', 'requests', 'lines', 'routes', '']),

@@ -10,6 +10,8 @@ export {
   TrimmedError,
   type RequestErrorCode,
 } from './clientErrors';
+export type { ConsumedEvent, Consumer, EventHandler, FailedEvent, HandlerContext } from './consumerContract';
+export { consume, type ConsumeOptions } from './consumers/consume';
 export type {
   Appended,
   AppendManyOptions,

@@ -84,6 +84,16 @@ const OPTIONS = {
     own: ['ttlMs', 'signal', 'graceMs', 'onError'],
     foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity', ...OF_WAITS],
   },
+  consume: {
+    own: [
+      ...['keyPrefix', 'order', 'from', 'codec', 'source', 'concurrency', 'timeoutMs', 'retryMs', 'ttlMs'],
+      ...['onInvalid', 'onError'],
+    ],
+    foreign: [...REQUEST, 'key', ...OF_RANGES, ...OF_WAITS, 'graceMs', 'attempts', 'maxAttempts', 'retries'],
+    instead: 'stop() ends a consumer, and a handler gives up an event by returning',
+  },
+  stop: { own: ['deadline'], foreign: ['signal', 'graceMs', ...OF_WAITS] },
+  handled: { own: [...REQUEST], foreign: OF_WAITS },
   list: {
     own: [...REQUEST, 'after', 'limit', 'onInvalid'],
     foreign: ['key', ...OF_RANGES],

@@ -1,14 +1,20 @@
 import type { KeyOptions } from '../../api';
+import { recordPrefixesOf } from '../../client/consumers/records';
 import { quote } from '../../config/input/faults';
 import { logParts, type Entry } from '../../entry/Entry';
 import { ForbiddenKeyError } from '../../errors';
 
 /** The keys that a token with prefixes may read and write. Each check throws a ForbiddenKeyError. */
 export class ConfinedKeys {
-  constructor(readonly prefixes: readonly string[]) {}
+  /** The prefixes, and those of the consumers whose names begin with one of them. */
+  private readonly allowed: readonly string[];
+
+  constructor(readonly prefixes: readonly string[]) {
+    this.allowed = [...prefixes, ...recordPrefixesOf(prefixes)];
+  }
 
   has(key: string): boolean {
-    return this.prefixes.some((prefix) => key.startsWith(prefix));
+    return this.allowed.some((prefix) => key.startsWith(prefix));
   }
 
   /** Checks a key of the request, and returns it. */

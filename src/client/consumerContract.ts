@@ -1,0 +1,84 @@
+/** The types of `consume`, which docs/consumers.md describes. */
+import type { RequestError } from './clientErrors';
+import type { LogEntry, LogStart, RequestOptions } from './contract';
+import type { Codec } from './pairContract';
+import type { Transaction } from './transactionContract';
+
+/** A plain append, as a consumer's handler gets it. */
+export interface ConsumedEvent<Value = string> {
+  /** The entry's hash. Use it as an idempotency key: unlike the index, no restore uses it again. */
+  readonly id: string;
+  /** The whole key, with its prefix. */
+  readonly key: string;
+  readonly value: Value;
+  readonly index: number;
+  readonly entry: LogEntry;
+}
+
+/** The second argument of a handler. */
+export interface HandlerContext {
+  /** Its writes are stored exactly once, when the handler returns. A conflict runs the handler again. */
+  readonly tx: Transaction;
+  /** Aborts after `timeoutMs`, when the instance loses its lock, and at the deadline of a stop. */
+  readonly signal: AbortSignal;
+  /** 1, and one more after each failure of this event, at whichever instance. */
+  readonly attempt: number;
+}
+
+/** Handles an event. The event is done when the handler returns, and fails when it throws. */
+export type EventHandler<Value = string> = (event: ConsumedEvent<Value>, context: HandlerContext) => unknown;
+
+/** An event that has failed, as `onError` gets it. */
+export interface FailedEvent extends Omit<ConsumedEvent, 'value'> {
+  readonly attempt: number;
+}
+
+/** Which events a consumer handles, and how. */
+export interface HandlingOptions<Value = string> {
+  /** Only the events whose keys begin with this text. A consumer keeps it for ever. */
+  readonly keyPrefix?: string | undefined;
+  /** `key`, the default, keeps the order of each key; `log` that of all events. A consumer keeps it too. */
+  readonly order?: 'key' | 'log' | undefined;
+  /** Where a new consumer begins; by default at the first log that exists. An existing one ignores it. */
+  readonly from?: LogStart | undefined;
+  /** Parses the values, as `JSON` does. */
+  readonly codec?: (Pick<Codec<Value>, 'parse'> & Partial<Codec<Value>>) | undefined;
+  /** The most calls of the handler at once; 16 by default. */
+  readonly concurrency?: number | undefined;
+  /** A call fails after this time, ms; 60,000 by default. */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * The pause after an event's first failure, ms. It doubles with each further failure. Two numbers also set
+   * the longest pause; `[1000, 300_000]` by default.
+   */
+  readonly retryMs?: number | readonly [first: number, longest: number] | undefined;
+  /** Another instance takes over this long after a crash, ms: 1,000 to 300,000; 5,000 by default. */
+  readonly ttlMs?: number | undefined;
+  /** Runs instead of the handler for a value that the codec refuses. The event is done when it returns. */
+  readonly onInvalid?: ((key: string, error: RequestError, entry: LogEntry) => unknown) | undefined;
+  /**
+   * Gets the error of each failed event, with that event. Without an event it gets the consumer's own
+   * trouble, such as a lost lock. By default both go to `console.warn`, at a bounded rate.
+   */
+  readonly onError?: ((error: unknown, event?: FailedEvent) => unknown) | undefined;
+}
+
+/** One instance of a consumer. */
+export interface Consumer {
+  /** Resolves after `stop` or `log.close()`. Rejects only for what a person must mend. */
+  readonly done: Promise<void>;
+  /**
+   * Finishes the running calls, saves the progress, and hands over to another instance. Calls that still run
+   * at the deadline are aborted, and their events are repeated. Errors of the consumer go to `done` only.
+   *
+   * @param options the deadline, ms; 10,000 by default
+   */
+  readonly stop: (options?: { readonly deadline?: number | undefined }) => Promise<void>;
+  /**
+   * Waits until all events of the consumer up to this index are done, at whichever instance.
+   *
+   * @throws RequestError, with BUSY if an event is not done at the deadline; the signal's reason; the error
+   * of `done`
+   */
+  readonly handled: (index: number, options?: RequestOptions) => Promise<void>;
+}

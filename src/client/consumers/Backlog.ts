@@ -1,0 +1,127 @@
+import type { LogEntry } from '../contract';
+import { BehindKey } from './BehindKey';
+import { READ_AHEAD_LENGTH, READ_AHEAD_SHARES_MIN } from './consumerLimits';
+import type { Failure, Mark, Progress } from './records';
+
+/**
+ * Knows which events are done, at the instance that works. It is the saved progress with all that has
+ * happened since. It sends nothing, and has no timer.
+ */
+export class Backlog {
+  /** The first log that the main reader has not passed. */
+  next: number;
+  /** The keys with unfinished events before `next`, by their hashes. Only this class changes it. */
+  readonly behind = new Map<string, BehindKey>();
+  /** The failures by the indexes of their events. Only this class changes it. */
+  readonly failures = new Map<number, Failure>();
+  /** For each key, the last mark of a predecessor whose event the progress does not show as done. */
+  private readonly inherited = new Map<string, { readonly event: number; readonly at: number }>();
+  /** For each key whose commit may be stored: the lowest index that its mark can have. */
+  private readonly commits = new Map<BehindKey, number>();
+  private readonly generation: string;
+
+  constructor(
+    { generation, next, behind }: Progress,
+    readonly hashOf: (key: string) => string,
+    /** The index of a committed log. The mark of each later commit comes after it. */
+    private committed: number,
+  ) {
+    this.generation = generation;
+    this.next = next;
+    for (const [hash, first] of Object.entries(behind)) this.behind.set(hash, new BehindKey(hash, first));
+  }
+
+  /** The first log that is still needed. All events before it are done. */
+  get needed(): number {
+    let needed = this.next;
+    for (const { first } of this.behind.values()) needed = Math.min(needed, first);
+    return needed;
+  }
+
+  /** The length of the events that one key may keep in memory. */
+  get keyBudget(): number {
+    return READ_AHEAD_LENGTH / Math.max(READ_AHEAD_SHARES_MIN, this.behind.size);
+  }
+
+  /** The record to save. */
+  progress(): Progress {
+    const { generation, next, needed } = this;
+    const behind = Object.fromEntries([...this.behind].map(([hash, { first }]) => [hash, first]));
+    return { generation, next, behind, marksFrom: this.marksFrom(), needed };
+  }
+
+  /** Takes a predecessor's mark, which has the index `at`. Call it in the log's order, before any event. */
+  inheritMark({ keyHash, index }: Mark, at: number): void {
+    const key = this.behind.get(keyHash);
+    if (index < (key?.first ?? this.next)) return;
+    this.inherited.set(keyHash, { event: index, at });
+    // The key's earlier events are done too, and may be trimmed.
+    if (index < this.next) this.behind.set(keyHash, new BehindKey(keyHash, index));
+    else this.behind.delete(keyHash);
+  }
+
+  /** Takes the failures that a predecessor has saved, if their events are still unfinished. */
+  inheritFailures(saved: ReadonlyMap<number, Failure | null>): void {
+    for (const { first } of this.behind.values()) {
+      const failure = saved.get(first);
+      if (failure != null) this.failures.set(first, failure);
+    }
+  }
+
+  /** Takes the main reader's next event. Returns its key, unless that was behind already. */
+  add(event: LogEntry): BehindKey | null {
+    const hash = this.hashOf(event.log.key);
+    const known = this.behind.get(hash);
+    const key = known ?? new BehindKey(hash);
+    this.behind.set(hash, key);
+    key.add(event, this.keyBudget);
+    this.next = event.index + 1;
+    return known === undefined ? key : null;
+  }
+
+  /** Whether a predecessor has done the key's first event. */
+  isMarked({ hash, first }: BehindKey): boolean {
+    return first <= (this.inherited.get(hash)?.event ?? 0);
+  }
+
+  /** Call it before a commit for the key's first event is sent. Returns the mark for that commit. */
+  beginCommit(key: BehindKey): Mark {
+    this.commits.set(key, this.committed + 1);
+    return { generation: this.generation, keyHash: key.hash, index: key.first };
+  }
+
+  /** Records that the log with this index is committed. */
+  committedTo(index: number): void {
+    this.committed = Math.max(this.committed, index);
+  }
+
+  /** The key's first event is done. Returns whether the key has more. */
+  done(key: BehindKey): boolean {
+    this.close(key);
+    key.shift();
+    if (key.first === Infinity) this.behind.delete(key.hash);
+    return key.first < Infinity;
+  }
+
+  /** The key's first event has failed, and no commit of it can be stored. */
+  failed(key: BehindKey, failure: Failure): void {
+    this.commits.delete(key);
+    this.failures.set(key.first, failure);
+    key.unload();
+  }
+
+  /** Drops the failure and the marks of the key's first event, which will never run again. */
+  close(key: BehindKey): void {
+    this.commits.delete(key);
+    this.failures.delete(key.first);
+    if (this.inherited.get(key.hash)?.event === key.first) this.inherited.delete(key.hash);
+  }
+
+  /** The lowest index of a mark whose event the progress does not show as done. */
+  private marksFrom(): number {
+    let from = this.committed + 1;
+    for (const at of this.commits.values()) from = Math.min(from, at);
+    for (const { at } of this.inherited.values()) from = Math.min(from, at);
+    return from;
+  }
+}

@@ -1,0 +1,66 @@
+import { badArgument } from '../clientErrors';
+import { CALLS } from '../LogClient';
+import { firstIndex } from '../reads/readers';
+import { removed, theConsumer, trimmedStart } from './consumerErrors';
+import { READ_DEADLINE_MS, START_DEADLINE_MS } from './consumerLimits';
+import { controlIn } from './ConsumerStore';
+import type { Settings } from './settings';
+
+/** Decides whether an instance may work, and where a new consumer begins. */
+export class ConsumerStart {
+  /** The identity of the cluster in which this instance has seen the consumer's records. */
+  seenIn: string | null = null;
+  /** The identity of the cluster at the first check. */
+  private firstCluster: string | null = null;
+  /** The index for `from: 'end'`; null if it is not known. */
+  private readonly end: Promise<number | null> | null;
+
+  /** The search for the end begins at once, so that all later appends of the client come after that end. */
+  constructor(
+    private readonly settings: Settings,
+    private readonly stopping: AbortSignal,
+  ) {
+    const request = { deadline: Infinity, signal: stopping };
+    this.end =
+      settings.from === 'end' ? firstIndex(settings.log[CALLS], 'end', request).catch(() => null) : null;
+  }
+
+  /**
+   * Checks the options and the tokens before the instance waits for the lock. So a faulty deploy fails while
+   * the old instance still works.
+   */
+  async check(): Promise<void> {
+    const { settings } = this;
+    const { log, source, keys, keyPrefix } = settings;
+    const request = { deadline: START_DEADLINE_MS, signal: this.stopping };
+    const identity = await log.clusterIdentity(request);
+    this.firstCluster ??= identity;
+    const control = await log.kv().get(keys.control, request);
+    if (control !== null) {
+      controlIn(settings, control);
+      this.seenIn = identity;
+    }
+    await source.entries({ ...request, keyPrefix, from: Number.MAX_SAFE_INTEGER });
+    if (source === log || (await source.clusterIdentity(request)) === identity) return;
+    // A restore may have come between the two answers.
+    if ((await log.clusterIdentity(request)) === identity)
+      throw badArgument(
+        `the source of ${theConsumer(settings)} is a client of another cluster: give both clients the same endpoints`,
+      );
+  }
+
+  /** The first index of a consumer that has no records in the cluster with this identity. */
+  async find(identity: string, signal: AbortSignal): Promise<number> {
+    const { settings } = this;
+    const { log, from } = settings;
+    // Beginning again by itself, the instance could send every old mail once more.
+    if (this.seenIn === identity) throw removed(settings);
+    const request = { deadline: READ_DEADLINE_MS, signal };
+    const { floor } = await log.info(request);
+    if (from === null) return floor + 1;
+    const end = identity === this.firstCluster ? await this.end : null;
+    const index = end ?? (await firstIndex(log[CALLS], from, request));
+    if (index <= floor) throw trimmedStart(settings, index, floor);
+    return index;
+  }
+}

@@ -1,0 +1,174 @@
+import type { Shape } from '../answers/shapes';
+import { randomSession } from '../arguments/sessions';
+import { ConditionFailedError, TrimmedError } from '../clientErrors';
+import type { HeldLock } from '../locks/HeldLock';
+import { TRANSACTIONS } from '../LogClient';
+import type { Lock, Pair } from '../pairContract';
+import type { TransactionAttempt } from '../transactions/TransactionAttempt';
+import { otherOption, theConsumer, unusableRecord } from './consumerErrors';
+import { READ_DEADLINE_MS } from './consumerLimits';
+import {
+  formatRecord,
+  isControl,
+  isFailure,
+  isMark,
+  isProgress,
+  parseRecord,
+  type Control,
+  type Failure,
+  type Mark,
+  type Progress,
+} from './records';
+import type { Settings } from './settings';
+
+/** A consumer's records, for the instance that holds its lock. Call {@link open} first. */
+export class ConsumerStore {
+  /** Only this class sets these two. */
+  generation = '';
+  skipped: ReadonlySet<number> = new Set();
+  /** The index of the control pair that they come from. */
+  private controlIndex = 0;
+  private readonly holding: Lock;
+
+  constructor(
+    private readonly settings: Settings,
+    private readonly lock: HeldLock,
+    /** Ends the reads. */
+    private readonly signal: AbortSignal,
+  ) {
+    this.holding = lock.forCaller(lock.key);
+  }
+
+  private get request(): { deadline: number; signal: AbortSignal } {
+    return { deadline: READ_DEADLINE_MS, signal: this.signal };
+  }
+
+  /** Returns the saved progress. For a new consumer it begins a generation, at the index from `findStart`. */
+  async open(findStart: () => Promise<number>): Promise<Progress> {
+    const { settings, holding } = this;
+    const { log, keys, keyPrefix, order } = settings;
+    const { result, logs } = await log.transaction(
+      async (tx) => {
+        const pairs = tx.kv();
+        const [control, saved] = await Promise.all([pairs.get(keys.control), pairs.get(keys.progress)]);
+        if (control !== null) return { control, progress: progressIn(settings, control, saved) };
+        const [generation, next] = [randomSession(), await findStart()];
+        const progress = { generation, next, behind: {}, marksFrom: holding.index + 1, needed: next };
+        const value = formatRecord({ generation, keyPrefix, order });
+        pairs.put(keys.control, value);
+        pairs.put(keys.progress, formatRecord(progress));
+        return { control: { key: keys.control, value, index: 0 }, progress };
+      },
+      { ...this.request, holding },
+    );
+    this.generation = result.progress.generation;
+    this.takeControl({ ...result.control, index: logs[0]?.index ?? result.control.index });
+    return result.progress;
+  }
+
+  /**
+   * Reads the marks of all predecessors. None can come after the put of this lock, because their commits have
+   * their own locks as conditions. A trimmed mark is no loss: its event is trimmed too, and cannot run again.
+   */
+  async readMarks(from: number, take: (mark: Mark, at: number) => void): Promise<void> {
+    const { log, keys } = this.settings;
+    const { index: to, identity } = this.lock;
+    try {
+      for await (const entry of log.scan({ ...this.request, key: keys.marks, from, to, identity })) {
+        const mark = this.ofGeneration(entry.log.value.value, isMark);
+        if (mark !== null) take(mark, entry.index);
+      }
+    } catch (thrown) {
+      if (!(thrown instanceof TrimmedError)) throw thrown;
+      await this.readMarks(thrown.floor + 1, take);
+    }
+  }
+
+  /** The saved failures, by the indexes of their events; null for a pair that is of no use. */
+  async readFailures(): Promise<Map<number, Failure | null>> {
+    const { log, keys } = this.settings;
+    const failures = new Map<number, Failure | null>();
+    for await (const { key, value } of log.kv(keys.failing).list(this.request))
+      failures.set(Number(key), this.ofGeneration(value, isFailure));
+    return failures;
+  }
+
+  /** Keeps `skipped` up to date until the signal aborts. @throws when the generation has ended */
+  async watchControl(onChange: () => void): Promise<void> {
+    const { log, keys } = this.settings;
+    const changes = log.kv().watch({ ...this.request, key: keys.control });
+    let control: Pair | null = null;
+    for await (const change of changes) {
+      if (change.type !== 'ready') control = change.type === 'put' ? change : null;
+      this.takeControl(control);
+      onChange();
+    }
+  }
+
+  /**
+   * Runs a transaction whose conditions are the lock, and the control pair as it is known when `write` is
+   * called. That pair is read only after a conflict. Returns the index of the last log; 0 if there is none.
+   *
+   * @param prepare the part of each attempt that may wait. The first attempt calls it at once.
+   * @param write ends each attempt
+   */
+  async transact(
+    { deadline, signal }: { readonly deadline: number; readonly signal: AbortSignal },
+    write: (attempt: TransactionAttempt) => void,
+    prepare?: (attempt: TransactionAttempt) => Promise<void>,
+  ): Promise<number> {
+    const { log, keys } = this.settings;
+    let runs = 0;
+    const work = async (attempt: TransactionAttempt): Promise<void> => {
+      if (++runs > 1) this.takeControl(await log.kv().get(keys.control, { deadline, signal }));
+      attempt.checkOpen();
+      await prepare?.(attempt);
+      attempt.require({ key: keys.control, ifIndex: this.controlIndex });
+      write(attempt);
+    };
+    const limit = { deadline, endsAt: performance.now() + deadline, signal };
+    const { logs } = await log[TRANSACTIONS].runWith((attempt) => attempt, work, limit, this.holding);
+    return logs.at(-1)?.index ?? 0;
+  }
+
+  private takeControl(pair: Pair | null): void {
+    if (pair !== null && pair.index <= this.controlIndex) return;
+    const control = pair && this.ofGeneration(pair.value, isControl);
+    if (pair === null || control === null) throw new GenerationEnded(this.settings, pair?.index ?? 0);
+    this.controlIndex = pair.index;
+    this.skipped = new Set(control.skipped);
+  }
+
+  private ofGeneration<Fields extends Pick<Control, 'generation'>>(
+    value: string,
+    shape: Shape<Fields>,
+  ): Fields | null {
+    const record = parseRecord(value, shape);
+    return typeof record === 'object' && record.generation === this.generation ? record : null;
+  }
+}
+
+/** The control pair is gone, or is no longer of the generation that this instance works for. */
+export class GenerationEnded extends ConditionFailedError {
+  constructor(settings: Settings, index: number) {
+    super(index, `${theConsumer(settings)} was reset or removed, so this instance reads its records again`);
+  }
+}
+
+/** Parses a control pair. @throws RequestError BAD_ARGUMENT unless it fits the settings */
+export function controlIn(settings: Settings, { key, value }: Pair): Control {
+  const control = parseRecord(value, isControl);
+  if (typeof control === 'string') throw unusableRecord(settings, key, control);
+  for (const option of ['keyPrefix', 'order'] as const)
+    if (control[option] !== settings[option]) throw otherOption(settings, option, control);
+  return control;
+}
+
+/** Parses the progress that was read together with this control pair. @throws RequestError BAD_ARGUMENT */
+export function progressIn(settings: Settings, control: Pair, saved: Pair | null): Progress {
+  const { generation } = controlIn(settings, control);
+  const progress = saved === null ? 'missing' : parseRecord(saved.value, isProgress);
+  if (typeof progress === 'object' && progress.generation === generation) return progress;
+  const fault = typeof progress === 'string' ? progress : 'of another generation';
+  throw unusableRecord(settings, settings.keys.progress, fault);
+}

@@ -1,0 +1,139 @@
+import { TrimmedError } from '../clientErrors';
+import type { HeldLock } from '../locks/HeldLock';
+import { ENDED, onAbort, onTimeout, wait, type Cancel } from '../waits';
+import { Backlog } from './Backlog';
+import { lastSaveLate, trimmedEvents } from './consumerErrors';
+import { IDLE_CHECK_MS, LAST_SAVE_MS } from './consumerLimits';
+import type { ConsumerStart } from './ConsumerStart';
+import { ConsumerStore } from './ConsumerStore';
+import { EventReads } from './EventReads';
+import { keyHashOf } from './keyHash';
+import type { Report } from './reports';
+import { Saves } from './Saves';
+import { Scheduler } from './Scheduler';
+import type { Settings } from './settings';
+
+/** The parts of an instance that outlast its locks. */
+interface InstanceParts {
+  readonly settings: Settings;
+  readonly report: Report;
+  /** Aborted at a stop. */
+  readonly stopping: AbortSignal;
+  readonly start: ConsumerStart;
+}
+
+/**
+ * The work of an instance under one lock. It begins with the saved records alone, so every error has the same
+ * remedy: end the work, and take the lock anew.
+ */
+export class ConsumerWork {
+  /** null until the records are read. Only this class sets it. */
+  backlog: Backlog | null = null;
+  private scheduler: Scheduler | null = null;
+  /** Ends the calls and the reads. */
+  private readonly ending = new AbortController();
+  /** Ends the last save too. */
+  private readonly givingUp = new AbortController();
+  private cancelTimer: Cancel | null = null;
+  private failure: { readonly thrown: unknown } | null = null;
+  /** Whether this work has begun the consumer, with no `from`. */
+  private beginsAtFloor = false;
+
+  constructor(
+    private readonly instance: InstanceParts,
+    private readonly lock: HeldLock,
+  ) {}
+
+  /** Resolves after a stop, or the loss of the lock. @throws the error that has ended the work */
+  async run(): Promise<void> {
+    const { lock, ending, givingUp } = this;
+    const cancels = [
+      onAbort(this.instance.stopping, () => void this.finishCalls()),
+      onAbort(lock.signal, () => [ending, givingUp].forEach((each) => each.abort(lock.signal.reason))),
+    ];
+    try {
+      await this.work();
+    } catch (thrown) {
+      if (thrown !== ending.signal.reason) this.failure ??= { thrown };
+      ending.abort(thrown);
+    }
+    for (const cancel of [...cancels, this.cancelTimer]) cancel?.();
+    if (this.failure !== null) throw this.failure.thrown;
+  }
+
+  /** Ends the work with this error, if calls may still run. The last save then gets only a short time. */
+  cutShort(thrown: unknown): void {
+    if (!this.ending.signal.aborted) this.failure = { thrown };
+    this.cancelTimer ??= onTimeout(LAST_SAVE_MS, () =>
+      this.givingUp.abort(lastSaveLate(this.instance.settings)),
+    );
+    this.ending.abort(thrown);
+  }
+
+  private readonly fail = (thrown: unknown): void => {
+    if (!this.ending.signal.aborted) this.cutShort(thrown);
+  };
+
+  private async finishCalls(): Promise<void> {
+    await this.scheduler?.callsEnded();
+    this.ending.abort(ENDED);
+  }
+
+  private async work(): Promise<void> {
+    const { instance, lock, fail } = this;
+    const [{ settings }, { signal }] = [instance, this.ending];
+    const store = new ConsumerStore(settings, lock, signal);
+    const progress = await store.open(() => {
+      this.beginsAtFloor = settings.from === null;
+      return instance.start.find(lock.identity, signal);
+    });
+    instance.start.seenIn = lock.identity;
+    const hashOf = keyHashOf({ generation: progress.generation, order: settings.order });
+    const backlog = new Backlog(progress, hashOf, lock.index);
+    const [failures] = await Promise.all([
+      store.readFailures(),
+      store.readMarks(progress.marksFrom, (mark, at) => backlog.inheritMark(mark, at)),
+    ]);
+    signal.throwIfAborted();
+    backlog.inheritFailures(failures);
+
+    const parts = { ...instance, lock, store, backlog, signal, fail };
+    const reads = new EventReads(settings, backlog, lock.identity, signal);
+    const saves = new Saves(parts, failures, this.givingUp.signal);
+    const scheduler = new Scheduler({ ...parts, reads, saves });
+    [this.backlog, this.scheduler] = [backlog, scheduler];
+    scheduler.fillSlots();
+    this.follow(reads, scheduler, backlog, saves).catch(fail);
+    store.watchControl(() => scheduler.endSkipped()).catch(fail);
+    this.saveWhileIdle(reads, saves).catch(fail);
+    await saves.run(signal);
+  }
+
+  private async follow(
+    reads: EventReads,
+    scheduler: Scheduler,
+    backlog: Backlog,
+    saves: Saves,
+  ): Promise<void> {
+    while (!this.ending.signal.aborted)
+      try {
+        await reads.follow((event) => scheduler.take(event));
+      } catch (thrown) {
+        if (!(thrown instanceof TrimmedError)) throw thrown;
+        if (!this.beginsAtFloor || saves.hasSaved)
+          throw trimmedEvents(this.instance.settings, backlog.next, thrown.floor);
+        backlog.next = thrown.floor + 1;
+        saves.progressChanged();
+      }
+  }
+
+  /** Keeps the saved progress near the end of the log while no event ends, so that no trim passes it. */
+  private async saveWhileIdle(reads: EventReads, saves: Saves): Promise<void> {
+    const { signal } = this.ending;
+    while (!signal.aborted) {
+      const { savedNext } = saves;
+      await wait(IDLE_CHECK_MS, signal);
+      if (saves.savedNext === savedNext && (await reads.isOutdated(savedNext))) saves.progressChanged();
+    }
+  }
+}

@@ -1,0 +1,122 @@
+import { ForbiddenKeyError, TrimmedError } from '../clientErrors';
+import type { KeyOptions, LogEntry, LogPage } from '../contract';
+import { CALLS } from '../LogClient';
+import { Deadline } from '../nodes/Deadline';
+import { KeyFilter } from '../reads/KeyFilter';
+import { LogPages } from '../reads/LogPages';
+import { LogStream } from '../reads/LogStream';
+import { PAGE_LOGS_DEFAULT } from '../sharedLimits';
+import type { Backlog } from './Backlog';
+import type { BehindKey } from './BehindKey';
+import { unusableRecord } from './consumerErrors';
+import { EVENT_OVERHEAD_LENGTH, IDLE_LOGS_MAX, KEY_PAGE_LOGS_MIN, READ_DEADLINE_MS } from './consumerLimits';
+import { CONSUMERS_PREFIX, isEvent } from './records';
+import type { Settings } from './settings';
+
+/** The reads of the log that the working instance makes. All are of the cluster that has its lock. */
+export class EventReads {
+  /** The logs from the saved progress up to here are known to be records of consumers. */
+  private checkedTo = 0;
+  private mayReadAll = true;
+
+  constructor(
+    private readonly settings: Settings,
+    private readonly backlog: Backlog,
+    private readonly identity: string,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /**
+   * The main reader. It moves `next` of the backlog past all other logs, and leaves each event to `take`. It
+   * ends with the signal.
+   */
+  async follow(take: (event: LogEntry) => Promise<void>): Promise<void> {
+    const { backlog, identity, signal } = this;
+    const { requests, isStrict } = this.settings.source[CALLS];
+    const [deadline, filter] = [new Deadline(READ_DEADLINE_MS, signal), new KeyFilter(this.settings)];
+    const stream = new LogStream(
+      requests,
+      deadline,
+      signal,
+      filter,
+      { next: backlog.next, identity },
+      isStrict,
+    );
+    try {
+      while (!signal.aborted) {
+        const entry = await stream.take(backlog.next);
+        if (entry !== null && isEvent(entry)) {
+          backlog.next = entry.index;
+          await take(entry);
+        } else backlog.next = stream.position;
+      }
+    } finally {
+      stream.close();
+    }
+  }
+
+  /** Reads the next events of a key that has none in memory. @throws TrimmedError; RequestError */
+  async load(behind: BehindKey): Promise<void> {
+    const { backlog } = this;
+    const key = behind.key ?? (await this.keyOf(behind));
+    const budget = backlog.failures.has(behind.first) ? 0 : backlog.keyBudget;
+    const limit = Math.max(KEY_PAGE_LOGS_MIN, Math.floor(budget / EVENT_OVERHEAD_LENGTH));
+    const [events, to] = [[] as LogEntry[], backlog.next - 1];
+    let from = behind.first;
+    behind.beginRead();
+    // The progress names a key's first unfinished event. So a read that ends early must find one more.
+    while (from <= to && events.length < 2) {
+      const { logs, next, upToDate } = await this.page({ key }, from, to, limit);
+      events.push(...logs.filter(isEvent));
+      from = upToDate ? Infinity : next;
+    }
+    if (events[0]?.index !== behind.first) throw this.misfit(behind);
+    const following = from <= to ? events.pop() : undefined;
+    behind.endRead(events, following?.index ?? Infinity, budget);
+  }
+
+  /**
+   * Whether a progress that has this `next` should be saved again, although no event has ended since. That is
+   * so if a trim has passed it, or if the log has grown by more than records of consumers.
+   */
+  async isOutdated(saved: number): Promise<boolean> {
+    const to = this.backlog.next - 1;
+    if (to < saved) return false;
+    if (to - saved >= IDLE_LOGS_MAX) return true;
+    const { floor } = await this.settings.source.info({ deadline: READ_DEADLINE_MS, signal: this.signal });
+    if (floor >= saved) return true;
+    try {
+      for (this.checkedTo = Math.max(this.checkedTo, saved - 1); this.mayReadAll && this.checkedTo < to;) {
+        const { logs, next, upToDate } = await this.page({}, this.checkedTo + 1, to, PAGE_LOGS_DEFAULT);
+        if (logs.some(({ log }) => !log.key.startsWith(CONSUMERS_PREFIX))) return true;
+        this.checkedTo = upToDate ? to : next - 1;
+      }
+    } catch (thrown) {
+      if (thrown instanceof TrimmedError) return true;
+      if (!(thrown instanceof ForbiddenKeyError)) throw thrown;
+      this.mayReadAll = false;
+    }
+    return false;
+  }
+
+  private async keyOf(behind: BehindKey): Promise<string> {
+    const { logs } = await this.page({ keyPrefix: this.settings.keyPrefix }, behind.first, behind.first, 1);
+    const key = logs[0]?.log.key;
+    if (key === undefined || this.backlog.hashOf(key) !== behind.hash) throw this.misfit(behind);
+    return key;
+  }
+
+  private page(keys: KeyOptions, from: number, to: number, limit: number): Promise<LogPage> {
+    const { identity, signal } = this;
+    const request = { deadline: READ_DEADLINE_MS, signal };
+    return new LogPages(this.settings.source[CALLS], { ...keys, identity }, request, true).read(
+      from,
+      to,
+      limit,
+    );
+  }
+
+  private misfit({ first }: BehindKey): Error {
+    return unusableRecord(this.settings, this.settings.keys.progress, `wrong about log ${first}`);
+  }
+}

@@ -1,0 +1,122 @@
+import { RequestError, TransactionRefusedError } from '../clientErrors';
+import type { LogEntry } from '../contract';
+import type { HeldLock } from '../locks/HeldLock';
+import type { TransactionAttempt } from '../transactions/TransactionAttempt';
+import type { Backlog } from './Backlog';
+import type { BehindKey } from './BehindKey';
+import { COMMIT_DEADLINE_MS } from './consumerLimits';
+import { GenerationEnded, type ConsumerStore } from './ConsumerStore';
+import { HandlerRun } from './HandlerRun';
+import { formatRecord } from './records';
+import type { Settings } from './settings';
+
+/** The parts of the working instance that a call uses. */
+export interface CallParts {
+  readonly settings: Settings;
+  readonly lock: HeldLock;
+  readonly store: ConsumerStore;
+  readonly backlog: Backlog;
+  /** Aborted when the work under this lock ends. From then on, no result of a call counts. */
+  readonly signal: AbortSignal;
+  /** Ends the work under this lock with an error. */
+  readonly fail: (thrown: unknown) => void;
+}
+
+/** With these codes a commit is refused for good, and perhaps for what the handler has done. */
+const REFUSALS = ['BAD_COMMAND', 'BAD_ARGUMENT', 'TOO_LARGE', 'FORBIDDEN', 'STORE_FULL', 'CONDITION_FAILED'];
+
+/**
+ * One attempt to handle an event. If the handler uses `tx`, its run becomes the first attempt of a
+ * transaction, which also appends the event's mark. Each conflict then runs the handler again.
+ *
+ * A handler that only reads gets a mark too. After a crash it would otherwise run again on a later state.
+ */
+export class HandlerCall {
+  private run: HandlerRun | null = null;
+  /** Whether the last run has ended well, so that its commit may have been sent. */
+  private isCommitting = false;
+
+  constructor(
+    private readonly parts: CallParts,
+    private readonly key: BehindKey,
+    readonly event: LogEntry,
+    readonly attempt: number,
+  ) {}
+
+  /** Resolves when the event is done, and rejects when it has failed. */
+  start(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      // Once there is a transaction, it decides the result: a promise ignores later calls of `resolve`.
+      const run: HandlerRun = new HandlerRun(this.parts.lock, () => resolve(this.transact(run)));
+      this.begin(run).then(resolve, reject);
+    });
+  }
+
+  /** Aborts the handler, if it still runs. */
+  abort(reason: unknown): void {
+    this.run?.abort(reason);
+  }
+
+  private begin(run: HandlerRun): Promise<void> {
+    const { handle, timeoutMs } = this.parts.settings;
+    this.run = run;
+    void run.start((context) => handle(this.event, context), this.attempt, timeoutMs);
+    return run.ended;
+  }
+
+  private async transact(first: HandlerRun): Promise<void> {
+    const { settings, store, backlog, signal, fail } = this.parts;
+    try {
+      const index = await store.transact(
+        { deadline: settings.timeoutMs + COMMIT_DEADLINE_MS, signal },
+        (transaction) => this.mark(transaction),
+        (transaction) => {
+          if (first.transaction !== null) return this.runAgain(transaction);
+          first.transaction = transaction;
+          return first.ended;
+        },
+      );
+      backlog.committedTo(index);
+    } catch (thrown) {
+      // Only a new lock makes sure that a commit with an unknown outcome can no longer be stored.
+      if (thrown instanceof GenerationEnded || this.mayBeStored(thrown)) fail(thrown);
+      this.abort(thrown);
+      throw thrown;
+    }
+  }
+
+  private runAgain(transaction: TransactionAttempt): Promise<void> {
+    this.isCommitting = false;
+    // A handler that loops on an old state is given up while it still runs.
+    this.abort(this.run?.transaction?.conflict);
+    this.throwIfSkipped();
+    const run = new HandlerRun(this.parts.lock);
+    run.transaction = transaction;
+    return this.begin(run);
+  }
+
+  private mark(transaction: TransactionAttempt): void {
+    const { settings, backlog } = this.parts;
+    this.throwIfSkipped();
+    transaction.write({ key: settings.keys.marks, value: formatRecord(backlog.beginCommit(this.key)) });
+    this.isCommitting = true;
+  }
+
+  private throwIfSkipped(): void {
+    if (this.parts.store.skipped.has(this.event.index)) throw skipped(this.event.index);
+  }
+
+  private mayBeStored(thrown: unknown): boolean {
+    if (!this.isCommitting) return false;
+    if (thrown instanceof TransactionRefusedError) return !thrown.final;
+    return !(thrown instanceof RequestError && REFUSALS.includes(thrown.code));
+  }
+}
+
+/** The reason with which the call of a skipped event ends. */
+export function skipped(index: number): RequestError {
+  return new RequestError(
+    'CONDITION_FAILED',
+    `the event ${index} was skipped; nothing was stored through tx`,
+  );
+}

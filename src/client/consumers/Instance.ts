@@ -1,0 +1,115 @@
+import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
+import type { HeldLock } from '../locks/HeldLock';
+import { CALLS, LOCKS } from '../LogClient';
+import { fromOs, runtime } from '../transports/Transport';
+import { ENDED, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
+import type { Backlog } from './Backlog';
+import { callsLate, explainForbidden, explainLoss, mayPass } from './consumerErrors';
+import { RESTART_PAUSE_MS, STOP_OVERRUN_MS } from './consumerLimits';
+import { ConsumerStart } from './ConsumerStart';
+import { ConsumerWork } from './ConsumerWork';
+import { formatRecord } from './records';
+import { reportOf, type Report } from './reports';
+import type { Settings } from './settings';
+
+/** One call of `consume`. It works whenever it has the lock, until it is stopped or a person is needed. */
+export class Instance {
+  /** Resolves when the instance has ended, also after a failure. */
+  readonly ended: Promise<void>;
+  private failure: { readonly thrown: unknown } | null = null;
+  private work: ConsumerWork | null = null;
+  private readonly stopping = new AbortController();
+  private readonly report: Report;
+  private readonly start: ConsumerStart;
+  /** The listeners, and the timers of stops; null when the instance has ended. */
+  private cancels: Cancel[] | null;
+  private end = NOTHING;
+
+  constructor(readonly settings: Settings) {
+    this.report = reportOf(settings);
+    this.start = new ConsumerStart(settings, this.stopping.signal);
+    const closing = new AbortController();
+    const clients = [settings.log[CALLS], settings.source[CALLS]];
+    this.cancels = clients.map((calls) => calls.link(closing, undefined));
+    onAbort(closing.signal, () => this.closed());
+    this.ended = new Promise<void>((resolve, reject) => {
+      this.end = resolve;
+      this.run().then(resolve, reject);
+    })
+      .then(() => clients.forEach((calls) => calls.throwIfFailed(closing.signal)))
+      .catch((thrown: unknown) => void (this.failure = { thrown: explainForbidden(settings, thrown) }))
+      .then(() => {
+        for (const cancel of this.cancels ?? []) cancel();
+        this.cancels = null;
+        this.stopping.abort(ENDED);
+      });
+  }
+
+  /** What this instance knows to be done; null unless it works. */
+  get backlog(): Backlog | null {
+    return this.work?.backlog ?? null;
+  }
+
+  /** @throws the error that has ended the instance */
+  throwIfFailed(): void {
+    if (this.failure !== null) throw this.failure.thrown;
+  }
+
+  /** Starts no more calls, and aborts those that still run after this time. The earliest deadline counts. */
+  stop(ms = CLIENT_LOCK_GRACE_MS): void {
+    this.cancels?.push(
+      onTimeout(ms, () => this.work?.cutShort(callsLate(this.settings, ms))),
+      onTimeout(ms + STOP_OVERRUN_MS, this.end),
+    );
+    this.stopping.abort(ENDED);
+  }
+
+  private get isStopped(): boolean {
+    return this.stopping.signal.aborted;
+  }
+
+  /** A client that is closed stops the instance, but does not shorten the deadline of an earlier stop. */
+  private closed(): void {
+    if (!this.isStopped) this.stop();
+  }
+
+  private async run(): Promise<void> {
+    const { settings, report } = this;
+    const { log, keys, ttlMs } = settings;
+    const { signal } = this.stopping;
+    const put = { key: keys.lock, value: formatRecord({ instance: processName() }), ttlMs };
+    const onError = (error: unknown): void => report(explainLoss(settings, error));
+    while (!signal.aborted)
+      try {
+        await this.start.check();
+        const options = { ttlMs, signal, graceMs: Infinity, onError };
+        await log[LOCKS].keepHolding(put, options, (ending, lock) => this.workUnder(lock, ending));
+        return;
+      } catch (thrown) {
+        if (this.isStopped) return;
+        if (!mayPass(thrown)) throw thrown;
+        onError(thrown);
+        await wait(RESTART_PAUSE_MS, signal);
+      }
+  }
+
+  /** @param ending aborts when the lock is lost, at a stop, and when the client begins to close */
+  private async workUnder(lock: HeldLock, ending: AbortSignal): Promise<void> {
+    const { settings, report, start } = this;
+    const unlisten = onAbort(ending, () => {
+      if (lock.end === null) this.closed();
+    });
+    this.work = new ConsumerWork({ settings, report, start, stopping: this.stopping.signal }, lock);
+    try {
+      await this.work.run();
+    } finally {
+      unlisten();
+      this.work = null;
+    }
+  }
+}
+
+/** `host:pid`, for operators. A browser or a sandbox reveals neither. */
+function processName(): string {
+  return `${fromOs((os) => os.hostname()) ?? 'unknown'}:${runtime().pid ?? 0}`;
+}

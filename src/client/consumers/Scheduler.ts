@@ -1,0 +1,185 @@
+import { RequestError, TrimmedError } from '../clientErrors';
+import type { LogEntry } from '../contract';
+import { NOTHING, onAbort } from '../waits';
+import type { BehindKey } from './BehindKey';
+import { theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
+import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, TIME_SLICE_MS, WARNINGS_INTERVAL_MS } from './consumerLimits';
+import type { EventReads } from './EventReads';
+import { HandlerCall, skipped, type CallParts } from './HandlerCall';
+import { ReadyKeys } from './ReadyKeys';
+import { describeError, type Report } from './reports';
+import type { Saves } from './Saves';
+
+interface SchedulerParts extends CallParts {
+  readonly reads: EventReads;
+  readonly saves: Saves;
+  readonly report: Report;
+  /** Aborted when no more calls may start. */
+  readonly stopping: AbortSignal;
+}
+
+/**
+ * Calls the handler for the first event of each key that is behind. A key is in one state at a time: it waits
+ * in {@link ReadyKeys}, has a slot, or is stopped by a trim. So its events never overlap.
+ */
+export class Scheduler {
+  private readonly keys: ReadyKeys;
+  private readonly calls = new Map<BehindKey, HandlerCall>();
+  /** The slots of calls, and of keys that read their events. */
+  private usedSlots = 0;
+  /** When handlers must give way to the event loop; Infinity if none has started since its last turn. */
+  private sliceEndsAt = Infinity;
+  private sliceTimer: ReturnType<typeof setTimeout> | undefined;
+  private limitReportedAt = -Infinity;
+  private wakeReader = NOTHING;
+  private onLastCall = NOTHING;
+
+  constructor(private readonly parts: SchedulerParts) {
+    const { settings, backlog, saves, signal } = parts;
+    this.keys = new ReadyKeys(settings.concurrency, () => this.fillSlots());
+    for (const key of backlog.behind.values())
+      if (backlog.failures.has(key.first)) this.keys.retry(key);
+      else this.keys.add(key);
+    saves.onSaved = () => this.fillSlots();
+    onAbort(signal, () => this.abort(signal.reason));
+  }
+
+  /** Takes the main reader's next event, as soon as there is capacity for it. */
+  async take(event: LogEntry): Promise<void> {
+    const { backlog, signal } = this.parts;
+    while (!this.hasCapacity && !signal.aborted) await new Promise<void>((wake) => (this.wakeReader = wake));
+    if (signal.aborted) return;
+    const key = backlog.add(event);
+    if (key !== null) this.keys.add(key);
+    if (key !== null && backlog.behind.size === BEHIND_KEYS_MAX)
+      this.reportLimit(`${BEHIND_KEYS_MAX} keys with unfinished events`);
+    this.fillSlots();
+  }
+
+  /** Gives each free slot to a key that is ready. */
+  fillSlots(): void {
+    while (this.keys.size > 0 && this.usedSlots < this.parts.settings.concurrency && this.mayStart()) {
+      const key = this.keys.take();
+      if (key !== undefined) void this.useSlot(key);
+    }
+    if (this.hasCapacity) this.wakeReader();
+  }
+
+  /** Ends the calls and the pauses of the events that an operator has skipped. */
+  endSkipped(): void {
+    const { backlog, store } = this.parts;
+    for (const key of backlog.behind.values())
+      if (store.skipped.has(key.first)) {
+        this.calls.get(key)?.abort(skipped(key.first));
+        this.keys.endPause(key);
+      }
+  }
+
+  /** Resolves when no call runs. */
+  async callsEnded(): Promise<void> {
+    if (this.calls.size > 0) await new Promise<void>((resolve) => (this.onLastCall = resolve));
+  }
+
+  /** Whether the main reader may go on. It stays just ahead of the slots, which keeps the progress small. */
+  private get hasCapacity(): boolean {
+    const { settings, backlog } = this.parts;
+    if (settings.order === 'log') return backlog.behind.size === 0;
+    if (backlog.failures.size >= FAILING_KEYS_MAX || backlog.behind.size >= BEHIND_KEYS_MAX) return false;
+    return this.keys.size < settings.concurrency;
+  }
+
+  private mayStart(): boolean {
+    const { lock, stopping, signal, saves } = this.parts;
+    // No timer has ended the lock if the process was suspended or blocked.
+    lock.check();
+    return !stopping.aborted && !signal.aborted && !saves.isStuck && this.isInSlice();
+  }
+
+  private isInSlice(): boolean {
+    if (this.sliceEndsAt < Infinity) return performance.now() < this.sliceEndsAt;
+    this.sliceEndsAt = performance.now() + TIME_SLICE_MS;
+    this.sliceTimer = setTimeout(() => {
+      this.sliceEndsAt = Infinity;
+      this.fillSlots();
+    }, 0);
+    return true;
+  }
+
+  private async useSlot(key: BehindKey): Promise<void> {
+    this.usedSlots++;
+    try {
+      await (key.event === undefined ? this.load(key) : this.handle(key, key.event));
+    } catch (thrown) {
+      this.parts.fail(thrown);
+    }
+    this.usedSlots--;
+    if (this.calls.size === 0) this.onLastCall();
+    this.fillSlots();
+  }
+
+  private async load(key: BehindKey): Promise<void> {
+    const { settings, backlog, reads, saves, report } = this.parts;
+    try {
+      await reads.load(key);
+      this.keys.putBack(key);
+    } catch (thrown) {
+      if (!(thrown instanceof TrimmedError)) throw thrown;
+      if (settings.order === 'log') throw trimmedEvents(settings, key.first, thrown.floor);
+      // The key stays behind, and never gets a slot again.
+      this.keys.endTurn(key);
+      backlog.close(key);
+      saves.progressChanged();
+      report(trimmedKey(settings, key.key, key.first, thrown.floor));
+    }
+  }
+
+  private async handle(key: BehindKey, event: LogEntry): Promise<void> {
+    const { backlog, store, signal } = this.parts;
+    const attempt = 1 + (backlog.failures.get(event.index)?.attempts ?? 0);
+    const call = new HandlerCall(this.parts, key, event, attempt);
+    let failure: { readonly thrown: unknown } | null = null;
+    this.calls.set(key, call);
+    try {
+      if (!backlog.isMarked(key) && !store.skipped.has(event.index)) await call.start();
+    } catch (thrown) {
+      if (!store.skipped.has(event.index)) failure = { thrown };
+    }
+    this.calls.delete(key);
+    if (signal.aborted) return;
+    this.keys.endTurn(key);
+    if (failure === null) this.done(key);
+    else this.failed(key, call, failure.thrown);
+  }
+
+  private done(key: BehindKey): void {
+    if (this.parts.backlog.done(key)) this.keys.add(key);
+    this.parts.saves.progressChanged();
+  }
+
+  private failed(key: BehindKey, { event: entry, attempt }: HandlerCall, thrown: unknown): void {
+    const { settings, backlog, saves, report } = this.parts;
+    const [firstMs, longestMs] = settings.retryMs;
+    backlog.failed(key, { attempts: attempt, error: describeError(thrown) });
+    this.keys.pause(key, Math.min(longestMs, firstMs * 2 ** (attempt - 1)));
+    if (attempt === 1) saves.progressChanged();
+    else saves.failuresChanged();
+    report(thrown, { id: entry.hash, key: entry.log.key, index: entry.index, entry, attempt });
+    if (backlog.failures.size >= FAILING_KEYS_MAX)
+      this.reportLimit(`${FAILING_KEYS_MAX} failing keys, so its target is probably down`);
+  }
+
+  private reportLimit(what: string): void {
+    const { settings, report } = this.parts;
+    if (performance.now() < this.limitReportedAt + WARNINGS_INTERVAL_MS) return;
+    this.limitReportedAt = performance.now();
+    const message = `${theConsumer(settings)} has ${what}: it takes no new events until some of them are done`;
+    report(new RequestError('BUSY', message));
+  }
+
+  private abort(reason: unknown): void {
+    clearTimeout(this.sliceTimer);
+    this.keys.close();
+    for (const call of this.calls.values()) call.abort(reason);
+    this.wakeReader();
+  }
+}

@@ -1,0 +1,120 @@
+/** The errors of a consumer, each with its way out, and which of them pass by themselves. */
+import { isTemporary } from '../answers/answers';
+import { badArgument, ForbiddenKeyError, RequestError, TrimmedError } from '../clientErrors';
+import { CONSUMERS_PREFIX, type Control } from './records';
+import type { Settings } from './settings';
+
+/** After these errors, and after temporary ones, an instance begins again. */
+const PASSING = [
+  'STORE_FULL',
+  'POSITION_FOREIGN',
+  'STALE_NONCE',
+  'INTERNAL',
+  'LOCK_LOST',
+  'CONDITION_FAILED',
+];
+
+export function mayPass(thrown: unknown): boolean {
+  return thrown instanceof RequestError && (isTemporary(thrown) || PASSING.includes(thrown.code));
+}
+
+/** For messages: `the consumer "mailer"`. */
+export function theConsumer({ name }: Pick<Settings, 'name'>): string {
+  return `the consumer ${JSON.stringify(name)}`;
+}
+
+function beginAnew({ keys }: Settings): string {
+  return `stop its instances, delete the pair ${JSON.stringify(keys.control)}, and start it with the option from`;
+}
+
+export function otherOption(
+  settings: Settings,
+  option: 'keyPrefix' | 'order',
+  control: Control,
+): RequestError {
+  return badArgument(
+    `${theConsumer(settings)} has the ${option} ${JSON.stringify(control[option])}, not ${JSON.stringify(settings[option])}: keep that ${option}, or use a new name; or else ${beginAnew(settings)}`,
+  );
+}
+
+/** @param fault continues the sentence "the pair is …" */
+export function unusableRecord(settings: Settings, key: string, fault: string): RequestError {
+  const advice =
+    fault === 'of a later version' ? 'upgrade mokka-cluster in this program' : beginAnew(settings);
+  return badArgument(
+    `${theConsumer(settings)} cannot go on, because the pair ${JSON.stringify(key)} is ${fault}: ${advice}`,
+  );
+}
+
+export function removed(settings: Settings): RequestError {
+  return new RequestError(
+    'NOT_FOUND',
+    `${theConsumer(settings)} was removed while this instance ran: a new start begins at the option from, or else at the first log`,
+  );
+}
+
+export function trimmedStart(settings: Settings, from: number, floor: number): TrimmedError {
+  return new TrimmedError(
+    floor,
+    `${theConsumer(settings)} cannot begin at log ${from}, because the logs up to ${floor} are trimmed: give a later from, or none`,
+  );
+}
+
+export function trimmedEvents(settings: Settings, needed: number, floor: number): TrimmedError {
+  return new TrimmedError(
+    floor,
+    `${theConsumer(settings)} needs the logs from ${needed} on, but those up to ${floor} are trimmed, so events may be lost: to go on without them, ${beginAnew(settings)}`,
+  );
+}
+
+/** @param key null if this instance has never seen the key */
+export function trimmedKey(
+  settings: Settings,
+  key: string | null,
+  index: number,
+  floor: number,
+): TrimmedError {
+  return new TrimmedError(
+    floor,
+    `${theConsumer(settings)} has stopped ${key === null ? 'a key' : `the key ${JSON.stringify(key)}`}, because its event ${index} was trimmed before it was done; other keys go on: to go on without that event, ${beginAnew(settings)}`,
+  );
+}
+
+/** Adds the way out to the refusal of a token with prefixes. Returns other errors as they are. */
+export function explainForbidden(settings: Settings, thrown: unknown): unknown {
+  if (!(thrown instanceof ForbiddenKeyError)) return thrown;
+  const { prefixes, message } = thrown;
+  const own = prefixes.find((prefix) => settings.name.startsWith(prefix));
+  const forRecords =
+    own === undefined
+      ? 'begin its name with one of those prefixes'
+      : `upgrade the nodes; at nodes of 0.6.0 the token also needs the prefix ${JSON.stringify(CONSUMERS_PREFIX + own)}`;
+  const advice = message.includes(`the key "${CONSUMERS_PREFIX}`)
+    ? forRecords
+    : 'give a keyPrefix within those, or a client that may read the events as source';
+  return new ForbiddenKeyError(prefixes, `${message}; for ${theConsumer(settings)}, ${advice}`);
+}
+
+/** Replaces the advice of a lost lock, since an instance needs none. Returns other errors as they are. */
+export function explainLoss(settings: Settings, cause: unknown): unknown {
+  if (!(cause instanceof RequestError && cause.code === 'LOCK_LOST')) return cause;
+  const what = cause.message.slice(0, cause.message.lastIndexOf(': '));
+  return new RequestError(
+    'LOCK_LOST',
+    `${what}: the next instance of ${theConsumer(settings)} that gets the lock repeats the events since the last save`,
+  );
+}
+
+export function callsLate(settings: Settings, ms: number): RequestError {
+  return new RequestError(
+    'BUSY',
+    `${theConsumer(settings)} did not stop within ${ms} ms, so its running calls are aborted, and their events repeated: give stop a longer deadline`,
+  );
+}
+
+export function lastSaveLate(settings: Settings): RequestError {
+  return new RequestError(
+    'UNKNOWN_OUTCOME',
+    `no node has confirmed the last save of ${theConsumer(settings)}, so its last events may be repeated`,
+  );
+}

@@ -1,0 +1,89 @@
+/** The defaults and limits of a consumer, with their reasons. */
+
+/** Calls at once, by default: enough to hide a target's latency, and too few to flood it. */
+export const CONCURRENCY = 16;
+
+/** The default time of a call, ms. Proxies give up on an answer after a minute too. */
+export const TIMEOUT_MS = 60_000;
+
+/** The first and the longest pause of a failing event, by default, ms. */
+export const RETRY_MS = [1000, 300_000] as const;
+
+/** The default TTL of the lock, ms. It outlasts an election. */
+export const LOCK_TTL_MS = 5000;
+
+/** The length of a name. With three bytes for each character, a record's key stays below 1 KiB. */
+export const NAME_LENGTH_MAX = 256;
+
+/** With this many failing keys, a consumer takes no new events. Its target is probably down. */
+export const FAILING_KEYS_MAX = 1000;
+
+/** With this many keys behind, the main reader waits. The progress then has about 300 kB. */
+export const BEHIND_KEYS_MAX = 10_000;
+
+/**
+ * The budget for events that wait in memory, in characters. The keys that are behind share it equally. A key
+ * keeps what it has when more keys come, so all together have at most seven times as much.
+ */
+export const READ_AHEAD_LENGTH = 8 * 1024 * 1024;
+
+/** The budget has at least this many shares, so that a few busy keys leave most of it to others. */
+export const READ_AHEAD_SHARES_MIN = 32;
+
+/** The memory of an event beside its key and value, in characters. So the budget limits their number. */
+export const EVENT_OVERHEAD_LENGTH = 512;
+
+/** The logs on a page of a key that needs only one event. Puts of that key may lie between its events. */
+export const KEY_PAGE_LOGS_MIN = 16;
+
+/** Handlers start for this long, ms, until the event loop gets a turn. Renewals of the lock need those. */
+export const TIME_SLICE_MS = 10;
+
+/** The time between two saves, ms. A crash repeats that much work, and each save is a log. */
+export const SAVE_INTERVAL_MS = 1000;
+
+/** After a quiet time a save waits this long, ms, so that it covers a whole burst of events. */
+export const SAVE_DELAY_MS = 20;
+
+/** No handler starts while a save has taken longer than this, ms. A crash would repeat all their work. */
+export const SAVE_LATE_MS = 1000;
+
+/** The time for the last save after an error or the deadline of a stop, ms. It outlasts an election. */
+export const LAST_SAVE_MS = 2000;
+
+/** A stop ends this long after its deadline, ms, even if no node answers. The lock then expires. */
+export const STOP_OVERRUN_MS = LAST_SAVE_MS + 1000;
+
+/** A consumer without events checks this often, ms, whether its saved progress has become old. */
+export const IDLE_CHECK_MS = 5000;
+
+/**
+ * After this many logs, a consumer without events saves even if its token may not read them. A node serves
+ * fewer consumers than that, so their saves cannot keep each other going.
+ */
+export const IDLE_LOGS_MAX = 10_000;
+
+/** The length of an error's text in a record or a warning. */
+export const ERROR_LENGTH_MAX = 1000;
+
+/** Records of failures in one transaction. It stays below 1 MiB if JSON escapes each of their characters. */
+export const FAILURES_A_WRITE_MAX = 128;
+
+/** A read is retried this long, ms, before the consumer reports it and begins again. */
+export const READ_DEADLINE_MS = 60_000;
+
+/** The same for an instance's first reads, ms. A wrong endpoint must not stay unnoticed for a minute. */
+export const START_DEADLINE_MS = 10_000;
+
+/** The time for a transaction's conflicts and its commit, ms, beyond `timeoutMs`. */
+export const COMMIT_DEADLINE_MS = 60_000;
+
+/** The pause before an instance begins again after an error, ms. */
+export const RESTART_PAUSE_MS = 1000;
+
+/** The longest pause between two polls of `handled`, ms: a tenth of the time between two saves. */
+export const HANDLED_POLL_MS_MAX = 100;
+
+/** By default, this many warnings of one kind are printed within the time below. Others are only counted. */
+export const WARNINGS_MAX = 10;
+export const WARNINGS_INTERVAL_MS = 60_000;

@@ -1,0 +1,118 @@
+/**
+ * The keys and values that a consumer stores. They are released data: docs/consumer-design.md has their format.
+ * A release that changes the meaning of any record raises the version of the control record.
+ */
+import { parse } from '../answers/answers';
+import { listOf, objectOf, optional, text, whole, type Shape } from '../answers/shapes';
+import type { LogEntry } from '../contract';
+
+/** The keys of this package. No handler gets one. */
+export const RESERVED_PREFIX = '_mokka/';
+export const CONSUMERS_PREFIX = `${RESERVED_PREFIX}consumers/`;
+/** Ends a consumer's name in its keys, so no name may contain it. */
+export const NAME_END = '#';
+
+const VERSION = 1;
+
+interface OfGeneration {
+  /** A random text. A record of another generation than the control record's is ignored. */
+  readonly generation: string;
+}
+
+/** The options that a consumer keeps for ever, and the requests of operators. */
+export interface Control extends OfGeneration {
+  readonly keyPrefix: string;
+  readonly order: string;
+  /** The indexes of events that count as done. */
+  readonly skipped?: readonly number[] | undefined;
+}
+
+/** An event before `next` is done, unless its key is behind at that index or an earlier one. */
+export interface Progress extends OfGeneration {
+  /** The first log that the main reader has not passed. */
+  readonly next: number;
+  /** The index of the first unfinished event of each key that is behind, by the key's hash. */
+  readonly behind: Readonly<Record<string, number>>;
+  /** Each mark before this index is of an event that this record shows as done. */
+  readonly marksFrom: number;
+  /** The first log that the consumer still needs. Every later version keeps this field. */
+  readonly needed: number;
+}
+
+/** How often an event has failed, and its last error. */
+export interface Failure {
+  readonly attempts: number;
+  readonly error: string;
+}
+
+/** Says that the event with this index is done, and so are all earlier events of its key. */
+export interface Mark extends OfGeneration {
+  readonly keyHash: string;
+  readonly index: number;
+}
+
+const positive = (value: unknown): value is number => whole(value) && value >= 1;
+
+const isBehind = (value: unknown): value is Progress['behind'] =>
+  typeof value === 'object' && value !== null && Object.values(value).every(positive);
+
+export const isControl = objectOf<Control>({
+  generation: text,
+  keyPrefix: text,
+  order: text,
+  skipped: optional(listOf(positive)),
+});
+export const isProgress = objectOf<Progress>({
+  generation: text,
+  next: positive,
+  behind: isBehind,
+  marksFrom: positive,
+  needed: positive,
+});
+export const isFailure = objectOf<Failure & OfGeneration>({
+  generation: text,
+  attempts: positive,
+  error: text,
+});
+export const isMark = objectOf<Mark>({ generation: text, keyHash: text, index: positive });
+
+/** The keys of one consumer. The key of a failure is `failing`, followed by the index of its event. */
+export type RecordKeys = Readonly<Record<'lock' | 'control' | 'progress' | 'failing' | 'marks', string>>;
+
+export function recordKeysOf(name: string): RecordKeys {
+  const prefix = CONSUMERS_PREFIX + name + NAME_END;
+  return {
+    lock: `${prefix}lock`,
+    control: `${prefix}control`,
+    progress: `${prefix}progress`,
+    failing: `${prefix}failing/`,
+    marks: `${prefix}marks`,
+  };
+}
+
+/** The prefixes of the records of all consumers whose names begin with one of these texts. */
+export function recordPrefixesOf(namePrefixes: readonly string[]): string[] {
+  return namePrefixes.filter((each) => !each.includes(NAME_END)).map((each) => CONSUMERS_PREFIX + each);
+}
+
+export function formatRecord(
+  record: Control | Progress | Mark | (Failure & OfGeneration) | { readonly instance: string },
+): string {
+  return JSON.stringify({ version: VERSION, ...record });
+}
+
+/** Parses a record, or says why it cannot be used. */
+export function parseRecord<Fields>(
+  value: string,
+  shape: Shape<Fields>,
+): Fields | 'malformed' | 'of a later version' {
+  const content: unknown = parse(value);
+  const { version } = Object(content) as { version?: unknown };
+  if (version === VERSION && shape(content, true)) return content;
+  return whole(version) && version > VERSION ? 'of a later version' : 'malformed';
+}
+
+/** Whether a log is for handlers: a plain append that this package has not made. */
+export function isEvent({ kv, log }: LogEntry): boolean {
+  return kv === undefined && !log.key.startsWith(RESERVED_PREFIX);
+}

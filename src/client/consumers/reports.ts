@@ -1,0 +1,68 @@
+import type { FailedEvent } from '../consumerContract';
+import { fieldsOf } from '../transports/Transport';
+import { ERROR_LENGTH_MAX, WARNINGS_INTERVAL_MS, WARNINGS_MAX } from './consumerLimits';
+import type { Settings } from './settings';
+
+/** Passes an error to `onError`, or prints it. It never throws. */
+export type Report = (error: unknown, event?: FailedEvent) => void;
+
+/** The reports of one instance. A bug in `onError` is printed too, and does not end the consumer. */
+export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>): Report {
+  // Each kind has its own limit, so that a flood of failures hides no other trouble.
+  const [failures, others] = [new Warnings(name), new Warnings(name)];
+  function warn(error: unknown, event?: FailedEvent, ending = ''): void {
+    const text = describeError(error) + ending;
+    if (event === undefined) others.print(text);
+    else
+      failures.print(
+        `event ${event.index} of ${JSON.stringify(event.key)} has failed at attempt ${event.attempt}, and will be tried again: ${text}`,
+      );
+  }
+  if (onError == null) return warn;
+  return (...report) => {
+    new Promise((resolve) => resolve(onError(...report))).catch((thrown: unknown) =>
+      warn(report[0], report[1], `; onError has failed too: ${describeError(thrown)}`),
+    );
+  };
+}
+
+/** A short text for anything that a handler may throw. */
+export function describeError(thrown: unknown): string {
+  try {
+    const [text, { cause }] = [textOf(thrown), fieldsOf(thrown)];
+    const { message } = fieldsOf(cause);
+    const whole = typeof message === 'string' && !text.includes(message) ? `${text} (${message})` : text;
+    // A slice alone would keep the whole text in memory.
+    return whole.slice(0, ERROR_LENGTH_MAX).split('').join('');
+  } catch {
+    return 'a value that has no text';
+  }
+}
+
+function textOf(thrown: unknown): string {
+  const text = String(thrown);
+  return text === '[object Object]' ? JSON.stringify(thrown) : text;
+}
+
+/** Prints lines at a bounded rate, and says how many it has left out. */
+class Warnings {
+  private intervalEndsAt = 0;
+  private count = 0;
+
+  constructor(private readonly name: string) {}
+
+  print(text: string): void {
+    if (performance.now() >= this.intervalEndsAt) {
+      if (this.count > WARNINGS_MAX) this.write(`warnings left out: ${this.count - WARNINGS_MAX}`);
+      this.intervalEndsAt = performance.now() + WARNINGS_INTERVAL_MS;
+      this.count = 0;
+    }
+    if (++this.count <= WARNINGS_MAX) this.write(text);
+    if (this.count === WARNINGS_MAX + 1)
+      this.write('more such warnings are left out for up to a minute; the option onError gets them all');
+  }
+
+  private write(text: string): void {
+    console.warn(`mokka-cluster: consumer ${JSON.stringify(this.name)}: ${text.replace(/\p{Cc}+/gu, ' ')}`);
+  }
+}

@@ -1,0 +1,146 @@
+/** Checks the arguments of `consume`, and fills in the defaults. */
+import { checkKey, isDate, wholeNumberIn, wrongType } from '../arguments/checkArguments';
+import { checkOptions } from '../arguments/checkOptions';
+import { badArgument, RequestError } from '../clientErrors';
+import { TIMER_MS_MAX } from '../clientLimits';
+import type { EventHandler, HandlerContext, HandlingOptions } from '../consumerContract';
+import type { LogEntry, LogStart } from '../contract';
+import { CALLS, type LogClient } from '../LogClient';
+import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
+import { describeCause } from '../transports/Transport';
+import {
+  BEHIND_KEYS_MAX,
+  CONCURRENCY,
+  LOCK_TTL_MS,
+  NAME_LENGTH_MAX,
+  RETRY_MS,
+  TIMEOUT_MS,
+} from './consumerLimits';
+import { NAME_END, recordKeysOf, RESERVED_PREFIX, type RecordKeys } from './records';
+
+/** The checked arguments of `consume`. */
+export interface Settings {
+  readonly log: LogClient;
+  readonly source: LogClient;
+  readonly name: string;
+  readonly keys: RecordKeys;
+  readonly keyPrefix: string;
+  readonly order: 'key' | 'log';
+  readonly from: LogStart | null;
+  readonly concurrency: number;
+  readonly timeoutMs: number;
+  readonly retryMs: readonly [first: number, longest: number];
+  readonly ttlMs: number;
+  /** Parses an event's value, and calls the handler or `onInvalid`. */
+  readonly handle: (entry: LogEntry, context: HandlerContext) => unknown;
+  readonly onError: HandlingOptions['onError'];
+}
+
+/** @throws RequestError BAD_ARGUMENT; BAD_COMMAND if a client is closed */
+export function settingsOf<Value>(
+  log: LogClient,
+  name: string,
+  options: HandlingOptions<Value> & { readonly source?: LogClient | undefined },
+  handler: EventHandler<Value>,
+): Settings {
+  checkClient('the first argument of consume', log);
+  checkName(name);
+  if (typeof handler !== 'function')
+    throw wrongType('consume(log, name, options, handler) takes a function as its handler', handler);
+  checkOptions('consume', options);
+  const source = options.source ?? log;
+  checkClient('source', source);
+  for (const option of ['onError', 'onInvalid'] as const)
+    if (options[option] != null && typeof options[option] !== 'function')
+      throw wrongType(`${option} must be a function`, options[option]);
+  const timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
+  return {
+    log,
+    source,
+    name,
+    keys: recordKeysOf(name),
+    keyPrefix: keyPrefixOf(options.keyPrefix ?? ''),
+    order: orderOf(options.order ?? 'key'),
+    from: options.from == null ? null : startOf(options.from),
+    concurrency: between(1, BEHIND_KEYS_MAX, 'concurrency', options.concurrency ?? CONCURRENCY),
+    timeoutMs: timeoutMs === Infinity ? Infinity : between(1, TIMER_MS_MAX, 'timeoutMs', timeoutMs),
+    retryMs: retryMsOf(options.retryMs ?? RETRY_MS),
+    ttlMs: between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs', options.ttlMs ?? LOCK_TTL_MS),
+    handle: withCodec(handler, options),
+    onError: options.onError,
+  };
+}
+
+function checkClient(what: string, client: LogClient): void {
+  if (!(CALLS in Object(client)))
+    throw wrongType(
+      `${what} must be node.log or the result of connect, from this copy of the package`,
+      client,
+    );
+  client[CALLS].check('consume', {});
+}
+
+function checkName(name: unknown): void {
+  if (typeof name !== 'string') throw wrongType('the name of a consumer must be a string', name);
+  if (name === '' || name.length > NAME_LENGTH_MAX || name.includes(NAME_END) || /[\p{Cc}\p{Cs}]/u.test(name))
+    throw badArgument(
+      `the name of a consumer must have 1 to ${NAME_LENGTH_MAX} characters, and no ${NAME_END}, control character or half of a surrogate pair`,
+    );
+}
+
+function keyPrefixOf(given: unknown): string {
+  if (typeof given !== 'string') throw wrongType('keyPrefix must be a string', given);
+  if (given !== '') checkKey(given);
+  if (given.startsWith(RESERVED_PREFIX))
+    throw badArgument(`no handler gets a key under ${RESERVED_PREFIX}: give another keyPrefix`);
+  return given;
+}
+
+function orderOf(given: unknown): Settings['order'] {
+  if (given === 'key' || given === 'log') return given;
+  throw badArgument("order must be 'key' or 'log'");
+}
+
+function startOf(given: unknown): LogStart {
+  if (given === 'end' || (isDate(given) && !Number.isNaN(given.getTime()))) return given;
+  const index = wholeNumberIn(given) ?? 0;
+  if (index >= 1) return index;
+  throw wrongType("from must be 'end', a valid Date, or the index of a log (1 or more)", given);
+}
+
+function retryMsOf(given: unknown): Settings['retryMs'] {
+  const pauses: unknown[] = [given].flat();
+  if (typeof pauses[0] === 'object' || pauses.length > 2)
+    throw badArgument('retryMs must be the first pause in ms, or [first, longest]');
+  const first = between(1, TIMER_MS_MAX, 'retryMs', pauses[0]);
+  const longest = pauses[1] ?? Math.max(first, RETRY_MS[1]);
+  return [first, between(first, TIMER_MS_MAX, 'the longest pause in retryMs', longest)];
+}
+
+function between(min: number, max: number, name: string, given: unknown): number {
+  const number = wholeNumberIn(given);
+  if (number !== null && number >= min && number <= max) return number;
+  throw wrongType(`${name} must be a whole number from ${min} to ${max}`, given);
+}
+
+function withCodec<Value>(
+  handler: EventHandler<Value>,
+  { codec, onInvalid }: HandlingOptions<Value>,
+): Settings['handle'] {
+  if (codec != null && typeof codec.parse !== 'function')
+    throw badArgument('codec must have the function parse, as JSON has');
+  return (entry, context) => {
+    const { hash: id, index, log } = entry;
+    let value: Value;
+    try {
+      value = codec == null ? (log.value.value as Value) : codec.parse(log.value.value);
+    } catch (cause) {
+      const advice = onInvalid == null ? ': mend the codec, or give onInvalid' : '';
+      const message = `parse refused the value of log ${index} (${describeCause(cause)})${advice}`;
+      const error = new RequestError('BAD_ARGUMENT', message, { cause });
+      if (onInvalid == null) throw error;
+      return onInvalid(log.key, error, entry);
+    }
+    return handler({ id, key: log.key, value, index, entry }, context);
+  };
+}
