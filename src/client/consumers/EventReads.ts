@@ -83,7 +83,7 @@ export class EventReads {
     const to = this.backlog.next - 1;
     if (to < saved) return false;
     if (to - saved >= IDLE_LOGS_MAX) return true;
-    const { floor } = await this.settings.source.info({ deadline: READ_DEADLINE_MS, signal: this.signal });
+    const { floor } = await this.settings.log.info({ deadline: READ_DEADLINE_MS, signal: this.signal });
     if (floor >= saved) return true;
     try {
       for (this.checkedTo = Math.max(this.checkedTo, saved - 1); this.mayReadAll && this.checkedTo < to;) {

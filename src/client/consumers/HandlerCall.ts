@@ -4,6 +4,7 @@ import type { HeldLock } from '../locks/HeldLock';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
+import { explainTooLarge, skipped } from './consumerErrors';
 import { COMMIT_DEADLINE_MS } from './consumerLimits';
 import { GenerationEnded, type ConsumerStore } from './ConsumerStore';
 import { HandlerRun } from './HandlerRun';
@@ -81,7 +82,7 @@ export class HandlerCall {
       // Only a new lock makes sure that a commit with an unknown outcome can no longer be stored.
       if (thrown instanceof GenerationEnded || this.mayBeStored(thrown)) fail(thrown);
       this.abort(thrown);
-      throw thrown;
+      throw this.run?.transaction?.isLimit(thrown) === true ? explainTooLarge(thrown) : thrown;
     }
   }
 
@@ -111,12 +112,4 @@ export class HandlerCall {
     if (thrown instanceof TransactionRefusedError) return !thrown.final;
     return !(thrown instanceof RequestError && REFUSALS.includes(thrown.code));
   }
-}
-
-/** The reason with which the call of a skipped event ends. */
-export function skipped(index: number): RequestError {
-  return new RequestError(
-    'CONDITION_FAILED',
-    `the event ${index} was skipped; nothing was stored through tx`,
-  );
 }

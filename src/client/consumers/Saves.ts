@@ -131,7 +131,7 @@ export class Saves {
     const message = `${theConsumer(settings)} cannot save ${what}: ${cause.message}`;
     if (!this.isFull) report(new RequestError('STORE_FULL', message, { cause }));
     this.isFull = true;
-    if (isProgressSaved) this.failuresChanged();
-    else this.progressChanged();
+    // Only a put of the progress shows whether handlers may go on. Else they could use up their attempts.
+    this.progressChanged();
   }
 }

@@ -2,10 +2,10 @@ import { RequestError, TrimmedError } from '../clientErrors';
 import type { LogEntry } from '../contract';
 import { NOTHING, onAbort } from '../waits';
 import type { BehindKey } from './BehindKey';
-import { theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
+import { skipped, theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
 import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, TIME_SLICE_MS, WARNINGS_INTERVAL_MS } from './consumerLimits';
 import type { EventReads } from './EventReads';
-import { HandlerCall, skipped, type CallParts } from './HandlerCall';
+import { HandlerCall, type CallParts } from './HandlerCall';
 import { ReadyKeys } from './ReadyKeys';
 import { describeError, type Report } from './reports';
 import type { Saves } from './Saves';
@@ -101,7 +101,7 @@ export class Scheduler {
     this.sliceTimer = setTimeout(() => {
       this.sliceEndsAt = Infinity;
       this.fillSlots();
-    }, 0);
+    }, 1);
     return true;
   }
 

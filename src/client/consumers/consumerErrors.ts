@@ -1,6 +1,7 @@
 /** The errors of a consumer, each with its way out, and which of them pass by themselves. */
 import { isTemporary } from '../answers/answers';
 import { badArgument, ForbiddenKeyError, RequestError, TrimmedError } from '../clientErrors';
+import { describeCause } from '../transports/Transport';
 import { CONSUMERS_PREFIX, type Control } from './records';
 import type { Settings } from './settings';
 
@@ -98,10 +99,9 @@ export function explainForbidden(settings: Settings, thrown: unknown): unknown {
 /** Replaces the advice of a lost lock, since an instance needs none. Returns other errors as they are. */
 export function explainLoss(settings: Settings, cause: unknown): unknown {
   if (!(cause instanceof RequestError && cause.code === 'LOCK_LOST')) return cause;
-  const what = cause.message.slice(0, cause.message.lastIndexOf(': '));
   return new RequestError(
     'LOCK_LOST',
-    `${what}: the next instance of ${theConsumer(settings)} that gets the lock repeats the events since the last save`,
+    `${withoutAdvice(cause)}: the next instance of ${theConsumer(settings)} that gets the lock repeats the events since the last save`,
   );
 }
 
@@ -117,4 +117,24 @@ export function lastSaveLate(settings: Settings): RequestError {
     'UNKNOWN_OUTCOME',
     `no node has confirmed the last save of ${theConsumer(settings)}, so its last events may be repeated`,
   );
+}
+
+/** The reason with which the call of a skipped event ends. */
+export function skipped(index: number): RequestError {
+  return new RequestError(
+    'CONDITION_FAILED',
+    `the event ${index} was skipped; nothing was stored through tx`,
+  );
+}
+
+/** Replaces the advice for a transaction beyond its limits, since a handler cannot split its `tx`. */
+export function explainTooLarge(cause: unknown): RequestError {
+  return new RequestError(
+    'TOO_LARGE',
+    `${withoutAdvice(cause)}: the consumer itself needs one write and two reads of these; append events for the rest of the work`,
+  );
+}
+
+function withoutAdvice(thrown: unknown): string {
+  return describeCause(thrown).replace(/: [^:]*$/, '');
 }

@@ -64,7 +64,7 @@ class UnfinishedSearch {
       if (progress === null) return this.waitsFor('no instance has begun to work');
       const { needed, next } = progress;
       if (needed > this.to) return true;
-      if (needed < next) return this.waitsFor(`event ${needed} still runs, or keeps failing`);
+      if (needed < next) return this.waitsFor(`event ${needed} still runs, keeps failing, or was trimmed`);
       return next > this.awaited && (await this.hasNoEventFrom(next));
     } catch (thrown) {
       if (mayPass(thrown)) return false;

@@ -1,5 +1,5 @@
 /**
- * The keys and values that a consumer stores. They are released data: docs/consumer-design.md has their format.
+ * The keys and values of a consumer. They are released data: docs/consumer-design.md has their format.
  * A release that changes the meaning of any record raises the version of the control record.
  */
 import { parse } from '../answers/answers';

@@ -136,6 +136,11 @@ export class TransactionAttempt implements WaitingCall {
     }
   }
 
+  /** Whether this is the error for a limit of reads, writes or bytes that the attempt has passed. */
+  isLimit(thrown: unknown): boolean {
+    return thrown !== null && thrown === this.size.exceeded;
+  }
+
   /** Adds a condition whose key need not be read. It counts as a read. */
   require(condition: Condition): void {
     this.checkOpen();

@@ -1,0 +1,261 @@
+import { Backlog } from '../../../../src/client/consumers/Backlog';
+import { LogPages } from '../../../../src/client/reads/LogPages';
+import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+
+const node = new TestedNode();
+const ofKeys = (count: number, prefix = 'k') =>
+  Array.from({ length: count }, (_, n) => ({ key: `${prefix}${n}`, value: `${prefix}${n}` }));
+
+describe('a handler', () => {
+  test('gets the plain appends under its prefix, with their whole keys and parsed values', async () => {
+    const handler = jest.fn();
+    await awaited(node.log.kv().put('order/1', '1'));
+    await node.append('other');
+    const entry = await awaited(node.log.append('order/1', '{"n":2}'));
+    await node.start({ keyPrefix: 'order/', codec: JSON }, (event) => handler(event));
+    expect(handler.mock.calls).toEqual([
+      [{ id: entry.hash, key: 'order/1', value: { n: 2 }, index: 3, entry }],
+    ]);
+  });
+
+  test('without a prefix gets no key under _mokka/', async () => {
+    await node.appendMany([
+      { key: '_mokka/x', value: 'own' },
+      { key: '_mokka', value: 'event' },
+    ]);
+    expect((await node.start()).runs).toEqual(['event']);
+  });
+
+  test.each([
+    [undefined, 16],
+    [3, 3],
+  ])('with the concurrency %s runs for %d keys at once', async (concurrency, count) => {
+    await node.appendMany(ofKeys(50).flatMap((log) => [log, log]));
+    const { runs } = await node.start({ concurrency }, never);
+    expect(runs).toEqual(ofKeys(count).map(({ value }) => value));
+  });
+
+  test('with the order log holds up all events while one fails, also at a new instance', async () => {
+    await node.append('a1 b1 c1 a2');
+    const old = await node.start({ order: 'log' }, ({ value }) => value === 'b1' && fail());
+    await pass(1000);
+    await old.stop();
+    const { runs } = await node.start({ order: 'log' });
+    expect([old.runs, runs]).toEqual([
+      ['a1', 'b1', 'b1'],
+      ['b1', 'c1', 'a2'],
+    ]);
+  });
+
+  test('that exceeds timeoutMs fails, frees its slot, and has its signal aborted', async () => {
+    await node.append('a1 b1');
+    const signals: AbortSignal[] = [];
+    const { runs, errors } = await node.start({ concurrency: 1, timeoutMs: 500 }, ({ key }, { signal }) => {
+      signals.push(signal);
+      return key === 'a' && never();
+    });
+    expect(runs).toEqual(['a1']);
+    await pass(1200);
+    expect([runs, signals.map(({ aborted }) => aborted)]).toEqual([
+      ['a1', 'b1'],
+      [true, false],
+    ]);
+    expect(errors).toEqual([containing('BUSY the handler did not end within 500 ms')]);
+  });
+
+  test('that returns because its signal has aborted has not done its event', async () => {
+    await node.append('a1');
+    const { runs } = await node.start(
+      { timeoutMs: 100 },
+      (_, { signal }) => new Promise((end) => (signal.onabort = end)),
+    );
+    await pass(1200);
+    expect(runs).toEqual(['a1', 'a1']);
+  });
+
+  test('that blocks the process lets timers run before the next one starts', async () => {
+    await node.appendMany(ofKeys(3));
+    const [now, steps] = [performance.now.bind(performance), [] as string[]];
+    node.startAtOnce({}, () => {
+      const blockedMs = 20 * steps.push('handler');
+      jest.spyOn(performance, 'now').mockImplementation(() => now() + blockedMs);
+      setImmediate(() => steps.push('turn'));
+    });
+    await pass(100, 1);
+    expect(steps.join(' ')).toBe('handler turn handler turn handler turn');
+  });
+});
+
+describe('a failing event', () => {
+  test('holds up only its own key, until the handler returns', async () => {
+    await node.append('a1 a2 b1');
+    const { runs, errors } = await node.start(
+      {},
+      ({ value }, { attempt }) => value === 'a1' && attempt < 3 && fail(),
+    );
+    await node.append('a3 b2');
+    await pass(3500);
+    expect([runs.join(' '), errors]).toEqual(['a1 b1 b2 a1 a1 a2 a3', ['down', 'down']]);
+  });
+
+  test.each([
+    [undefined, [1, 2, 4, 8]],
+    [2000, [2, 4, 8]],
+    [[2000, 5000] as const, [2, 4, 5, 5]],
+  ])('with retryMs %j pauses for %j seconds', async (retryMs, pauses) => {
+    await node.append('a1');
+    const times: number[] = [];
+    await node.start({ retryMs }, () => times.push(performance.now()) && fail());
+    await pass(17_000);
+    expect(times.slice(1).map((at, n) => Math.round((at - (times[n] ?? 0)) / 1000))).toEqual(pauses);
+  });
+
+  test('runs at once at a new instance, which counts on, and deletes its record', async () => {
+    await node.append('a1 b1 a2');
+    const old = await node.start({}, ({ key }) => key === 'a' && fail());
+    await pass(2500);
+    expect(await node.record('failing/1')).toMatchObject({ version: 1, attempts: 2, error: 'Error: down' });
+    await old.stop();
+    const seen: string[] = [];
+    await node.start({}, ({ value }, { attempt }) => seen.push(`${value} ${attempt}`));
+    expect(seen).toEqual(['a1 3', 'a2 1']);
+    await pass(1100);
+    expect(await node.record('failing/1')).toBeUndefined();
+  });
+
+  test('goes to onError with its error and its attempt', async () => {
+    const [entry, onError] = [await awaited(node.log.append('a', '')), jest.fn()];
+    await node.start({ onError }, fail);
+    expect(onError.mock.calls).toEqual([
+      [new Error('down'), { id: entry.hash, key: 'a', index: 1, entry, attempt: 1 }],
+    ]);
+  });
+
+  test.each([
+    [4, 2],
+    [5, 3],
+  ])('leaves other events their share of %d slots, when %d retries hang', async (concurrency, hanging) => {
+    await node.appendMany(ofKeys(10));
+    const { runs } = await node.start(
+      { concurrency },
+      ({ key }, { attempt }) => key === 'a' || (attempt === 1 ? fail() : never()),
+    );
+    await pass(1500);
+    await node.append('a1');
+    expect(runs.slice(10)).toEqual([...ofKeys(hanging).map(({ value }) => value), 'a1']);
+  });
+
+  test('among 1,000 stops new events, with one report, until some are done', async () => {
+    await node.appendMany(ofKeys(999));
+    let isDown = true;
+    const { runs, errors } = await node.start(
+      { retryMs: 5000 },
+      ({ key }) => key !== 'a' && isDown && fail(),
+    );
+    await pass(500);
+    await node.append('a1 z1');
+    await node.append('a2');
+    await pass(1000);
+    expect(runs.slice(999)).toEqual(['a1', 'z1']);
+    expect(errors.filter((error) => error !== 'down')).toEqual([containing('has 1000 failing keys')]);
+    isDown = false;
+    await pass(5000);
+    expect(runs).toContain('a2');
+  });
+
+  test('is saved with the longest name and key, and an error of any size', async () => {
+    const name = '€'.repeat(256);
+    await node.appendMany(ofKeys(300).map(({ key }) => ({ key: key.padEnd(1024, '.'), value: '' })));
+    const error = new Error('\0\ud800'.repeat(100_000));
+    const instance = await node.start({ name, retryMs: 60_000, onError: () => 0 }, () =>
+      Promise.reject(error),
+    );
+    await pass(1500);
+    const last = await awaited(node.log.kv().get(`_mokka/consumers/${name}#failing/300`));
+    expect([last?.value, instance.done.outcome]).toEqual([containing('"attempts":1'), 'open']);
+  });
+});
+
+describe('a value that the codec refuses', () => {
+  beforeEach(() =>
+    node.appendMany([
+      { key: 'a', value: '{' },
+      { key: 'a', value: '2' },
+    ]),
+  );
+
+  test('fails without onInvalid', async () => {
+    const { runs, errors } = await node.start({ codec: JSON });
+    expect([runs, errors]).toEqual([
+      [],
+      [expect.stringMatching(/^BAD_ARGUMENT parse refused the value of log 1 .*onInvalid$/)],
+    ]);
+  });
+
+  test('is done only when onInvalid returns', async () => {
+    const onInvalid = jest.fn().mockRejectedValueOnce(new Error('down'));
+    const { runs, errors } = await node.start({ codec: JSON, onInvalid });
+    expect([runs, errors]).toEqual([[], ['down']]);
+    await pass(1100);
+    expect(runs).toEqual([2]);
+    expect(onInvalid).toHaveBeenLastCalledWith(
+      'a',
+      expect.objectContaining({ code: 'BAD_ARGUMENT' }),
+      expect.objectContaining({ index: 1 }),
+    );
+  });
+});
+
+describe('a busy key', () => {
+  test.each([
+    [3000, 1],
+    [6, 600_000],
+  ])('with %d events of %d bytes stops no other key, and is read again in order', async (count, bytes) => {
+    await node.appendMany(ofKeys(count).map(() => ({ key: 'a', value: 'x'.repeat(bytes) })));
+    const [other, indexes] = [await node.append('b1'), [] as number[]];
+    const { consumer } = await node.start({}, async ({ index }) => indexes.push(index) === 1 && sleep(1000));
+    await pass(500);
+    const pages = jest.spyOn(LogPages.prototype, 'read');
+    await awaited(consumer.handled(other));
+    expect(indexes).toEqual([1, other, ...ofKeys(count - 1).map((_, n) => n + 2)]);
+    expect(pages.mock.calls.length).toBeGreaterThanOrEqual(5);
+  });
+
+  test('gets the events that the main reader passes while the key is read', async () => {
+    jest.spyOn(Backlog.prototype, 'keyBudget', 'get').mockReturnValue(0);
+    await node.append('a1 a2');
+    const { runs } = await node.start({}, ({ value }) => value === 'a1' && sleep(200));
+    const pages = jest.spyOn(LogPages.prototype, 'read');
+    pages.mockImplementationOnce(async function (this: LogPages, ...range) {
+      await sleep(500);
+      return this.read(...range);
+    });
+    await pass(300);
+    await node.append('a3 a4');
+    await pass(600);
+    await node.append('a5');
+    expect(runs.join(' ')).toBe('a1 a2 a3 a4 a5');
+  });
+
+  test('skips the puts between its events', async () => {
+    await node.append('a1');
+    await awaited(Promise.all(ofKeys(40).map(() => node.log.kv().put('a', 'put'))));
+    await node.append('a2');
+    const { runs } = await node.start(
+      { retryMs: 100 },
+      ({ index }, { attempt }) => index + attempt === 2 && fail(),
+    );
+    await pass(200);
+    expect(runs).toEqual(['a1', 'a1', 'a2']);
+  });
+});
+
+test('the main reader waits with 10,000 keys behind, and the progress names no key', async () => {
+  await node.appendMany(ofKeys(10_002, 'secret'));
+  const instance = await node.start({ concurrency: 10_000 }, never);
+  await pass(1000);
+  expect(instance.errors).toEqual([containing('has 10000 keys with unfinished events')]);
+  await instance.stop(0);
+  expect(await node.record('progress')).toMatchObject({ next: 10_001, needed: 1 });
+  expect((await node.values(RECORDS)).join()).not.toContain('secret');
+});

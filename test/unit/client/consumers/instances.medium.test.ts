@@ -1,0 +1,214 @@
+import { RequestError } from '../../../../src';
+import { awaited, containing, fail, never, outcomeOf, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+
+const node = new TestedNode();
+const full = () => Promise.reject(new RequestError('STORE_FULL', 'no space'));
+
+describe('an instance that is stopped', () => {
+  beforeEach(() => node.append('a1 b1 a2 b2'));
+
+  test.each(['stop', 'a listener of SIGTERM', 'close', 'the close of its source'])(
+    'by %s finishes its calls, and the next one repeats nothing',
+    async (by) => {
+      const source = node.newClient().log;
+      const old = await node.start({ source }, (_, { signal }) =>
+        sleep(500).then(() => signal.throwIfAborted()),
+      );
+      const next = await node.start();
+      if (by.includes('close')) void (by === 'close' ? old.client.log : source).close();
+      else void old.consumer.stop(by === 'stop' ? undefined : ('SIGTERM' as never));
+      await pass(200);
+      expect(next.runs).toEqual([]);
+      await pass(250);
+      expect([old.runs, next.runs, old.errors, old.done.outcome]).toEqual([
+        ['a1', 'b1'],
+        ['a2', 'b2'],
+        [],
+        'resolved',
+      ]);
+    },
+  );
+
+  test.each([
+    [{ deadline: 300 }, 300],
+    [300, 300],
+    [undefined, 10_000],
+  ])('with %j aborts a call after %d ms, says so, and saves the others', async (options, ms) => {
+    const signals: AbortSignal[] = [];
+    const old = await node.start({}, ({ key }, { signal }) =>
+      key === 'a' ? signals.push(signal) && never() : sleep(200),
+    );
+    const stop = outcomeOf(old.consumer.stop(options as never));
+    await pass(ms - 10);
+    expect(signals[0]?.aborted).toBe(false);
+    await pass(100);
+    expect([signals[0]?.aborted, stop.outcome, old.done.outcome]).toEqual([true, 'resolved', 'resolved']);
+    expect(old.errors).toEqual([containing(`did not stop within ${ms} ms`)]);
+    expect((await node.start()).runs.sort()).toEqual(['a1', 'a2', 'b2']);
+  });
+
+  test('keeps its long deadline when its clients are closed', async () => {
+    const source = node.newClient().log;
+    const old = await node.start({ source }, () => sleep(12_000));
+    void old.consumer.stop({ deadline: 20_000 });
+    void old.client.log.close();
+    void source.close();
+    await pass(12_500);
+    expect([old.done.outcome, old.errors]).toEqual(['resolved', []]);
+  });
+
+  test('by its own handler saves that event', async () => {
+    const old = node.startAtOnce({}, (): undefined => void old.consumer.stop());
+    await pass(100);
+    expect([old.runs, (await node.start()).runs.sort()]).toEqual([['a1'], ['a2', 'b1', 'b2']]);
+  });
+
+  test('gives up a save that hangs, and says so', async () => {
+    const old = await node.start();
+    await old.crash();
+    expect([old.done.outcome, old.errors]).toEqual([
+      'resolved',
+      [containing('no node has confirmed the last save')],
+    ]);
+  });
+
+  test.each([0, 1, 2, 4, 8, 12, 16, 20, 24, 28, 32, 40])(
+    '%d turns after its start ends quietly, and leaves no lock',
+    async (turns) => {
+      const instance = node.startAtOnce({ from: 'end' });
+      for (let turn = 0; turn < turns; turn++) await new Promise(setImmediate);
+      void instance.client.log.close();
+      await pass(100);
+      expect([instance.done.outcome, instance.errors, await node.record('lock')]).toEqual([
+        'resolved',
+        [],
+        undefined,
+      ]);
+    },
+  );
+});
+
+test('an instance that loses its lock aborts its calls, says so, and works again', async () => {
+  await node.append('a1');
+  const signals: AbortSignal[] = [];
+  const { errors } = await node.start({}, (_, { signal }) => signals.push(signal) && never());
+  await awaited(node.log.kv(RECORDS).delete('lock'));
+  await pass(3000);
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
+  expect(errors).toEqual([expect.stringMatching(/^LOCK_LOST .* was changed: the next instance/)]);
+});
+
+test('an instance whose embedded node fails rejects with that error', async () => {
+  const { client, done } = await node.start();
+  client.fail(new Error('the disk is gone'));
+  await pass(100);
+  expect(done.outcome).toBe('NODE_UNREACHABLE this node has failed: the disk is gone');
+});
+
+describe('the progress', () => {
+  test('is saved once a second while events end', async () => {
+    await node.append(Array(100).fill('a').join(' '));
+    await node.start({}, () => sleep(50));
+    await pass(3500);
+    expect(await node.values(`${RECORDS}progress`)).toHaveLength(1 + 4);
+  });
+
+  test('that is refused starts no handler, is reported once, and repeats nothing later', async () => {
+    const instance = await node.start();
+    instance.onSave = full;
+    await node.append('a1');
+    await pass(100);
+    await node.append('a2');
+    await pass(3000);
+    expect([instance.runs, instance.errors]).toEqual([['a1'], [containing('cannot save its progress')]]);
+    instance.onSave = (commit) => commit();
+    await pass(1100);
+    expect(instance.runs).toEqual(['a1', 'a2']);
+  });
+
+  test('that is refused lets no failing event use up its attempts', async () => {
+    await node.append('a1');
+    const instance = await node.start({ retryMs: [1000, 1000] }, fail);
+    instance.onSave = full;
+    await pass(10_000);
+    expect(instance.runs.length).toBeLessThanOrEqual(3);
+  });
+
+  test('whose save takes more than a second starts no handler from then on', async () => {
+    const instance = await node.start();
+    instance.onSave = (commit) => sleep(3000).then(commit);
+    for (const event of ['a1', 'a2', 'a3']) {
+      await node.append(event);
+      await pass(700);
+    }
+    expect(instance.runs).toEqual(['a1', 'a2']);
+    await pass(1000);
+    expect(instance.runs).toEqual(['a1', 'a2', 'a3']);
+  });
+
+  test('goes on while the cluster takes no new pair for a failure', async () => {
+    const instance = await node.start({ retryMs: 60_000 }, ({ key }) => key === 'a' && fail());
+    instance.onSave = (commit, [log]) => (log?.key.includes('#failing/') === true ? full() : commit());
+    const failing = await node.append('a1');
+    await pass(1500);
+    await node.append('b1');
+    expect([instance.runs, instance.errors]).toEqual([
+      ['a1', 'b1'],
+      ['down', containing('cannot save its failures')],
+    ]);
+    instance.onSave = (commit) => commit();
+    await pass(1100);
+    expect(await node.record(`failing/${failing}`)).toBeDefined();
+  });
+
+  test('of idle consumers is saved once after other logs, and never after their own', async () => {
+    await Promise.all([
+      node.start({ keyPrefix: 'a' }),
+      node.start({ name: 'all' }),
+      node.start({ name: 'b', keyPrefix: 'b' }),
+    ]);
+    const started = await node.lastIndex();
+    await pass(16_000);
+    const { index } = await awaited(node.log.kv().put('x', ''));
+    await pass(30_000);
+    expect([index, await node.lastIndex()]).toEqual([started + 1, index + 3]);
+    expect((await node.record('progress'))?.['needed']).toBeGreaterThan(index);
+  });
+});
+
+describe.each(['the working instance', 'another instance', 'a stopped instance'])('handled at %s', (at) => {
+  async function start(handler?: () => unknown) {
+    const working = await node.start({ keyPrefix: 'a' }, handler);
+    const other = await node.start({ keyPrefix: 'a' });
+    if (at === 'a stopped instance') await other.stop();
+    return (at === 'the working instance' ? working : other).consumer;
+  }
+
+  test('waits for the events up to its index, and for no later one', async () => {
+    const { handled } = await start(() => sleep(2000));
+    const last = await node.append('a1 x1 a2');
+    const calls = [last - 3, last - 2, last - 1, last].map((index) => outcomeOf(handled(index)));
+    await pass(1900);
+    expect(calls.map(({ outcome }) => outcome)).toEqual(['resolved', 'open', 'open', 'open']);
+    await pass(300);
+    expect(calls.map(({ outcome }) => outcome)).toEqual(['resolved', 'resolved', 'resolved', 'open']);
+  });
+
+  test('needs no save if there is no event', async () => {
+    const { handled } = await start();
+    await expect(awaited(handled(await node.append('x1'), { deadline: 100 }))).resolves.toBeUndefined();
+  });
+
+  test('ends at its deadline with the reason, and at its signal', async () => {
+    const { handled } = await start(fail);
+    await expect(awaited(handled(99, { deadline: 200 }))).rejects.toThrow('there is no log 99 yet');
+    const index = await node.append('a1');
+    await expect(awaited(handled(index, { deadline: 500 }))).rejects.toMatchObject({
+      code: 'BUSY',
+      message: containing(`event ${index} still runs, keeps failing`),
+    });
+    const stop = new AbortController();
+    setTimeout(() => stop.abort(new Error('enough')), 50);
+    await expect(awaited(handled(index, { signal: stop.signal }))).rejects.toThrow('enough');
+  });
+});

@@ -1,0 +1,63 @@
+import type { FailedEvent } from '../../../../src';
+import { describeError, reportOf } from '../../../../src/client/consumers/reports';
+
+const EVENT = { index: 7, key: 'a', attempt: 2 } as FailedEvent;
+let lines: string[];
+
+beforeEach(() => {
+  lines = [];
+  jest
+    .useFakeTimers()
+    .spyOn(console, 'warn')
+    .mockImplementation((line: string) => lines.push(line));
+});
+afterEach(() => jest.useRealTimers().restoreAllMocks());
+
+test('a failure without onError is printed as one line', () => {
+  reportOf({ name: 'c', onError: undefined })(new Error('no\n\x1broute'), EVENT);
+  expect(lines).toEqual([
+    'mokka-cluster: consumer "c": event 7 of "a" has failed at attempt 2, and will be tried again: Error: no route',
+  ]);
+});
+
+test('a flood of failures is printed at a bounded rate, is counted, and hides no other trouble', () => {
+  const report = reportOf({ name: 'c', onError: undefined });
+  for (let n = 0; n < 500; n++) report('down', EVENT);
+  report('lock lost');
+  jest.advanceTimersByTime(60_000);
+  report('still down', EVENT);
+  expect(lines.slice(10).join('\n')).toMatch(
+    /^.*are left out.*\n.*lock lost\n.*left out: 490\n.*still down$/,
+  );
+});
+
+test.each([() => JSON.parse('{') as unknown, () => Promise.reject(new SyntaxError())])(
+  'an onError that fails has both errors printed',
+  async (onError) => {
+    reportOf({ name: 'c', onError })('down');
+    await jest.advanceTimersByTimeAsync(0);
+    expect(lines).toEqual([expect.stringContaining('down; onError has failed too: SyntaxError')]);
+  },
+);
+
+test('any thrown value has a short text', () => {
+  const thrown = [
+    undefined,
+    Symbol('s'),
+    { status: 503 },
+    Object.create(null),
+    { id: 1n },
+    'x'.repeat(5000),
+    new TypeError('fetch failed', { cause: new Error('refused') }),
+  ];
+  const none = 'a value that has no text';
+  expect(thrown.map(describeError)).toEqual([
+    'undefined',
+    'Symbol(s)',
+    '{"status":503}',
+    none,
+    none,
+    'x'.repeat(1000),
+    'TypeError: fetch failed (refused)',
+  ]);
+});

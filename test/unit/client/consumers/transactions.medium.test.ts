@@ -1,0 +1,188 @@
+import { RequestError, type EventHandler, type Transaction } from '../../../../src';
+import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
+import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+
+const node = new TestedNode();
+const copy: EventHandler = ({ value }, { tx }) => tx.kv().put('out', value);
+const copied = async () => (await node.values('out')).join(' ');
+
+describe('the tx of a handler', () => {
+  test('costs no transaction unless it is used', async () => {
+    await node.append('a1 b1');
+    await node.start({}, ({ key }, { tx }) => key === 'b' && tx.latest('x'));
+    expect(await node.values(`${RECORDS}marks`)).toEqual([containing('"index":2')]);
+  });
+
+  test('runs the handler again after a conflict, which is no failure', async () => {
+    const attempts = new Set<number>();
+    const last = await node.append('a1 b1 c1 d1 a2');
+    const { consumer, runs, errors } = await node.start({}, async (_, { tx, attempt }) => {
+      const pairs = tx.kv<number>('', JSON);
+      attempts.add(attempt);
+      pairs.put('out', ((await pairs.get('out'))?.value ?? 0) + 1);
+    });
+    await awaited(consumer.handled(last));
+    expect([await copied(), errors, [...attempts], runs.length > 5]).toEqual(['1 2 3 4 5', [], [1], true]);
+  });
+
+  test.each<[string, (tx: Transaction) => unknown, string]>([
+    ['throws', fail, 'down'],
+    [
+      'throws the error of another call',
+      () => Promise.reject(new RequestError('UNKNOWN_OUTCOME', 'other')),
+      'other',
+    ],
+    ['times out', () => sleep(300), 'did not end within'],
+    ['leaves a read open', (tx) => void tx.latest('x'), 'BAD_COMMAND'],
+    [
+      'leaves no space for the mark',
+      (tx) => Array.from({ length: 255 }, () => tx.append('out', '')),
+      '256 logs at most; nothing was stored: the consumer itself needs one write',
+    ],
+  ])('stores nothing, and fails only that event, if the handler %s', async (_, end, error) => {
+    await node.append('a1');
+    const { errors } = await node.start({ timeoutMs: 200, retryMs: 5000 }, (event, context) => {
+      copy(event, context);
+      return end(context.tx);
+    });
+    await pass(1500);
+    expect([await copied(), errors]).toEqual(['', [containing(error)]]);
+    expect(await node.values(`${RECORDS}lock`)).toHaveLength(1);
+  });
+
+  test.each([0, 500])('refuses its first use after a handler of %d ms has ended or timed out', async (ms) => {
+    await node.append('a1');
+    const kept: Transaction[] = [];
+    await node.start({ timeoutMs: 20 }, (_, { tx }) => kept.push(tx) && sleep(ms));
+    expect(() => kept[0]?.append('out', '')).toThrow('this tx is used after its handler has ended');
+  });
+
+  test('may take longer than timeoutMs for its commit', async () => {
+    const instance = await node.start({ timeoutMs: 100 }, copy);
+    instance.onMark = (commit) => sleep(1000).then(commit);
+    await node.append('a1');
+    await pass(1200);
+    expect([await copied(), instance.errors]).toEqual(['a1', []]);
+  });
+});
+
+describe('writes of tx happen once', () => {
+  const codes = ['UNKNOWN_OUTCOME', 'STALE_NONCE', 'INTERNAL'] as const;
+
+  test.each(codes.flatMap((code) => [0, 1500].map((ms) => [code, ms] as const)))(
+    'if a commit fails with %s, and arrives after %d ms',
+    async (code, ms) => {
+      const instance = await node.start({}, copy);
+      instance.onMark = async (commit) => {
+        instance.onMark = (next) => next();
+        if (ms === 0) await commit();
+        else sleep(ms).then(commit).catch(String);
+        throw new RequestError(code, 'lost');
+      };
+      await node.append('a1 a2');
+      await pass(2000);
+      expect([await copied(), instance.errors]).toEqual(['a1 a2', [containing(`${code} lost`)]]);
+    },
+  );
+
+  test('if saves pass a commit whose answer never comes', async () => {
+    const old = await node.start({}, (event, context) => event.key === 'a' && copy(event, context));
+    old.onMark = (commit) => commit().then(never);
+    for (const events of ['a1 b1', 'b2', 'b3']) {
+      await node.append(events);
+      await pass(1100);
+    }
+    await old.crash();
+    expect([(await node.start({}, copy)).runs, await copied()]).toEqual([[], 'a1']);
+  });
+
+  test('after two crashes, if the second instance has saved before it reached a marked event', async () => {
+    const first = await node.start({}, (event, context) => event.key === 'z' && copy(event, context));
+    first.onSave = never;
+    await node.append('a1 b1 c1 d1 z1');
+    await first.crash();
+    const second = await node.start({ concurrency: 1 }, ({ key }) => key === 'a' || never());
+    await second.crash();
+    const third = await node.start();
+    expect([second.runs, third.runs.sort(), await copied()]).toEqual([
+      ['a1', 'b1'],
+      ['b1', 'c1', 'd1'],
+      'z1',
+    ]);
+    await third.stop();
+    expect((await node.record('progress'))?.['marksFrom']).toBeGreaterThan((await node.lastIndex()) - 3);
+  });
+
+  test.each([
+    ['key', ['b1', 'a3']],
+    ['log', ['a3']],
+  ] as const)(
+    'and with the order %s no event before a marked one is repeated after it',
+    async (order, repeated) => {
+      const old = await node.start(
+        { order },
+        (event, context) => event.value === 'a2' && copy(event, context),
+      );
+      old.onSave = never;
+      await node.append('a1 b1 a2 a3');
+      await old.crash();
+      expect((await node.start({ order })).runs).toEqual(repeated);
+    },
+  );
+});
+
+describe.each([true, false])('a change of the control pair, with a watch that works: %s,', (isWatched) => {
+  const slowCopy: EventHandler = (event, context) => sleep(300).then(() => copy(event, context));
+
+  beforeEach(() => {
+    if (!isWatched) jest.spyOn(ConsumerStore.prototype, 'watchControl').mockResolvedValue();
+    return node.append('a1 a2');
+  });
+
+  test('that skips a running event stores none of its writes', async () => {
+    const { runs, errors } = await node.start({}, slowCopy);
+    await node.change({ control: { skipped: [1] } });
+    await pass(1500);
+    expect([await copied(), runs, errors]).toEqual(['a2', ['a1', 'a2'], []]);
+  });
+
+  test('to a new generation stores nothing more of the old one', async () => {
+    const { errors } = await node.start({}, slowCopy);
+    await node.change({ control: { generation: 'new' }, progress: { generation: 'new', next: 2 } });
+    await pass(3000);
+    expect([await copied(), errors]).toEqual(['a2', [containing('was reset or removed')]]);
+  });
+
+  test('that deletes it ends the instance, which does not begin again', async () => {
+    const { done } = await node.start({}, slowCopy);
+    await awaited(node.log.kv(RECORDS).delete('control'));
+    await pass(3000);
+    expect([await copied(), done.outcome]).toEqual([
+      '',
+      containing('NOT_FOUND the consumer "c" was removed'),
+    ]);
+  });
+});
+
+test('a skip ends the pause of a failing event, and a call that hangs', async () => {
+  await node.append('a1 b1 a2 b2');
+  const { runs } = await node.start({}, ({ index }) => (index === 1 ? fail() : index === 2 && never()));
+  await node.change({ control: { skipped: [1, 2] } });
+  expect(runs.sort()).toEqual(['a1', 'a2', 'b1', 'b2']);
+});
+
+test('marks and failures of another generation are ignored', async () => {
+  await node.append('a1 a2');
+  await (
+    await node.start({ order: 'log' }, (event, context) =>
+      event.index === 1 ? copy(event, context) : fail(),
+    )
+  ).stop();
+  await node.appendMany([{ key: `${RECORDS}marks`, value: 'no JSON' }]);
+  await node.change({
+    control: { generation: 'new' },
+    progress: { generation: 'new', next: 1, behind: {}, marksFrom: 1 },
+  });
+  expect((await node.start({ order: 'log' }, never)).runs).toEqual(['a1']);
+  expect(await node.record('failing/2')).toBeUndefined();
+});
