@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { hostname } from 'node:os';
+import { setImmediate } from 'node:timers/promises';
 import { connect, keepHolding, type Lock, type Transaction } from 'mokka-cluster/client';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '', TTL_MS = '10000' } = process.env;
@@ -17,10 +18,13 @@ async function store(tx: Transaction, keys: string[], partition: string, next: n
   tx.kv('group/positions/', JSON).put(partition, next);
   const counts = tx.kv<number>('counts/', JSON);
   await Promise.all(keys.map((key) => counts.get(key))); // one request, so the loop needs none
-  for (const key of keys) counts.put(key, ((await counts.get(key))?.value ?? 0) + 1);
+  for (const key of keys) {
+    await setImmediate(); // renewals of the locks, and SIGTERM, need a turn of the event loop
+    counts.put(key, ((await counts.get(key))?.value ?? 0) + 1);
+  }
 }
 
-async function consume(partition: string, signal: AbortSignal, holding: Lock): Promise<void> {
+async function count(partition: string, signal: AbortSignal, holding: Lock): Promise<void> {
   const saved = await log.kv<number>('group/positions/', JSON).get(partition, { signal });
   let from = saved?.value ?? (await log.info({ signal })).floor + 1;
   for (let savedAt = 0; ;) {
@@ -45,7 +49,7 @@ function takeShare(workers: string[]): void {
     } else if (!mine.has(partition)) {
       const stop = new AbortController();
       mine.set(partition, stop);
-      const work = (signal: AbortSignal, lock: Lock): Promise<void> => consume(partition, signal, lock);
+      const work = (signal: AbortSignal, lock: Lock): Promise<void> => count(partition, signal, lock);
       keepHolding(log.kv('group/locks/'), partition, name, { ttlMs, signal: stop.signal }, work).catch(fail);
     }
   }

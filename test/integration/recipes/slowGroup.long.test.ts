@@ -1,0 +1,74 @@
+import type { LogClient } from '../../../src/client';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
+import { StartedProgram } from '../../support/processes/StartedProgram';
+import { until } from '../../support/until';
+import { clientOf, environmentOf, STEP_MS_MAX } from './examples';
+import { compiled } from './Supervised';
+
+/** The workers of group.ts as real processes, with synchronous work for each click. */
+
+/** One full page. Its work takes 10 s. */
+const CLICKS = 250;
+
+/** A worker formats one number for each click. This code prints it, and blocks the process for 40 ms. */
+const SLOW_WORK = `{
+  const { stringify } = JSON;
+  JSON.stringify = (value, ...rest) => {
+    if (typeof value === 'number') {
+      console.log(String(value));
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 40);
+    }
+    return stringify(value, ...rest);
+  };
+}`;
+
+let http: HttpCluster;
+let log: LogClient;
+const started: StartedProgram[] = [];
+
+beforeEach(async () => {
+  http = await HttpCluster.calm({ electionTimeout: 500 });
+  log = clientOf(http);
+  await log.appendMany(Array(CLICKS).fill({ key: 'clicks/ann', value: '' }));
+});
+afterEach(async () => {
+  for (const { child } of started.splice(0)) child.kill('SIGKILL');
+  await http.cluster.end();
+});
+
+function start(ttlMs: number, prelude = ''): StartedProgram {
+  const command = compiled('group.ts');
+  const code = prelude + (command.pop() ?? '');
+  const worker = new StartedProgram([...command, code], {
+    env: { ...environmentOf(http), TTL_MS: String(ttlMs) },
+  });
+  started.push(worker);
+  return worker;
+}
+
+function storedCount(): Promise<number> {
+  const counts = log.kv<number>('counts/', JSON);
+  const errors = (): string => started.map(({ stderr }) => stderr).join('\n');
+  return until(
+    STEP_MS_MAX,
+    'the page is stored',
+    async () => (await counts.get('clicks/ann'))?.value,
+    errors,
+  );
+}
+
+test('a worker stores a page whose work takes twice the TTL of its lock', async () => {
+  start(5000, SLOW_WORK);
+  expect(await storedCount()).toBe(CLICKS);
+});
+
+test('a worker that gets SIGTERM within a page leaves it to a successor, which waits for no TTL', async () => {
+  const ttlMs = 2 * STEP_MS_MAX;
+  const first = start(ttlMs, SLOW_WORK);
+  await until(STEP_MS_MAX, 'it counts', () => first.lines.includes('1') || undefined);
+  first.child.kill('SIGTERM');
+  expect(await first.ended).toMatchObject({ status: 0, stderr: '' });
+  expect(first.lines).not.toContain(String(CLICKS));
+  start(ttlMs);
+  expect(await storedCount()).toBe(CLICKS);
+});
