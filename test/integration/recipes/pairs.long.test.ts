@@ -64,7 +64,7 @@ test('a value that is not JSON ends no instance, and a new one starts without it
   ]);
 });
 
-test.each(['docs/pairs.md', 'docs/transactions.md', 'docs/locks.md'])(
+test.each(['docs/pairs.md', 'docs/transactions.md', 'docs/locks.md', 'docs/consumers.md'])(
   'the program of %s prints the lines in its comments',
   async (page) => {
     const code = /```js\n([^]*?)```/.exec(textOf(page))?.[1] ?? '';

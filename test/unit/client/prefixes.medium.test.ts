@@ -1,8 +1,6 @@
-import { runInNewContext } from 'node:vm';
 import { AppendManyError, ForbiddenKeyError, RequestError, type LogClient } from '../../../src/client';
 import { all } from '../../support/all';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
-import { section } from '../../support/pages';
 import { refusalOf } from '../../support/refusalOf';
 import { until } from '../../support/until';
 
@@ -164,40 +162,6 @@ test('a lock is waited for, guards a transaction, and passes on', async () => {
   expect(logs).toHaveLength(1);
   await holding.release();
   expect(await log.kv('own/').get('lock')).toBeNull();
-});
-
-test('the manual’s consumer with two tokens bills each order once, on a trimmed log and with two instances', async () => {
-  const shared = await servedNode({
-    billing: { scopes: ['read', 'append'], prefixes: ['billing/'] },
-    orders: { scopes: ['read'], prefixes: ['shop/orders/'] },
-  });
-  try {
-    await shared.log.trim((await shared.log.append('shop/orders/0', '')).index);
-    const code = /```js\n([^]*?)```/.exec(section('docs/tokens.md', 'Two services, one cluster'))?.[1] ?? '';
-    const clients = {
-      billing: shared.connect({ token: 'billing' }),
-      orders: shared.connect({ token: 'orders' }),
-    };
-    for (const key of ['shop/orders/1', 'shop/orders/2']) {
-      await shared.log.append(key, '');
-      // Both instances have read the page before either writes.
-      const pages: Promise<unknown>[] = [];
-      const entries = async (options: object) => {
-        const page = clients.orders.entries(options);
-        pages.push(page);
-        await until(60_000, 'both have asked', () => pages.length === 2 || undefined);
-        return page;
-      };
-      const run = (): unknown =>
-        runInNewContext(`(async () => { ${code} })()`, { ...clients, orders: { entries } });
-      await Promise.all([run(), run()]);
-    }
-    const invoices = await all(shared.log.scan({ from: 2, key: 'billing/invoices' }));
-    expect(invoices.map((entry) => entry.log.value.value)).toEqual(['shop/orders/1', 'shop/orders/2']);
-    await Promise.all(Object.values(clients).map((client) => client.close()));
-  } finally {
-    await shared.stop();
-  }
 });
 
 test('connect warns that it takes no prefix', () => {

@@ -1,0 +1,109 @@
+import { EventEmitter } from 'node:events';
+import { compileFunction } from 'node:vm';
+import { consume, type ConsumedEvent, type Consumer } from '../../../src/client';
+import { all } from '../../support/all';
+import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
+import { section } from '../../support/pages';
+
+/** The examples of docs/consumers.md, taken from the page. */
+
+const ORDER = JSON.stringify({ email: 'ann@example.com' });
+
+let node: ServedNode;
+const consumers: Consumer[] = [];
+
+beforeEach(async () => {
+  node = await servedNode({
+    billing: { scopes: ['read', 'append'], prefixes: ['billing/'] },
+    orders: { scopes: ['read'], prefixes: ['shop/orders/'] },
+  });
+});
+afterEach(async () => {
+  await stopAll();
+  await node.stop();
+});
+
+const stopAll = () => Promise.all(consumers.splice(0).map((each) => each.stop()));
+const handled = ({ index }: { index: number }) => Promise.all(consumers.map((each) => each.handled(index)));
+const valuesOf = async (key: string) =>
+  (await all(node.log.scan({ from: 2, key }))).map((entry) => entry.log.value.value);
+
+const consumeWithShortPauses: typeof consume = (log, name, options, handler) => {
+  const consumer = consume(log, name, { retryMs: 1, onError: () => undefined, ...options }, handler);
+  consumers.push(consumer);
+  return consumer;
+};
+
+/** Runs the example of a section with these variables. */
+function run(heading: string, variables: object = {}): Promise<void> {
+  const code = /```js\n([^]*?)```/.exec(section('docs/consumers.md', heading))?.[1] ?? '';
+  const contextExtensions = [{ log: node.log, consume: consumeWithShortPauses, ...variables }];
+  return (
+    compileFunction(`return (async () => { ${code} })()`, [], { contextExtensions }) as () => Promise<void>
+  )();
+}
+
+test('the mailer sends an order with its id and a signal, and ends at SIGTERM', async () => {
+  const [sendMail, process] = [jest.fn(), new EventEmitter()];
+  const order = await node.log.append('order/1', ORDER);
+  const running = run('A mailer', { sendMail, process });
+  await handled(order);
+  process.emit('SIGTERM');
+  await running;
+  expect(sendMail.mock.calls).toEqual([
+    ['ann@example.com', { idempotencyKey: order.hash, signal: expect.any(AbortSignal) as unknown }],
+  ]);
+});
+
+test('the read model has counted an order after handled, also at a second instance', async () => {
+  const console = { log: jest.fn() };
+  await run('A read model', { console });
+  await run('A read model', { console });
+  expect(console.log.mock.calls).toEqual([[1], [2]]);
+});
+
+test('the mailer that gives up notes an order once, after four failures', async () => {
+  const sendMail = jest.fn().mockRejectedValue(new Error('no such mailbox'));
+  await run('Failures', { sendMail });
+  await handled(await node.log.append('order/1', ORDER));
+  expect(sendMail).toHaveBeenCalledTimes(4);
+  expect(await valuesOf('unsent')).toEqual(['order/1']);
+});
+
+test('a restarted mailer repeats an order only after the delete of its control pair', async () => {
+  const order = await node.log.append('order/1', ORDER);
+  const mailsOfOneStart = async (): Promise<number> => {
+    const sendMail = jest.fn();
+    await run('Failures', { sendMail });
+    await handled(order);
+    await stopAll();
+    return sendMail.mock.calls.length;
+  };
+  expect([await mailsOfOneStart(), await mailsOfOneStart()]).toEqual([1, 0]);
+  await run('Begin anew');
+  expect(await mailsOfOneStart()).toBe(1);
+});
+
+test('the consumer with two tokens bills each order once, on a trimmed log and with two instances', async () => {
+  await node.log.trim((await node.log.append('shop/orders/0', '')).index);
+  const instances = [0, 1].map(() => ({
+    billing: node.connect({ token: 'billing' }),
+    orders: node.connect({ token: 'orders' }),
+  }));
+  for (const clients of instances) await run('Tokens', clients);
+  await node.log.append('shop/orders/1', '');
+  await handled(await node.log.append('shop/orders/2', ''));
+  await Promise.all(instances.flatMap(({ billing, orders }) => [billing.close(), orders.close()]));
+  expect((await valuesOf('billing/invoices')).sort()).toEqual(['shop/orders/1', 'shop/orders/2']);
+});
+
+test('the consumers of two regions both work, each on its own orders', async () => {
+  const calls: string[] = [];
+  for (const REGION of ['eu', 'us']) {
+    const handler = ({ key }: ConsumedEvent) => calls.push(`${REGION}: ${key}`);
+    await run('More work than one process can do', { process: { env: { REGION } }, handler });
+  }
+  await node.log.append('order/eu/1', '');
+  await handled(await node.log.append('order/us/2', ''));
+  expect(calls.sort()).toEqual(['eu: order/eu/1', 'us: order/us/2']);
+});
