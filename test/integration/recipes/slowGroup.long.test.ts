@@ -7,16 +7,16 @@ import { compiled } from './Supervised';
 
 /** The workers of group.ts as real processes, with synchronous work for each click. */
 
-/** One full page. Its work takes 10 s. */
-const CLICKS = 250;
+/** A page of 10 s. With many more reads, a transaction would give way to the event loop by itself. */
+const CLICKS = 100;
 
-/** A worker formats one number for each click. This code prints it, and blocks the process for 40 ms. */
+/** A worker formats one number for each click. This code prints it, and blocks the process for 100 ms. */
 const SLOW_WORK = `{
   const { stringify } = JSON;
   JSON.stringify = (value, ...rest) => {
     if (typeof value === 'number') {
       console.log(String(value));
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 40);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
     }
     return stringify(value, ...rest);
   };
