@@ -5,7 +5,7 @@ export { startNode, type EmbeddedNode } from './embedded/startNode';
 export type { StartOptions } from './embedded/startOptions';
 export { AppendManyError, consume, keepHolding, type LogClient } from './client';
 export type { ConsumedEvent, ConsumeOptions, Consumer } from './client';
-export type { EventHandler, FailedEvent, HandlerContext } from './client';
+export type { EventHandler, FailedEvent, HandlerContext, HandlingOptions } from './client';
 export type { Codec, ListOptions, Pair, PairChange, Pairs, PutOptions, WatchOptions } from './client';
 export type { Transaction, TransactionPairs, TransactionResult } from './client';
 export type { HoldOptions, KeepHoldingOptions, Lock, TransactionOptions } from './client';

@@ -41,11 +41,11 @@ export interface HandlingOptions<Value = string> {
   readonly order?: 'key' | 'log' | undefined;
   /** Where a new consumer begins; by default at the first log that exists. An existing one ignores it. */
   readonly from?: LogStart | undefined;
-  /** Parses the values, as `JSON` does. */
-  readonly codec?: (Pick<Codec<Value>, 'parse'> & Partial<Codec<Value>>) | undefined;
+  /** Parses the values, as `JSON` does. A returned promise is awaited. */
+  readonly codec?: Codec<Value> | { parse(text: string): Value | PromiseLike<Value> } | undefined;
   /** The most calls of the handler at once; 16 by default. */
   readonly concurrency?: number | undefined;
-  /** A call fails after this time, ms; 60,000 by default. */
+  /** A call fails after this time, ms; 60,000 by default. The reads and the commit of `tx` do not count. */
   readonly timeoutMs?: number | undefined;
   /**
    * The pause after an event's first failure, ms. It doubles with each further failure. Two numbers also set

@@ -10,7 +10,14 @@ export {
   TrimmedError,
   type RequestErrorCode,
 } from './clientErrors';
-export type { ConsumedEvent, Consumer, EventHandler, FailedEvent, HandlerContext } from './consumerContract';
+export type {
+  ConsumedEvent,
+  Consumer,
+  EventHandler,
+  FailedEvent,
+  HandlerContext,
+  HandlingOptions,
+} from './consumerContract';
 export { consume, type ConsumeOptions } from './consumers/consume';
 export type {
   Appended,

@@ -92,3 +92,8 @@ export function waitAtMost(work: Promise<void>, ms: number, signal: AbortSignal)
     void work.then(end);
   });
 }
+
+/** Whether a value has `then`. A promise of a library or another realm counts too. */
+export function isPromise<Result>(given: Result | PromiseLike<Result>): given is PromiseLike<Result> {
+  return typeof (given as Partial<PromiseLike<Result>> | null | undefined)?.then === 'function';
+}

@@ -6,10 +6,13 @@ import { EVENT_OVERHEAD_LENGTH } from './consumerLimits';
  * others are only in the log, from `unread` on. So each event is in exactly one of these two parts.
  */
 export class BehindKey {
-  /** null until this instance has read an event of the key. Only this class sets it. */
+  /** null until this instance has read an event of the key. Only this class sets it, and `lastLength`. */
   key: string | null = null;
-  private events: LogEntry[] = [];
-  /** The length of `events`, as the budget counts it. */
+  /** The length of the key's last event that was read, as the budget counts it. */
+  lastLength = EVENT_OVERHEAD_LENGTH;
+  /** An event's index and length are copied, since a handler may change its entry. */
+  private events: { readonly event: LogEntry; readonly index: number; readonly length: number }[] = [];
+  /** The length of all `events`. */
   private length = 0;
   /** The first event that the main reader has passed since {@link beginRead}; Infinity: none. */
   private passed = Infinity;
@@ -27,25 +30,24 @@ export class BehindKey {
 
   /** The first unfinished event; undefined if it must be read first. */
   get event(): LogEntry | undefined {
-    return this.events[0];
+    return this.events[0]?.event;
   }
 
   /** Takes the key's next event. It stays in memory if it is the first, or fits the budget. */
   add(event: LogEntry, budget: number): void {
     this.key = event.log.key;
-    const length = this.length + lengthOf(event);
+    const length = (this.lastLength = lengthOf(event));
     if (this.unread < Infinity) this.passed = Math.min(this.passed, event.index);
-    else if (length > budget && this.events.length > 0) this.unread = event.index;
+    else if (this.length + length > budget && this.events.length > 0) this.unread = event.index;
     else {
-      this.events.push(event);
-      this.length = length;
+      this.events.push({ event, index: event.index, length });
+      this.length += length;
     }
   }
 
   /** Removes the first event, which is done. */
   shift(): void {
-    const event = this.events.shift();
-    if (event !== undefined) this.length -= lengthOf(event);
+    this.length -= this.events.shift()?.length ?? 0;
   }
 
   /** Frees the memory of all events. They are read again when they are needed. */

@@ -1,4 +1,6 @@
 import { badArgument } from '../clientErrors';
+import type { LogStart } from '../contract';
+import type { HeldLock } from '../locks/HeldLock';
 import { CALLS } from '../LogClient';
 import { firstIndex } from '../reads/readers';
 import { removed, theConsumer, trimmedStart } from './consumerErrors';
@@ -12,6 +14,7 @@ export class ConsumerStart {
   seenIn: string | null = null;
   /** The identity of the cluster at the first check. */
   private firstCluster: string | null = null;
+  private readonly startedAt = new Date();
   /** The index for `from: 'end'`; null if it is not known. */
   private readonly end: Promise<number | null> | null;
 
@@ -26,8 +29,8 @@ export class ConsumerStart {
   }
 
   /**
-   * Checks the options and the tokens before the instance waits for the lock. So a faulty deploy fails while
-   * the old instance still works.
+   * Checks the options, and what the tokens may read, before the instance waits for the lock. So such a
+   * mistake shows while the old instance still works.
    */
   async check(): Promise<void> {
     const { settings } = this;
@@ -49,18 +52,26 @@ export class ConsumerStart {
       );
   }
 
-  /** The first index of a consumer that has no records in the cluster with this identity. */
-  async find(identity: string, signal: AbortSignal): Promise<number> {
+  /** The first index of a consumer that has no records in the cluster of this lock. */
+  async find(lock: HeldLock, signal: AbortSignal): Promise<number> {
     const { settings } = this;
     const { log, from } = settings;
     // Beginning again by itself, the instance could send every old mail once more.
-    if (this.seenIn === identity) throw removed(settings);
+    if (this.seenIn === lock.identity) throw removed(settings);
     const request = { deadline: READ_DEADLINE_MS, signal };
+    const indexOf = (start: LogStart): Promise<number> => firstIndex(log[CALLS], start, request);
     const { floor } = await log.info(request);
     if (from === null) return floor + 1;
-    const end = identity === this.firstCluster ? await this.end : null;
-    const index = end ?? (await firstIndex(log[CALLS], from, request));
+    // After a restore to before the consumer's first start, `from` could skip the events since that restore.
+    const index =
+      lock.identity === this.firstCluster
+        ? ((await this.end) ?? (await indexOf(from)))
+        : Math.min(await indexOf(from), await indexOf(this.startedAt));
     if (index <= floor) throw trimmedStart(settings, index, floor);
+    if (index === from && index > lock.index + 1)
+      throw badArgument(
+        `${theConsumer(settings)} cannot begin at log ${index}, because the log ends at ${lock.index}: give an earlier from, 'end', or a Date for a time`,
+      );
     return index;
   }
 }

@@ -54,7 +54,9 @@ export class ConsumerWork {
     try {
       await this.work();
     } catch (thrown) {
-      if (thrown !== ending.signal.reason) this.failure ??= { thrown };
+      // A last save that fails must not hide the error that has ended the work.
+      if (thrown !== ending.signal.reason && this.failure === null) this.failure = { thrown };
+      else if (thrown === givingUp.signal.reason && lock.end === null) this.instance.report(thrown);
       ending.abort(thrown);
     }
     for (const cancel of [...cancels, this.cancelTimer]) cancel?.();
@@ -85,7 +87,7 @@ export class ConsumerWork {
     const store = new ConsumerStore(settings, lock, signal);
     const progress = await store.open(() => {
       this.beginsAtFloor = settings.from === null;
-      return instance.start.find(lock.identity, signal);
+      return instance.start.find(lock, signal);
     });
     instance.start.seenIn = lock.identity;
     const hashOf = keyHashOf({ generation: progress.generation, order: settings.order });

@@ -5,11 +5,11 @@ import { Deadline } from '../nodes/Deadline';
 import { KeyFilter } from '../reads/KeyFilter';
 import { LogPages } from '../reads/LogPages';
 import { LogStream } from '../reads/LogStream';
-import { PAGE_LOGS_DEFAULT } from '../sharedLimits';
+import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../sharedLimits';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
 import { unusableRecord } from './consumerErrors';
-import { EVENT_OVERHEAD_LENGTH, IDLE_LOGS_MAX, KEY_PAGE_LOGS_MIN, READ_DEADLINE_MS } from './consumerLimits';
+import { IDLE_LOGS_MAX, READ_DEADLINE_MS } from './consumerLimits';
 import { CONSUMERS_PREFIX, isEvent } from './records';
 import type { Settings } from './settings';
 
@@ -60,7 +60,7 @@ export class EventReads {
     const { backlog } = this;
     const key = behind.key ?? (await this.keyOf(behind));
     const budget = backlog.failures.has(behind.first) ? 0 : backlog.keyBudget;
-    const limit = Math.max(KEY_PAGE_LOGS_MIN, Math.floor(budget / EVENT_OVERHEAD_LENGTH));
+    let limit = 1 + Math.max(1, Math.floor(budget / behind.lastLength));
     const [events, to] = [[] as LogEntry[], backlog.next - 1];
     let from = behind.first;
     behind.beginRead();
@@ -69,6 +69,8 @@ export class EventReads {
       const { logs, next, upToDate } = await this.page({ key }, from, to, limit);
       events.push(...logs.filter(isEvent));
       from = upToDate ? Infinity : next;
+      // Many puts of the key may lie between its events.
+      if (logs.length === limit) limit = PAGE_LOGS_MAX;
     }
     if (events[0]?.index !== behind.first) throw this.misfit(behind);
     const following = from <= to ? events.pop() : undefined;

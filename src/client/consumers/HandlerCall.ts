@@ -10,6 +10,7 @@ import { GenerationEnded, type ConsumerStore } from './ConsumerStore';
 import { HandlerRun } from './HandlerRun';
 import { formatRecord } from './records';
 import type { Settings } from './settings';
+import type { TimeSlices } from './TimeSlices';
 
 /** The parts of the working instance that a call uses. */
 export interface CallParts {
@@ -39,6 +40,7 @@ export class HandlerCall {
 
   constructor(
     private readonly parts: CallParts,
+    private readonly slices: TimeSlices,
     private readonly key: BehindKey,
     readonly event: LogEntry,
     readonly attempt: number,
@@ -46,9 +48,10 @@ export class HandlerCall {
 
   /** Resolves when the event is done, and rejects when it has failed. */
   start(): Promise<void> {
+    const { lock, settings } = this.parts;
     return new Promise((resolve, reject) => {
       // Once there is a transaction, it decides the result: a promise ignores later calls of `resolve`.
-      const run: HandlerRun = new HandlerRun(this.parts.lock, () => resolve(this.transact(run)));
+      const run: HandlerRun = new HandlerRun(lock, settings.timeoutMs, () => resolve(this.transact(run)));
       this.begin(run).then(resolve, reject);
     });
   }
@@ -59,9 +62,9 @@ export class HandlerCall {
   }
 
   private begin(run: HandlerRun): Promise<void> {
-    const { handle, timeoutMs } = this.parts.settings;
+    const { handle } = this.parts.settings;
     this.run = run;
-    void run.start((context) => handle(this.event, context), this.attempt, timeoutMs);
+    void run.start((context) => handle(this.event, context), this.attempt);
     return run.ended;
   }
 
@@ -73,7 +76,7 @@ export class HandlerCall {
         (transaction) => this.mark(transaction),
         (transaction) => {
           if (first.transaction !== null) return this.runAgain(transaction);
-          first.transaction = transaction;
+          first.join(transaction, this.slices);
           return first.ended;
         },
       );
@@ -91,8 +94,8 @@ export class HandlerCall {
     // A handler that loops on an old state is given up while it still runs.
     this.abort(this.run?.transaction?.conflict);
     this.throwIfSkipped();
-    const run = new HandlerRun(this.parts.lock);
-    run.transaction = transaction;
+    const run = new HandlerRun(this.parts.lock, this.parts.settings.timeoutMs);
+    run.join(transaction, this.slices);
     return this.begin(run);
   }
 

@@ -5,6 +5,8 @@ import type { Transaction } from '../transactionContract';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import { txOf } from '../transactions/txOf';
 import { NOTHING, onTimeout } from '../waits';
+import { timedOut } from './consumerErrors';
+import type { TimeSlices } from './TimeSlices';
 
 /**
  * One run of a handler, with its time limit. Its signal and its transaction are made at their first use,
@@ -13,19 +15,25 @@ import { NOTHING, onTimeout } from '../waits';
 export class HandlerRun {
   /** Settles as the handler does. After {@link abort} it rejects at once, whatever the handler still does. */
   readonly ended: Promise<void>;
-  /** The attempt behind the handler's `tx`; null until there is a transaction. */
+  /** The attempt behind the handler's `tx`; null until there is a transaction. Only this class sets it. */
   transaction: TransactionAttempt | null = null;
   private hasEnded = false;
   private aborting: AbortController | null = null;
   private resolve = NOTHING;
   private reject: (thrown: unknown) => void = NOTHING;
   private cancelTimer = NOTHING;
+  /** The handler's time that was left at `countedFrom`, ms. */
+  private leftMs: number;
+  private countedFrom = 0;
+  private openReads = 0;
 
   constructor(
     private readonly lock: HeldLock,
-    /** Sets `transaction`, unless the instance has stopped working. */
+    private readonly timeoutMs: number,
+    /** Calls {@link join}, unless the instance has stopped working. */
     private readonly beginTransaction = NOTHING,
   ) {
+    this.leftMs = timeoutMs;
     this.ended = new Promise((resolve, reject) => {
       this.resolve = resolve;
       this.reject = reject;
@@ -33,12 +41,8 @@ export class HandlerRun {
   }
 
   /** Calls the handler. It never rejects. */
-  async start(
-    handle: (context: HandlerContext) => unknown,
-    attempt: number,
-    timeoutMs: number,
-  ): Promise<void> {
-    this.cancelTimer = onTimeout(timeoutMs, () => this.abort(timedOut(timeoutMs)));
+  async start(handle: (context: HandlerContext) => unknown, attempt: number): Promise<void> {
+    this.countTime();
     try {
       await handle(this.contextOf(attempt));
       this.resolve();
@@ -48,6 +52,23 @@ export class HandlerRun {
     this.end();
   }
 
+  /**
+   * Gives `tx` its attempt. The time of its reads does not count, because a healthy handler may wait long for
+   * its turn on a busy key. The transaction's deadline limits them.
+   */
+  join(transaction: TransactionAttempt, slices: TimeSlices): void {
+    this.transaction = transaction;
+    transaction.onRead = async (sent) => {
+      if (this.openReads++ === 0) this.leftMs -= performance.now() - this.countedFrom;
+      this.cancelTimer();
+      // A read that fails ends the transaction, and so this run.
+      const read = await sent;
+      await slices.wait();
+      if (--this.openReads === 0 && !this.hasEnded) this.countTime();
+      return read;
+    };
+  }
+
   /** Fails the run, unless the handler has ended. Nothing of its `tx` is stored. */
   abort(reason: unknown): void {
     if (this.hasEnded) return;
@@ -55,6 +76,11 @@ export class HandlerRun {
     this.reject(reason);
     this.transaction?.fail(reason);
     this.controller().abort(reason);
+  }
+
+  private countTime(): void {
+    this.countedFrom = performance.now();
+    this.cancelTimer = onTimeout(Math.max(0, this.leftMs), () => this.abort(timedOut(this.timeoutMs)));
   }
 
   private end(): void {
@@ -93,11 +119,4 @@ export class HandlerRun {
       'this tx is used after its handler has ended or was aborted; nothing was read or added: await all its work inside the handler',
     );
   }
-}
-
-function timedOut(timeoutMs: number): RequestError {
-  return new RequestError(
-    'BUSY',
-    `the handler did not end within ${timeoutMs} ms; nothing was stored through its tx: pass its signal on, or raise timeoutMs`,
-  );
 }

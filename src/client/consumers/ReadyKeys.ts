@@ -6,6 +6,8 @@ import type { BehindKey } from './BehindKey';
  */
 export class ReadyKeys {
   private readonly ready: BehindKey[] = [];
+  /** The ready keys that have had no turn since the main reader has brought them. */
+  private readonly newKeys = new Set<BehindKey>();
   private readonly paused = new Map<BehindKey, ReturnType<typeof setTimeout>>();
   /** The failing keys whose pauses are over. */
   private readonly due: BehindKey[] = [];
@@ -23,6 +25,15 @@ export class ReadyKeys {
     return this.ready.length;
   }
 
+  get newCount(): number {
+    return this.newKeys.size;
+  }
+
+  addNew(key: BehindKey): void {
+    this.newKeys.add(key);
+    this.add(key);
+  }
+
   add(key: BehindKey): void {
     this.ready.push(key);
   }
@@ -33,7 +44,9 @@ export class ReadyKeys {
   }
 
   take(): BehindKey | undefined {
-    return this.ready.shift();
+    const key = this.ready.shift();
+    if (key !== undefined) this.newKeys.delete(key);
+    return key;
   }
 
   /** Call it when a key's turn is over, before the key is added or paused again. */

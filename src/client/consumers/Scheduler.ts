@@ -3,12 +3,13 @@ import type { LogEntry } from '../contract';
 import { NOTHING, onAbort } from '../waits';
 import type { BehindKey } from './BehindKey';
 import { skipped, theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
-import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, TIME_SLICE_MS, WARNINGS_INTERVAL_MS } from './consumerLimits';
+import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, WARNINGS_INTERVAL_MS } from './consumerLimits';
 import type { EventReads } from './EventReads';
 import { HandlerCall, type CallParts } from './HandlerCall';
 import { ReadyKeys } from './ReadyKeys';
 import { describeError, type Report } from './reports';
 import type { Saves } from './Saves';
+import { TimeSlices } from './TimeSlices';
 
 interface SchedulerParts extends CallParts {
   readonly reads: EventReads;
@@ -27,9 +28,7 @@ export class Scheduler {
   private readonly calls = new Map<BehindKey, HandlerCall>();
   /** The slots of calls, and of keys that read their events. */
   private usedSlots = 0;
-  /** When handlers must give way to the event loop; Infinity if none has started since its last turn. */
-  private sliceEndsAt = Infinity;
-  private sliceTimer: ReturnType<typeof setTimeout> | undefined;
+  private readonly slices = new TimeSlices(() => this.fillSlots());
   private limitReportedAt = -Infinity;
   private wakeReader = NOTHING;
   private onLastCall = NOTHING;
@@ -50,7 +49,7 @@ export class Scheduler {
     while (!this.hasCapacity && !signal.aborted) await new Promise<void>((wake) => (this.wakeReader = wake));
     if (signal.aborted) return;
     const key = backlog.add(event);
-    if (key !== null) this.keys.add(key);
+    if (key !== null) this.keys.addNew(key);
     if (key !== null && backlog.behind.size === BEHIND_KEYS_MAX)
       this.reportLimit(`${BEHIND_KEYS_MAX} keys with unfinished events`);
     this.fillSlots();
@@ -80,29 +79,22 @@ export class Scheduler {
     if (this.calls.size > 0) await new Promise<void>((resolve) => (this.onLastCall = resolve));
   }
 
-  /** Whether the main reader may go on. It stays just ahead of the slots, which keeps the progress small. */
+  /**
+   * Whether the main reader may go on. It stays just ahead of the slots, which keeps the progress small. Keys
+   * that have had a turn do not count, or a few dozen busy ones would stop all others.
+   */
   private get hasCapacity(): boolean {
     const { settings, backlog } = this.parts;
     if (settings.order === 'log') return backlog.behind.size === 0;
     if (backlog.failures.size >= FAILING_KEYS_MAX || backlog.behind.size >= BEHIND_KEYS_MAX) return false;
-    return this.keys.size < settings.concurrency;
+    return this.keys.newCount < settings.concurrency;
   }
 
   private mayStart(): boolean {
     const { lock, stopping, signal, saves } = this.parts;
     // No timer has ended the lock if the process was suspended or blocked.
     lock.check();
-    return !stopping.aborted && !signal.aborted && !saves.isStuck && this.isInSlice();
-  }
-
-  private isInSlice(): boolean {
-    if (this.sliceEndsAt < Infinity) return performance.now() < this.sliceEndsAt;
-    this.sliceEndsAt = performance.now() + TIME_SLICE_MS;
-    this.sliceTimer = setTimeout(() => {
-      this.sliceEndsAt = Infinity;
-      this.fillSlots();
-    }, 1);
-    return true;
+    return !stopping.aborted && !signal.aborted && !saves.isStuck && this.slices.hasTime();
   }
 
   private async useSlot(key: BehindKey): Promise<void> {
@@ -136,7 +128,7 @@ export class Scheduler {
   private async handle(key: BehindKey, event: LogEntry): Promise<void> {
     const { backlog, store, signal } = this.parts;
     const attempt = 1 + (backlog.failures.get(event.index)?.attempts ?? 0);
-    const call = new HandlerCall(this.parts, key, event, attempt);
+    const call = new HandlerCall(this.parts, this.slices, key, event, attempt);
     let failure: { readonly thrown: unknown } | null = null;
     this.calls.set(key, call);
     try {
@@ -177,7 +169,6 @@ export class Scheduler {
   }
 
   private abort(reason: unknown): void {
-    clearTimeout(this.sliceTimer);
     this.keys.close();
     for (const call of this.calls.values()) call.abort(reason);
     this.wakeReader();

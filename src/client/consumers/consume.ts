@@ -2,7 +2,7 @@ import { msOf } from '../arguments/checkArguments';
 import { checkOptions } from '../arguments/checkOptions';
 import type { Consumer, EventHandler, HandlingOptions } from '../consumerContract';
 import type { LogClient } from '../LogClient';
-import { handled } from './handled';
+import { HandledWaits } from './HandledWaits';
 import { Instance } from './Instance';
 import { settingsOf } from './settings';
 
@@ -26,6 +26,7 @@ export function consume<Value = string>(
   handler: EventHandler<Value>,
 ): Consumer {
   const instance = new Instance(settingsOf(log, name, options, handler));
+  const waits = new HandledWaits(instance);
   return {
     // Nothing here handles its rejection, so a program that ignores it does not go on in silence.
     done: instance.ended.then(() => instance.throwIfFailed()),
@@ -33,7 +34,7 @@ export function consume<Value = string>(
       instance.stop(deadlineIn(stopOptions));
       await instance.ended;
     },
-    handled: (index, request) => handled(instance, index, request),
+    handled: (index, request) => waits.add(index, request),
   };
 }
 

@@ -138,3 +138,10 @@ export function explainTooLarge(cause: unknown): RequestError {
 function withoutAdvice(thrown: unknown): string {
   return describeCause(thrown).replace(/: [^:]*$/, '');
 }
+
+export function timedOut(timeoutMs: number): RequestError {
+  return new RequestError(
+    'BUSY',
+    `the handler did not end within ${timeoutMs} ms; nothing was stored through its tx: pass its signal on, or raise timeoutMs`,
+  );
+}

@@ -33,11 +33,11 @@ export const READ_AHEAD_SHARES_MIN = 32;
 /** The memory of an event beside its key and value, in characters. So the budget limits their number. */
 export const EVENT_OVERHEAD_LENGTH = 512;
 
-/** The logs on a page of a key that needs only one event. Puts of that key may lie between its events. */
-export const KEY_PAGE_LOGS_MIN = 16;
-
 /** Handlers start for this long, ms, until the event loop gets a turn. Renewals of the lock need those. */
 export const TIME_SLICE_MS = 10;
+
+/** The result of a read reaches its handler within this many microtasks. Only then does its time show. */
+export const RESUME_MICROTASKS = 24;
 
 /** The time between two saves, ms. A crash repeats that much work, and each save is a log. */
 export const SAVE_INTERVAL_MS = 1000;
@@ -83,6 +83,15 @@ export const RESTART_PAUSE_MS = 1000;
 
 /** The longest pause between two polls of `handled`, ms: a tenth of the time between two saves. */
 export const HANDLED_POLL_MS_MAX = 100;
+
+/** That pause grows from 1 ms by this factor, so polling adds at most a quarter to a wait. */
+export const HANDLED_POLL_GROWTH = 1.25;
+
+/** The logs on a page of `handled`. It needs one event, but puts and records may come first. */
+export const HANDLED_PAGE_LOGS = 32;
+
+/** Calls of `handled` that wait at once: a thousand a second, for the default deadline. */
+export const HANDLED_WAITS_MAX = 65_536;
 
 /** By default, this many warnings of one kind are printed within the time below. Others are only counted. */
 export const WARNINGS_MAX = 10;

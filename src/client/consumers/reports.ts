@@ -29,8 +29,9 @@ export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>):
 /** A short text for anything that a handler may throw. */
 export function describeError(thrown: unknown): string {
   try {
-    const [text, { cause }] = [textOf(thrown), fieldsOf(thrown)];
-    const { message } = fieldsOf(cause);
+    const text = textOf(thrown);
+    const { cause, errors } = Object(thrown) as Partial<AggregateError>;
+    const { message } = fieldsOf(cause ?? errors?.[0]);
     const whole = typeof message === 'string' && !text.includes(message) ? `${text} (${message})` : text;
     // A slice alone would keep the whole text in memory.
     return whole.slice(0, ERROR_LENGTH_MAX).split('').join('');
@@ -41,7 +42,9 @@ export function describeError(thrown: unknown): string {
 
 function textOf(thrown: unknown): string {
   const text = String(thrown);
-  return text === '[object Object]' ? JSON.stringify(thrown) : text;
+  const { message } = fieldsOf(thrown);
+  if (text !== '[object Object]') return text;
+  return typeof message === 'string' ? message : JSON.stringify(thrown);
 }
 
 /** Prints lines at a bounded rate, and says how many it has left out. */

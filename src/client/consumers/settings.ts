@@ -8,6 +8,7 @@ import type { LogEntry, LogStart } from '../contract';
 import { CALLS, type LogClient } from '../LogClient';
 import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
 import { describeCause } from '../transports/Transport';
+import { isPromise } from '../waits';
 import {
   BEHIND_KEYS_MAX,
   CONCURRENCY,
@@ -47,6 +48,8 @@ export function settingsOf<Value>(
   checkName(name);
   if (typeof handler !== 'function')
     throw wrongType('consume(log, name, options, handler) takes a function as its handler', handler);
+  if (Object.prototype.toString.call(handler).includes('Generator'))
+    throw badArgument('the handler of consume must not be a generator, whose code would never run');
   checkOptions('consume', options);
   const source = options.source ?? log;
   checkClient('source', source);
@@ -129,11 +132,12 @@ function withCodec<Value>(
 ): Settings['handle'] {
   if (codec != null && typeof codec.parse !== 'function')
     throw badArgument('codec must have the function parse, as JSON has');
-  return (entry, context) => {
+  return async (entry, context) => {
     const { hash: id, index, log } = entry;
     let value: Value;
     try {
-      value = codec == null ? (log.value.value as Value) : codec.parse(log.value.value);
+      const parsed = codec == null ? (log.value.value as Value) : codec.parse(log.value.value);
+      value = isPromise(parsed) ? await parsed : parsed;
     } catch (cause) {
       const advice = onInvalid == null ? ': mend the codec, or give onInvalid' : '';
       const message = `parse refused the value of log ${index} (${describeCause(cause)})${advice}`;

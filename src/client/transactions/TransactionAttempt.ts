@@ -45,6 +45,8 @@ export class TransactionAttempt implements WaitingCall {
   fail: (reason: unknown) => void = NOTHING;
   /** Called when {@link conflict} is set. */
   onConflict = NOTHING;
+  /** Sees each read from a node, and may delay its result. */
+  onRead: <Result>(sent: Promise<Result>) => Promise<Result> = unchanged;
 
   constructor(
     readonly source: TransactionReads,
@@ -229,7 +231,7 @@ export class TransactionAttempt implements WaitingCall {
     let found = known.get(key);
     if (found === undefined) {
       this.size.addRead(key);
-      known.set(key, (found = this.read(send())));
+      known.set(key, (found = this.read(this.onRead(send()))));
     }
     return found;
   }
@@ -266,6 +268,10 @@ export class TransactionAttempt implements WaitingCall {
     const cause = `the function of the transaction did not end within ${this.deadline} ms`;
     return new RequestError('BUSY', this.nested?.explain(cause) ?? `${cause}; nothing was stored`);
   }
+}
+
+function unchanged<Value>(value: Value): Value {
+  return value;
 }
 
 function unstoredEntry({ key, value, kv, ttlMs }: LogContent): LogEntry {

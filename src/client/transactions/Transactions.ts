@@ -13,7 +13,7 @@ import { heldLockOf, lockLost, type HeldLock } from '../locks/HeldLock';
 import type { GetQueue } from '../pairs/GetQueue';
 import type { Transaction, TransactionResult } from '../transactionContract';
 import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
-import { NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
+import { isPromise, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
 import { ContendedKeys } from './ContendedKeys';
 import { NestedWrites } from './NestedWrites';
 import { RetryQueues } from './RetryQueues';
@@ -215,10 +215,6 @@ function whenEnded<Result>(
   } catch (thrown) {
     failed(thrown);
   }
-}
-
-function isPromise<Result>(given: Result | PromiseLike<Result>): given is PromiseLike<Result> {
-  return typeof (given as Partial<PromiseLike<Result>> | null | undefined)?.then === 'function';
 }
 
 /** How the next attempt reads, after this one had a conflict. */

@@ -63,6 +63,12 @@ describe('a handler', () => {
     expect(errors).toEqual([containing('BUSY the handler did not end within 500 ms')]);
   });
 
+  test('that changes its entry does no harm', async () => {
+    await node.append('a1 a2');
+    const { runs, done } = await node.start({}, ({ entry }) => Object.assign(entry.log, { value: null }));
+    expect([runs, done.outcome]).toEqual([['a1', 'a2'], 'open']);
+  });
+
   test('that returns because its signal has aborted has not done its event', async () => {
     await node.append('a1');
     const { runs } = await node.start(
@@ -73,17 +79,21 @@ describe('a handler', () => {
     expect(runs).toEqual(['a1', 'a1']);
   });
 
-  test('that blocks the process lets timers run before the next one starts', async () => {
-    await node.appendMany(ofKeys(3));
-    const [now, steps] = [performance.now.bind(performance), [] as string[]];
-    node.startAtOnce({}, () => {
-      const blockedMs = 20 * steps.push('handler');
-      jest.spyOn(performance, 'now').mockImplementation(() => now() + blockedMs);
-      setImmediate(() => steps.push('turn'));
-    });
-    await pass(100, 1);
-    expect(steps.join(' ')).toBe('handler turn handler turn handler turn');
-  });
+  test.each(['at once', 'after a get'])(
+    'that blocks the process %s gives way before the next one',
+    async (when) => {
+      await node.appendMany(ofKeys(3));
+      const [now, steps] = [performance.now.bind(performance), [] as string[]];
+      node.startAtOnce({}, async ({ key }, { tx }) => {
+        if (when === 'after a get') await tx.kv().get(key);
+        const blockedMs = 20 * steps.push('handler');
+        jest.spyOn(performance, 'now').mockImplementation(() => now() + blockedMs);
+        setTimeout(() => steps.push('turn'), 0);
+      });
+      await pass(100, 1);
+      expect(steps.join(' ')).toBe('handler turn handler turn handler turn');
+    },
+  );
 });
 
 describe('a failing event', () => {
@@ -192,6 +202,14 @@ describe('a value that the codec refuses', () => {
     ]);
   });
 
+  test('fails too if the codec is asynchronous', async () => {
+    await node.appendMany([{ key: 'b', value: '3' }]);
+    const { runs, errors } = await node.start({
+      codec: { parse: (text) => Promise.resolve(text).then(JSON.parse) },
+    });
+    expect([runs, errors]).toEqual([[3], [containing('parse refused the value of log 1')]]);
+  });
+
   test('is done only when onInvalid returns', async () => {
     const onInvalid = jest.fn().mockRejectedValueOnce(new Error('down'));
     const { runs, errors } = await node.start({ codec: JSON, onInvalid });
@@ -237,7 +255,19 @@ describe('a busy key', () => {
     expect(runs.join(' ')).toBe('a1 a2 a3 a4 a5');
   });
 
-  test('skips the puts between its events', async () => {
+  test('among many that catch up lets a new key have its turn', async () => {
+    await node.appendMany(ofKeys(50).flatMap(() => ofKeys(8)));
+    const { runs } = await node.start({ concurrency: 2 }, ({ index }, { attempt }) =>
+      index <= 8 && attempt === 1 ? fail() : sleep(50),
+    );
+    await pass(3000);
+    await node.append('a1');
+    await pass(400);
+    expect(runs).toContain('a1');
+  });
+
+  test('skips the puts between its events, with few pages', async () => {
+    const pages = jest.spyOn(LogPages.prototype, 'read');
     await node.append('a1');
     await awaited(Promise.all(ofKeys(40).map(() => node.log.kv().put('a', 'put'))));
     await node.append('a2');
@@ -246,7 +276,7 @@ describe('a busy key', () => {
       ({ index }, { attempt }) => index + attempt === 2 && fail(),
     );
     await pass(200);
-    expect(runs).toEqual(['a1', 'a1', 'a2']);
+    expect([runs, pages.mock.calls.length < 8]).toEqual([['a1', 'a1', 'a2'], true]);
   });
 });
 

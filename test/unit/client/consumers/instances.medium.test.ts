@@ -201,7 +201,7 @@ describe.each(['the working instance', 'another instance', 'a stopped instance']
 
   test('ends at its deadline with the reason, and at its signal', async () => {
     const { handled } = await start(fail);
-    await expect(awaited(handled(99, { deadline: 200 }))).rejects.toThrow('there is no log 99 yet');
+    await expect(awaited(handled(99, { deadline: 200 }))).rejects.toThrow('the log ends at 3');
     const index = await node.append('a1');
     await expect(awaited(handled(index, { deadline: 500 }))).rejects.toMatchObject({
       code: 'BUSY',
@@ -211,4 +211,24 @@ describe.each(['the working instance', 'another instance', 'a stopped instance']
     setTimeout(() => stop.abort(new Error('enough')), 50);
     await expect(awaited(handled(index, { signal: stop.signal }))).rejects.toThrow('enough');
   });
+});
+
+test('waiting calls of handled share one poll, and are limited', async () => {
+  const index = await node.append('a1');
+  await node.start({}, never);
+  const { client, consumer } = await node.start();
+  const polls = jest.spyOn(client.log, 'transaction');
+  const calls = Array.from({ length: 65_537 }, () => outcomeOf(consumer.handled(index)));
+  await pass(1000);
+  expect(polls.mock.calls.length).toBeLessThan(40);
+  expect(calls.slice(-2).map(({ outcome }) => outcome)).toEqual(['open', containing('BUSY 65536 calls')]);
+  await awaited(client.log.close());
+  expect(calls[0]?.outcome).toMatch(/^BAD_COMMAND the client is closed/);
+});
+
+test('a stop that aborts a call, and cannot save, reports both', async () => {
+  await node.append('a1');
+  const instance = await node.start({}, never);
+  await instance.crash();
+  expect(instance.errors).toEqual([containing('no node has confirmed'), containing('did not stop within')]);
 });

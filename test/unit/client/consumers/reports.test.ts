@@ -47,6 +47,8 @@ test('any thrown value has a short text', () => {
     { status: 503 },
     Object.create(null),
     { id: 1n },
+    { id: 1n, message: 'down' },
+    new AggregateError([new Error('refused')]),
     'x'.repeat(5000),
     new TypeError('fetch failed', { cause: new Error('refused') }),
   ];
@@ -57,6 +59,8 @@ test('any thrown value has a short text', () => {
     '{"status":503}',
     none,
     none,
+    'down',
+    'AggregateError (refused)',
     'x'.repeat(1000),
     'TypeError: fetch failed (refused)',
   ]);

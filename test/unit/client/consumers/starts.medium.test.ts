@@ -1,4 +1,4 @@
-import { consume } from '../../../../src';
+import { consume, LogClient } from '../../../../src/client';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -22,6 +22,28 @@ describe('a new consumer', () => {
     await awaited(client.log.append('a', 'a2').then(({ index }) => consumer.handled(index)));
     expect(runs).toEqual(['a2']);
   });
+
+  test('from an index beyond the end is refused, and stores no progress', async () => {
+    const { done } = await node.start({ from: Date.now() });
+    expect([done.outcome, await node.record('control')]).toEqual([
+      containing('the log ends at 1'),
+      undefined,
+    ]);
+  });
+
+  test.each(['end', 500] as const)(
+    'from %s skips no event since its start, if the cluster is restored',
+    async (from) => {
+      await node.append('a1');
+      const lock = await awaited(node.log.kv(RECORDS).hold('lock', '', { ttlMs: 5000 }));
+      jest.spyOn(LogClient.prototype, 'clusterIdentity').mockResolvedValueOnce('0'.repeat(32));
+      const { runs } = await node.start({ from });
+      await node.append('a2');
+      await awaited(lock.release());
+      await pass(100);
+      expect(runs).toEqual(['a2']);
+    },
+  );
 
   test('from a trimmed index is refused, and stores no progress', async () => {
     await trim(await node.append('a1 a2'));
@@ -147,6 +169,11 @@ describe('an instance is refused', () => {
     const call = consume as (...args: unknown[]) => unknown;
     expect(() => call(node.log.kv(), 'c', {}, fail)).toThrow('the first argument of consume must be');
     expect(() => call(node.log, 'c', fail)).toThrow('consume(log, name, options, handler)');
+    expect(() =>
+      call(node.log, 'c', {}, function* () {
+        yield 1;
+      }),
+    ).toThrow('generator');
     for (const name of [7, '', 'a#b', 'a\n', '\ud800', 'x'.repeat(257)])
       expect(() => call(node.log, name, {}, fail)).toThrow('the name of a consumer must');
     const wrong = {

@@ -1,5 +1,6 @@
 import { RequestError, type EventHandler, type Transaction } from '../../../../src';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
+import { TransactionReads } from '../../../../src/client/transactions/TransactionReads';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -56,6 +57,30 @@ describe('the tx of a handler', () => {
     await node.start({ timeoutMs: 20 }, (_, { tx }) => kept.push(tx) && sleep(ms));
     expect(() => kept[0]?.append('out', '')).toThrow('this tx is used after its handler has ended');
   });
+
+  test.each([
+    [20, []],
+    [70, [containing('did not end within 100 ms')]],
+  ])(
+    'does not count a slow read toward timeoutMs, but the %d ms before and after it',
+    async (ms, failures) => {
+      const { errors } = await node.start({ timeoutMs: 100 }, async (_, { tx }) => {
+        await sleep(ms);
+        await tx.latest('x');
+        await sleep(ms);
+      });
+      jest.spyOn(TransactionReads.prototype, 'latest').mockImplementationOnce(async function (
+        this: TransactionReads,
+        key,
+      ) {
+        await sleep(500);
+        return this.latest(key);
+      });
+      await node.append('a1');
+      await pass(900);
+      expect(errors).toEqual(failures);
+    },
+  );
 
   test('may take longer than timeoutMs for its commit', async () => {
     const instance = await node.start({ timeoutMs: 100 }, copy);
