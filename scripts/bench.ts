@@ -8,6 +8,7 @@ import { ProgressLine } from '../src/cli/process/ProgressLine';
 import { StartError } from '../src/errors';
 import { resolveCommit } from './bench/against/commitBuild';
 import { measureAgainst } from './bench/against/measureAgainst';
+import { measureConsumers } from './bench/consumers/measureConsumers';
 import { compareFailover, comparePeers } from './bench/measures/peers';
 import { measureCatchUp } from './bench/measures/catchUp';
 import { compareClients } from './bench/measures/clients';
@@ -77,6 +78,7 @@ async function runMeasures(run: Run): Promise<void> {
   const { get, failover, peers, mode } = options;
   const measures: readonly [option: number | boolean, measure: (run: Run) => Promise<void>][] = [
     [options.kv, measurePairs],
+    [options.consumers, measureConsumers],
     [options.watches, measureWatches],
     [options.slowDisk, measureSlowDisk],
     [options.embedded, measureEmbedded],

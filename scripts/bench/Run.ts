@@ -30,6 +30,7 @@ export interface Row {
     | 'readers'
     | 'keys'
     | 'kv'
+    | 'consumers'
     | 'watches'
     | 'slow disk'
     | 'import'

@@ -31,6 +31,10 @@ const KV_ROWS = [
 ] as const;
 export type KvRow = (typeof KV_ROWS)[number];
 
+/** The parts of --consumers. */
+const CONSUMERS_ROWS = ['backlog', 'latency', 'failing', 'tx', 'pauses', 'memory'] as const;
+export type ConsumersRow = (typeof CONSUMERS_ROWS)[number];
+
 /** The parts of --against, in the order in which they run. The first needs nodes that have had no load. */
 const AGAINST_ROWS = ['appends', 'gets', 'transactions', 'busy-key'] as const;
 export type AgainstRow = (typeof AGAINST_ROWS)[number];
@@ -87,6 +91,10 @@ export interface BenchOptions {
   /** The locks of the row `holders`, and the clients that share them. */
   readonly kvHolders: number;
   readonly kvClients: number;
+  readonly consumers: boolean;
+  readonly consumersRows: readonly ConsumersRow[];
+  /** The events of the row `backlog`. Other rows have a tenth of them, or ten times as many. */
+  readonly consumersEvents: number;
   /** The commit that the working tree is compared with; undefined where none was named. */
   readonly against: string | undefined;
   readonly againstRows: readonly AgainstRow[];
@@ -113,6 +121,9 @@ const KV_LOGS_MIN = 1000;
 
 /** It leaves room below PAIRS_MAX for the other pairs of --kv. */
 const KV_PAIRS_MAX = 1_000_000;
+
+/** A tenth of these still has an event for each key of --consumers. */
+const CONSUMERS_EVENTS_MIN = 1000;
 
 /** cluster.json takes no less. */
 const RETAIN_MIB_MIN = 64;
@@ -151,6 +162,7 @@ const WITH_CLIENT = [
   'outbox',
   'embedded',
   'kv',
+  'consumers',
 ] as const;
 
 export const USAGE = `npm run bench -- [options]
@@ -195,6 +207,15 @@ Other measures:
                                  the leader is killed and frozen --rounds N times each: lost locks, and written logs
                       expiry     all pairs expire together: the time until they are gone, and single appends meanwhile
                       sessions   the peak memory while all pairs are put with a TTL, put again, and replaced by new keys
+  --consumers       consume in a process of its own, with --consumers-events N (default 200000), 20 for each key.
+                    The sides of a row alternate in --rounds N. --consumers-rows A,B selects some of these:
+                      backlog  N events and an empty handler, until the progress is saved. Beside it JetStream's
+                               consume with three replicas, until its acknowledgements are confirmed
+                      latency  p50 from an append to its handler, beside follow and JetStream
+                      failing  N/10 events, and 64 handlers of 20 ms at once, while ten keys always fail
+                      tx       N/10 events with a get and a put, beside plain transactions. By default with --inflight 16,64
+                      pauses   ms without a handler at a deploy, and after kill -9
+                      memory   the program's peak with N events, and with ten times as many. It runs once
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
                     pause in appends, reads and follow, N times each: a killed and a frozen leader,
@@ -255,6 +276,9 @@ const OPTIONS = {
   'kv-retain': { type: 'string', default: '64' },
   'kv-holders': { type: 'string', default: '1000' },
   'kv-clients': { type: 'string' },
+  consumers: { type: 'boolean', default: false },
+  'consumers-rows': { type: 'string', default: CONSUMERS_ROWS.join() },
+  'consumers-events': { type: 'string', default: '200000' },
   http: { type: 'boolean', default: false },
   peers: { type: 'boolean', default: false },
   'peers-dir': { type: 'string' },
@@ -306,6 +330,16 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     embedded: values.embedded,
     kv: values.kv,
     ...kvOptionsOf(values),
+    consumers: values.consumers,
+    consumersRows: values['consumers-rows']
+      .split(',')
+      .map((text) => oneOf('consumers-rows', text, CONSUMERS_ROWS)),
+    consumersEvents: wholeNumber(
+      'consumers-events',
+      values['consumers-events'],
+      CONSUMERS_EVENTS_MIN,
+      COUNT_MAX,
+    ),
     http: values.http,
     peers: values.peers,
     peersScript: script,
@@ -331,8 +365,9 @@ function parse(args: readonly string[]): Parsed {
   const { values, tokens } = parseStrictly(args);
   let script: string | undefined;
   for (const [at, token] of tokens.entries()) {
-    if (token.kind === 'option' && token.name.startsWith('kv-') && !values.kv)
-      throw badOption(`--${token.name} needs --kv`);
+    for (const measure of ['kv', 'consumers'] as const)
+      if (token.kind === 'option' && token.name.startsWith(`${measure}-`) && !values[measure])
+        throw badOption(`--${token.name} needs --${measure}`);
     if (token.kind !== 'positional') continue;
     const before = tokens[at - 1];
     if (before?.kind !== 'option' || before.name !== 'peers')
@@ -406,6 +441,7 @@ function defaultClients(values: Parsed['values']): string {
 
 function defaultInflight(values: Parsed['values']): string {
   if (values['slow-disk'] !== undefined) return '1,8,64';
+  if (values.consumers) return '16,64';
   return values.embedded || values.kv || values.watches !== undefined ? '1,256' : '1,64,256';
 }
 

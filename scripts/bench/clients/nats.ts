@@ -30,16 +30,45 @@ export interface Streams {
   info(name: string): Promise<StreamInfo>;
 }
 
-interface Publisher {
-  publish(subject: string, payload: string, options: { msgID: string }): Promise<unknown>;
+interface ConsumerInfo extends Pick<StreamInfo, 'cluster'> {
+  /** All messages up to this one are acknowledged. */
+  readonly ack_floor: { readonly stream_seq: number };
+}
+
+interface Consumers {
+  add(stream: string, config: Record<string, string | number>): Promise<ConsumerInfo>;
+  delete(stream: string, name: string): Promise<unknown>;
+}
+
+interface Message {
+  string(): string;
+  ack(): void;
+}
+
+interface Consumer {
+  consume(options: { max_messages: number; callback: (message: Message) => void }): Promise<unknown>;
+  info(): Promise<ConsumerInfo>;
+}
+
+interface JetStreamClient {
+  readonly consumers: { get(stream: string, name: string): Promise<Consumer> };
+  publish(subject: string, payload: string, options?: { msgID: string }): Promise<unknown>;
 }
 
 interface JetStreamPackage {
-  jetstream(connection: Connection, options: { timeout: number }): Publisher;
+  jetstream(connection: Connection, options: { timeout: number }): JetStreamClient;
   jetstreamManager(
     connection: Connection,
     options: { timeout: number; checkAPI: boolean },
-  ): Promise<{ streams: Streams }>;
+  ): Promise<{ streams: Streams; consumers: Consumers }>;
+}
+
+/** A connection, with the parts of JetStream's client that the bench uses. */
+export interface NatsConnection {
+  readonly connection: Connection;
+  readonly client: JetStreamClient;
+  readonly streams: Streams;
+  readonly consumers: Consumers;
 }
 
 /** Connects to one server. A request fails when it has no answer after `timeout` ms. */
@@ -47,19 +76,19 @@ export async function connectNats(
   port: number,
   peersDirectory: string,
   timeout: number,
-): Promise<{ connection: Connection; publisher: Publisher; streams: Streams }> {
+): Promise<NatsConnection> {
   const transport = loadPackage(TRANSPORT_PACKAGE, peersDirectory) as TransportPackage;
   const jetStream = loadPackage(JETSTREAM_PACKAGE, peersDirectory) as JetStreamPackage;
   const connection = await transport.connect({ servers: `${HOST}:${port}` });
-  const { streams } = await jetStream.jetstreamManager(connection, { timeout, checkAPI: false });
-  return { connection, publisher: jetStream.jetstream(connection, { timeout }), streams };
+  const { streams, consumers } = await jetStream.jetstreamManager(connection, { timeout, checkAPI: false });
+  return { connection, client: jetStream.jetstream(connection, { timeout }), streams, consumers };
 }
 
 /** A log is a message whose id is the key: with an id a retry is stored once, as that of an append is. */
 export async function natsClient(port: number, peersDirectory: string): Promise<Client> {
-  const { publisher, streams } = await connectNats(port, peersDirectory, SILENCE_MS_MAX);
+  const { client, streams } = await connectNats(port, peersDirectory, SILENCE_MS_MAX);
   return {
-    append: (key, value) => publisher.publish(STREAM, value, { msgID: key }),
+    append: (key, value) => client.publish(STREAM, value, { msgID: key }),
     count: async () => (await streams.info(STREAM)).state.messages,
   };
 }

@@ -50,6 +50,16 @@ describe('readOptions', () => {
     expect(refusal('--kv-pairs 5')).toBe('--kv-pairs needs --kv');
   });
 
+  test('reads the size and rows of --consumers, and refuses them without it', () => {
+    expect(readOptions(['--consumers', '--consumers-rows', 'tx,memory'], {})).toMatchObject({
+      consumersRows: ['tx', 'memory'],
+      consumersEvents: 200_000,
+      inflight: [16, 64],
+    });
+    expect(refusal('--consumers --consumers-rows lag')).toContain('must be backlog or');
+    expect(refusal('--consumers-events 5000')).toBe('--consumers-events needs --consumers');
+  });
+
   test('has levels of clients by default, and leaves out the kind of levels that is not named', () => {
     expect(readOptions([], {})).toMatchObject({ clients: [1, 8, 64, 1000] });
     expect(readOptions(['--clients', '2'], {})).toMatchObject({ inflight: [], clients: [2] });

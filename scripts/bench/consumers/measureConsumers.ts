@@ -1,0 +1,31 @@
+import { peersOf, versionsRow } from '../measures/clients';
+import type { ConsumersRow } from '../options';
+import type { Run } from '../Run';
+import { ourSystem } from '../systems/mokka';
+import type { System } from '../systems/System';
+import { withJobProgram, type JobRun } from './JobProcess';
+import { measureLatency } from './latency';
+import { measurePauses } from './pauses';
+import { measureBacklog, measureFailing, measureMemory, measureTx } from './rates';
+
+const ROWS: Record<ConsumersRow, (run: JobRun, systems: readonly System[]) => Promise<void>> = {
+  backlog: measureBacklog,
+  latency: measureLatency,
+  failing: measureFailing,
+  tx: measureTx,
+  pauses: measurePauses,
+  memory: measureMemory,
+};
+
+/** The rows of `--consumers`. Each has servers of its own, and each consumer a process of its own. */
+export async function measureConsumers(run: Run): Promise<void> {
+  const rows = run.options.consumersRows;
+  const hasPeer = rows.includes('backlog') || rows.includes('latency');
+  const systems = [
+    ourSystem(),
+    ...(hasPeer ? ['nats', 'nats-sync'].flatMap((name) => peersOf(run, name)) : []),
+  ];
+  const jobRun = withJobProgram(run);
+  for (const system of systems) run.report(versionsRow(system));
+  for (const row of rows) await ROWS[row](jobRun, systems);
+}

@@ -1,0 +1,40 @@
+import { existsSync, readdirSync } from 'node:fs';
+import path from 'node:path';
+import { bench, directory, errorsIn, rowsOf, TINY } from './benchRuns';
+
+describe('npm run bench', () => {
+  test('measures all rows of --consumers, and says how to install JetStream', async () => {
+    const sizes = [
+      '--consumers-events',
+      '1000',
+      '--rounds',
+      '1',
+      '--peers-dir',
+      path.join(directory, 'none'),
+    ];
+    const { status, stdout, stderr } = await bench(...TINY, '--consumers', ...sizes);
+    expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
+    expect(stderr).toMatch(/^nats is skipped: .*npm install/m);
+    const number = expect.any(Number) as number;
+    const rows = rowsOf(stdout);
+    expect(rows).toMatchObject([
+      { measure: 'versions' },
+      { row: 'backlog', of: 'mokka-cluster', rate: number },
+      ...['mokka-cluster', 'follow'].map((of) => ({ row: 'latency', of, p50_ms: number })),
+      { row: 'latency', to: 'follow', ratio: number },
+      ...[number, 3200].map((rate) => ({ row: 'failing', rate })),
+      { row: 'failing', to: 'ideal', ratio: number },
+      ...['tx', 'transactions'].map((of) => ({ row: 'tx, 8 at once', of, rate: number })),
+      { of: 'tx', to: 'transactions', ratio: number },
+      ...['deploy', 'kill -9'].map((after) => ({ row: 'pauses', after, all_ms: [number] })),
+      ...[1000, 10_000].map((events) => ({
+        row: 'memory',
+        events,
+        ratio: existsSync('/proc/self/status') ? number : null,
+      })),
+    ]);
+    for (const { rate, p50_ms, median_ms, ratio } of rows.slice(1))
+      expect(rate ?? p50_ms ?? median_ms ?? ratio).toBeGreaterThan(0);
+    expect(readdirSync(directory)).toEqual([]);
+  });
+});
