@@ -1,0 +1,34 @@
+/** A user's program with one consumer. Its argument is JSON, which `Behaviour` in Mailers.ts describes. */
+const { appendFileSync, readFileSync, writeSync } = require('node:fs');
+const { setTimeout: delay } = require('node:timers/promises');
+const { connect, consume } = require('../../../dist/client');
+
+const { client, name, options, files, ...behaviour } = JSON.parse(process.argv[2]);
+const GATE_POLL_MS = 50;
+const log = connect(client);
+let calls = 0;
+
+async function handle({ id, key, value }, { tx, signal, attempt }) {
+  while (value >= Number(readFileSync(files.gate, 'utf8'))) await delay(GATE_POLL_MS, null, { signal });
+  if (++calls === behaviour.gets?.atCall) {
+    writeSync(process.stdout.fd, `${behaviour.gets.signal}\n`);
+    process.kill(process.pid, behaviour.gets.signal);
+  }
+  if (value === behaviour.failsAt) throw new Error(`no address at attempt ${attempt}`);
+  if (value === behaviour.hangsAt && attempt === 1)
+    await new Promise(() => signal.addEventListener('abort', () => console.log('aborted')));
+  if (behaviour.blocksMs) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, behaviour.blocksMs);
+  appendFileSync(files.mails, `${JSON.stringify({ pid: process.pid, id, value, attempt })}\n`);
+  if (behaviour.waitsMs) await delay(behaviour.waitsMs);
+  if (!behaviour.usesTx) return;
+  const lists = tx.kv(`${name}/lists/`, JSON);
+  lists.put(key, [...((await lists.get(key))?.value ?? []), value]);
+}
+
+const mailer = consume(log, name, { ...options, codec: JSON }, handle);
+process.once('SIGTERM', () => mailer.stop());
+mailer.done.catch((error) => {
+  console.error(`done: ${error.code}: ${error.message}`);
+  process.exitCode = 1;
+});
+console.log('started');
