@@ -10,6 +10,8 @@ export const MS = 1000;
 /** The process of a program that uses the client. Its events take no time. */
 export class ClientProcess {
   isPaused = false;
+  /** After a crash it handles no event. */
+  hasCrashed = false;
   /** The speed of its clocks and timers, and how far its wall clock is set ahead, ms. Only the client sees them. */
   clockRate = 1;
   wallAhead = 0;
@@ -73,6 +75,7 @@ export class ClientProcess {
   }
 
   handle(event: () => void, whilePaused = this.arrived): void {
+    if (this.hasCrashed) return;
     if (this.isPaused) {
       whilePaused.push(event);
       return;

@@ -15,7 +15,10 @@ import { LockChecks } from './checks/LockChecks';
 import { TimeChecks } from './checks/TimeChecks';
 import { TransactionChecks } from './checks/TransactionChecks';
 import { MS } from './ClientProcess';
-import { FAULTS, LOCK_FAULTS } from './faults';
+import { consumerPlanOf, simulateConsumers } from './consumers/plan';
+import { producersFor } from './consumers/producers';
+import { Workers } from './consumers/Workers';
+import { CONSUMER_FAULTS, FAULTS, LOCK_FAULTS, type Fault } from './faults';
 import { appendBefore, LOCK_ACTIVITIES, simulateUptime } from './locks';
 import { endAnswersAtOnce } from './network/SimulatedServer';
 import { PAIR_ACTIVITIES, shortenPages } from './pairs';
@@ -24,6 +27,7 @@ import {
   appendsToLock,
   profileOf,
   usesBusyKey,
+  usesConsumer,
   usesLocks,
   usesPairs,
   usesTransactions,
@@ -82,6 +86,7 @@ export function runClientSchedule({
       shortenPages(),
       readBeforeRestore(),
       simulateUptime(cluster),
+      usesConsumer(seed) ? simulateConsumers(consumerPlanOf(seed)) : undefined,
     ];
     let failure: string | null = null;
     try {
@@ -145,6 +150,11 @@ function activitiesOf(seed: number): (random: Random) => Activity[] {
   return usesTransactions(seed) ? withTransactions : usesPairs(seed) ? withPairs : someActivities;
 }
 
+function someFaults(seed: number, random: Random): readonly Fault[] {
+  if (usesConsumer(seed)) return random.pick([FAULTS, FAULTS, LOCK_FAULTS, CONSUMER_FAULTS]);
+  return usesLocks(seed) ? random.pick([FAULTS, LOCK_FAULTS]) : FAULTS;
+}
+
 class ClientSchedule implements World {
   readonly logs: CommittedLogs;
   readonly appends: AppendChecks;
@@ -152,8 +162,9 @@ class ClientSchedule implements World {
   readonly locks: LockChecks;
   readonly times: TimeChecks;
   private readonly programs: readonly Program[];
+  private readonly workers: Workers | null;
   private readonly random: Random;
-  /** Counts the bodies that programs have sent. */
+  /** Counts the bodies at which faults aim: those of the consumer, or else of the programs. */
   private bodies = 0;
 
   constructor(
@@ -166,29 +177,33 @@ class ClientSchedule implements World {
     this.times = new TimeChecks(cluster);
     this.locks = new LockChecks(cluster, profile, this.logs, this.times);
     this.programs = ['A', 'B'].map((name) => new Program(name, this));
-    this.random = new Random(cluster.settings.seed, 'faults of clients');
+    const { seed } = cluster.settings;
+    this.random = new Random(seed, 'faults of clients');
+    this.workers = usesConsumer(seed) ? new Workers(this, consumerPlanOf(seed), () => this.bodies++) : null;
   }
 
   play(): void {
-    const { profile, programs, times } = this;
+    const { profile, programs, times, workers } = this;
     const { seed } = this.cluster.settings;
     this.startCluster();
     const endsAt = times.now + profile.lasts;
     for (const program of programs) {
       program.network.onBody = (body, { headers }) => {
-        this.bodies++;
+        if (workers === null) this.bodies++;
         this.transactions.sent(body, headers);
         if (appendsToLock(seed)) appendBefore(body, this.cluster);
         if (profile.faults === 'none') this.appends.sent(body);
       };
       // A slow clock is the dangerous one for a holder.
       if (usesLocks(seed)) program.process.clockRate = this.random.between(950, 1000) / 1000;
-      program.start(endsAt, activitiesOf(seed));
+      program.start(endsAt, workers === null ? activitiesOf(seed) : () => producersFor(workers.checks));
     }
+    workers?.start(endsAt);
     if (profile.faults === 'storm') this.storm();
     if (profile.faults === 'single') this.singleFaults(endsAt);
     this.until('the programs end', () => programs.every(({ hasEnded }) => hasEnded));
     this.wait(RECOVERY_MS);
+    if (workers !== null) this.finishConsumer(workers);
     this.appends.end();
     this.transactions.end();
     this.locks.end();
@@ -204,6 +219,14 @@ class ClientSchedule implements World {
     this.wait(RECOVERY_MS);
   }
 
+  private finishConsumer(workers: Workers): void {
+    const { last } = this.logs;
+    while (!workers.haveHandled(last)) this.wait(WATCH_MS);
+    workers.stop();
+    this.until('the instances end', () => workers.programs.length === 0);
+    workers.checks.end();
+  }
+
   private startCluster(): void {
     const { cluster, profile } = this;
     for (const machine of cluster.machines) machine.diskDelay = machine.diskDelayMin = profile.sync * MS;
@@ -214,7 +237,7 @@ class ClientSchedule implements World {
   private singleFaults(endsAt: number): void {
     const { random, times } = this;
     this.wait(random.below(2000));
-    while (times.now < endsAt - this.profile.callWithin) {
+    while (times.now < endsAt - (this.workers === null ? this.profile.callWithin : 0)) {
       const lasts = random.pick([
         random.between(100, 2000),
         this.profile.logWithin + random.between(500, 3000),
@@ -246,7 +269,7 @@ class ClientSchedule implements World {
 
   private beginFault(lasts: number): void {
     const { cluster, random, times } = this;
-    const fault = random.pick(usesLocks(cluster.settings.seed) ? random.pick([FAULTS, LOCK_FAULTS]) : FAULTS);
+    const fault = random.pick(someFaults(cluster.settings.seed, random));
     const node = random.pick([...cluster.nodes, ...cluster.leaders]);
     const note = (words: string): void =>
       cluster.trace.add(cluster.now, words, node, 0, () => `FAULT ${words}: ${fault.name} (node ${node})`);
@@ -255,7 +278,7 @@ class ClientSchedule implements World {
     times.strike();
     this.locks.faultBegins(fault, endsAt / MS);
     if (fault.excuse !== undefined) times.excuse(fault.excuse, endsAt / MS);
-    const networks = this.programs.map(({ network }) => network);
+    const networks = [...(this.workers?.programs ?? []), ...this.programs].map(({ network }) => network);
     const end = fault.begin({ cluster, networks, node, endsAt, strikes: () => times.strike() });
     cluster.at(endsAt, () => {
       note('ends');

@@ -211,7 +211,8 @@ export class Program {
     if (this.openAppends > 0) this.process.violated('Nothing left: close has not waited for all appends');
   }
 
-  private async checkNothingLeft(): Promise<void> {
+  /** Call it after the last call of the client. */
+  async checkNothingLeft(): Promise<void> {
     const { process, network } = this;
     const { roundTrip, sync } = this.world.profile;
     process.note('the last call has ended');

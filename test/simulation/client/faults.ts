@@ -64,6 +64,12 @@ export const LOCK_FAULTS: readonly Fault[] = [
   { name: 'the programs’ wall clocks jump', begin: moveClocks },
 ];
 
+/** Schedules with a consumer have all faults above, and these. */
+export const CONSUMER_FAULTS: readonly Fault[] = [
+  { name: 'all stores are full', excuse: 'outage', begin: fillAll },
+  { name: 'one program has late requests, and all stores are full', excuse: 'outage', begin: atOneProgram(refuseSecondTries) },
+];
+
 function atNodes(count: number, begin: Fault['begin']): Fault['begin'] {
   return together(
     ...Array.from(
@@ -183,8 +189,13 @@ function atNextAnswer(strike: (connection: Connection, target: Target) => void):
 }
 
 /** Second tries are refused for good. The first ones arrive when the stores take logs again. */
-function refuseSecondTries({ cluster, networks, endsAt }: Target): Undo {
+function refuseSecondTries(target: Target): Undo {
+  const { networks, endsAt } = target;
   for (const { up } of networks.flatMap(({ open }) => open)) up.silentUntil = endsAt + 300 * MS;
+  return fillAll(target);
+}
+
+function fillAll({ cluster }: Target): Undo {
   for (const { disk } of cluster.machines) disk.room = 'full';
   return () => cluster.machines.forEach(({ disk }) => (disk.room = 'some'));
 }

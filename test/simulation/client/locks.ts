@@ -25,10 +25,14 @@ export function simulateUptime(cluster: SimulatedCluster): Undo {
 /** If this body is of a transaction that takes the shared lock, a plain log of its key reaches the leader first. */
 export function appendBefore(body: string, cluster: SimulatedCluster): void {
   const key = `${PREFIX}shared`;
-  if (!body.includes(key) || !body.includes('ifNoLogAfter')) return;
+  if (body.includes(key) && body.includes('ifNoLogAfter')) appendAtLeader(cluster, key, 'plain');
+}
+
+/** Appends without a client, right after the present event. The log may be lost. */
+export function appendAtLeader(cluster: SimulatedCluster, key: string, value: string): void {
   cluster.at(cluster.now, () => {
     const leader = cluster.processAt(cluster.leader ?? 0);
-    leader?.handle(() => void leader.mokka.logApi.push(key, { value: 'plain' }).catch(() => undefined));
+    leader?.handle(() => void leader.mokka.logApi.push(key, { value }).catch(() => undefined));
   });
 }
 
@@ -87,12 +91,12 @@ async function keepWorking(program: Program): Promise<void> {
   lingerAfterHold(program, ttlMs);
 }
 
-function someTtlMs({ world, random }: Program): number {
+export function someTtlMs({ world, random }: Program): number {
   return world.profile.callWithin >= 60_000 ? LASTING_MS : random.pick([1000, 1000, 2000, LASTING_MS]);
 }
 
 /** The put of a cancelled hold may be in flight for a second, and the delete is tried for the lock's TTL. */
-function lingerAfterHold(program: Program, ttlMs: number): void {
+export function lingerAfterHold(program: Program, ttlMs: number): void {
   program.lingersMs = Math.max(program.lingersMs, 1.1 * (1000 + ttlMs));
 }
 

@@ -17,6 +17,7 @@ import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { FilterIndex } from '../../../src/mokka/requests/FilterIndex';
 import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
 import { plantField } from '../plants/inside';
+import { CONSUMER_PLANTS } from './consumers/plants';
 import { LOCK_PLANTS } from './lockPlants';
 import { wrap, type ClientPlant, type Undo } from './wrap';
 
@@ -46,6 +47,14 @@ export type { ClientPlant };
  * - Takeover: an outage of the cluster deletes no pair whose program holds it again.
  * - Taken: a hold fails with CONDITION_FAILED only if it has seen a pair of its key.
  * - Work ends first: `keepHolding` releases no lock while its work runs.
+ * - Every event: a consumer's handler succeeds for each event, unless a trim is reported. No progress passes
+ *   an event before that.
+ * - Key's order: an event runs only after the previous one of its key has succeeded.
+ * - Writes once: an event's writes through `tx` are stored once. Then neither it nor an earlier event of its
+ *   key runs again.
+ * - No repeat: an event runs after its success only if that instance has crashed, or has reported trouble.
+ * - Starts: no handler starts while a save is overdue, after a stop, or beyond `concurrency`.
+ * - Handled: `handled` resolves at each instance, and only when the events have succeeded.
  */
 export const CLIENT_PLANTS: readonly ClientPlant[] = [
   {
@@ -292,6 +301,7 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
       }),
   },
   ...LOCK_PLANTS,
+  ...CONSUMER_PLANTS,
 ];
 
 function claimServing(isServing: boolean): Undo {

@@ -63,7 +63,9 @@ export const PROFILES: readonly Profile[] = [
 ];
 
 export function profileOf(seed: number): Profile {
-  return PROFILES[seed % PROFILES.length] ?? DIRECT;
+  const profile = PROFILES[seed % PROFILES.length] ?? DIRECT;
+  // A consumer goes on with its backlog after the programs have ended.
+  return usesConsumer(seed) ? { ...profile, lasts: 12_000 } : profile;
 }
 
 /** The programs of each fourth round of profiles use pairs too: the seeds 10 to 19, 50 to 59, and so on. */
@@ -86,10 +88,21 @@ export function usesBusyKey(seed: number): boolean {
  * faults stop the whole cluster, cut off one program, or set wall clocks.
  */
 export function usesLocks(seed: number): boolean {
-  return Math.floor(seed / 100) % 10 === 6;
+  return Math.floor(seed / 100) % 10 === 6 && !usesConsumer(seed);
 }
 
-/** In each third of those hundreds, the key of a lock also gets plain logs: 2600 to 2699, 5600 to 5699, and so on. */
+/** All seeds from this one on have a consumer. Random seeds are lower. */
+export const CONSUMER_SEEDS = 10_000_000_000;
+
+/**
+ * With those seeds, and with 800 to 899, 1800 to 1899, and so on, the programs append events for a consumer
+ * instead. Its instances are further processes. They have the faults of locks too, and they crash.
+ */
+export function usesConsumer(seed: number): boolean {
+  return seed >= CONSUMER_SEEDS || Math.floor(seed / 100) % 10 === 8;
+}
+
+/** In each third hundred with locks, the key of a lock also gets plain logs: 2600 to 2699, 5600 to 5699, and so on. */
 export function appendsToLock(seed: number): boolean {
   return usesLocks(seed) && Math.floor(seed / 1000) % 3 === 2;
 }

@@ -22,6 +22,18 @@ export function wrap<Name extends string, Owner extends Record<Name, Method>>(
   return () => void Reflect.set(prototype, name, method);
 }
 
+/** Gives a field or a getter a fixed value. */
+export function redefine<Owner, Name extends keyof Owner & string>(owner: Owner, name: Name, value: Owner[Name]): Undo {
+  const before = Object.getOwnPropertyDescriptor(owner, name);
+  if (before === undefined) throw new UnfitPlantError(`no property ${name}`);
+  Object.defineProperty(owner, name, { value });
+  return () => void Object.defineProperty(owner, name, before);
+}
+
+export function undoAll(steps: readonly Undo[]): Undo {
+  return () => steps.forEach((step) => step());
+}
+
 /** A known mistake, put into the client, the routes or their reads from outside. */
 export interface ClientPlant {
   readonly name: string;

@@ -44,6 +44,11 @@ export class CommittedLogs {
     return this.indexes.get(tag);
   }
 
+  valueAt(index: number): string {
+    const log = this.cluster.checks.committedLogs[index - 1];
+    return log === undefined ? '' : logParts(log.entry).value.toString();
+  }
+
   /** Index of the last log of a key, up to an index; 0: it has none. */
   lastOf(key: string, upTo = Infinity): number {
     return this.all.findLast((log) => log.key === key && log.index <= upTo)?.index ?? 0;

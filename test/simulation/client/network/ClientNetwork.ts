@@ -15,6 +15,7 @@ export class ClientNetwork implements ConnectionSurroundings {
   readonly blackHoles = new Set<number>();
   limitsRate = false;
   onAnswer: (connection: Connection) => void = () => undefined;
+  onRequest: (url: URL, connection: Connection) => void = () => undefined;
   /** Called with each part of a request's body. */
   onBody: (text: string, request: OutgoingRequest) => void = () => undefined;
   /** The number of requests for a stream of logs, and of those whose head has reached the client. */
@@ -46,6 +47,7 @@ export class ClientNetwork implements ConnectionSurroundings {
     const idle = this.open.filter(({ origin, answer }) => origin === url.origin && answer === null);
     if (request.reconnects === true) for (const each of idle.splice(0)) each.close('closed while idle');
     const connection = idle.sort((a, b) => a.idleSince - b.idleSince).at(-1) ?? this.connect(url.origin);
+    this.onRequest(url, connection);
     const transfer = connection.send(url, request, (text) => this.onBody(text, request));
     if (url.searchParams.has('follow')) this.countStream(transfer);
     return transfer;

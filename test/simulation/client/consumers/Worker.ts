@@ -1,0 +1,137 @@
+import { consume, RequestError, type Consumer } from '../../../../src/client';
+import type { ConsumerChecks } from '../checks/ConsumerChecks';
+import { InstanceChecks } from '../checks/InstanceChecks';
+import { LASTING_MS } from '../checks/LockChecks';
+import { MS } from '../ClientProcess';
+import { lingerAfterHold, someTtlMs } from '../locks';
+import type { Program } from '../Program';
+import { handlerOf } from './handler';
+import { NAME } from './plan';
+
+/** The default deadline of a stop, and how long a stop may take beyond its deadline on a slow clock, ms. */
+const STOP_MS = 10_000;
+const OVERRUN_MS = 5000;
+
+/** A process with one instance of the consumer, from its start to its stop or its crash. */
+export class Worker {
+  readonly instance: InstanceChecks;
+  /** Whether it is neither stopping nor gone. */
+  isRunning = true;
+  /** The highest index for which `handled` has resolved. */
+  handledTo = 0;
+  private readonly concurrency: number;
+  private readonly ttlMs: number;
+  private wake = (): void => undefined;
+
+  constructor(
+    readonly program: Program,
+    private readonly checks: ConsumerChecks,
+  ) {
+    const { process, random } = program;
+    this.concurrency = random.pick([1, 2, 3, 16]);
+    this.ttlMs = someTtlMs(program);
+    this.instance = new InstanceChecks(program, this.concurrency);
+    process.clockRate = random.between(950, 1000) / 1000;
+    process.after(random.below(300), () => {
+      this.run().catch((thrown: unknown) => process.violated(`threw ${String(thrown)}`));
+    });
+  }
+
+  /** Ends it by `stop` or by `close`. */
+  stop(): void {
+    this.isRunning = false;
+    this.program.process.after(0, () => this.wake());
+  }
+
+  /** Ends the process at once. Its last requests may arrive late, even after its lock has expired. */
+  crash(): void {
+    const { process, network, random, world } = this.program;
+    const lateMs = random.pick([0, random.below(this.ttlMs + 1000)]);
+    process.note(`CRASH, with requests that are ${lateMs} ms late`);
+    process.hasCrashed = this.program.hasEnded = true;
+    this.isRunning = false;
+    this.instance.troubled();
+    for (const connection of network.open) {
+      connection.up.silentUntil = Math.max(connection.up.silentUntil, world.cluster.now + lateMs * MS);
+      world.cluster.at(connection.up.silentUntil + 100 * MS, () => connection.reset());
+    }
+  }
+
+  private async run(): Promise<void> {
+    const { program, checks, instance } = this;
+    const consumer = this.consume();
+    const done = consumer.done.then(
+      () => {
+        if (!instance.isStopped) program.process.violated('No end: done resolves without a stop');
+      },
+      (thrown: unknown) => {
+        instance.troubled();
+        checks.failed(thrown);
+      },
+    );
+    const stopping = new AbortController();
+    const polls = this.pollHandled(consumer, stopping.signal);
+    if (this.isRunning) await new Promise<void>((wake) => (this.wake = wake));
+    stopping.abort();
+    await this.end(consumer, done);
+    if (instance.live.length > 0) program.process.violated('Nothing left: a handler runs after the end');
+    await polls;
+    if (instance.lock === 0 || program.world.profile.faults !== 'none') lingerAfterHold(program, this.ttlMs);
+    await program.checkNothingLeft();
+    program.hasEnded = true;
+  }
+
+  private consume(): Consumer {
+    const { program, checks, instance, concurrency, ttlMs } = this;
+    const { order, keyPrefix, isSlow } = checks.plan;
+    const timeoutMs = isSlow ? LASTING_MS : program.random.pick([300, 1500]);
+    const retryMs = [program.random.pick([5, 100, 500]), 1000] as const;
+    const options = { order, keyPrefix, from: 1, concurrency, ttlMs, timeoutMs, retryMs };
+    program.process.note(`consumes with ${JSON.stringify(options)}`);
+    const onError = (error: unknown, event?: { readonly index: number }): void => {
+      program.process.note(`reports for ${event?.index ?? 'itself'}: ${String(error)}`);
+      if (event === undefined) this.reported(String(error));
+    };
+    const handler = handlerOf(program, checks, instance, timeoutMs);
+    return consume(program.client, NAME, { ...options, onError }, handler);
+  }
+
+  private reported(text: string): void {
+    const { process, world } = this.program;
+    const [, trimmed] = /its event (\d+) was trimmed/.exec(text) ?? [];
+    if (trimmed !== undefined) this.checks.keyStopped(Number(trimmed));
+    else if (world.profile.faults !== 'none' || /did not stop within|are trimmed/.test(text))
+      this.instance.troubled();
+    else process.violated(`No end: without a fault, the consumer reports ${text}`);
+  }
+
+  private async end(consumer: Consumer, done: Promise<void>): Promise<void> {
+    const { program } = this;
+    const closes = (program.closes = program.random.perMille(300));
+    const deadline = closes ? STOP_MS : program.random.pick([0, 50, STOP_MS, STOP_MS]);
+    const what = closes ? 'close' : `stop within ${deadline} ms`;
+    this.instance.isStopped = true;
+    await program.call(what, {}, { within: deadline + OVERRUN_MS }, async () => {
+      await (closes ? program.client.close() : consumer.stop({ deadline }));
+      await done;
+    });
+  }
+
+  private async pollHandled(consumer: Consumer, signal: AbortSignal): Promise<void> {
+    const { process, random, world } = this.program;
+    const deadline = this.checks.plan.isSlow ? 5000 : 300;
+    while (!signal.aborted) {
+      const { last } = world.logs;
+      const index = random.pick([last, last + 1, this.checks.unfinished[0] ?? last]);
+      try {
+        await consumer.handled(index, { deadline, signal });
+        this.checks.handled(index);
+        this.handledTo = Math.max(this.handledTo, index);
+      } catch (thrown) {
+        const isLate = thrown instanceof RequestError && thrown.code === 'BUSY';
+        if (!isLate && thrown !== signal.reason) this.checks.failed(thrown);
+      }
+      await process.sleep(random.between(1, 2000));
+    }
+  }
+}

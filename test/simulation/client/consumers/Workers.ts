@@ -1,0 +1,111 @@
+import { Random } from '../../../support/Random';
+import { ConsumerChecks } from '../checks/ConsumerChecks';
+import { MS } from '../ClientProcess';
+import { appendAtLeader } from '../locks';
+import type { Connection } from '../network/Connection';
+import { Program, type World } from '../Program';
+import { RECORDS, type ConsumerPlan } from './plan';
+import { Worker } from './Worker';
+
+/** After the faults, some event succeeds within this time, ms. It outlasts a lock, and three hanging calls. */
+const STALL_MS = 40_000;
+
+/** The moments at which an instance ends. By chance few ends would hit one of them. */
+const MOMENTS = ['any', 'commit', 'first save', 'save', 'read by key'] as const;
+
+/** Keeps the instances of one consumer running. Until `endsAt`, it also stops and crashes them. */
+export class Workers {
+  readonly checks: ConsumerChecks;
+  private readonly all: Worker[] = [];
+  private readonly random: Random;
+  private endsAt = 0;
+
+  constructor(
+    private readonly world: World,
+    plan: ConsumerPlan,
+    /** Called when an instance sends a transaction. */
+    private readonly onWrite: () => void,
+  ) {
+    this.checks = new ConsumerChecks(world, plan);
+    this.random = new Random(world.cluster.settings.seed, 'workers');
+  }
+
+  /** The programs that have not ended. The one that has worked last is first, where most faults strike. */
+  get programs(): Program[] {
+    return this.all
+      .filter(({ program }) => !program.hasEnded)
+      .sort((a, b) => b.instance.lock - a.instance.lock)
+      .map(({ program }) => program);
+  }
+
+  private get running(): Worker[] {
+    return this.all.filter(({ isRunning }) => isRunning);
+  }
+
+  start(endsAt: number): void {
+    this.endsAt = endsAt;
+    while (this.all.length < this.checks.plan.instances) this.add();
+  }
+
+  /**
+   * Whether all events are done, and `handled` has said so for this index at each instance. Call it often
+   * after the last append. No instance is replaced by then, since a new one would hide that another is stuck.
+   */
+  haveHandled(index: number): boolean {
+    const { checks, world } = this;
+    const [first] = checks.unfinished;
+    if (world.times.since(Math.max(this.endsAt, checks.succeededAt)) > STALL_MS)
+      world.cluster.violated(
+        first === undefined ? `Handled: it never resolves for ${index}` : `Every event: ${first} is never done`,
+      );
+    const isKnown = checks.hasStoppedKeys || this.running.every(({ handledTo }) => handledTo >= index);
+    return checks.hasFailed || (first === undefined && isKnown);
+  }
+
+  stop(): void {
+    for (const worker of this.running) worker.stop();
+  }
+
+  private add(): void {
+    const { world, random } = this;
+    const { cluster, times } = world;
+    const worker = new Worker(new Program(`W${this.all.length + 1}`, world), this.checks);
+    const { instance, program } = worker;
+    const [moment, dueAt] = [random.pick(MOMENTS), times.now + random.below(world.profile.lasts / 2)];
+    const reached = (now: (typeof MOMENTS)[number]): void => {
+      if (now === moment && (now === 'first save' || times.now >= dueAt))
+        cluster.at(cluster.now + random.pick([0, 2, 10, 50]) * MS, () => this.replace(worker));
+    };
+    this.all.push(worker);
+    cluster.at(Math.ceil(dueAt) * MS, () => reached('any'));
+    program.network.onRequest = ({ searchParams }, connection) => {
+      const key = searchParams.get('key') ?? '';
+      if (!this.checks.plan.keys.includes(key)) return;
+      if (times.now < this.endsAt && random.perMille(150)) this.overtakeRead(key, connection);
+      reached('read by key');
+    };
+    program.network.onBody = (body, { headers }) => {
+      const { saveCount } = instance;
+      if (body.includes(RECORDS.marks)) reached('commit');
+      if (body.includes('"logs"')) this.onWrite();
+      world.transactions.sent(body, headers);
+      instance.sent(body);
+      if (instance.saveCount > saveCount) reached(saveCount === 0 ? 'first save' : 'save');
+    };
+  }
+
+  /** Delays the answer to a read by key, so that the main reader first passes a new event of that key. */
+  private overtakeRead(key: string, { down }: Connection): void {
+    const { cluster, appends } = this.world;
+    down.silentUntil = Math.max(down.silentUntil, cluster.now + 50 * MS);
+    appendAtLeader(cluster, key, appends.newOrder()());
+  }
+
+  private replace(worker: Worker): void {
+    const { times, profile } = this.world;
+    if (!worker.isRunning || times.now >= this.endsAt) return;
+    if (profile.faults !== 'none' && this.random.perMille(600)) worker.crash();
+    else worker.stop();
+    this.add();
+  }
+}

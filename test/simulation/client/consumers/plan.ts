@@ -1,0 +1,61 @@
+import os from 'node:os';
+import { Backlog } from '../../../../src/client/consumers/Backlog';
+import { EVENT_OVERHEAD_LENGTH } from '../../../../src/client/consumers/consumerLimits';
+import { EventReads } from '../../../../src/client/consumers/EventReads';
+import { recordKeysOf } from '../../../../src/client/consumers/records';
+import { Random } from '../../../support/Random';
+import { profileOf } from '../profiles';
+import { redefine, undoAll, wrap, type Undo } from '../wrap';
+
+export const NAME = 'mailer';
+export const RECORDS = recordKeysOf(NAME);
+
+/** Handlers read and write this pair, and programs write it too. */
+export const SHARED_KEY = 'shared';
+
+/** What a seed chooses for its consumer. */
+export interface ConsumerPlan {
+  readonly order: 'key' | 'log';
+  readonly keyPrefix: string;
+  readonly keys: readonly string[];
+  /** How many instances run side by side. */
+  readonly instances: number;
+  /** How many events of a thousand have a handler that uses `tx`, and how many fail at first. */
+  readonly withTx: number;
+  readonly failing: number;
+  /** A trim stays before this field of the saved progress; null: it may remove any log. */
+  readonly trimsBefore: 'needed' | 'next' | null;
+  /** How many events of a key fit into memory, and how many logs on a page of a read by key. */
+  readonly keyEvents: number;
+  readonly pageLogs: number;
+  /** Whether a request may take a second without a fault. */
+  readonly isSlow: boolean;
+}
+
+export function consumerPlanOf(seed: number): ConsumerPlan {
+  const random = new Random(seed, 'consumer');
+  return {
+    order: random.perMille(200) ? 'log' : 'key',
+    keyPrefix: random.pick(['', 'event/']),
+    keys: Array.from({ length: random.pick([2, 4, 12]) }, (_, at) => `event/${at}`),
+    instances: random.pick([1, 2, 2, 3]),
+    withTx: random.pick([0, 300, 700, 1000]),
+    failing: random.pick([10, 50, 150]),
+    trimsBefore: random.perMille(800) ? 'needed' : random.pick(['next', 'next', null] as const),
+    keyEvents: random.pick([1, 2, 4, 500]),
+    pageLogs: random.pick([1, 3, 500]),
+    isSlow: profileOf(seed).callWithin >= 60_000,
+  };
+}
+
+/** Shrinks a consumer's limits, so that few events reach them. Gives its lock the same value in each run. */
+export function simulateConsumers({ keyEvents, pageLogs }: ConsumerPlan): Undo {
+  const reads = EventReads.prototype as unknown as { page: EventReads['page'] };
+  return undoAll([
+    redefine(Backlog.prototype, 'keyBudget', (keyEvents + 0.5) * EVENT_OVERHEAD_LENGTH),
+    wrap(reads, 'page', (page, _, keys, from, to, limit) => page(keys, from, to, Math.min(limit, pageLogs))),
+    // The client uses this name where it cannot load `node:os`, as on Node.js 20.0.
+    wrap(os, 'hostname', () => 'unknown'),
+    redefine(process, 'pid', 1),
+  ]);
+}

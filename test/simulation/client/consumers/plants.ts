@@ -1,0 +1,129 @@
+import { Backlog } from '../../../../src/client/consumers/Backlog';
+import { BehindKey } from '../../../../src/client/consumers/BehindKey';
+import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
+import { HandlerCall } from '../../../../src/client/consumers/HandlerCall';
+import { ReadyKeys } from '../../../../src/client/consumers/ReadyKeys';
+import { Saves } from '../../../../src/client/consumers/Saves';
+import { Scheduler } from '../../../../src/client/consumers/Scheduler';
+import { undoAll, wrap, type ClientPlant, type Undo } from '../wrap';
+
+/** Known mistakes in consumers. */
+export const CONSUMER_PLANTS: readonly ClientPlant[] = [
+  {
+    name: 'retry-keeps-slot',
+    story: 'A retry that has ended still counts among the retries that may run at once.',
+    rule: 'Every event',
+    plant: () => wrap(ReadyKeys.prototype, 'endTurn', () => undefined),
+  },
+  {
+    name: 'event-jumps-queue',
+    story: 'A new event waits in memory, although earlier ones of its key must still be read.',
+    rule: "Key's order",
+    plant: () =>
+      wrap(BehindKey.prototype, 'add', (add, key, event, budget) => {
+        if (key.event !== undefined && key['unread'] < Infinity) key['events'].push(event);
+        else add(event, budget);
+      }),
+  },
+  {
+    name: 'catch-up-misses-event',
+    story: 'A key has caught up after its read, although the main reader has passed an event meanwhile.',
+    rule: "Key's order",
+    plant: () =>
+      wrap(BehindKey.prototype, 'endRead', (endRead, key, ...result) => {
+        key.beginRead();
+        endRead(...result);
+      }),
+  },
+  {
+    name: 'marks-unread',
+    story: 'A successor trusts the progress, and reads no marks.',
+    rule: 'Writes once',
+    plant: () => wrap(ConsumerStore.prototype, 'readMarks', () => Promise.resolve()),
+  },
+  {
+    name: 'doubt-is-failure',
+    story: 'After a commit with an unknown outcome, the event is tried again under the same lock.',
+    rule: 'Writes once',
+    plant: () =>
+      wrap(HandlerCall.prototype as unknown as { mayBeStored: () => boolean }, 'mayBeStored', () => false),
+  },
+  {
+    name: 'late-commit-is-stored',
+    story: 'A commit lacks the lock as a condition, so it can arrive after a successor has read the marks.',
+    rule: 'Writes once',
+    plant: () =>
+      wrap(ConsumerStore.prototype, 'transact', (transact, store, limit, write, prepare) => {
+        const holding = store['holding'];
+        if (prepare !== undefined) Reflect.set(store, 'holding', undefined);
+        const committed = transact(limit, write, prepare);
+        Reflect.set(store, 'holding', holding);
+        return committed;
+      }),
+  },
+  {
+    name: 'save-passes-commit',
+    story: 'The index from which marks count passes the mark of a commit in flight.',
+    rule: 'Writes once',
+    plant: () => saveWithout('commits'),
+  },
+  {
+    name: 'save-passes-old-mark',
+    story: 'The index from which marks count passes a predecessor’s mark whose event is not reached.',
+    rule: 'Writes once',
+    plant: () => saveWithout('inherited'),
+  },
+  {
+    name: 'stop-skips-save',
+    story: 'A stop hands over without a last save.',
+    rule: 'No repeat',
+    plant: () =>
+      wrap(Saves.prototype, 'run', (run, saves, ended) => {
+        ended.addEventListener('abort', () => (saves['save'] = () => Promise.resolve()));
+        return run(ended);
+      }),
+  },
+  {
+    name: 'catch-up-repeats-event',
+    story: 'After its read, a key continues at an event that this read has covered.',
+    rule: 'No repeat',
+    plant: () => wrap(BehindKey.prototype, 'beginRead', () => undefined),
+  },
+  {
+    name: 'starts-without-saves',
+    story: 'Handlers start while the progress cannot be saved.',
+    rule: 'Starts',
+    plant: () =>
+      wrap(Scheduler.prototype, 'fillSlots', (fillSlots, scheduler) => {
+        scheduler['parts'].saves.isStuck = false;
+        fillSlots();
+      }),
+  },
+  {
+    name: 'read-means-handled',
+    story: 'At the instance that works, `handled` overlooks the keys that are behind.',
+    rule: 'Handled',
+    plant: () =>
+      undoAll([
+        wrap(Backlog.prototype, 'add', (add, backlog, event) => {
+          Object.defineProperty(backlog, 'needed', { value: event.index + 1, configurable: true });
+          return add(event);
+        }),
+        wrap(Backlog.prototype, 'progress', (progress, backlog) => {
+          Reflect.deleteProperty(backlog, 'needed');
+          return progress();
+        }),
+      ]),
+  },
+];
+
+/** The saved progress is computed as if these marks did not exist. */
+function saveWithout(marks: 'commits' | 'inherited'): Undo {
+  return wrap(Backlog.prototype, 'progress', (progress, backlog) => {
+    const hidden = backlog[marks];
+    Reflect.set(backlog, marks, new Map());
+    const saved = progress();
+    Reflect.set(backlog, marks, hidden);
+    return saved;
+  });
+}
