@@ -1,4 +1,5 @@
 import { consume, RequestError, type Consumer } from '../../../../src/client';
+import { CALLS } from '../../../../src/client/LogClient';
 import type { ConsumerChecks } from '../checks/ConsumerChecks';
 import { InstanceChecks } from '../checks/InstanceChecks';
 import { LASTING_MS } from '../checks/LockChecks';
@@ -6,7 +7,7 @@ import { MS } from '../ClientProcess';
 import { lingerAfterHold, someTtlMs } from '../locks';
 import type { Program } from '../Program';
 import { handlerOf } from './handler';
-import { NAME } from './plan';
+import { NAME, RECORDS } from './plan';
 
 /** The default deadline of a stop, and how long a stop may take beyond its deadline on a slow clock, ms. */
 const STOP_MS = 10_000;
@@ -46,7 +47,7 @@ export class Worker {
   /** Ends the process at once. Its last requests may arrive late, even after its lock has expired. */
   crash(): void {
     const { process, network, random, world } = this.program;
-    const lateMs = random.pick([0, random.below(this.ttlMs + 1000)]);
+    const lateMs = random.pick([0, random.below(this.ttlMs), this.ttlMs + random.below(1000)]);
     process.note(`CRASH, with requests that are ${lateMs} ms late`);
     process.hasCrashed = this.program.hasEnded = true;
     this.isRunning = false;
@@ -59,6 +60,7 @@ export class Worker {
 
   private async run(): Promise<void> {
     const { program, checks, instance } = this;
+    this.doubtCommits();
     const consumer = this.consume();
     const done = consumer.done.then(
       () => {
@@ -79,6 +81,20 @@ export class Worker {
     if (instance.lock === 0 || program.world.profile.faults !== 'none') lingerAfterHold(program, this.ttlMs);
     await program.checkNothingLeft();
     program.hasEnded = true;
+  }
+
+  /** Replaces the results of some commits by errors. Such a commit is stored, refused, or still on its way. */
+  private doubtCommits(): void {
+    const { client, process, random } = this.program;
+    const commit = client[CALLS].commit.bind(client[CALLS]);
+    client[CALLS].commit = async (logs, ...rest) => {
+      const result = commit(logs, ...rest);
+      if (logs[0]?.key === RECORDS.lock || !random.perMille(this.checks.plan.inDoubt)) return result;
+      const answered = result.catch(() => undefined);
+      // Later commits may be confirmed before the error is known.
+      if (random.perMille(700)) await answered.then(() => process.sleep(random.below(100)));
+      throw new RequestError(random.pick(['UNKNOWN_OUTCOME', 'STALE_NONCE', 'INTERNAL'] as const), 'simulated');
+    };
   }
 
   private consume(): Consumer {

@@ -11,7 +11,7 @@ import { Worker } from './Worker';
 const STALL_MS = 40_000;
 
 /** The moments at which an instance ends. By chance few ends would hit one of them. */
-const MOMENTS = ['any', 'commit', 'first save', 'save', 'read by key'] as const;
+const MOMENTS = ['any', 'commit', 'commit', 'first save', 'save', 'read by key'] as const;
 
 /** Keeps the instances of one consumer running. Until `endsAt`, it also stops and crashes them. */
 export class Workers {
@@ -74,7 +74,7 @@ export class Workers {
     const [moment, dueAt] = [random.pick(MOMENTS), times.now + random.below(world.profile.lasts / 2)];
     const reached = (now: (typeof MOMENTS)[number]): void => {
       if (now === moment && (now === 'first save' || times.now >= dueAt))
-        cluster.at(cluster.now + random.pick([0, 2, 10, 50]) * MS, () => this.replace(worker));
+        cluster.at(cluster.now + random.pick([0, 0, 2, 20]) * MS, () => this.replace(worker));
     };
     this.all.push(worker);
     cluster.at(Math.ceil(dueAt) * MS, () => reached('any'));

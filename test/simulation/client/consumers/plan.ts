@@ -28,6 +28,8 @@ export interface ConsumerPlan {
   /** How many events of a key fit into memory, and how many logs on a page of a read by key. */
   readonly keyEvents: number;
   readonly pageLogs: number;
+  /** How many commits of a thousand end with an unknown outcome, beside those that faults cause. */
+  readonly inDoubt: number;
   /** Whether a request may take a second without a fault. */
   readonly isSlow: boolean;
 }
@@ -44,6 +46,7 @@ export function consumerPlanOf(seed: number): ConsumerPlan {
     trimsBefore: random.perMille(800) ? 'needed' : random.pick(['next', 'next', null] as const),
     keyEvents: random.pick([1, 2, 4, 500]),
     pageLogs: random.pick([1, 3, 500]),
+    inDoubt: profileOf(seed).faults === 'none' ? 0 : random.pick([0, 10, 50]),
     isSlow: profileOf(seed).callWithin >= 60_000,
   };
 }
