@@ -22,9 +22,12 @@ test('the same seed gives the same trace, in this process and in another', async
   expect(status).toBe(0);
 });
 
-test('a schedule of the client has the same trace in another process, and after another schedule', async () => {
-  const { trace } = await runClientSchedule({ seed: 5, plant: null, words: true });
-  const { stdout, status } = simulate('--client', '--schedules', '2', '--seed', '4');
+test.each([
+  ['the client', 5],
+  ['a consumer', 805],
+])('a schedule of %s has the same trace in another process, and after another schedule', async (_, seed) => {
+  const { trace } = await runClientSchedule({ seed, plant: null, words: true });
+  const { stdout, status } = simulate('--client', '--schedules', '2', '--seed', String(seed - 1));
   expect(stdout).toContain(`trace ${trace} passed\n2 passed, 0 failed\n`);
   expect(status).toBe(0);
 });

@@ -67,7 +67,11 @@ export const LOCK_FAULTS: readonly Fault[] = [
 /** Schedules with a consumer have all faults above, and these. */
 export const CONSUMER_FAULTS: readonly Fault[] = [
   { name: 'all stores are full', excuse: 'outage', begin: fillAll },
-  { name: 'one program has late requests, and all stores are full', excuse: 'outage', begin: atOneProgram(refuseSecondTries) },
+  {
+    name: 'one program has late requests, and all stores are full',
+    excuse: 'outage',
+    begin: atOneProgram(refuseSecondTries),
+  },
 ];
 
 function atNodes(count: number, begin: Fault['begin']): Fault['begin'] {

@@ -23,7 +23,11 @@ export function wrap<Name extends string, Owner extends Record<Name, Method>>(
 }
 
 /** Gives a field or a getter a fixed value. */
-export function redefine<Owner, Name extends keyof Owner & string>(owner: Owner, name: Name, value: Owner[Name]): Undo {
+export function redefine<Owner, Name extends keyof Owner & string>(
+  owner: Owner,
+  name: Name,
+  value: Owner[Name],
+): Undo {
   const before = Object.getOwnPropertyDescriptor(owner, name);
   if (before === undefined) throw new UnfitPlantError(`no property ${name}`);
   Object.defineProperty(owner, name, { value });

@@ -47,7 +47,7 @@ export class Worker {
   /** Ends the process at once. Its last requests may arrive late, even after its lock has expired. */
   crash(): void {
     const { process, network, random, world } = this.program;
-    const lateMs = random.pick([0, random.below(this.ttlMs), this.ttlMs + random.below(1000)]);
+    const lateMs = random.pick([random.pick([0, random.below(this.ttlMs)]), this.ttlMs + random.below(1000)]);
     process.note(`CRASH, with requests that are ${lateMs} ms late`);
     process.hasCrashed = this.program.hasEnded = true;
     this.isRunning = false;
@@ -93,7 +93,10 @@ export class Worker {
       const answered = result.catch(() => undefined);
       // Later commits may be confirmed before the error is known.
       if (random.perMille(700)) await answered.then(() => process.sleep(random.below(100)));
-      throw new RequestError(random.pick(['UNKNOWN_OUTCOME', 'STALE_NONCE', 'INTERNAL'] as const), 'simulated');
+      throw new RequestError(
+        random.pick(['UNKNOWN_OUTCOME', 'STALE_NONCE', 'INTERNAL'] as const),
+        'simulated',
+      );
     };
   }
 

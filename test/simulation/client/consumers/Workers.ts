@@ -56,7 +56,9 @@ export class Workers {
     const [first] = checks.unfinished;
     if (world.times.since(Math.max(this.endsAt, checks.succeededAt)) > STALL_MS)
       world.cluster.violated(
-        first === undefined ? `Handled: it never resolves for ${index}` : `Every event: ${first} is never done`,
+        first === undefined
+          ? `Handled: it never resolves for ${index}`
+          : `Every event: ${first} is never done`,
       );
     const isKnown = checks.hasStoppedKeys || this.running.every(({ handledTo }) => handledTo >= index);
     return checks.hasFailed || (first === undefined && isKnown);
@@ -71,10 +73,10 @@ export class Workers {
     const { cluster, times } = world;
     const worker = new Worker(new Program(`W${this.all.length + 1}`, world), this.checks);
     const { instance, program } = worker;
-    const [moment, dueAt] = [random.pick(MOMENTS), times.now + random.below(world.profile.lasts / 2)];
+    const [moment, dueAt] = [random.pick(MOMENTS), times.now + random.below(random.pick([1000, 8000]))];
     const reached = (now: (typeof MOMENTS)[number]): void => {
       if (now === moment && (now === 'first save' || times.now >= dueAt))
-        cluster.at(cluster.now + random.pick([0, 0, 2, 20]) * MS, () => this.replace(worker));
+        cluster.at(cluster.now + random.pick([0, 0, 0, 2, 20]) * MS, () => this.replace(worker));
     };
     this.all.push(worker);
     cluster.at(Math.ceil(dueAt) * MS, () => reached('any'));
