@@ -23,6 +23,7 @@ export class Worker {
   private readonly concurrency: number;
   private readonly ttlMs: number;
   private wake = (): void => undefined;
+  private readonly stopped = new Promise<void>((wake) => (this.wake = wake));
 
   constructor(
     readonly program: Program,
@@ -39,23 +40,25 @@ export class Worker {
   }
 
   /** Ends it by `stop` or by `close`. */
-  stop(): void {
+  stop(afterMs: number): void {
     this.isRunning = false;
-    this.program.process.after(0, () => this.wake());
+    this.program.process.after(afterMs, () => this.wake());
   }
 
-  /** Ends the process at once. Its last requests may arrive late, even after its lock has expired. */
-  crash(): void {
-    const { process, network, random, world } = this.program;
-    const lateMs = random.pick([random.pick([0, random.below(this.ttlMs)]), this.ttlMs + random.below(1000)]);
-    process.note(`CRASH, with requests that are ${lateMs} ms late`);
-    process.hasCrashed = this.program.hasEnded = true;
+  /** Ends the process. The requests that have not left yet may arrive late, even after its lock's end. */
+  crash(afterMs: number): void {
+    const { process, network, random } = this.program;
+    const { cluster } = process;
+    const lateMs = random.pick([0, 0, random.below(this.ttlMs), this.ttlMs + 100, this.ttlMs + 500]);
+    const arrivesAt = cluster.now + lateMs * MS;
     this.isRunning = false;
-    this.instance.troubled();
-    for (const connection of network.open) {
-      connection.up.silentUntil = Math.max(connection.up.silentUntil, world.cluster.now + lateMs * MS);
-      world.cluster.at(connection.up.silentUntil + 100 * MS, () => connection.reset());
-    }
+    for (const { up } of network.open) up.silentUntil = Math.max(up.silentUntil, arrivesAt);
+    cluster.at(cluster.now + afterMs * MS, () => {
+      process.note(`CRASH, with requests that are ${lateMs} ms late`);
+      process.hasCrashed = this.program.hasEnded = true;
+      this.instance.troubled();
+    });
+    cluster.at(arrivesAt + (afterMs + 100) * MS, () => network.open.forEach((each) => each.reset()));
   }
 
   private async run(): Promise<void> {
@@ -73,7 +76,7 @@ export class Worker {
     );
     const stopping = new AbortController();
     const polls = this.pollHandled(consumer, stopping.signal);
-    if (this.isRunning) await new Promise<void>((wake) => (this.wake = wake));
+    await this.stopped;
     stopping.abort();
     await this.end(consumer, done);
     if (instance.live.length > 0) program.process.violated('Nothing left: a handler runs after the end');

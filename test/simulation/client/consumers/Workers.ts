@@ -65,7 +65,7 @@ export class Workers {
   }
 
   stop(): void {
-    for (const worker of this.running) worker.stop();
+    for (const worker of this.running) worker.stop(0);
   }
 
   private add(): void {
@@ -75,8 +75,7 @@ export class Workers {
     const { instance, program } = worker;
     const [moment, dueAt] = [random.pick(MOMENTS), times.now + random.below(random.pick([1000, 8000]))];
     const reached = (now: (typeof MOMENTS)[number]): void => {
-      if (now === moment && (now === 'first save' || times.now >= dueAt))
-        cluster.at(cluster.now + random.pick([0, 0, 0, 2, 20]) * MS, () => this.replace(worker));
+      if (now === moment && (now === 'first save' || times.now >= dueAt)) this.replace(worker);
     };
     this.all.push(worker);
     cluster.at(Math.ceil(dueAt) * MS, () => reached('any'));
@@ -106,8 +105,9 @@ export class Workers {
   private replace(worker: Worker): void {
     const { times, profile } = this.world;
     if (!worker.isRunning || times.now >= this.endsAt) return;
-    if (profile.faults !== 'none' && this.random.perMille(600)) worker.crash();
-    else worker.stop();
+    const afterMs = this.random.pick([0, 2, 20]);
+    if (profile.faults !== 'none' && this.random.perMille(600)) worker.crash(afterMs);
+    else worker.stop(afterMs);
     this.add();
   }
 }
