@@ -2,7 +2,7 @@ import { section } from '../../support/pages';
 import { casesOfShare } from '../../support/share';
 import { runClientSchedule } from './ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from './plants';
-import { PROFILES, usesBusyKey, usesLocks } from './profiles';
+import { CONSUMER_SEEDS, PROFILES, usesBusyKey, usesLocks } from './profiles';
 
 /** A simulator that needs more schedules than this to find a known bug would not find an unknown one. */
 const SCHEDULES_MAX = 200;
@@ -39,6 +39,18 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'queued-means-taken': 600,
   'close-skips-work': 1600,
   'late-work-is-released': 2600,
+  'retry-keeps-slot': CONSUMER_SEEDS,
+  'event-jumps-queue': CONSUMER_SEEDS,
+  'catch-up-misses-event': CONSUMER_SEEDS,
+  'marks-unread': CONSUMER_SEEDS,
+  'doubt-is-failure': CONSUMER_SEEDS + 42,
+  'late-commit-is-stored': CONSUMER_SEEDS,
+  'save-passes-commit': CONSUMER_SEEDS + 42,
+  'save-passes-old-mark': CONSUMER_SEEDS,
+  'stop-skips-save': CONSUMER_SEEDS + 6,
+  'catch-up-repeats-event': CONSUMER_SEEDS + 3,
+  'starts-without-saves': CONSUMER_SEEDS + 24,
+  'read-means-handled': CONSUMER_SEEDS,
 };
 
 async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {
