@@ -4,8 +4,10 @@ import {
   entryPairWrite,
   entryTransaction,
   entryTtlMs,
-  logParts,
-  toLogEntry,
+  isExpiry,
+  KEY_AT,
+  keyEnd,
+  valueEnd,
   type Entry,
 } from '../../entry/Entry';
 import { HTTP_BYTES_OWN, LOG_TEXT_LENGTH_MAX } from '../../limits/http';
@@ -76,24 +78,20 @@ export class JsonText {
     return this;
   }
 
+  /** Adds the JSON of `toLogEntry(entry)`. Building that object for `JSON.stringify` would take longer. */
   addLog(entry: Entry): this {
-    if (entry.bytes.length <= LOG_TEXT_LENGTH_MAX) return this.add(JSON.stringify(toLogEntry(entry)));
-    const { key, value } = logParts(entry);
-    const { logNumber, term, createdAt } = entry;
-    this.add(
-      `{"index":${logNumber},"term":${term},"hash":"${entryHashHex(entry)}","createdAt":${createdAt},"log":{"key":${JSON.stringify(key)},"value":{"value":"`,
-    );
-    const escaped = new EscapedBytes(value);
-    this.endPiece();
+    const { logNumber, term, createdAt, bytes } = entry;
+    const valueAt = keyEnd(bytes);
+    const key = JSON.stringify(bytes.toString('utf8', KEY_AT, valueAt));
+    const before = `{"index":${logNumber},"term":${term},"hash":"${entryHashHex(entry)}","createdAt":${createdAt},"log":{"key":${key},"value":{"value":`;
+    const after = `,"nonce":${entryNonce(entry)}}}${optionalFieldsOf(entry)}}`;
+    if (bytes.length <= LOG_TEXT_LENGTH_MAX)
+      return this.add(before + JSON.stringify(bytes.toString('utf8', valueAt, valueEnd(bytes))) + after);
+    const escaped = new EscapedBytes(bytes.subarray(valueAt, valueEnd(bytes)));
+    this.add(`${before}"`).endPiece();
     this.pieces.push(escaped);
     this.bytes += escaped.length;
-    // `expired` is not needed here: an expiry has no value, so it is never this long.
-    const [kv, ttlMs, transaction] = [entryPairWrite(entry), entryTtlMs(entry), entryTransaction(entry)];
-    this.add(`","nonce":${entryNonce(entry)}}}`);
-    if (kv !== null) this.add(`,"kv":"${kv}"`);
-    if (ttlMs !== null) this.add(`,"ttlMs":${ttlMs}`);
-    if (transaction !== null) this.add(`,"transaction":${JSON.stringify(transaction)}`);
-    return this.add('}');
+    return this.add(`"${after}`);
   }
 
   /**
@@ -121,4 +119,12 @@ export class JsonText {
     this.pieces.push(this.text);
     this.text = '';
   }
+}
+
+/** The fields that a plain log lacks, each after a comma. */
+function optionalFieldsOf(entry: Entry): string {
+  const [kv, ttlMs, transaction] = [entryPairWrite(entry), entryTtlMs(entry), entryTransaction(entry)];
+  const ofPair = kv === null ? '' : `,"kv":"${kv}"${ttlMs === null ? '' : `,"ttlMs":${ttlMs}`}`;
+  if (isExpiry(entry)) return `${ofPair},"expired":true`;
+  return transaction === null ? ofPair : `${ofPair},"transaction":${JSON.stringify(transaction)}`;
 }
