@@ -4,7 +4,7 @@ import { checkedOnUse, type HeldLock } from '../locks/HeldLock';
 import type { Transaction } from '../transactionContract';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import { txOf } from '../transactions/txOf';
-import { NOTHING, onTimeout } from '../waits';
+import { isPromise, NOTHING, onTimeout } from '../waits';
 import { timedOut } from './consumerErrors';
 import type { TimeSlices } from './TimeSlices';
 
@@ -42,9 +42,13 @@ export class HandlerRun {
 
   /** Calls the handler. It never rejects. */
   async start(handle: (context: HandlerContext) => unknown, attempt: number): Promise<void> {
-    this.countTime();
+    this.countedFrom = performance.now();
     try {
-      await handle(this.contextOf(attempt));
+      const returned = handle(contextOf(this, attempt));
+      if (isPromise(returned)) {
+        this.setTimer();
+        await returned;
+      }
       this.resolve();
     } catch (thrown) {
       this.reject(thrown);
@@ -64,7 +68,9 @@ export class HandlerRun {
       // A read that fails ends the transaction, and so this run.
       const read = await sent;
       await slices.wait();
-      if (--this.openReads === 0 && !this.hasEnded) this.countTime();
+      this.openReads--;
+      this.countedFrom = performance.now();
+      this.setTimer();
       return read;
     };
   }
@@ -78,32 +84,7 @@ export class HandlerRun {
     this.controller().abort(reason);
   }
 
-  private countTime(): void {
-    this.countedFrom = performance.now();
-    this.cancelTimer = onTimeout(Math.max(0, this.leftMs), () => this.abort(timedOut(this.timeoutMs)));
-  }
-
-  private end(): void {
-    this.hasEnded = true;
-    this.cancelTimer();
-  }
-
-  private contextOf(attempt: number): HandlerContext {
-    const signal = (): AbortSignal => this.controller().signal;
-    return {
-      tx: {
-        append: (...args) => this.tx().append(...args),
-        latest: (...args) => this.tx().latest(...args),
-        kv: (...args: []) => this.tx().kv(...args),
-      },
-      attempt,
-      get signal() {
-        return signal();
-      },
-    };
-  }
-
-  private controller(): AbortController {
+  controller(): AbortController {
     if (this.aborting === null) {
       this.aborting = new AbortController();
       checkedOnUse(this.aborting.signal, () => this.lock.check());
@@ -111,7 +92,8 @@ export class HandlerRun {
     return this.aborting;
   }
 
-  private tx(): Transaction {
+  /** @throws RequestError BAD_COMMAND after the run's end */
+  tx(): Transaction {
     if (this.transaction === null && !this.hasEnded) this.beginTransaction();
     if (this.transaction !== null && !this.hasEnded) return txOf(this.transaction);
     throw new RequestError(
@@ -119,4 +101,40 @@ export class HandlerRun {
       'this tx is used after its handler has ended or was aborted; nothing was read or added: await all its work inside the handler',
     );
   }
+
+  private setTimer(): void {
+    if (this.openReads > 0 || this.hasEnded) return;
+    const ms = this.leftMs - (performance.now() - this.countedFrom);
+    this.cancelTimer = onTimeout(Math.max(0, ms), () => this.abort(timedOut(this.timeoutMs)));
+  }
+
+  private end(): void {
+    this.hasEnded = true;
+    this.cancelTimer();
+  }
+}
+
+const CONTROLLER = Symbol('controller');
+
+/**
+ * The getter of each context's signal. On a prototype, `{ ...context }` would lose it. A new one for each
+ * context would move all objects of its run to V8's old generation.
+ */
+const SIGNAL = {
+  enumerable: true,
+  get(this: { readonly [CONTROLLER]: () => AbortController }): AbortSignal {
+    return this[CONTROLLER]().signal;
+  },
+};
+
+function contextOf(run: HandlerRun, attempt: number): HandlerContext {
+  // A function, so that a context which is printed shows nothing of the client, such as its token.
+  const controller = (): AbortController => run.controller();
+  const tx: Transaction = {
+    append: (...args) => run.tx().append(...args),
+    latest: (...args) => run.tx().latest(...args),
+    kv: (...args: []) => run.tx().kv(...args),
+  };
+  const context = { tx, attempt, [CONTROLLER]: controller };
+  return Object.defineProperty(context, 'signal', SIGNAL) as typeof context & HandlerContext;
 }

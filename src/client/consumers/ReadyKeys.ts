@@ -6,8 +6,8 @@ import type { BehindKey } from './BehindKey';
  */
 export class ReadyKeys {
   private readonly ready: BehindKey[] = [];
-  /** The ready keys that have had no turn since the main reader has brought them. */
-  private readonly newKeys = new Set<BehindKey>();
+  /** The ready keys that have had no turn since the main reader has brought them, in the same order. */
+  private readonly newKeys: BehindKey[] = [];
   private readonly paused = new Map<BehindKey, ReturnType<typeof setTimeout>>();
   /** The failing keys whose pauses are over. */
   private readonly due: BehindKey[] = [];
@@ -26,11 +26,11 @@ export class ReadyKeys {
   }
 
   get newCount(): number {
-    return this.newKeys.size;
+    return this.newKeys.length;
   }
 
   addNew(key: BehindKey): void {
-    this.newKeys.add(key);
+    this.newKeys.push(key);
     this.add(key);
   }
 
@@ -45,7 +45,7 @@ export class ReadyKeys {
 
   take(): BehindKey | undefined {
     const key = this.ready.shift();
-    if (key !== undefined) this.newKeys.delete(key);
+    if (key === this.newKeys[0]) this.newKeys.shift();
     return key;
   }
 

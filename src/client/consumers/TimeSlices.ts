@@ -17,10 +17,11 @@ export class TimeSlices {
   hasTime(): boolean {
     if (this.endsAt < Infinity) return performance.now() < this.endsAt;
     this.endsAt = performance.now() + TIME_SLICE_MS;
+    // The timer is due before the slice ends, so that no handler waits for it in an idle process.
     setTimeout(() => {
       this.endsAt = Infinity;
       void this.resume().then(this.onSlice);
-    }, 1);
+    }, TIME_SLICE_MS / 2);
     return true;
   }
 

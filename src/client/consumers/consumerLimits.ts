@@ -36,8 +36,11 @@ export const EVENT_OVERHEAD_LENGTH = 512;
 /** Handlers start for this long, ms, until the event loop gets a turn. Renewals of the lock need those. */
 export const TIME_SLICE_MS = 10;
 
-/** The result of a read reaches its handler within this many microtasks. Only then does its time show. */
-export const RESUME_MICROTASKS = 24;
+/**
+ * The microtasks between two handlers that continue after their reads. That is enough for the first one to
+ * run. With CLIENT_GATHER_STEPS or more, their commits would not share a request.
+ */
+export const RESUME_MICROTASKS = 12;
 
 /** The time between two saves, ms. A crash repeats that much work, and each save is a log. */
 export const SAVE_INTERVAL_MS = 1000;

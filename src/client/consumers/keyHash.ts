@@ -1,12 +1,14 @@
 import type { Control } from './records';
 
+const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
+
 type State = readonly [number, number, number];
 
 /** Odd, so that a multiplication loses no bits. They are the first bits of 1/φ, √3 - 1 and √11 - 3. */
 const [FACTOR_A, FACTOR_B, FACTOR_C] = [0x9e3779b9, 0xbb67ae85, 0x510e527f];
 
 /**
- * Returns the function that names a key in a consumer's records: 64 bits, as a short text. A key itself may
+ * Returns the function that names a key in a consumer's records: 64 bits, as 12 characters. A key itself may
  * be long, or hidden from those who read the records. An index alone would name no key after a trim.
  *
  * The generation is the seed, so that no two keys collide in every consumer. With the order `log`, all keys
@@ -21,7 +23,7 @@ export function keyHashOf({
   const seed = mix([1, 2, 3], generation);
   return (key) => {
     const [, b, c] = mix(seed, key);
-    return `${(b >>> 0).toString(36)}.${(c >>> 0).toString(36)}`;
+    return digitsOf(b) + digitsOf(c);
   };
 }
 
@@ -36,4 +38,11 @@ function mix([a, b, c]: State, text: string): State {
     c ^= c >>> 16;
   }
   return [a, b, c];
+}
+
+/** 32 bits as six digits, the lowest first. `toString(36)` would take longer than the hash. */
+function digitsOf(bits: number): string {
+  let digits = '';
+  for (let shift = 0; shift < 32; shift += 6) digits += DIGITS.charAt((bits >>> shift) & 63);
+  return digits;
 }

@@ -132,19 +132,27 @@ function withCodec<Value>(
 ): Settings['handle'] {
   if (codec != null && typeof codec.parse !== 'function')
     throw badArgument('codec must have the function parse, as JSON has');
-  return async (entry, context) => {
+  return (entry, context) => {
     const { hash: id, index, log } = entry;
-    let value: Value;
-    try {
-      const parsed = codec == null ? (log.value.value as Value) : codec.parse(log.value.value);
-      value = isPromise(parsed) ? await parsed : parsed;
-    } catch (cause) {
+    const parsed = (value: Value): unknown => handler({ id, key: log.key, value, index, entry }, context);
+    const refused = (cause: unknown): unknown => {
       const advice = onInvalid == null ? ': mend the codec, or give onInvalid' : '';
       const message = `parse refused the value of log ${index} (${describeCause(cause)})${advice}`;
       const error = new RequestError('BAD_ARGUMENT', message, { cause });
       if (onInvalid == null) throw error;
       return onInvalid(log.key, error, entry);
+    };
+    let value: Value | PromiseLike<Value>;
+    try {
+      value = codec == null ? (log.value.value as Value) : codec.parse(log.value.value);
+    } catch (cause) {
+      return refused(cause);
     }
-    return handler({ id, key: log.key, value, index, entry }, context);
+    if (!isPromise(value)) return parsed(value);
+    // The call may be aborted while the codec works.
+    return value.then(
+      (result) => context.signal.aborted || parsed(result),
+      (cause: unknown) => context.signal.aborted || refused(cause),
+    );
   };
 }

@@ -90,7 +90,7 @@ describe('a handler', () => {
         jest.spyOn(performance, 'now').mockImplementation(() => now() + blockedMs);
         setTimeout(() => steps.push('turn'), 0);
       });
-      await pass(100, 1);
+      await pass(200, 1);
       expect(steps.join(' ')).toBe('handler turn handler turn handler turn');
     },
   );

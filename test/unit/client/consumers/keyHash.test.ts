@@ -3,11 +3,7 @@ import { keyHashOf } from '../../../../src/client/consumers/keyHash';
 const hashOf = keyHashOf({ generation: '0123456789abcdef', order: 'key' });
 
 test('the hash of a key stays as it is in saved records', () => {
-  expect(['a', 'order/17', '€😀'].map(hashOf)).toEqual([
-    '1jqxjkd.1qkfuoa',
-    '4ft5l4.1fayffr',
-    '1u8tkdr.6abwwf',
-  ]);
+  expect(['a', 'order/17', '€😀'].map(hashOf)).toEqual(['Nd36IDKU5fhD', 'IC8_PAni354C', 'vxFwuDP1JqWA']);
 });
 
 test('the hash of a key differs between generations', () => {
@@ -15,6 +11,7 @@ test('the hash of a key differs between generations', () => {
 });
 
 test('each half of the hash collides for similar keys about as seldom as 32 random bits', () => {
-  const halves = Array.from({ length: 50_000 }, (_, n) => hashOf(`order/${n}`).split('.'));
-  for (const half of [0, 1]) expect(new Set(halves.map((each) => each[half])).size).toBeGreaterThan(49_996);
+  const hashes = Array.from({ length: 50_000 }, (_, n) => hashOf(`order/${n}`));
+  for (const half of [0, 6])
+    expect(new Set(hashes.map((each) => each.slice(half, half + 6))).size).toBeGreaterThan(49_996);
 });
