@@ -1,7 +1,7 @@
 import type { LogEntry } from '../contract';
 import { BehindKey } from './BehindKey';
 import { READ_AHEAD_LENGTH, READ_AHEAD_SHARES_MIN } from './consumerLimits';
-import type { Failure, Mark, Progress } from './records';
+import type { Failure, Mark, MarkedEvent, Progress } from './records';
 
 /**
  * Knows which events are done, at the instance that works. It is the saved progress with all that has
@@ -51,7 +51,7 @@ export class Backlog {
   }
 
   /** Takes a predecessor's mark, which has the index `at`. Call it in the log's order, before any event. */
-  inheritMark({ keyHash, index }: Mark, at: number): void {
+  inheritMark({ keyHash, index }: MarkedEvent, at: number): void {
     const key = this.behind.get(keyHash);
     if (index < (key?.first ?? this.next)) return;
     this.inherited.set(keyHash, { event: index, at });
@@ -87,7 +87,7 @@ export class Backlog {
   /** Call it before a commit for the key's first event is sent. Returns the mark for that commit. */
   beginCommit(key: BehindKey): Mark {
     this.commits.set(key, this.committed + 1);
-    return { generation: this.generation, keyHash: key.hash, index: key.first };
+    return { generation: this.generation, done: [{ keyHash: key.hash, index: key.first }] };
   }
 
   /** Records that the log with this index is committed. */

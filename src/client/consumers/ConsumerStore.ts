@@ -16,7 +16,7 @@ import {
   parseRecord,
   type Control,
   type Failure,
-  type Mark,
+  type MarkedEvent,
   type Progress,
 } from './records';
 import type { Settings } from './settings';
@@ -26,8 +26,8 @@ export class ConsumerStore {
   /** Only this class sets these two. */
   generation = '';
   skipped: ReadonlySet<number> = new Set();
-  /** The index of the control pair that they come from. */
-  private controlIndex = 0;
+  /** Holds while the control pair is the one that they come from. */
+  private condition = { key: '', ifIndex: 0 };
   private readonly holding: Lock;
 
   constructor(
@@ -70,13 +70,13 @@ export class ConsumerStore {
    * Reads the marks of all predecessors. None can come after the put of this lock, because their commits have
    * their own locks as conditions. A trimmed mark is no loss: its event is trimmed too, and cannot run again.
    */
-  async readMarks(from: number, take: (mark: Mark, at: number) => void): Promise<void> {
+  async readMarks(from: number, take: (event: MarkedEvent, at: number) => void): Promise<void> {
     const { log, keys } = this.settings;
     const { index: to, identity } = this.lock;
     try {
       for await (const entry of log.scan({ ...this.request, key: keys.marks, from, to, identity })) {
         const mark = this.ofGeneration(entry.log.value.value, isMark);
-        if (mark !== null) take(mark, entry.index);
+        for (const event of mark?.done ?? []) take(event, entry.index);
       }
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError)) throw thrown;
@@ -123,7 +123,7 @@ export class ConsumerStore {
       if (++runs > 1) this.takeControl(await log.kv().get(keys.control, { deadline, signal }));
       attempt.checkOpen();
       await prepare?.(attempt);
-      attempt.require({ key: keys.control, ifIndex: this.controlIndex });
+      attempt.require(this.condition);
       write(attempt);
     };
     const limit = { deadline, endsAt: performance.now() + deadline, signal };
@@ -132,10 +132,10 @@ export class ConsumerStore {
   }
 
   private takeControl(pair: Pair | null): void {
-    if (pair !== null && pair.index <= this.controlIndex) return;
+    if (pair !== null && pair.index <= this.condition.ifIndex) return;
     const control = pair && this.ofGeneration(pair.value, isControl);
     if (pair === null || control === null) throw new GenerationEnded(this.settings, pair?.index ?? 0);
-    this.controlIndex = pair.index;
+    this.condition = { key: pair.key, ifIndex: pair.index };
     this.skipped = new Set(control.skipped);
   }
 

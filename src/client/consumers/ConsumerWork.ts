@@ -12,6 +12,7 @@ import type { Report } from './reports';
 import { Saves } from './Saves';
 import { Scheduler } from './Scheduler';
 import type { Settings } from './settings';
+import { SharedCommits } from './SharedCommits';
 
 /** The parts of an instance that outlast its locks. */
 interface InstanceParts {
@@ -102,7 +103,7 @@ export class ConsumerWork {
     const parts = { ...instance, lock, store, backlog, signal, fail };
     const reads = new EventReads(settings, backlog, lock.identity, signal);
     const saves = new Saves(parts, failures, this.givingUp.signal);
-    const scheduler = new Scheduler({ ...parts, reads, saves });
+    const scheduler = new Scheduler({ ...parts, reads, saves, commits: new SharedCommits(settings) });
     [this.backlog, this.scheduler] = [backlog, scheduler];
     scheduler.fillSlots();
     this.follow(reads, scheduler, backlog, saves).catch(fail);

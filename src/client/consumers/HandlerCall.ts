@@ -1,15 +1,15 @@
-import { RequestError, TransactionRefusedError } from '../clientErrors';
 import type { LogEntry } from '../contract';
 import type { HeldLock } from '../locks/HeldLock';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
-import { explainTooLarge, skipped } from './consumerErrors';
+import { explainTooLarge, isFinalRefusal, skipped } from './consumerErrors';
 import { COMMIT_DEADLINE_MS } from './consumerLimits';
 import { GenerationEnded, type ConsumerStore } from './ConsumerStore';
 import { HandlerRun } from './HandlerRun';
 import { formatRecord } from './records';
 import type { Settings } from './settings';
+import type { SharedCommits } from './SharedCommits';
 import type { TimeSlices } from './TimeSlices';
 
 /** The parts of the working instance that a call uses. */
@@ -18,14 +18,12 @@ export interface CallParts {
   readonly lock: HeldLock;
   readonly store: ConsumerStore;
   readonly backlog: Backlog;
+  readonly commits: SharedCommits;
   /** Aborted when the work under this lock ends. From then on, no result of a call counts. */
   readonly signal: AbortSignal;
   /** Ends the work under this lock with an error. */
   readonly fail: (thrown: unknown) => void;
 }
-
-/** With these codes a commit is refused for good, and perhaps for what the handler has done. */
-const REFUSALS = ['BAD_COMMAND', 'BAD_ARGUMENT', 'TOO_LARGE', 'FORBIDDEN', 'STORE_FULL', 'CONDITION_FAILED'];
 
 /**
  * One attempt to handle an event. If the handler uses `tx`, its run becomes the first attempt of a
@@ -85,7 +83,8 @@ export class HandlerCall {
       // Only a new lock makes sure that a commit with an unknown outcome can no longer be stored.
       if (thrown instanceof GenerationEnded || this.mayBeStored(thrown)) fail(thrown);
       this.abort(thrown);
-      throw this.run?.transaction?.isLimit(thrown) === true ? explainTooLarge(thrown) : thrown;
+      const isTooLarge = thrown != null && thrown === this.run?.transaction?.size.exceeded;
+      throw isTooLarge ? explainTooLarge(thrown) : thrown;
     }
   }
 
@@ -100,9 +99,11 @@ export class HandlerCall {
   }
 
   private mark(transaction: TransactionAttempt): void {
-    const { settings, backlog } = this.parts;
+    const { settings, backlog, commits } = this.parts;
     this.throwIfSkipped();
-    transaction.write({ key: settings.keys.marks, value: formatRecord(backlog.beginCommit(this.key)) });
+    const mark = backlog.beginCommit(this.key);
+    transaction.write({ key: settings.keys.marks, value: formatRecord(mark) });
+    transaction.commit = () => commits.add(transaction, mark);
     this.isCommitting = true;
   }
 
@@ -111,8 +112,6 @@ export class HandlerCall {
   }
 
   private mayBeStored(thrown: unknown): boolean {
-    if (!this.isCommitting) return false;
-    if (thrown instanceof TransactionRefusedError) return !thrown.final;
-    return !(thrown instanceof RequestError && REFUSALS.includes(thrown.code));
+    return this.isCommitting && !isFinalRefusal(thrown);
   }
 }

@@ -1,6 +1,12 @@
 /** The errors of a consumer, each with its way out, and which of them pass by themselves. */
 import { isTemporary } from '../answers/answers';
-import { badArgument, ForbiddenKeyError, RequestError, TrimmedError } from '../clientErrors';
+import {
+  badArgument,
+  ForbiddenKeyError,
+  RequestError,
+  TransactionRefusedError,
+  TrimmedError,
+} from '../clientErrors';
 import { describeCause } from '../transports/Transport';
 import { CONSUMERS_PREFIX, type Control } from './records';
 import type { Settings } from './settings';
@@ -17,6 +23,15 @@ const PASSING = [
 
 export function mayPass(thrown: unknown): boolean {
   return thrown instanceof RequestError && (isTemporary(thrown) || PASSING.includes(thrown.code));
+}
+
+/** With these codes a commit is refused for good, and perhaps for what a handler has done. */
+const REFUSALS = ['BAD_COMMAND', 'BAD_ARGUMENT', 'TOO_LARGE', 'FORBIDDEN', 'STORE_FULL', 'CONDITION_FAILED'];
+
+/** Whether no try of a commit that has failed with this error can be stored. */
+export function isFinalRefusal(thrown: unknown): boolean {
+  if (thrown instanceof TransactionRefusedError) return thrown.final;
+  return thrown instanceof RequestError && REFUSALS.includes(thrown.code);
 }
 
 /** For messages: `the consumer "mailer"`. */
@@ -77,7 +92,7 @@ export function trimmedKey(
 ): TrimmedError {
   return new TrimmedError(
     floor,
-    `${theConsumer(settings)} has stopped ${key === null ? 'a key' : `the key ${JSON.stringify(key)}`}, because its event ${index} was trimmed before it was done; other keys go on: to go on without that event, ${beginAnew(settings)}`,
+    `${theConsumer(settings)} has stopped ${key === null ? 'a key' : `the key ${JSON.stringify(key)}`}, because its event ${index} was trimmed before it was saved as done; other keys go on: to go on without that event, ${beginAnew(settings)}`,
   );
 }
 

@@ -42,6 +42,9 @@ export const TIME_SLICE_MS = 10;
  */
 export const RESUME_MICROTASKS = 12;
 
+/** The handlers that share a transaction. A conflict of one costs them all a round trip. */
+export const SHARED_COMMITS_MAX = 16;
+
 /** The time between two saves, ms. A crash repeats that much work, and each save is a log. */
 export const SAVE_INTERVAL_MS = 1000;
 

@@ -45,8 +45,12 @@ export interface Failure {
   readonly error: string;
 }
 
-/** Says that the event with this index is done, and so are all earlier events of its key. */
+/** Says that these events are done, and so are all earlier events of their keys. */
 export interface Mark extends OfGeneration {
+  readonly done: readonly MarkedEvent[];
+}
+
+export interface MarkedEvent {
   readonly keyHash: string;
   readonly index: number;
 }
@@ -74,7 +78,10 @@ export const isFailure = objectOf<Failure & OfGeneration>({
   attempts: positive,
   error: text,
 });
-export const isMark = objectOf<Mark>({ generation: text, keyHash: text, index: positive });
+export const isMark = objectOf<Mark>({
+  generation: text,
+  done: listOf(objectOf<MarkedEvent>({ keyHash: text, index: positive })),
+});
 
 /** The keys of one consumer. The key of a failure is `failing`, followed by the index of its event. */
 export type RecordKeys = Readonly<Record<'lock' | 'control' | 'progress' | 'failing' | 'marks', string>>;

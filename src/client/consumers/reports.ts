@@ -1,3 +1,4 @@
+import { RequestError } from '../clientErrors';
 import type { FailedEvent } from '../consumerContract';
 import { fieldsOf } from '../transports/Transport';
 import { ERROR_LENGTH_MAX, WARNINGS_INTERVAL_MS, WARNINGS_MAX } from './consumerLimits';
@@ -41,6 +42,7 @@ export function describeError(thrown: unknown): string {
 }
 
 function textOf(thrown: unknown): string {
+  if (thrown instanceof RequestError) return `${thrown.code}: ${thrown.message}`;
   const text = String(thrown);
   const { message } = fieldsOf(thrown);
   if (text !== '[object Object]') return text;

@@ -38,6 +38,8 @@ export class HeldLock {
   readonly key: string;
   readonly ttlMs: number;
   readonly signal: AbortSignal;
+  /** A transaction's condition that holds while the key still has this lock's pair. */
+  readonly condition: { readonly key: string; readonly ifIndex: number };
   /** Why the lock has ended; null while it is still renewed. Only this class sets it. */
   end: LockEnd | null = null;
   /** Why the last renewal has failed; null if it has not. */
@@ -63,12 +65,8 @@ export class HeldLock {
   ) {
     this.key = key;
     this.ttlMs = ttlMs;
+    this.condition = { key, ifIndex: index };
     this.signal = checkedOnUse(this.aborting.signal, () => this.check());
-  }
-
-  /** A transaction's condition that holds while the key still has this lock's pair. */
-  get condition(): { readonly key: string; readonly ifIndex: number } {
-    return { key: this.key, ifIndex: this.index };
   }
 
   /** The time until the lock's signal aborts, unless a renewal is confirmed. */

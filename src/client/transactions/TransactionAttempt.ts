@@ -29,7 +29,7 @@ export class TransactionAttempt implements WaitingCall {
   readonly repeats = new RepeatedReads(this);
   /** Why the function must run again, if that is known without a commit. Only this class sets it. */
   conflict: TransactionRefusedError | null = null;
-  private readonly size = new TransactionSize();
+  readonly size = new TransactionSize();
   private readonly pairs = new Map<string, Promise<Pair | null>>();
   private readonly latestLogs = new Map<string, Promise<Latest>>();
   /** The reads that have their result. */
@@ -47,6 +47,8 @@ export class TransactionAttempt implements WaitingCall {
   onConflict = NOTHING;
   /** Sees each read from a node, and may delay its result. */
   onRead: <Result>(sent: Promise<Result>) => Promise<Result> = unchanged;
+  /** Sends the commit in another way than as a transaction of its own. */
+  commit: (() => Promise<LogEntry[]>) | null = null;
 
   constructor(
     readonly source: TransactionReads,
@@ -136,11 +138,6 @@ export class TransactionAttempt implements WaitingCall {
       this.repeats.stop(new ConditionFailedError(thrown.lastIndex, message));
       this.onConflict();
     }
-  }
-
-  /** Whether this is the error for a limit of reads, writes or bytes that the attempt has passed. */
-  isLimit(thrown: unknown): boolean {
-    return thrown !== null && thrown === this.size.exceeded;
   }
 
   /** Adds a condition whose key need not be read. It counts as a read. */

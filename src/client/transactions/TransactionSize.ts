@@ -22,6 +22,15 @@ export class TransactionSize {
   private writes = 0;
   private bytes = 0;
 
+  /** The greatest part of any limit that is used, from 0 to 1. */
+  get share(): number {
+    return Math.max(
+      this.reads / TRANSACTION_CONDITIONS_MAX,
+      this.writes / TRANSACTION_LOGS_MAX,
+      this.bytes / TRANSACTION_BYTES_MAX,
+    );
+  }
+
   /** @throws RequestError BAD_ARGUMENT; TOO_LARGE */
   addRead(key: string): void {
     this.addBytes(keyBytesOf(key));

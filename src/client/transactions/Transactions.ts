@@ -156,7 +156,7 @@ export class Transactions {
       if (isCommit) {
         for (const { key } of writes) this.calls.ownWrites.report(key, calledAt);
         const { conditions } = attempt;
-        const logs = await this.calls.commit(writes, conditions, attempt);
+        const logs = await (attempt.commit?.() ?? this.calls.commit(writes, conditions, attempt));
         this.contended.committed(conditions.conditions, logs);
         source.turn?.committed(logs, conditions.identity);
         return { result: ending.result, logs };

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { Backlog } from '../../../../src/client/consumers/Backlog';
 import { LogPages } from '../../../../src/client/reads/LogPages';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
@@ -61,6 +62,14 @@ describe('a handler', () => {
       [true, false],
     ]);
     expect(errors).toEqual([containing('BUSY the handler did not end within 500 ms')]);
+  });
+
+  test('has a context that can be copied, and prints nothing of the client', async () => {
+    await node.append('a1');
+    const copies: object[] = [];
+    await node.start({}, (_, context) => copies.push({ ...context }));
+    expect(copies).toMatchObject([{ attempt: 1, signal: { aborted: false } }]);
+    expect(inspect(copies, { depth: null })).not.toContain('_mokka');
   });
 
   test('that changes its entry does no harm', async () => {

@@ -1,4 +1,4 @@
-import type { FailedEvent } from '../../../../src';
+import { RequestError, type FailedEvent } from '../../../../src/client';
 import { describeError, reportOf } from '../../../../src/client/consumers/reports';
 
 const EVENT = { index: 7, key: 'a', attempt: 2 } as FailedEvent;
@@ -43,6 +43,7 @@ test.each([() => JSON.parse('{') as unknown, () => Promise.reject(new SyntaxErro
 test('any thrown value has a short text', () => {
   const thrown = [
     undefined,
+    new RequestError('BUSY', 'wait'),
     Symbol('s'),
     { status: 503 },
     Object.create(null),
@@ -55,6 +56,7 @@ test('any thrown value has a short text', () => {
   const none = 'a value that has no text';
   expect(thrown.map(describeError)).toEqual([
     'undefined',
+    'BUSY: wait',
     'Symbol(s)',
     '{"status":503}',
     none,

@@ -91,6 +91,52 @@ describe('the tx of a handler', () => {
   });
 });
 
+describe('handlers that end together', () => {
+  const marks = async () =>
+    (await node.values(`${RECORDS}marks`)).map((mark) => mark.split('index').length - 1);
+  const together = (handler: EventHandler, concurrency = 16) =>
+    node.start({ concurrency }, (event, context) => sleep(200).then(() => handler(event, context)));
+
+  test('share a mark, 16 at a time, which covers them all after a crash', async () => {
+    await node.appendMany(Array.from({ length: 20 }, (_, n) => ({ key: `k${n}`, value: '' })));
+    const old = await together(copy, 20);
+    old.onSave = never;
+    await pass(300);
+    await old.crash();
+    expect([await marks(), (await node.start()).runs]).toEqual([[16, 4], []]);
+  });
+
+  test.each([
+    [100, 1],
+    [1, 400_000],
+  ])('with %d writes of %d bytes share only what fits', async (count, bytes) => {
+    await node.append('a1 b1 c1');
+    await together((_, { tx }) => Array.from({ length: count }, () => tx.kv().put('out', 'x'.repeat(bytes))));
+    await pass(300);
+    expect(await marks()).toEqual([2, 1]);
+  });
+
+  test('do not run again for the conflict of one', async () => {
+    await node.append('a1 b1 c1');
+    const { runs, errors } = await node.start({}, async (event, context) => {
+      await context.tx.kv('of/').get(event.key);
+      await sleep(200);
+      copy(event, context);
+    });
+    await awaited(node.log.kv('of/').put('b', ''));
+    await pass(1500);
+    expect([runs.join(' '), await copied(), errors]).toEqual(['a1 b1 c1 b1', 'a1 c1 b1', []]);
+  });
+
+  test('are not sent again after an unknown outcome', async () => {
+    await node.append('a1 b1');
+    const instance = await together(copy);
+    instance.onMark = (commit) => commit().then(() => Promise.reject(new RequestError('INTERNAL', 'lost')));
+    await pass(2000);
+    expect(await copied()).toBe('a1 b1');
+  });
+});
+
 describe('writes of tx happen once', () => {
   const codes = ['UNKNOWN_OUTCOME', 'STALE_NONCE', 'INTERNAL'] as const;
 
