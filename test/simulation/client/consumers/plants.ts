@@ -5,6 +5,7 @@ import { HandlerCall } from '../../../../src/client/consumers/HandlerCall';
 import { ReadyKeys } from '../../../../src/client/consumers/ReadyKeys';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { Scheduler } from '../../../../src/client/consumers/Scheduler';
+import { SharedCommits } from '../../../../src/client/consumers/SharedCommits';
 import { undoAll, wrap, type ClientPlant, type Undo } from '../wrap';
 
 /** Known mistakes in consumers. */
@@ -21,7 +22,8 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     rule: "Key's order",
     plant: () =>
       wrap(BehindKey.prototype, 'add', (add, key, event, budget) => {
-        if (key.event !== undefined && key['unread'] < Infinity) key['events'].push(event);
+        if (key.event !== undefined && key['unread'] < Infinity)
+          key['events'].push({ event, index: event.index, length: 0 });
         else add(event, budget);
       }),
   },
@@ -72,6 +74,15 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     story: 'The index from which marks count passes a predecessor’s mark whose event is not reached.',
     rule: 'Writes once',
     plant: () => saveWithout('inherited'),
+  },
+  {
+    name: 'shared-commit-hides-conflict',
+    story: 'Two handlers share a transaction, although the first writes a key that the second has read.',
+    rule: 'Transactions',
+    plant: () =>
+      wrap(SharedCommits.prototype, 'add', (add, _, attempt, mark) =>
+        add(Object.defineProperty(attempt, 'readKeys', { value: [] }), mark),
+      ),
   },
   {
     name: 'stop-skips-save',
