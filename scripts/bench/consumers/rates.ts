@@ -13,7 +13,7 @@ const FAILING_CONCURRENCY = 64;
 /** Handlers that do some work get this share of `--consumers-events`, so that they take seconds too. */
 const SHORT_BACKLOG_SHARE = 0.1;
 
-/** The row `memory` compares a backlog with one that is so many times as long. */
+/** The row `memory` compares a backlog with one that is this many times as long. */
 const LONG_BACKLOG_FACTOR = 10;
 
 /** An empty handler, until the servers have confirmed that all events are done. */

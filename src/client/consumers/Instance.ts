@@ -45,7 +45,7 @@ export class Instance {
       });
   }
 
-  /** What this instance knows to be done; null unless it works. */
+  /** The progress with all unsaved results; null unless this instance works. */
   get backlog(): Backlog | null {
     return this.work?.backlog ?? null;
   }

@@ -59,12 +59,13 @@ export class Saves {
       await wait(SAVE_DELAY_MS, ended);
       isLast = ended.aborted;
       if (isLast && this.parts.backlog.next > this.savedNext) this.progressChanged();
-      await this.save();
+      await this.save(() => ended.aborted && !isLast);
       await wait(SAVE_INTERVAL_MS - SAVE_DELAY_MS, ended);
     }
   }
 
-  private async save(): Promise<void> {
+  /** @param isHurried whether the last save waits for this one. The failures are then left to it. */
+  private async save(isHurried: () => boolean): Promise<void> {
     const cancelTimer = onTimeout(SAVE_LATE_MS, () => (this.isStuck = true));
     const failures = new Map(this.parts.backlog.failures);
     let isProgressSaved = false;
@@ -72,9 +73,11 @@ export class Saves {
     try {
       if (this.isProgressNew) await this.saveProgress();
       isProgressSaved = true;
-      await this.saveFailures(failures);
+      await this.saveFailures(failures, isHurried);
       this.isFull = false;
     } catch (thrown) {
+      // Unsaved failures repeat no event.
+      if (this.givingUp.aborted && isProgressSaved && !isHurried()) return;
       if (!(thrown instanceof RequestError && thrown.code === 'STORE_FULL')) throw thrown;
       this.refused(thrown, isProgressSaved);
     } finally {
@@ -94,11 +97,14 @@ export class Saves {
   }
 
   /** These pairs are written apart, so that the progress is saved even at a cluster's limit of pairs. */
-  private async saveFailures(failures: ReadonlyMap<number, Failure>): Promise<void> {
+  private async saveFailures(
+    failures: ReadonlyMap<number, Failure>,
+    isHurried: () => boolean,
+  ): Promise<void> {
     const { savedFailures: saved } = this;
     const all = new Set([...saved.keys(), ...failures.keys()]);
     const changed = [...all].filter((index) => saved.get(index) !== failures.get(index));
-    while (changed.length > 0) {
+    while (changed.length > 0 && !isHurried()) {
       const some = changed
         .splice(0, FAILURES_A_WRITE_MAX)
         .map((index) => [index, failures.get(index)] as const);

@@ -157,6 +157,6 @@ function withoutAdvice(thrown: unknown): string {
 export function timedOut(timeoutMs: number): RequestError {
   return new RequestError(
     'BUSY',
-    `the handler did not end within ${timeoutMs} ms; nothing was stored through its tx: pass its signal on, or raise timeoutMs`,
+    `the handler did not end within ${timeoutMs} ms, so its signal was aborted, and its tx stores nothing: check what it waits for, or raise timeoutMs`,
   );
 }

@@ -54,11 +54,14 @@ export const SAVE_DELAY_MS = 20;
 /** No handler starts while a save has taken longer than this, ms. A crash would repeat all their work. */
 export const SAVE_LATE_MS = 1000;
 
-/** The time for the last save after an error or the deadline of a stop, ms. It outlasts an election. */
-export const LAST_SAVE_MS = 2000;
+/**
+ * The time for the last save after an error or the deadline of a stop, ms. It may wait behind two other
+ * commits, and each takes over a second in a distant cluster.
+ */
+export const LAST_SAVE_MS = 4000;
 
 /** A stop ends this long after its deadline, ms, even if no node answers. The lock then expires. */
-export const STOP_OVERRUN_MS = LAST_SAVE_MS + 1000;
+export const STOP_OVERRUN_MS = LAST_SAVE_MS + 500;
 
 /** A consumer without events checks this often, ms, whether its saved progress has become old. */
 export const IDLE_CHECK_MS = 5000;

@@ -12,7 +12,7 @@ export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>):
   // Each kind has its own limit, so that a flood of failures hides no other trouble.
   const [failures, others] = [new Warnings(name), new Warnings(name)];
   function warn(error: unknown, event?: FailedEvent, ending = ''): void {
-    const text = describeError(error) + ending;
+    const text = describeError(error) + originOf(error) + ending;
     if (event === undefined) others.print(text);
     else
       failures.print(
@@ -47,6 +47,17 @@ function textOf(thrown: unknown): string {
   const { message } = fieldsOf(thrown);
   if (text !== '[object Object]') return text;
   return typeof message === 'string' ? message : JSON.stringify(thrown);
+}
+
+/** The first line of an error's stack that is a program's code. The text of a bug seldom says where it is. */
+function originOf(thrown: unknown): string {
+  try {
+    const stack = thrown instanceof RequestError ? '' : ((thrown as Error).stack ?? '');
+    const [, frame] = /^ {4}(at (?!.*node:).*:\d+\)?)$/m.exec(stack) ?? [];
+    return frame === undefined ? '' : `, ${frame.slice(0, ERROR_LENGTH_MAX)}`;
+  } catch {
+    return '';
+  }
 }
 
 /** Prints lines at a bounded rate, and says how many it has left out. */

@@ -136,7 +136,7 @@ function withCodec<Value>(
     const { hash: id, index, log } = entry;
     const parsed = (value: Value): unknown => handler({ id, key: log.key, value, index, entry }, context);
     const refused = (cause: unknown): unknown => {
-      const advice = onInvalid == null ? ': mend the codec, or give onInvalid' : '';
+      const advice = onInvalid == null ? ': change the codec, or pass over such values with onInvalid' : '';
       const message = `parse refused the value of log ${index} (${describeCause(cause)})${advice}`;
       const error = new RequestError('BAD_ARGUMENT', message, { cause });
       if (onInvalid == null) throw error;

@@ -39,6 +39,6 @@ export const TINY = ['--inflight', '8', '--seconds', '0.5', '--warmup', '0.1', '
 /** Enough for the rows beside those of peers, and faster to start than three nodes. */
 export const ONE_NODE_ONCE = ['--size', '1', '--rounds', '1'];
 
-/** What a bench says that it could not do. */
+/** The notes of a bench on the parts that it could not run. */
 export const errorsIn = (stderr: string): string[] =>
   stderr.split('\n').filter((line) => line.includes('bench:'));

@@ -16,6 +16,8 @@ test.each([
   ['a hold that meets a trim in its last try does not fail with TRIMMED', 3625],
   ['a replaced leader does not refuse the trim of a committed log', 1614],
   ['transactions keep their rules in a storm', 34],
+  ['on slow disks, a consumer with a short deadline still makes its last save', 10000000467],
+  ['in a distant cluster, a consumer with a short deadline still makes its last save', 10000000468],
 ])('%s', async (_, seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
 });

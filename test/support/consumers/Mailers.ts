@@ -13,7 +13,7 @@ export const KEYS = 20;
 /** Longer than any wait of these tests, ms. A lock with this TTL never expires in them. */
 export const NEVER_MS = 300_000;
 
-/** What an instance of mailer.cjs does beside sending a mail for each event. */
+/** The behaviour of mailer.cjs beside sending a mail for each event. */
 interface Behaviour {
   readonly options?: Pick<ConsumeOptions, 'ttlMs' | 'retryMs' | 'timeoutMs' | 'concurrency'>;
   readonly token?: string;

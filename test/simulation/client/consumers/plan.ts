@@ -13,7 +13,7 @@ export const RECORDS = recordKeysOf(NAME);
 /** Handlers read and write this pair, and programs write it too. */
 export const SHARED_KEY = 'shared';
 
-/** What a seed chooses for its consumer. */
+/** The consumer that a seed chooses. */
 export interface ConsumerPlan {
   readonly order: 'key' | 'log';
   readonly keyPrefix: string;
