@@ -72,6 +72,16 @@ describe('a handler', () => {
     expect(inspect(copies, { depth: null })).not.toContain('_mokka');
   });
 
+  test('is not called if its codec ends after timeoutMs', async () => {
+    await node.append('a1');
+    const { runs, errors } = await node.start({
+      timeoutMs: 100,
+      codec: { parse: (text) => sleep(200).then(() => text) },
+    });
+    await pass(300);
+    expect([runs, errors]).toEqual([[], [containing('did not end within')]]);
+  });
+
   test('that changes its entry does no harm', async () => {
     await node.append('a1 a2');
     const { runs, done } = await node.start({}, ({ entry }) => Object.assign(entry.log, { value: null }));

@@ -126,6 +126,16 @@ describe('the progress', () => {
     expect(instance.runs).toEqual(['a1', 'a2']);
   });
 
+  test('that is refused again after a save is reported again', async () => {
+    const instance = await node.start();
+    for (const onSave of [full, instance.onSave, full]) {
+      instance.onSave = onSave;
+      await node.append('a1');
+      await pass(1100);
+    }
+    expect(instance.errors).toEqual(Array(2).fill(containing('cannot save its progress')));
+  });
+
   test('that is refused lets no failing event use up its attempts', async () => {
     await node.append('a1');
     const instance = await node.start({ retryMs: [1000, 1000] }, fail);

@@ -1,4 +1,6 @@
 import { consume, LogClient } from '../../../../src/client';
+import { TrimmedError } from '../../../../src/client/clientErrors';
+import { LogStream } from '../../../../src/client/reads/LogStream';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -79,6 +81,38 @@ describe('a trim', () => {
     await expect(consumer.handled(from)).rejects.toMatchObject({ code: 'TRIMMED', floor: from - 1 });
     await awaited(node.log.kv(RECORDS).delete('control'));
     expect((await node.start({ from })).runs).toEqual(['a2']);
+  });
+
+  test('of unread events rejects done at a new consumer that has saved once', async () => {
+    await node.append('a1');
+    const { done } = await node.start();
+    jest.spyOn(LogStream.prototype, 'take').mockRejectedValueOnce(new TrimmedError(50, 'trimmed'));
+    await node.append('a2');
+    await pass(100);
+    expect(done.outcome).toMatch(/^TRIMMED .* events may be lost/);
+  });
+
+  test('of unread events does not resolve handled at a stopped instance', async () => {
+    const old = await node.start();
+    await old.stop();
+    const index = await node.append('a1');
+    await trim();
+    await expect(awaited(old.consumer.handled(index, { deadline: 100 }))).rejects.toThrow(
+      'a trim has passed',
+    );
+  });
+
+  test('past the index from which marks count leaves the later marks in force', async () => {
+    const old = await node.start({}, (_, { tx }) => tx.kv().put('out', ''));
+    const floor = await node.append('a1');
+    await pass(100);
+    old.onSave = never;
+    await node.append('a2');
+    await old.crash();
+    await node.change({ progress: { marksFrom: floor } });
+    await trim(floor);
+    await node.append('a3');
+    expect((await node.start()).runs).toEqual(['a3']);
   });
 
   test('past a failing key stops only that key, at each instance', async () => {
@@ -163,6 +197,24 @@ describe('an instance is refused', () => {
     await node.change(records);
     const { done, runs } = await node.start();
     expect([done.outcome, runs]).toEqual([containing(`is ${fault}`), []]);
+  });
+
+  test('if its consumer was removed while it waited for the lock', async () => {
+    await node.append('a1');
+    await node.start();
+    const { done, runs } = await node.start();
+    await awaited(node.log.kv(RECORDS).delete('control'));
+    await pass(3000);
+    expect([done.outcome, runs]).toEqual([containing('was removed'), []]);
+  });
+
+  test('if its progress names a put as an unfinished event', async () => {
+    await awaited(node.log.kv().put('a', ''));
+    await node.append('a1');
+    await (await node.start({}, fail)).stop();
+    const [hash = ''] = Object.keys((await node.record('progress'))?.['behind'] ?? {});
+    await node.change({ progress: { behind: { [hash]: 1 } } });
+    expect((await node.start()).done.outcome).toContain('wrong about log 1');
   });
 
   test('at once with a wrong argument', () => {

@@ -1,6 +1,7 @@
 import { RequestError, type EventHandler, type Transaction } from '../../../../src';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { TransactionReads } from '../../../../src/client/transactions/TransactionReads';
+import { CALLS } from '../../../../src/client/LogClient';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -82,6 +83,17 @@ describe('the tx of a handler', () => {
     },
   );
 
+  test('fails only its event if the handler throws in its run after a conflict', async () => {
+    await node.append('a1');
+    const { done, errors } = await node.start({}, async (_, { tx }) =>
+      (await tx.kv().get('x')) === null ? sleep(200) : fail(),
+    );
+    await awaited(node.log.kv().put('x', ''));
+    await pass(500);
+    expect([done.outcome, errors]).toEqual(['open', ['down']]);
+    expect(await node.record('failing/1')).toBeDefined();
+  });
+
   test('may take longer than timeoutMs for its commit', async () => {
     const instance = await node.start({ timeoutMs: 100 }, copy);
     instance.onMark = (commit) => sleep(1000).then(commit);
@@ -114,6 +126,23 @@ describe('handlers that end together', () => {
     await together((_, { tx }) => Array.from({ length: count }, () => tx.kv().put('out', 'x'.repeat(bytes))));
     await pass(300);
     expect(await marks()).toEqual([2, 1]);
+  });
+
+  test('share a mark after their gets too', async () => {
+    await node.append('a1 b1 c1');
+    await together(({ key }, { tx }) => tx.kv().get(key));
+    await pass(300);
+    expect(await marks()).toEqual([3]);
+  });
+
+  test('commit only in the cluster of their lock, and name each condition once', async () => {
+    await node.append('a1 b1');
+    const commit = jest.spyOn((await together(copy)).client.log[CALLS], 'commit');
+    await pass(300);
+    expect(commit.mock.calls[0]?.[1]).toMatchObject({
+      identity: await awaited(node.log.clusterIdentity()),
+      conditions: [{ key: `${RECORDS}lock` }, { key: `${RECORDS}control` }],
+    });
   });
 
   test('do not run again for the conflict of one', async () => {
@@ -240,6 +269,17 @@ test('a skip ends the pause of a failing event, and a call that hangs', async ()
   const { runs } = await node.start({}, ({ index }) => (index === 1 ? fail() : index === 2 && never()));
   await node.change({ control: { skipped: [1, 2] } });
   expect(runs.sort()).toEqual(['a1', 'a2', 'b1', 'b2']);
+});
+
+test('a skip stays in force when an older control pair arrives late', async () => {
+  const watch = jest.spyOn(ConsumerStore.prototype, 'watchControl');
+  await node.append('a1 a2 a3');
+  const { runs } = await node.start({}, () => sleep(300));
+  const older = await awaited(node.log.kv().get(`${RECORDS}control`));
+  await node.change({ control: { skipped: [2] } });
+  (watch.mock.contexts[0] as ConsumerStore)['takeControl'](older);
+  await pass(700);
+  expect(runs).toEqual(['a1', 'a3']);
 });
 
 test('marks and failures of another generation are ignored', async () => {

@@ -1,0 +1,193 @@
+import { LogClient, RequestError } from '../../../../src/client';
+import { ForbiddenKeyError, TrimmedError } from '../../../../src/client/clientErrors';
+import { settingsOf } from '../../../../src/client/consumers/settings';
+import { HeldLock } from '../../../../src/client/locks/HeldLock';
+import { Moment } from '../../../../src/client/locks/Moment';
+import { LogPages } from '../../../../src/client/reads/LogPages';
+import { awaited, containing, fail, never, outcomeOf, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+
+const node = new TestedNode();
+const unreachable = new RequestError('NODE_UNREACHABLE', 'no route');
+const saves = async () => (await node.values(`${RECORDS}progress`)).length - 1;
+
+test('a consumer without options has the documented times', () => {
+  expect(settingsOf(node.log, 'c', {}, fail)).toMatchObject({
+    timeoutMs: 60_000,
+    retryMs: [1000, 300_000],
+    ttlMs: 5000,
+  });
+});
+
+test('a start without answers is reported after 10 s, and repeated a second later', async () => {
+  const asks = jest.spyOn(LogClient.prototype, 'clusterIdentity');
+  asks.mockImplementationOnce((options) =>
+    sleep(Number(options?.deadline)).then(() => Promise.reject(unreachable)),
+  );
+  await node.append('a1');
+  const { runs, errors } = await node.start();
+  await pass(10_800);
+  expect([runs, errors]).toEqual([[], [containing('no route')]]);
+  await pass(300);
+  expect(runs).toEqual(['a1']);
+});
+
+describe('a stop', () => {
+  test('ends 3 s after its deadline if the release of the lock hangs', async () => {
+    const { consumer } = await node.start();
+    jest.spyOn(HeldLock.prototype, 'release').mockImplementation(never);
+    const stop = outcomeOf(consumer.stop({ deadline: 500 }));
+    await pass(3400);
+    expect(stop.outcome).toBe('open');
+    await pass(200);
+    expect(stop.outcome).toBe('resolved');
+  });
+
+  test('past its deadline waits for a last save that takes almost 2 s', async () => {
+    const instance = await node.start();
+    instance.onSave = (commit) => sleep(1900).then(commit);
+    await instance.stop(0);
+    expect([instance.errors, await saves()]).toEqual([[], 1]);
+  });
+
+  test('during the pause of a failing event clears its timer', async () => {
+    const [set, clear] = [jest.spyOn(globalThis, 'setTimeout'), jest.spyOn(globalThis, 'clearTimeout')];
+    await node.append('a1');
+    await (await node.start({ retryMs: 77_000 }, fail)).stop();
+    const pauses = set.mock.results.filter((_, n) => set.mock.calls[n]?.[1] === 77_000);
+    const cleared = pauses.map(({ value }) => clear.mock.calls.some(([timer]) => timer === value));
+    for (const spy of [set, clear]) spy.mockRestore();
+    expect(cleared).toEqual([true]);
+  });
+});
+
+describe('an instance that was suspended for the TTL of its lock', () => {
+  const suspend = () => jest.spyOn(Moment.prototype, 'ageMs', 'get').mockReturnValueOnce(5000);
+
+  test('starts no handler under that lock', async () => {
+    await node.append('a1 b1');
+    const { runs } = await node.start({ concurrency: 1 }, () => sleep(200).then(suspend));
+    await pass(200);
+    expect(runs).toContain('a1');
+    expect(runs).not.toContain('b1');
+  });
+
+  test('shows a handler an aborted signal before any timer fires', async () => {
+    await node.append('a1');
+    const signals: AbortSignal[] = [];
+    await node.start({}, (_, { signal }) => signals.push(signal) && never());
+    suspend();
+    expect(signals[0]?.aborted).toBe(true);
+  });
+});
+
+describe('an idle consumer', () => {
+  async function startWithPagesRefused(error: Error) {
+    const { errors } = await node.start({ keyPrefix: 'a' });
+    const pages = jest.spyOn(LogPages.prototype, 'read').mockRejectedValue(error);
+    await pass(10_500);
+    return { errors, pages };
+  }
+
+  test.each<[string, () => Promise<unknown>]>([
+    ['10,000 logs', () => node.append(Array(10_000).fill('x').join(' '))],
+    ['a trim', () => awaited(node.log.trim(1))],
+  ])('that may not read all keys asks once, and saves only after %s', async (_, change) => {
+    const { errors, pages } = await startWithPagesRefused(new ForbiddenKeyError(['a'], 'refused'));
+    expect(await node.record('progress')).toMatchObject({ next: 1 });
+    await change();
+    await pass(5000);
+    expect((await node.record('progress'))?.['next']).toBeGreaterThan(1);
+    expect([errors, pages.mock.calls.length]).toEqual([[], 1]);
+  });
+
+  test('saves and goes on if a trim comes during its check', async () => {
+    await startWithPagesRefused(new TrimmedError(1, 'trimmed'));
+    expect((await node.record('progress'))?.['next']).toBeGreaterThan(1);
+    expect(await node.record('lock')).toBeDefined();
+  });
+
+  test('reads the records of consumers only once', async () => {
+    await node.start();
+    const pages = jest.spyOn(LogPages.prototype, 'read');
+    await pass(10_500);
+    expect(pages).toHaveBeenCalledTimes(1);
+  });
+
+  test('covers a burst of events with its first save', async () => {
+    await node.start({}, ({ key }) => key === 'b' && sleep(10));
+    const last = await node.append('a1 b1');
+    await pass(100);
+    expect(await node.record('progress')).toMatchObject({ needed: last + 1 });
+  });
+});
+
+test('the main reader stays one key ahead of each slot while calls hang', async () => {
+  await node.append('a1 b1 c1 d1 e1 f1');
+  await (await node.start({ concurrency: 2 }, never)).stop(0);
+  expect(await node.record('progress')).toMatchObject({ next: 5 });
+});
+
+describe('a retry', () => {
+  test('reads only two events of its key', async () => {
+    await node.append('a1 a2 a3');
+    await node.start({}, fail);
+    const pages = jest.spyOn(LogPages.prototype, 'read');
+    await pass(1100);
+    expect(pages.mock.calls.map(([, , limit]) => limit)).toEqual([2]);
+  });
+
+  test('at a new instance leaves half of the slots to other events', async () => {
+    await node.append('a1 b1');
+    await (await node.start({}, fail)).stop();
+    await node.append('c1');
+    expect((await node.start({ concurrency: 2 }, never)).runs.sort()).toEqual([expect.any(String), 'c1']);
+  });
+
+  test('of a trimmed event frees its share of the slots, and its record', async () => {
+    await node.append('a1 b1');
+    const { runs } = await node.start({ concurrency: 1 }, fail);
+    await awaited(node.log.trim(1));
+    await pass(2200);
+    expect([runs, await node.record('failing/1')]).toEqual([['a1', 'b1', 'b1'], undefined]);
+  });
+});
+
+describe('the poll of handled', () => {
+  async function startWaiting(deadline: number) {
+    const index = await node.append('a1');
+    await node.start({}, never);
+    const { client, consumer } = await node.start();
+    const polls = jest.spyOn(client.log, 'transaction');
+    return { consumer, polls, call: outcomeOf(consumer.handled(index, { deadline })) };
+  }
+
+  test('runs ten times a second during a long wait, and ends with it', async () => {
+    const { polls } = await startWaiting(2000);
+    await pass(1000);
+    polls.mockClear();
+    await pass(2000);
+    expect([9, 10]).toContain(polls.mock.calls.length);
+  });
+
+  test('runs at once for each new call', async () => {
+    const { consumer, polls } = await startWaiting(2000);
+    await pass(1000);
+    for (polls.mockClear(); polls.mock.calls.length === 0;) await pass(5);
+    await pass(10);
+    await expect(awaited(consumer.handled(0, { deadline: 30 }))).resolves.toBeUndefined();
+  });
+
+  test('goes on after an error that may pass', async () => {
+    const { polls, call } = await startWaiting(300);
+    polls.mockRejectedValueOnce(unreachable);
+    await pass(400);
+    expect(call.outcome).toContain('after 300 ms: no instance has finished event 1');
+  });
+
+  test('needs no save at the instance that works', async () => {
+    const instance = await node.start();
+    instance.onSave = (commit) => sleep(500).then(commit);
+    const index = await node.append('a1');
+    await expect(awaited(instance.consumer.handled(index, { deadline: 100 }))).resolves.toBeUndefined();
+  });
+});
