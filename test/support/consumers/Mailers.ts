@@ -7,7 +7,7 @@ import { StartedProgram } from '../processes/StartedProgram';
 import { temporaryFolder } from '../temporaryFolder';
 import { until } from '../until';
 
-/** The values of the events count from 0, and go to so many keys in turn. */
+/** The values of the events count from 0, and go to this many keys in turn. */
 export const KEYS = 20;
 
 /** Longer than any wait of these tests, ms. A lock with this TTL never expires in them. */

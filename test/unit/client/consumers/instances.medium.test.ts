@@ -242,3 +242,14 @@ test('a stop that aborts a call, and cannot save, reports both', async () => {
   await instance.crash();
   expect(instance.errors).toEqual([containing('no node has confirmed'), containing('did not stop within')]);
 });
+
+test('a stop saves the progress before any failure, and does not report failures that stay unsaved', async () => {
+  const instance = await node.start({}, ({ key }) => key === 'a' && fail());
+  instance.onSave = (commit, [log]) =>
+    log?.key.includes('#failing/') === true ? never() : sleep(500).then(commit);
+  await node.append('a1');
+  await pass(100);
+  await node.append('b1');
+  await instance.stop(0);
+  expect([instance.errors, (await node.start()).runs]).toEqual([['down'], ['a1']]);
+});

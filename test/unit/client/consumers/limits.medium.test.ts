@@ -32,11 +32,11 @@ test('a start without answers is reported after 10 s, and repeated a second late
 });
 
 describe('a stop', () => {
-  test('ends 3 s after its deadline if the release of the lock hangs', async () => {
+  test('ends 4.5 s after its deadline if the release of the lock hangs', async () => {
     const { consumer } = await node.start();
     jest.spyOn(HeldLock.prototype, 'release').mockImplementation(never);
     const stop = outcomeOf(consumer.stop({ deadline: 500 }));
-    await pass(3400);
+    await pass(4900);
     expect(stop.outcome).toBe('open');
     await pass(200);
     expect(stop.outcome).toBe('resolved');

@@ -13,10 +13,11 @@ beforeEach(() => {
 });
 afterEach(() => jest.useRealTimers().restoreAllMocks());
 
-test('a failure without onError is printed as one line', () => {
-  reportOf({ name: 'c', onError: undefined })(new Error('no\n\x1broute'), EVENT);
+test('a failure without onError is printed as one line, with the program’s first frame', () => {
+  const stack = 'Error\n    at Socket.emit (node:events:1:2)\n    at send (mail.js:3:4)\n    at main.js:5:6';
+  reportOf({ name: 'c', onError: undefined })(Object.assign(new Error('no\n\x1broute'), { stack }), EVENT);
   expect(lines).toEqual([
-    'mokka-cluster: consumer "c": event 7 of "a" has failed at attempt 2, and will be tried again: Error: no route',
+    'mokka-cluster: consumer "c": event 7 of "a" has failed at attempt 2, and will be tried again: Error: no route, at send (mail.js:3:4)',
   ]);
 });
 

@@ -94,6 +94,18 @@ describe('the tx of a handler', () => {
     expect(await node.record('failing/1')).toBeDefined();
   });
 
+  test('fails its event when conflicts have lasted for timeoutMs and a minute', async () => {
+    await node.append('a1');
+    const { errors } = await node.start({ timeoutMs: 5000 }, async (_, { tx }) => {
+      await tx.kv().get('x');
+      await Promise.all([node.log.kv().put('x', ''), sleep(3000)]);
+    });
+    await pass(58_000, 200);
+    expect(errors).toEqual([]);
+    await pass(9000, 200);
+    expect(errors).toEqual([containing('65000 ms')]);
+  });
+
   test('may take longer than timeoutMs for its commit', async () => {
     const instance = await node.start({ timeoutMs: 100 }, copy);
     instance.onMark = (commit) => sleep(1000).then(commit);
