@@ -2,6 +2,7 @@ import type { LogEntry } from '../contract';
 import { BehindKey } from './BehindKey';
 import { READ_AHEAD_LENGTH, READ_AHEAD_SHARES_MIN } from './consumerLimits';
 import type { Failure, Mark, MarkedEvent, Progress } from './records';
+import { without } from './without';
 
 /**
  * Knows which events are done, at the instance that works. It is the saved progress with all that has
@@ -11,7 +12,7 @@ export class Backlog {
   /** The first log that the main reader has not passed. */
   next: number;
   /** The keys with unfinished events before `next`, by their hashes. Only this class changes it. */
-  readonly behind = new Map<string, BehindKey>();
+  behind = new Map<string, BehindKey>();
   /** The failures by the indexes of their events. Only this class changes it. */
   readonly failures = new Map<number, Failure>();
   /** For each key, the last mark of a predecessor whose event the progress does not show as done. */
@@ -99,7 +100,7 @@ export class Backlog {
   done(key: BehindKey): boolean {
     this.close(key);
     key.shift();
-    if (key.first === Infinity) this.behind.delete(key.hash);
+    if (key.first === Infinity) this.behind = without(this.behind, key.hash);
     return key.first < Infinity;
   }
 

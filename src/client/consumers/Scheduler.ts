@@ -10,6 +10,7 @@ import { ReadyKeys } from './ReadyKeys';
 import { describeError, type Report } from './reports';
 import type { Saves } from './Saves';
 import { TimeSlices } from './TimeSlices';
+import { without } from './without';
 
 interface SchedulerParts extends CallParts {
   readonly reads: EventReads;
@@ -25,7 +26,7 @@ interface SchedulerParts extends CallParts {
  */
 export class Scheduler {
   private readonly keys: ReadyKeys;
-  private readonly calls = new Map<BehindKey, HandlerCall>();
+  private calls = new Map<BehindKey, HandlerCall>();
   /** The slots of calls, and of keys that read their events. */
   private usedSlots = 0;
   private readonly slices = new TimeSlices(() => this.fillSlots());
@@ -136,7 +137,7 @@ export class Scheduler {
     } catch (thrown) {
       if (!store.skipped.has(event.index)) failure = { thrown };
     }
-    this.calls.delete(key);
+    this.calls = without(this.calls, key);
     if (signal.aborted) return;
     this.keys.endTurn(key);
     if (failure === null) this.done(key);
