@@ -42,9 +42,9 @@ describe('a stop', () => {
     expect(stop.outcome).toBe('resolved');
   });
 
-  test('past its deadline waits for a last save that takes almost 2 s', async () => {
+  test('past its deadline waits for a last save that takes almost 4 s', async () => {
     const instance = await node.start();
-    instance.onSave = (commit) => sleep(1900).then(commit);
+    instance.onSave = (commit) => sleep(3900).then(commit);
     await instance.stop(0);
     expect([instance.errors, await saves()]).toEqual([[], 1]);
   });
