@@ -11,6 +11,7 @@ import type { LogContent } from '../../../../src/client/appends/appendRequests';
 import { CALLS } from '../../../../src/client/LogClient';
 import { onAbort } from '../../../../src/client/waits';
 import { DirectClient } from '../../../../src/embedded/DirectClient';
+import { Random } from '../../../support/Random';
 
 export const RECORDS = '_mokka/consumers/c#';
 
@@ -106,7 +107,7 @@ class TestedInstance<Value> {
   }
 }
 
-/** A real node in memory for each test of the file. Time is fake, so no result depends on the machine. */
+/** A real node in memory for each test of the file. Time is fake and pauses are seeded, so each run is alike. */
 export class TestedNode {
   private node!: EmbeddedNode;
   private consumers: Consumer[] = [];
@@ -116,6 +117,8 @@ export class TestedNode {
       jest.useFakeTimers({
         doNotFake: ['setImmediate', 'clearImmediate', 'nextTick', 'queueMicrotask'],
       });
+      const random = new Random(1, 'pauses');
+      jest.spyOn(Math, 'random').mockImplementation(() => random.fraction());
       const starting = startNode({ memory: true, logLevel: 'fatal' });
       for (const start = outcomeOf(starting); start.outcome === 'open';) await pass(5);
       this.node = await starting;

@@ -1,4 +1,5 @@
 import { RequestError, type EventHandler, type Transaction } from '../../../../src';
+import { CLIENT_CONFLICT_PAUSE_MS_MAX } from '../../../../src/client/clientLimits';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { TransactionReads } from '../../../../src/client/transactions/TransactionReads';
 import { CALLS } from '../../../../src/client/LogClient';
@@ -85,11 +86,11 @@ describe('the tx of a handler', () => {
 
   test('fails only its event if the handler throws in its run after a conflict', async () => {
     await node.append('a1');
-    const { done, errors } = await node.start({}, async (_, { tx }) =>
+    const { done, errors } = await node.start({ retryMs: 5000 }, async (_, { tx }) =>
       (await tx.kv().get('x')) === null ? sleep(200) : fail(),
     );
     await awaited(node.log.kv().put('x', ''));
-    await pass(500);
+    await pass(500 + CLIENT_CONFLICT_PAUSE_MS_MAX);
     expect([done.outcome, errors]).toEqual(['open', ['down']]);
     expect(await node.record('failing/1')).toBeDefined();
   });
