@@ -68,7 +68,7 @@ export class ClientCalls {
    */
   private waitingAppends = 0;
   /** New appends wait here, in order, while a reader with `from: 'end'` searches for the end of the log. */
-  private readonly gate = new RequestSlots(1);
+  private readonly gate = new RequestSlots(1, endNotFound);
   private readonly closing = new AbortController();
   /** The result of `close`; null before its call. */
   private closed: Promise<void> | null = null;
@@ -388,6 +388,13 @@ function logIn(answer: NodeAnswer): LogEntry | null {
     if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
     throw thrown;
   }
+}
+
+function endNotFound(ms: number): RequestError {
+  return new RequestError(
+    'BUSY',
+    `this write has waited ${Math.round(ms)} ms for a reader or consumer with from: 'end' to find the end of the log; nothing was sent: check the endpoints, and that a majority of the nodes runs`,
+  );
 }
 
 function closedError(outcome: string): RequestError {

@@ -7,7 +7,11 @@ export class RequestSlots {
   private inFlight = 0;
   private readonly waiting = new Set<() => void>();
 
-  constructor(readonly max: number) {}
+  constructor(
+    readonly max: number,
+    /** Makes the error of a caller whose deadline passes while it waits. */
+    private readonly lateError = noTurnWithin,
+  ) {}
 
   get isIdle(): boolean {
     return this.inFlight === 0;
@@ -56,7 +60,7 @@ export class RequestSlots {
       };
       const late = (): void => {
         leave();
-        reject(noTurnWithin(ms));
+        reject(this.lateError(ms));
       };
       const cancels = [onTimeout(ms, late), onAbort(signal, abort)];
       this.waiting.add(go);

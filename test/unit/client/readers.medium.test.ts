@@ -113,7 +113,8 @@ test('an append behind a search for the end keeps its deadline and signal, and i
   const client = clientOf([node]);
   const stream = client.follow({ from: 'end' });
   const patient = client.append('key', 'value 1');
-  expect((await errorOf(client.append('key', '', { deadline: 200 }))).code).toBe('BUSY');
+  const { code, message } = await errorOf(client.append('key', '', { deadline: 200 }));
+  expect([code, message]).toEqual(['BUSY', expect.stringMatching(/from: 'end'.*check the endpoints/)]);
   await expect(client.append('key', '', { signal: AbortSignal.timeout(1) })).rejects.toMatchObject({
     name: 'TimeoutError',
   });
