@@ -1,8 +1,9 @@
 import { LogClient, RequestError } from '../../../../src/client';
-import { ForbiddenKeyError, TrimmedError } from '../../../../src/client/clientErrors';
+import { Fault, ForbiddenKeyError, TrimmedError } from '../../../../src/client/clientErrors';
 import { settingsOf } from '../../../../src/client/consumers/settings';
 import { HeldLock } from '../../../../src/client/locks/HeldLock';
 import { Moment } from '../../../../src/client/locks/Moment';
+import { CALLS } from '../../../../src/client/LogClient';
 import { LogPages } from '../../../../src/client/reads/LogPages';
 import { awaited, containing, fail, never, outcomeOf, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
@@ -29,6 +30,22 @@ test('a start without answers is reported after 10 s, and repeated a second late
   expect([runs, errors]).toEqual([[], [containing('no route')]]);
   await pass(300);
   expect(runs).toEqual(['a1']);
+});
+
+test('a source that answers no reader is reported after a minute, and read when it answers again', async () => {
+  const source = node.newClient().log;
+  const reads = jest.spyOn(source[CALLS].requests, 'failOver');
+  jest.spyOn(source, 'entries').mockImplementation((options) => node.log.entries(options));
+  jest.spyOn(source, 'clusterIdentity').mockImplementation(() => node.log.clusterIdentity());
+  reads.mockRejectedValue(new Fault(unreachable, false));
+  await node.append('a1');
+  const { runs, errors } = await node.start({ source });
+  await pass(58_000, 200);
+  expect([runs, errors]).toEqual([[], []]);
+  await pass(3000);
+  reads.mockRestore();
+  await pass(3000);
+  expect([runs, errors]).toEqual([['a1'], [containing('no route (tried for 60000 ms)')]]);
 });
 
 describe('a stop', () => {
