@@ -1,11 +1,11 @@
-/** What the bench and the process of a consumer share. That process reports numbers, and nothing else. */
+/** The job that the benchmark gives to a consumer's process. That process reports only numbers. */
 
 export const KEY_PREFIX = 'order/';
 
 /** The time of a handler that waits for its target, ms. */
 export const HANDLER_MS = 20;
 
-/** In the row `failing`, all events of the first so many keys fail. */
+/** The number of keys whose events always fail, in the row `failing`. */
 export const FAILING_KEYS = 10;
 
 /** The default `ttlMs` of a consumer. */
@@ -51,7 +51,7 @@ export function counterTo(total: number): { readonly count: () => void; readonly
   };
 }
 
-/** Calls a function for each number below `count`, with so many calls in flight. */
+/** Calls a function for each number below `count`, with `inflight` calls at once. */
 export async function callEach(
   count: number,
   inflight: number,

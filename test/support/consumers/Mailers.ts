@@ -113,7 +113,7 @@ export class Mailers {
     return this.until(`an instance prints ${words.source}`, () => words.test(by?.printed ?? this.output));
   }
 
-  /** Waits until so many different events have a mail. */
+  /** Waits until `count` different events have a mail. */
   sent(count: number): Promise<void> {
     return this.until(
       `${count} events have a mail`,
