@@ -90,10 +90,13 @@ export class Worker {
   private doubtCommits(): void {
     const { client, process, random } = this.program;
     const commit = client[CALLS].commit.bind(client[CALLS]);
-    client[CALLS].commit = async (logs, ...rest) => {
-      const result = commit(logs, ...rest);
-      if (logs[0]?.key === RECORDS.lock || !random.perMille(this.checks.plan.inDoubt)) return result;
-      const answered = result.catch(() => undefined);
+    client[CALLS].commit = async (logs, conditions, limit) => {
+      if (logs[0]?.key === RECORDS.lock || !random.perMille(this.checks.plan.inDoubt))
+        return commit(logs, conditions, limit);
+      // A real error ends the retries. This one does not, and a save has no deadline of its own.
+      const { deadline, signal } = limit;
+      const endsAt = Math.min(limit.endsAt, performance.now() + this.ttlMs);
+      const answered = commit(logs, conditions, { deadline, endsAt, signal }).catch(() => undefined);
       // Later commits may be confirmed before the error is known.
       if (random.perMille(700)) await answered.then(() => process.sleep(random.below(100)));
       throw new RequestError(
@@ -142,9 +145,11 @@ export class Worker {
   private async pollHandled(consumer: Consumer, signal: AbortSignal): Promise<void> {
     const { process, random, world } = this.program;
     const deadline = this.checks.plan.isSlow ? 5000 : 300;
-    while (!signal.aborted) {
+    for (let index = 0; !signal.aborted;) {
       const { last } = world.logs;
-      const index = random.pick([last, last + 1, this.checks.unfinished[0] ?? last]);
+      // An instance that kept asking for a log that never comes would look stuck.
+      const ahead = index > last ? last : last + 1;
+      index = random.pick([last, ahead, this.checks.unfinished[0] ?? last]);
       try {
         await consumer.handled(index, { deadline, signal });
         this.checks.handled(index);
