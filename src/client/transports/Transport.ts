@@ -58,13 +58,19 @@ export function runtime(): Runtime {
   return (globalThis as { process?: Runtime }).process ?? {};
 }
 
+/** The part of `node:os` that the client uses. Its own types would need `@types/node` in a browser too. */
+interface Os {
+  hostname(): string;
+  uptime(): number;
+}
+
 /** Reads something from `node:os`; undefined if there is no such module, or a sandbox refuses the call. */
-export function fromOs<Result>(read: (os: typeof import('node:os')) => Result): Result | undefined {
+export function fromOs<Result>(read: (os: Os) => Result): Result | undefined {
   const { getBuiltinModule, versions } = runtime();
   // Deno would ask for a permission.
   const os = versions?.['deno'] === undefined ? getBuiltinModule?.('node:os') : undefined;
   try {
-    return read(os as typeof import('node:os'));
+    return read(os as Os);
   } catch {
     return undefined;
   }

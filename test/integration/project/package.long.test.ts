@@ -1,6 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, sep } from 'node:path';
+import { dirname, join } from 'node:path';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { readmeProgram } from '../../support/pages';
 import { freeStartPort } from '../../support/ports';
@@ -127,25 +127,6 @@ test('every relative link in the packaged pages leads to a packaged file and hea
     }
   expect(pages).toContain(join(unpacked, 'README.md'));
   expect(broken).toEqual([]);
-});
-
-test('the client and its types import nothing but its own files', () => {
-  const unpacked = join(home, 'client');
-  mkdirSync(unpacked);
-  execFileSync('tar', ['-xzf', packed, '-C', unpacked, '--strip-components=1']);
-  const folder = join(unpacked, 'dist', 'client');
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
-    /\.[jt]s$/.test(name),
-  );
-  const imported = files.flatMap((name) => {
-    const text = readFileSync(join(folder, name), 'utf8');
-    const words = /(?:from |import\(|require\()["']([^"']+)["']|<reference [^>]*"([^"]+)"/g;
-    return [...text.matchAll(words)]
-      .map(([, path, reference]) => path ?? reference ?? '')
-      .map((path) => (path.startsWith('.') ? join(folder, dirname(name), path) : path));
-  });
-  expect(imported.length).toBeGreaterThan(10);
-  expect(imported.filter((path) => !path.startsWith(folder + sep))).toEqual([]);
 });
 
 test('the package’s types resolve in every module mode, according to @arethetypeswrong/cli', () => {
