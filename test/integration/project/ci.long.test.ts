@@ -8,12 +8,15 @@ import { until } from '../../support/until';
 
 /** `.ci/run` with jest itself, in a clone of tiny tests. It installs nothing, and has no source to check. */
 
+const SHARES = Array.from({ length: 16 }, (_, at) => at + 1);
+
 /** Its name only begins like that of another kind. */
 const SHORT = 'test/a/one.slowDisk.test.ts';
 const MEDIUM = 'test/a/one.medium.test.ts';
 const SLOW = 'test/a/one.slow.test.ts';
 const WINE = 'test/a/one.wine.test.ts';
-const LONG = ['a/one', 'a/b/two', 'ab/one', 'added/later', 'added/last'].map(
+/** Enough that no share is empty. */
+const LONG = ['a/one', 'a/b/two', 'ab/one', ...SHARES.map((share) => `added/${share}`)].map(
   (name) => `test/${name}.long.test.ts`,
 );
 const LONG_ON_OLDEST_NODE = 'test/integration/http/client.long.test.ts';
@@ -32,11 +35,11 @@ const PROGRAMS = `PROGRAMS=$PWD/programs
   }
   has_environment() { [ -d "$PROGRAMS/$1" ]; }`;
 
-const SHARES = 8;
 const ENVIRONMENTS = ['node-20.0', 'node-24', 'macos', 'wine'];
 
 /** A CI_SEED that chooses this share and this environment, both counted from 0. */
-const seedOf = (share: number, environment: number) => (ENVIRONMENTS.length + environment) * SHARES + share;
+const seedOf = (share: number, environment: number) =>
+  (ENVIRONMENTS.length + environment) * SHARES.length + share;
 
 const WITHIN_MS = 120_000;
 
@@ -67,7 +70,7 @@ function writePackage(lint: string, settings: object = {}): void {
   );
 }
 
-/** A file that notes its CI_SEED, and which of eight planted bugs the real `share.ts` gives it. */
+/** A file that notes its CI_SEED, and which planted bugs the real `share.ts` gives it. */
 function writePlants(name: string): void {
   writePackage('true', {
     testEnvironment: join(REPOSITORY, 'test/support/jest/PlainEnvironment.ts'),
@@ -75,7 +78,7 @@ function writePlants(name: string): void {
   });
   write(
     name,
-    `const plants = require('${join(REPOSITORY, 'test/support/share.ts')}').casesOfShare([1, 2, 3, 4, 5, 6, 7, 8]);
+    `const plants = require('${join(REPOSITORY, 'test/support/share.ts')}').casesOfShare([${SHARES.join()}]);
     test('passes', () => require('fs').appendFileSync('ran', 'plants ' + plants + ' of ' + process.env.CI_SEED + '\\n'));`,
   );
 }
@@ -104,13 +107,13 @@ async function run(words: readonly string[], env: NodeJS.ProcessEnv = {}) {
   return { status, stdout, stderr, ran, last: stdout.trimEnd().split('\n').at(-1) };
 }
 
-test('eight commits run each file in their shares, each with npm test, the medium files, and the environment that its log names', async () => {
-  const environments = [...ENVIRONMENTS, ...ENVIRONMENTS];
+test('the commits of all shares run each file, each with npm test, the medium files, and the environment that its log names', async () => {
+  const environments = SHARES.flatMap(() => ENVIRONMENTS).slice(0, SHARES.length);
   const ran: string[] = [];
   writePlants('test/simulation/plants.long.test.ts');
   for (const [at, environment] of environments.entries()) {
     const ended = await run([], { CI_SEED: String(seedOf(at, at)) });
-    expect(ended.stdout).toContain(`share ${at + 1}/${SHARES}, environment ${environment}\n`);
+    expect(ended.stdout).toContain(`share ${at + 1}/${SHARES.length}, environment ${environment}\n`);
     for (const stage of ['typecheck:src', 'lint', 'format:check', environment])
       expect(ended.stdout).toContain(` s  ${stage}\n`);
     expect(ended.stdout.match(/(?<=^installed ).*/gm)).toEqual(['basic', 'long', environment]);
@@ -120,13 +123,12 @@ test('eight commits run each file in their shares, each with npm test, the mediu
     [
       ...FILES_OF_SHARES,
       ...environments.flatMap((_, at) => [SHORT, MEDIUM, `plants ${at + 1} of ${seedOf(at, at)}`]),
-      // The other three runs have no file in their share of the environment.
+      // The other runs have no file in their share of the environment.
       ...[
         `${LONG_ON_OLDEST_NODE} in node-20.0`,
         `${MEDIUM} in node-24`,
         `${SHORT} in macos`,
-        `${WINE} in wine`,
-        `${WINE} in wine`,
+        ...environments.filter((name) => name === 'wine').map(() => `${WINE} in wine`),
       ],
     ].sort(),
   );
@@ -143,7 +145,7 @@ test('all runs each file with all cases, the short, medium and slow ones in thre
     ...[SHORT, MEDIUM, ...FILES_OF_SHARES].map((name) => `${name} with all cases`),
   ].sort();
   const ended = await run(['all']);
-  expect(ended).toMatchObject({ status: 0, ran, last: '22 passed, 0 failed' });
+  expect(ended).toMatchObject({ status: 0, ran, last: `${ran.length} passed, 0 failed` });
   for (const line of [' s  typecheck\n', ' s  lint', ' s  format:check', 'as on macOS'])
     expect(ended.stdout).toContain(line);
 });
@@ -154,7 +156,7 @@ test('folders run their files of every kind and no others, with all planted bugs
     'git -c user.name=a -c user.email=a@example.com -c commit.gpgsign=false commit -q --allow-empty -m a';
   const hash = await runToEnd(['sh', '-c', `git init -q && ${commit} && git rev-parse HEAD`], { cwd: clone });
   const seed = Number.parseInt(hash.stdout.slice(0, 7), 16);
-  const ran = [SHORT, MEDIUM, SLOW, WINE, ...LONG.slice(0, 2), `plants 1,2,3,4,5,6,7,8 of ${seed}`].sort();
+  const ran = [SHORT, MEDIUM, SLOW, WINE, ...LONG.slice(0, 2), `plants ${SHARES.join()} of ${seed}`].sort();
   const ended = await run(['test/a', 'test/c'], { CI_SEED: undefined });
   expect(ended).toMatchObject({ status: 0, ran, last: '7 passed, 0 failed' });
   expect(ended.stdout.match(/(?<=^installed ).*/gm)).toEqual(['basic', 'long', 'wine']);
@@ -221,7 +223,7 @@ test('SIGTERM to a run alone ends its jest', async () => {
 });
 
 test.each([
-  [['all', 'share-1', 'share-9'], {}, 'share-9 is no part. The parts are: basics share-1 '],
+  [['all', 'share-1', 'share-99'], {}, 'share-99 is no part. The parts are: basics share-1 '],
   [['test/none'], {}, 'test/none is no folder of tests'],
   [['test/portability'], {}, 'test/portability is no folder of tests'],
   [['all', 'node-24 macos'], {}, 'node-24 macos is no part'],
