@@ -223,7 +223,7 @@ test('SIGTERM to a run alone ends its jest', async () => {
 });
 
 test.each([
-  [['all', 'share-1', 'share-99'], {}, 'share-99 is no part. The parts are: basics share-1 '],
+  [['all', 'share-1', 'share-17'], {}, 'share-17 is no part. The parts are: basics share-1 '],
   [['test/none'], {}, 'test/none is no folder of tests'],
   [['test/portability'], {}, 'test/portability is no folder of tests'],
   [['all', 'node-24 macos'], {}, 'node-24 macos is no part'],
