@@ -1,3 +1,4 @@
+import type { ConsumerList } from './client/consumerStatus';
 import type {
   KeyOptions,
   LogHistory,
@@ -510,9 +511,26 @@ export interface TrimApi {
    * done it. Later requests for these logs fail with TRIMMED. Trimming them again does nothing.
    *
    * @throws RequestError Nothing was trimmed: BAD_ARGUMENT, NOT_FOUND (there is no such log yet), NO_LEADER,
-   * BUSY, NODE_UNREACHABLE. It may be trimmed: UNKNOWN_OUTCOME.
+   * BUSY, NODE_UNREACHABLE, CHANGE_REFUSED (a consumer needs some of these logs, and `force` is not set). It
+   * may be trimmed: UNKNOWN_OUTCOME.
    */
-  trim(index: number): Promise<Trimmed>;
+  trim(index: number, options?: { readonly force?: boolean | undefined }): Promise<Trimmed>;
+}
+
+/** @internal Selects consumers. */
+export interface ConsumerSelection {
+  /** Only this consumer, with its failing events. */
+  readonly name?: string | undefined;
+  /** A token's prefixes: only the names that begin with one, and nothing about the events of other keys. */
+  readonly prefixes?: readonly string[] | undefined;
+}
+
+/** @internal Reports the consumers of a cluster. */
+export interface ConsumerApi {
+  /** Reads them after a confirmed read. @throws RequestError NOT_FOUND for a name; as {@link PairReader} */
+  list(selection?: ConsumerSelection): Promise<ConsumerList>;
+  /** The last known list, for metrics and `status`. It comes quickly and never fails, even without a leader. */
+  recent(selection?: Pick<ConsumerSelection, 'prefixes'>): Promise<ConsumerList>;
 }
 
 /** The part of a node that the commands use. */
@@ -619,6 +637,8 @@ export interface ServedNode extends ClusterNode {
   readonly transactions?: NodeTransactions;
   /** @internal Restarts the TTLs of pairs. Missing in a node object that a program has implemented itself. */
   readonly renewals?: RenewalApi;
+  /** @internal Reports consumers. Missing in a node object that a program has implemented itself. */
+  readonly consumers?: ConsumerApi;
   /**
    * @internal Stores pushes in order. Missing in a node object that a program has implemented itself. The
    * header `Prefer: ordered` is then not applied.

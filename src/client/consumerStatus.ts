@@ -1,0 +1,55 @@
+/** The state of consumers, as a node reports it. docs/consumer-operations.md describes it. */
+
+/** The first waiting event of a consumer. */
+export interface OldestEvent {
+  readonly index: number;
+  readonly key: string;
+  /** The time since the leader appended it, ms. */
+  readonly ageMs: number;
+}
+
+/** An event whose last attempt has failed. */
+export interface FailingEvent {
+  readonly index: number;
+  /** null if the event is trimmed, or the token may not read it. */
+  readonly key: string | null;
+  readonly attempts: number;
+  readonly error: string;
+}
+
+/** A consumer, as of its last save. */
+export interface ConsumerStatus {
+  readonly name: string;
+  /** null if the control record cannot be used. */
+  readonly keyPrefix: string | null;
+  /** The instance that has the lock, as `host:pid`; null if none runs. */
+  readonly instance: string | null;
+  /** The consumer's events that are not done, up to 10,000; null if that is not known. */
+  readonly waiting: number | null;
+  /** Whether the count has ended at its limit. */
+  readonly hasMoreWaiting: boolean;
+  /** null if no waiting event is known. */
+  readonly oldest: OldestEvent | null;
+  readonly failingKeys: number;
+  /** Whether it takes no new events, because too many keys are failing or unfinished. */
+  readonly isAtLimit: boolean;
+  /** The first log that trims must keep; null if the records name none. */
+  readonly needed: number | null;
+  /** Whether a trim has removed logs that it needs. */
+  readonly isPassedByTrim: boolean;
+  /** Whether `retain.days` or `retain.logs` would remove logs that it needs. */
+  readonly holdsRetention: boolean;
+  /** Why its records cannot be used, such as `progress is malformed`; null if they can. */
+  readonly fault: string | null;
+  /** For people: each trouble, as `what has happened: what to do`. Each continues the consumer's name. */
+  readonly problems: readonly string[];
+  /** The first 1,000 failing events. Only a request for one name has them. */
+  readonly failing?: readonly FailingEvent[] | undefined;
+}
+
+/** The consumers that a token may see, in the order of their keys. */
+export interface ConsumerList {
+  readonly consumers: readonly ConsumerStatus[];
+  /** The number of consumers beyond the list's limit. Trims wait for those too. */
+  readonly unlisted: number;
+}
