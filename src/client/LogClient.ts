@@ -1,6 +1,7 @@
 import { contentOf, sinceIn } from './answers/answers';
 import { clusterIn } from './answers/clusterIn';
 import { isInfo, isTrimmed } from './answers/answerShapes';
+import { lacksFeature } from './answers/nodeFeatures';
 import { NO_APPENDS } from './appends/appendRequests';
 import { AppendSender } from './appends/AppendSender';
 import { ManyAppends } from './appends/ManyAppends';
@@ -38,6 +39,7 @@ import type {
   ScanOptions,
   StreamOptions,
   Trimmed,
+  TrimOptions,
 } from './contract';
 import { DISPOSE } from './dispose';
 import { Locks } from './locks/Locks';
@@ -247,15 +249,23 @@ export class LogClient {
    * scope admin. Resolves when the node that answers has done it. Repeating it does no harm. Pairs stay,
    * because they are copied first.
    *
-   * @throws RequestError NOT_FOUND when there is no such log yet; STORE_FULL when the copies of pairs do not
-   * fit; the signal's reason. After the last two, some logs may be trimmed.
+   * @throws RequestError NOT_FOUND when there is no such log yet; CHANGE_REFUSED when a consumer needs some
+   * of these logs, unless `force` is true; STORE_FULL when the copies of pairs do not fit; the signal's
+   * reason. After the last two, some logs may be trimmed.
    */
-  async trim(index: number, options: RequestOptions = {}): Promise<Trimmed> {
+  async trim(index: number, options: RequestOptions | TrimOptions = {}): Promise<Trimmed> {
     this[CALLS].check('trim', options);
     if (typeof index !== 'number') throw wrongType('the index of a trim must be a number', index);
-    return this[CALLS].request({ ...TRIM, body: JSON.stringify({ index }) }, options, (answer) =>
-      contentOf(answer, isTrimmed),
-    );
+    const send = (body: object): Promise<Trimmed> =>
+      this[CALLS].request({ ...TRIM, body: JSON.stringify(body) }, options, (answer) =>
+        contentOf(answer, isTrimmed),
+      );
+    if ((options as TrimOptions).force !== true) return send({ index });
+    return send({ index, force: true }).catch((thrown: unknown) => {
+      // For earlier releases: their nodes refuse the field, and trim without it.
+      if (lacksFeature(thrown, 'forcedTrim')) return send({ index });
+      throw thrown;
+    });
   }
 
   /** The state of the node that answers. @throws RequestError; the signal's reason. */

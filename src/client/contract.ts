@@ -98,6 +98,12 @@ export interface PairPage {
   readonly index: number;
 }
 
+/** Options of `trim`. */
+export interface TrimOptions extends RequestOptions {
+  /** Also removes logs that a consumer still needs. */
+  readonly force?: boolean | undefined;
+}
+
 /** The result of a trim. */
 export interface Trimmed {
   /** Index of the last trimmed log: the log begins after it. */

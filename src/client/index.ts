@@ -19,6 +19,16 @@ export type {
   HandlingOptions,
 } from './consumerContract';
 export { consume, type ConsumeOptions } from './consumers/consume';
+export { listConsumers } from './consumers/listConsumers';
+export {
+  removeConsumer,
+  resetConsumer,
+  retryConsumer,
+  skipEvent,
+  skipFailingEvents,
+  skipTrimmedEvents,
+} from './consumers/operations';
+export type { ConsumerList, ConsumerStatus, FailingEvent, OldestEvent } from './consumerStatus';
 export type {
   Appended,
   AppendManyOptions,
@@ -44,6 +54,7 @@ export type {
   StreamOptions,
   TransactionRange,
   Trimmed,
+  TrimOptions,
 } from './contract';
 export { keepHolding } from './locks/keepHolding';
 export { LogClient } from './LogClient';

@@ -61,6 +61,8 @@ const FEATURES = {
     unknown: ['conditions', PATH, COMMAND],
     lack: 'which has no transactions or locks',
   },
+  consumerList: { ...OTHER, release: '0.7.0', unknown: [PATH], lack: 'which cannot show consumers' },
+  forcedTrim: { ...OTHER, release: '0.7.0', unknown: ['force'], lack: 'whose trims need no force' },
 } satisfies Record<string, Feature>;
 
 export type FeatureName = keyof typeof FEATURES;

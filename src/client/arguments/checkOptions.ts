@@ -29,6 +29,10 @@ const PAIR_WRITE = {
 const OF_RANGES = ['keyPrefix', 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'];
 /** Other libraries have these names for the deadline of a lock. */
 const OF_WAITS = ['timeout', 'timeoutMs', 'wait', 'waitMs'];
+const OF_CONSUMER = {
+  own: [...REQUEST],
+  foreign: ['key', 'index', 'indexes', 'order', 'dryRun', ...OF_RANGES],
+};
 
 interface CallOptions {
   readonly own: readonly string[];
@@ -94,6 +98,13 @@ const OPTIONS = {
   },
   stop: { own: ['deadline'], foreign: ['signal', 'graceMs', ...OF_WAITS] },
   handled: { own: [...REQUEST], foreign: OF_WAITS },
+  listConsumers: { own: [...REQUEST, 'name'], foreign: OF_RANGES },
+  retryConsumer: OF_CONSUMER,
+  skipEvent: OF_CONSUMER,
+  skipFailingEvents: { ...OF_CONSUMER, own: [...REQUEST, 'only'] },
+  skipTrimmedEvents: OF_CONSUMER,
+  resetConsumer: { ...OF_CONSUMER, own: [...REQUEST, 'from'] },
+  removeConsumer: OF_CONSUMER,
   list: {
     own: [...REQUEST, 'after', 'limit', 'onInvalid'],
     foreign: ['key', ...OF_RANGES],
@@ -125,7 +136,7 @@ const OPTIONS = {
     foreign: ['limit', 'before', 'wait', 'prefix'],
     missing: OF_READERS,
   },
-  trim: { own: REQUEST, foreign: CONDITIONS, doubtful: ['identity'] },
+  trim: { own: [...REQUEST, 'force'], foreign: CONDITIONS, doubtful: ['identity', 'force'] },
   info: { own: REQUEST },
   clusterIdentity: { own: REQUEST },
   since: { own: REQUEST },
@@ -245,7 +256,8 @@ function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
     return false;
   // `put(key, value, 0)` is meant as a condition.
   if (call === 'put' || call === 'delete') return options === false;
-  return OPTIONS[call].own === REQUEST || options === false || options === 0 || options === '';
+  if (call === 'trim' || OPTIONS[call].own === REQUEST) return true;
+  return options === false || options === 0 || options === '';
 }
 
 function plainName(name: string): string {

@@ -80,6 +80,11 @@ export class Backlog {
     return known === undefined ? key : null;
   }
 
+  /** Records that no event is left to take before this index. */
+  passTo(next: number): void {
+    this.next = Math.max(this.next, next);
+  }
+
   /** Whether a predecessor has done the key's first event. */
   isMarked({ hash, first }: BehindKey): boolean {
     return first <= (this.inherited.get(hash)?.event ?? 0);
@@ -100,8 +105,13 @@ export class Backlog {
   done(key: BehindKey): boolean {
     this.close(key);
     key.shift();
-    if (key.first === Infinity) this.behind = without(this.behind, key.hash);
-    return key.first < Infinity;
+    return this.keepIfBehind(key);
+  }
+
+  /** Ends the read that has searched a stopped key's first event after a trim. Returns whether it has one. */
+  resume(key: BehindKey, found: number): boolean {
+    key.endRead([], found, 0);
+    return this.keepIfBehind(key);
   }
 
   /** The key's first event has failed, and no commit of it can be stored. */
@@ -118,11 +128,18 @@ export class Backlog {
     if (this.inherited.get(key.hash)?.event === key.first) this.inherited.delete(key.hash);
   }
 
+  private keepIfBehind(key: BehindKey): boolean {
+    if (key.first === Infinity) this.behind = without(this.behind, key.hash);
+    return key.first < Infinity;
+  }
+
   /** The lowest index of a mark whose event the progress does not show as done. */
   private marksFrom(): number {
     let from = this.committed + 1;
     for (const at of this.commits.values()) from = Math.min(from, at);
-    for (const { at } of this.inherited.values()) from = Math.min(from, at);
+    // A marked event may have been skipped with the trimmed ones, and then was never closed.
+    for (const [hash, { event, at }] of this.inherited)
+      if (event >= (this.behind.get(hash)?.first ?? this.next)) from = Math.min(from, at);
     return from;
   }
 }

@@ -12,7 +12,7 @@ import {
   isControl,
   isFailure,
   isMark,
-  isProgress,
+  parseProgress,
   parseRecord,
   type Control,
   type Failure,
@@ -23,9 +23,11 @@ import type { Settings } from './settings';
 
 /** A consumer's records, for the instance that holds its lock. Call {@link open} first. */
 export class ConsumerStore {
-  /** Only this class sets these two. */
+  /** Only this class sets these four. */
   generation = '';
   skipped: ReadonlySet<number> = new Set();
+  skippedTo = 0;
+  retries = 0;
   /** Holds while the control pair is the one that they come from. */
   private condition = { key: '', ifIndex: 0 };
   private readonly holding: Lock;
@@ -93,15 +95,20 @@ export class ConsumerStore {
     return failures;
   }
 
-  /** Keeps `skipped` up to date until the signal aborts. @throws when the generation has ended */
-  async watchControl(onChange: () => void): Promise<void> {
+  /**
+   * Follows the control pair until the signal aborts. `onPut` gets the index of each put after {@link open}.
+   *
+   * @throws when the generation has ended
+   */
+  async watchControl(onPut: (index: number) => void): Promise<void> {
     const { log, keys } = this.settings;
     const changes = log.kv().watch({ ...this.request, key: keys.control });
     let control: Pair | null = null;
+    let known = this.condition.ifIndex;
     for await (const change of changes) {
       if (change.type !== 'ready') control = change.type === 'put' ? change : null;
       this.takeControl(control);
-      onChange();
+      if (this.condition.ifIndex > known) onPut((known = this.condition.ifIndex));
     }
   }
 
@@ -137,6 +144,8 @@ export class ConsumerStore {
     if (pair === null || control === null) throw new GenerationEnded(this.settings, pair?.index ?? 0);
     this.condition = { key: pair.key, ifIndex: pair.index };
     this.skipped = new Set(control.skipped);
+    this.skippedTo = control.skippedTo ?? 0;
+    this.retries = control.retries ?? 0;
   }
 
   private ofGeneration<Fields extends Pick<Control, 'generation'>>(
@@ -156,9 +165,9 @@ export class GenerationEnded extends ConditionFailedError {
 }
 
 /** Parses a control pair. @throws RequestError BAD_ARGUMENT unless it fits the settings */
-export function controlIn(settings: Settings, { key, value }: Pair): Control {
+export function controlIn(settings: Settings, { value }: Pair): Control {
   const control = parseRecord(value, isControl);
-  if (typeof control === 'string') throw unusableRecord(settings, key, control);
+  if (typeof control === 'string') throw unusableRecord(settings, `control is ${control}`);
   for (const option of ['keyPrefix', 'order'] as const)
     if (control[option] !== settings[option]) throw otherOption(settings, option, control);
   return control;
@@ -166,9 +175,8 @@ export function controlIn(settings: Settings, { key, value }: Pair): Control {
 
 /** Parses the progress that was read together with this control pair. @throws RequestError BAD_ARGUMENT */
 export function progressIn(settings: Settings, control: Pair, saved: Pair | null): Progress {
-  const { generation } = controlIn(settings, control);
-  const progress = saved === null ? 'missing' : parseRecord(saved.value, isProgress);
-  if (typeof progress === 'object' && progress.generation === generation) return progress;
-  const fault = typeof progress === 'string' ? progress : 'of another generation';
-  throw unusableRecord(settings, settings.keys.progress, fault);
+  const record = controlIn(settings, control);
+  const progress = saved === null ? 'missing' : parseProgress(saved.value, record);
+  if (typeof progress === 'string') throw unusableRecord(settings, `progress is ${progress}`);
+  return progress;
 }

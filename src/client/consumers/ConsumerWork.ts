@@ -105,9 +105,14 @@ export class ConsumerWork {
     const saves = new Saves(parts, failures, this.givingUp.signal);
     const scheduler = new Scheduler({ ...parts, reads, saves, commits: new SharedCommits(settings) });
     [this.backlog, this.scheduler] = [backlog, scheduler];
+    // Each put of the control pair is also a request to save, which a trim may wait for.
+    const obey = (index: number): void => {
+      scheduler.obeyControl();
+      reads.passOtherLogs(index).then(() => saves.progressChanged(), fail);
+    };
     scheduler.fillSlots();
-    this.follow(reads, scheduler, backlog, saves).catch(fail);
-    store.watchControl(() => scheduler.endSkipped()).catch(fail);
+    this.follow(reads, scheduler, parts, saves).catch(fail);
+    store.watchControl(obey).catch(fail);
     this.saveWhileIdle(reads, saves).catch(fail);
     await saves.run(signal);
   }
@@ -115,7 +120,7 @@ export class ConsumerWork {
   private async follow(
     reads: EventReads,
     scheduler: Scheduler,
-    backlog: Backlog,
+    { store, backlog }: { readonly store: ConsumerStore; readonly backlog: Backlog },
     saves: Saves,
   ): Promise<void> {
     while (!this.ending.signal.aborted)
@@ -123,9 +128,10 @@ export class ConsumerWork {
         await reads.follow((event) => scheduler.take(event));
       } catch (thrown) {
         if (!(thrown instanceof TrimmedError)) throw thrown;
-        if (!this.beginsAtFloor || saves.hasSaved)
+        const isLoss = thrown.floor >= backlog.next && thrown.floor > store.skippedTo;
+        if (isLoss && (!this.beginsAtFloor || saves.hasSaved))
           throw trimmedEvents(this.instance.settings, backlog.next, thrown.floor);
-        backlog.next = thrown.floor + 1;
+        backlog.passTo(thrown.floor + 1);
         saves.progressChanged();
       }
   }

@@ -48,7 +48,7 @@ export class EventReads {
         if (entry !== null && isEvent(entry)) {
           backlog.next = entry.index;
           await take(entry);
-        } else backlog.next = stream.position;
+        } else backlog.passTo(stream.position);
       }
     } finally {
       stream.close();
@@ -75,6 +75,44 @@ export class EventReads {
     if (events[0]?.index !== behind.first) throw this.misfit(behind);
     const following = from <= to ? events.pop() : undefined;
     behind.endRead(events, following?.index ?? Infinity, budget);
+  }
+
+  /**
+   * Begins a read for each of these keys, and finds their first events from an index on, by their hashes.
+   * It searches all events, because a trim may have removed the last log that tells a key's name.
+   */
+  async findFirsts(keys: readonly BehindKey[], first: number): Promise<Map<string, number>> {
+    const { backlog, settings } = this;
+    const [wanted, firsts] = [new Set(keys.map(({ hash }) => hash)), new Map<string, number>()];
+    const to = backlog.next - 1;
+    for (const key of keys) key.beginRead();
+    for (let from = first; from <= to && wanted.size > 0;) {
+      const page = await this.page({ keyPrefix: settings.keyPrefix }, from, to, PAGE_LOGS_MAX);
+      for (const { log, index } of page.logs.filter(isEvent)) {
+        const hash = backlog.hashOf(log.key);
+        if (wanted.delete(hash)) firsts.set(hash, index);
+      }
+      from = page.upToDate ? Infinity : page.next;
+    }
+    return firsts;
+  }
+
+  /**
+   * Moves `next` of the backlog to the next event, or past the committed log `to`. The main reader learns of
+   * other keys' logs only now and then.
+   */
+  async passOtherLogs(to: number): Promise<void> {
+    const { backlog, settings } = this;
+    try {
+      for (let event: LogEntry | undefined; event === undefined && backlog.next <= to;) {
+        const page = await this.page({ keyPrefix: settings.keyPrefix }, backlog.next, to, PAGE_LOGS_DEFAULT);
+        event = page.logs.find(isEvent);
+        backlog.passTo(event?.index ?? (page.upToDate ? to + 1 : page.next));
+      }
+    } catch (thrown) {
+      // Only the main reader knows whether it has read the trimmed logs.
+      if (!(thrown instanceof TrimmedError)) throw thrown;
+    }
   }
 
   /**
@@ -119,6 +157,6 @@ export class EventReads {
   }
 
   private misfit({ first }: BehindKey): Error {
-    return unusableRecord(this.settings, this.settings.keys.progress, `wrong about log ${first}`);
+    return unusableRecord(this.settings, `progress is wrong about log ${first}`);
   }
 }

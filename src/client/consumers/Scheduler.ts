@@ -9,6 +9,7 @@ import { HandlerCall, type CallParts } from './HandlerCall';
 import { ReadyKeys } from './ReadyKeys';
 import { describeError, type Report } from './reports';
 import type { Saves } from './Saves';
+import { StoppedKeys } from './StoppedKeys';
 import { TimeSlices } from './TimeSlices';
 import { without } from './without';
 
@@ -22,10 +23,13 @@ interface SchedulerParts extends CallParts {
 
 /**
  * Calls the handler for the first event of each key that is behind. A key is in one state at a time: it waits
- * in {@link ReadyKeys}, has a slot, or is stopped by a trim. So its events never overlap.
+ * in {@link ReadyKeys}, has a slot, or is in {@link StoppedKeys}. So its events never overlap.
  */
 export class Scheduler {
   private readonly keys: ReadyKeys;
+  private readonly stopped: StoppedKeys;
+  /** The control record's `retries`, as last obeyed. */
+  private retries: number;
   private calls = new Map<BehindKey, HandlerCall>();
   /** The slots of calls, and of keys that read their events. */
   private usedSlots = 0;
@@ -37,6 +41,12 @@ export class Scheduler {
   constructor(private readonly parts: SchedulerParts) {
     const { settings, backlog, saves, signal } = parts;
     this.keys = new ReadyKeys(settings.concurrency, () => this.fillSlots());
+    this.retries = parts.store.retries;
+    this.stopped = new StoppedKeys(parts, (resumed) => {
+      for (const key of resumed) this.keys.add(key);
+      saves.progressChanged();
+      this.fillSlots();
+    });
     for (const key of backlog.behind.values())
       if (backlog.failures.has(key.first)) this.keys.retry(key);
       else this.keys.add(key);
@@ -65,14 +75,17 @@ export class Scheduler {
     if (this.hasCapacity) this.wakeReader();
   }
 
-  /** Ends the calls and the pauses of the events that an operator has skipped. */
-  endSkipped(): void {
-    const { backlog, store } = this.parts;
-    for (const key of backlog.behind.values())
-      if (store.skipped.has(key.first)) {
-        this.calls.get(key)?.abort(skipped(key.first));
-        this.keys.endPause(key);
-      }
+  /** Carries out the skips and the retry that an operator has put into the control record. */
+  obeyControl(): void {
+    const { backlog, store, fail } = this.parts;
+    const retriesAll = store.retries !== this.retries;
+    this.retries = store.retries;
+    for (const key of backlog.behind.values()) {
+      const isSkipped = store.skipped.has(key.first);
+      if (isSkipped) this.calls.get(key)?.abort(skipped(key.first));
+      if (isSkipped || retriesAll || key.first <= store.skippedTo) this.keys.endPause(key);
+    }
+    this.stopped.resume().catch(fail);
   }
 
   /** Resolves when no call runs. */
@@ -111,18 +124,20 @@ export class Scheduler {
   }
 
   private async load(key: BehindKey): Promise<void> {
-    const { settings, backlog, reads, saves, report } = this.parts;
+    const { settings, store, backlog, reads, saves, report, fail } = this.parts;
     try {
       await reads.load(key);
       this.keys.putBack(key);
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError)) throw thrown;
-      if (settings.order === 'log') throw trimmedEvents(settings, key.first, thrown.floor);
-      // The key stays behind, and never gets a slot again.
+      const isAccepted = thrown.floor <= store.skippedTo;
+      if (settings.order === 'log' && !isAccepted) throw trimmedEvents(settings, key.first, thrown.floor);
       this.keys.endTurn(key);
       backlog.close(key);
       saves.progressChanged();
-      report(trimmedKey(settings, key.key, key.first, thrown.floor));
+      this.stopped.add(key, thrown.floor);
+      if (isAccepted) this.stopped.resume().catch(fail);
+      else report(trimmedKey(settings, key.key, key.first, thrown.floor));
     }
   }
 

@@ -39,8 +39,26 @@ export function theConsumer({ name }: Pick<Settings, 'name'>): string {
   return `the consumer ${JSON.stringify(name)}`;
 }
 
-function beginAnew({ keys }: Settings): string {
-  return `stop its instances, delete the pair ${JSON.stringify(keys.control)}, and start it with the option from`;
+/** For messages: a command that a person can paste into a shell, whatever the consumer's name is. */
+export function commandFor(action: string, name: string, option = ''): string {
+  const word = /^[\w./-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
+  const words = name.startsWith('-') ? [option, '--', word] : [word, option];
+  return ['mokka-cluster consumers', action, ...words].filter((each) => each !== '').join(' ');
+}
+
+/** A fault such as `progress is missing`, with its way out. */
+export function faultAdvice(name: string, fault: string): string {
+  if (fault.endsWith('of a later version')) return `its record ${fault}: upgrade mokka-cluster`;
+  if (fault.startsWith('control')) return `its record ${fault}: run ${commandFor('remove', name)}`;
+  const cause = fault.endsWith('missing') ? ', as after an import' : '';
+  return `its record ${fault}${cause}: choose an index, a time or end, and run ${commandFor('reset', name, '--from START')}`;
+}
+
+export function noSuchConsumer(name: string): RequestError {
+  return new RequestError(
+    'NOT_FOUND',
+    `there is no consumer ${JSON.stringify(name)}: mokka-cluster consumers lists them`,
+  );
 }
 
 export function otherOption(
@@ -49,17 +67,12 @@ export function otherOption(
   control: Control,
 ): RequestError {
   return badArgument(
-    `${theConsumer(settings)} has the ${option} ${JSON.stringify(control[option])}, not ${JSON.stringify(settings[option])}: keep that ${option}, or use a new name; or else ${beginAnew(settings)}`,
+    `${theConsumer(settings)} has the ${option} ${JSON.stringify(control[option])}, not ${JSON.stringify(settings[option])}: keep that ${option}, or use a new name; or else stop its instances, and run ${commandFor('remove', settings.name)}`,
   );
 }
 
-/** @param fault continues the sentence "the pair is …" */
-export function unusableRecord(settings: Settings, key: string, fault: string): RequestError {
-  const advice =
-    fault === 'of a later version' ? 'upgrade mokka-cluster in this program' : beginAnew(settings);
-  return badArgument(
-    `${theConsumer(settings)} cannot go on, because the pair ${JSON.stringify(key)} is ${fault}: ${advice}`,
-  );
+export function unusableRecord(settings: Settings, fault: string): RequestError {
+  return badArgument(`${theConsumer(settings)} cannot go on, because ${faultAdvice(settings.name, fault)}`);
 }
 
 export function removed(settings: Settings): RequestError {
@@ -79,7 +92,7 @@ export function trimmedStart(settings: Settings, from: number, floor: number): T
 export function trimmedEvents(settings: Settings, needed: number, floor: number): TrimmedError {
   return new TrimmedError(
     floor,
-    `${theConsumer(settings)} needs the logs from ${needed} on, but those up to ${floor} are trimmed, so events may be lost: to go on without them, ${beginAnew(settings)}`,
+    `${theConsumer(settings)} needs the logs from ${needed} on, but those up to ${floor} are trimmed, so events may be lost: to go on without them, run ${commandFor('skip', settings.name, '--trimmed')}`,
   );
 }
 
@@ -92,7 +105,7 @@ export function trimmedKey(
 ): TrimmedError {
   return new TrimmedError(
     floor,
-    `${theConsumer(settings)} has stopped ${key === null ? 'a key' : `the key ${JSON.stringify(key)}`}, because its event ${index} was trimmed before it was saved as done; other keys go on: to go on without that event, ${beginAnew(settings)}`,
+    `${theConsumer(settings)} has stopped ${key === null ? 'a key' : `the key ${JSON.stringify(key)}`}, because its event ${index} was trimmed before it was saved as done; other keys go on: to go on without that event, run ${commandFor('skip', settings.name, '--trimmed')}`,
   );
 }
 

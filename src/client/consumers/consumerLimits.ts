@@ -105,3 +105,9 @@ export const HANDLED_WAITS_MAX = 65_536;
 /** By default, this many warnings of one kind are printed within the time below. Others are only counted. */
 export const WARNINGS_MAX = 10;
 export const WARNINGS_INTERVAL_MS = 60_000;
+
+/** The skipped events that a control record lists: ten rounds of skipping all failing keys. */
+export const SKIPPED_MAX = 10 * FAILING_KEYS_MAX;
+
+/** A longer record counts as too large. The longest real one, a progress, has two thirds of this. */
+export const RECORD_LENGTH_MAX = 512 * 1024;

@@ -5,6 +5,8 @@
 import { parse } from '../answers/answers';
 import { listOf, objectOf, optional, text, whole, type Shape } from '../answers/shapes';
 import type { LogEntry } from '../contract';
+import { KEY_BYTES_MAX } from '../sharedLimits';
+import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX } from './consumerLimits';
 
 /** The keys of this package. No handler gets one. */
 export const RESERVED_PREFIX = '_mokka/';
@@ -25,6 +27,10 @@ export interface Control extends OfGeneration {
   readonly order: string;
   /** The indexes of events that count as done. */
   readonly skipped?: readonly number[] | undefined;
+  /** The loss of the trimmed events up to this index is accepted. */
+  readonly skippedTo?: number | undefined;
+  /** Each change of this number ends the pauses of all failing events. */
+  readonly retries?: number | undefined;
 }
 
 /** An event before `next` is done, unless its key is behind at that index or an earlier one. */
@@ -62,11 +68,14 @@ const isBehind = (value: unknown): value is Progress['behind'] =>
 
 export const isControl = objectOf<Control>({
   generation: text,
-  keyPrefix: text,
+  keyPrefix: (value): value is string => text(value) && value.length <= KEY_BYTES_MAX,
   order: text,
   skipped: optional(listOf(positive)),
+  skippedTo: optional(positive),
+  retries: optional(positive),
 });
-export const isProgress = objectOf<Progress>({
+export const isLock = objectOf<{ readonly instance: string }>({ instance: text });
+const isProgress = objectOf<Progress>({
   generation: text,
   next: positive,
   behind: isBehind,
@@ -86,8 +95,16 @@ export const isMark = objectOf<Mark>({
 /** The keys of one consumer. The key of a failure is `failing`, followed by the index of its event. */
 export type RecordKeys = Readonly<Record<'lock' | 'control' | 'progress' | 'failing' | 'marks', string>>;
 
+export function isName(name: string): boolean {
+  return name !== '' && name.length <= NAME_LENGTH_MAX && !/[#\p{Cc}\p{Cs}]/u.test(name);
+}
+
+export function recordPrefixOf(name: string): string {
+  return CONSUMERS_PREFIX + name + NAME_END;
+}
+
 export function recordKeysOf(name: string): RecordKeys {
-  const prefix = CONSUMERS_PREFIX + name + NAME_END;
+  const prefix = recordPrefixOf(name);
   return {
     lock: `${prefix}lock`,
     control: `${prefix}control`,
@@ -95,6 +112,16 @@ export function recordKeysOf(name: string): RecordKeys {
     failing: `${prefix}failing/`,
     marks: `${prefix}marks`,
   };
+}
+
+/** The parts of a record's key; null for any other key. `index` is that of a failure's event, or 0. */
+export function parseRecordKey(key: string): { name: string; kind: keyof RecordKeys; index: number } | null {
+  if (!key.startsWith(CONSUMERS_PREFIX)) return null;
+  const [, name = '', kind = 'failing', index = 0] =
+    /^([^#]*)#(?:(lock|control|progress|marks)|failing\/([1-9]\d*))$/.exec(
+      key.slice(CONSUMERS_PREFIX.length),
+    ) ?? [];
+  return isName(name) ? { name, kind: kind as keyof RecordKeys, index: Number(index) } : null;
 }
 
 /** The prefixes of the records of all consumers whose names begin with one of these texts. */
@@ -112,11 +139,28 @@ export function formatRecord(
 export function parseRecord<Fields>(
   value: string,
   shape: Shape<Fields>,
-): Fields | 'malformed' | 'of a later version' {
+): Fields | 'malformed' | 'too large' | 'of a later version' {
+  if (value.length > RECORD_LENGTH_MAX) return 'too large';
   const content: unknown = parse(value);
   const { version } = Object(content) as { version?: unknown };
   if (version === VERSION && shape(content, true)) return content;
   return whole(version) && version > VERSION ? 'of a later version' : 'malformed';
+}
+
+/** Parses the progress of a control record, and moves it past `skippedTo`. Or says why it cannot be used. */
+export function parseProgress(value: string, { generation, skippedTo = 0 }: Control): Progress | string {
+  const progress = parseRecord(value, isProgress);
+  if (typeof progress === 'string') return progress;
+  if (progress.generation !== generation) return 'of another generation';
+  const { next, behind, marksFrom, needed } = progress;
+  const first = skippedTo + 1;
+  return { generation, next: Math.max(next, first), behind, marksFrom, needed: Math.max(needed, first) };
+}
+
+/** The field `needed` of a progress of any version; null if it has none. */
+export function neededIn(value: string): number | null {
+  const { needed } = Object(parse(value)) as { needed?: unknown };
+  return positive(needed) ? needed : null;
 }
 
 /** Whether a log is for handlers: a plain append that this package has not made. */

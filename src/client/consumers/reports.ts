@@ -3,6 +3,7 @@ import type { FailedEvent } from '../consumerContract';
 import { fieldsOf } from '../transports/Transport';
 import { ERROR_LENGTH_MAX, WARNINGS_INTERVAL_MS, WARNINGS_MAX } from './consumerLimits';
 import type { Settings } from './settings';
+import { shortened } from './shortened';
 
 /** Passes an error to `onError`, or prints it. It never throws. */
 export type Report = (error: unknown, event?: FailedEvent) => void;
@@ -34,8 +35,7 @@ export function describeError(thrown: unknown): string {
     const { cause, errors } = Object(thrown) as Partial<AggregateError>;
     const { message } = fieldsOf(cause ?? errors?.[0]);
     const whole = typeof message === 'string' && !text.includes(message) ? `${text} (${message})` : text;
-    // A slice alone would keep the whole text in memory.
-    return whole.slice(0, ERROR_LENGTH_MAX).split('').join('');
+    return shortened(whole, ERROR_LENGTH_MAX);
   } catch {
     return 'a value that has no text';
   }

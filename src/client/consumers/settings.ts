@@ -17,7 +17,7 @@ import {
   RETRY_MS,
   TIMEOUT_MS,
 } from './consumerLimits';
-import { NAME_END, recordKeysOf, RESERVED_PREFIX, type RecordKeys } from './records';
+import { isName, NAME_END, recordKeysOf, RESERVED_PREFIX, type RecordKeys } from './records';
 
 /** The checked arguments of `consume`. */
 export interface Settings {
@@ -74,7 +74,7 @@ export function settingsOf<Value>(
   };
 }
 
-function checkClient(what: string, client: LogClient): void {
+export function checkClient(what: string, client: LogClient): void {
   if (!(CALLS in Object(client)))
     throw wrongType(
       `${what} must be node.log or the result of connect, from this copy of the package`,
@@ -83,9 +83,9 @@ function checkClient(what: string, client: LogClient): void {
   client[CALLS].check('consume', {});
 }
 
-function checkName(name: unknown): void {
+export function checkName(name: unknown): void {
   if (typeof name !== 'string') throw wrongType('the name of a consumer must be a string', name);
-  if (name === '' || name.length > NAME_LENGTH_MAX || name.includes(NAME_END) || /[\p{Cc}\p{Cs}]/u.test(name))
+  if (!isName(name))
     throw badArgument(
       `the name of a consumer must have 1 to ${NAME_LENGTH_MAX} characters, and no ${NAME_END}, control character or half of a surrogate pair`,
     );
@@ -104,7 +104,7 @@ function orderOf(given: unknown): Settings['order'] {
   throw badArgument("order must be 'key' or 'log'");
 }
 
-function startOf(given: unknown): LogStart {
+export function startOf(given: unknown): LogStart {
   if (given === 'end' || (isDate(given) && !Number.isNaN(given.getTime()))) return given;
   const index = wholeNumberIn(given) ?? 0;
   if (index >= 1) return index;

@@ -1,0 +1,122 @@
+/** Reads consumers from their pairs, for operators and for nodes. Any token may have written the values. */
+import type { Pair } from '../pairContract';
+import { BEHIND_KEYS_MAX, ERROR_LENGTH_MAX, FAILING_KEYS_MAX } from './consumerLimits';
+import { keyHashOf } from './keyHash';
+import {
+  isControl,
+  isFailure,
+  isLock,
+  neededIn,
+  parseProgress,
+  parseRecord,
+  parseRecordKey,
+  type Control,
+  type Failure,
+  type Progress,
+} from './records';
+import { shortened } from './shortened';
+
+type RecordPair = Pick<Pair, 'key' | 'value'>;
+
+/** A consumer as of its last save, with the later requests of operators. Only this class sets its fields. */
+export class SavedConsumer {
+  /** These two are null if the record cannot be used. `fault` then says why. */
+  readonly control: Control | null = null;
+  progress: Progress | null = null;
+  fault: string | null = 'progress is missing';
+  /** The first log that trims must keep. Even a progress that cannot be used may name it. */
+  needed: number | null = null;
+  /** The instance that has the lock; null if none has. */
+  instance: string | null = null;
+  /** The failures of waiting events, by rising index. */
+  readonly failures = new Map<number, Failure>();
+  readonly skipped: ReadonlySet<number>;
+  /** The length of the records that this object keeps in memory. */
+  length: number;
+  private readonly failurePairs = new Map<number, Failure>();
+  private hashOf: ((key: string) => string) | null = null;
+
+  constructor(
+    readonly name: string,
+    controlValue: string,
+  ) {
+    const control = parseRecord(controlValue, isControl);
+    if (typeof control === 'string') this.fault = `control is ${control}`;
+    else this.control = control;
+    this.skipped = new Set(this.control?.skipped);
+    this.length = controlValue.length;
+  }
+
+  /** Yields the consumers of some pairs, which come in the order of their keys. */
+  static async *allOf(pairs: AsyncIterable<RecordPair>): AsyncGenerator<SavedConsumer, void, undefined> {
+    let consumer: SavedConsumer | null = null;
+    for await (const { key, value } of pairs) {
+      const record = parseRecordKey(key);
+      // A name's keys begin with control, and end with progress. Without a control pair it is no consumer.
+      if (record?.kind === 'control') {
+        if (consumer !== null) yield consumer;
+        consumer = new SavedConsumer(record.name, value);
+      } else if (consumer === null || record?.name !== consumer.name) continue;
+      else if (record.kind === 'failing') consumer.takeFailure(record.index, value);
+      else if (record.kind === 'lock') consumer.takeLock(value);
+      else if (record.kind === 'progress') consumer.takeProgress(value);
+    }
+    if (consumer !== null) yield consumer;
+  }
+
+  /** Whether it takes no new events until some keys have caught up. */
+  get isAtLimit(): boolean {
+    const behind = Object.keys(this.progress?.behind ?? {}).length;
+    return this.failures.size >= FAILING_KEYS_MAX || behind >= BEHIND_KEYS_MAX;
+  }
+
+  /** Whether one of the consumer's events is neither done nor skipped. */
+  isWaiting(key: string, index: number): boolean {
+    if (this.progress === null || this.isSkipped(index)) return false;
+    return index >= this.progress.next || index >= this.firstOf(key);
+  }
+
+  /** The first unfinished event of a key that is behind; Infinity for any other key. */
+  firstOf(key: string): number {
+    if (this.control === null) return Infinity;
+    return this.progress?.behind[(this.hashOf ??= keyHashOf(this.control))(key)] ?? Infinity;
+  }
+
+  isSkipped(index: number): boolean {
+    return index <= (this.control?.skippedTo ?? 0) || this.skipped.has(index);
+  }
+
+  private takeFailure(index: number, value: string): void {
+    if (this.failurePairs.size >= BEHIND_KEYS_MAX || this.isSkipped(index)) return;
+    const failure = parseRecord(value, isFailure);
+    if (typeof failure === 'string')
+      this.failurePairs.set(index, { attempts: 1, error: `(the record is ${failure})` });
+    else if (failure.generation === this.control?.generation)
+      this.failurePairs.set(index, {
+        attempts: failure.attempts,
+        error: shortened(failure.error, ERROR_LENGTH_MAX),
+      });
+  }
+
+  private takeLock(value: string): void {
+    const lock = parseRecord(value, isLock);
+    this.instance =
+      typeof lock === 'string' ? `(the record is ${lock})` : shortened(lock.instance, ERROR_LENGTH_MAX);
+  }
+
+  private takeProgress(value: string): void {
+    const progress = this.control && parseProgress(value, this.control);
+    if (typeof progress === 'string') this.fault = `progress is ${progress}`;
+    else if (progress !== null) [this.progress, this.fault] = [progress, null];
+    // This also protects a consumer that was reset between the reads of its two records.
+    this.needed = this.progress?.needed ?? neededIn(value);
+    this.length += value.length;
+    const failing = Object.values(this.progress?.behind ?? {}).filter((at) => this.failurePairs.has(at));
+    for (const index of failing.sort((a, b) => a - b)) {
+      const failure = this.failurePairs.get(index);
+      if (failure !== undefined) this.failures.set(index, failure);
+      this.length += failure?.error.length ?? 0;
+    }
+    this.failurePairs.clear();
+  }
+}

@@ -1,0 +1,48 @@
+import { explainRefusal } from '../answers/nodeFeatures';
+import { flag, listOf, nullable, number, objectOf, optional, text, whole } from '../answers/shapes';
+import type { ConsumerList, ConsumerStatus, FailingEvent, OldestEvent } from '../consumerStatus';
+import type { RequestOptions } from '../contract';
+import { CALLS, type LogClient } from '../LogClient';
+import { checkClient, checkName } from './settings';
+
+const isStatus = objectOf<ConsumerStatus>({
+  name: text,
+  keyPrefix: nullable(text),
+  instance: nullable(text),
+  waiting: nullable(whole),
+  hasMoreWaiting: flag,
+  oldest: nullable(objectOf<OldestEvent>({ index: whole, key: text, ageMs: number })),
+  failingKeys: whole,
+  isAtLimit: flag,
+  needed: nullable(whole),
+  isPassedByTrim: flag,
+  holdsRetention: flag,
+  fault: nullable(text),
+  problems: listOf(text),
+  failing: optional(
+    listOf(objectOf<FailingEvent>({ index: whole, key: nullable(text), attempts: whole, error: text })),
+  ),
+});
+
+const isList = objectOf<ConsumerList>({ consumers: listOf(isStatus), unlisted: whole }, ['consumers']);
+
+/**
+ * Asks a node for the state of the consumers. With a `name` it lists only that one, with its failing events.
+ *
+ * @throws RequestError NOT_FOUND for an unknown name; BAD_COMMAND at a node before 0.7.0; the signal's reason
+ */
+export async function listConsumers(
+  log: LogClient,
+  options: RequestOptions & { readonly name?: string | undefined } = {},
+): Promise<ConsumerList> {
+  checkClient('the first argument of listConsumers', log);
+  log[CALLS].check('listConsumers', options);
+  const { name } = options;
+  if (name !== undefined) checkName(name);
+  const query = name === undefined ? '' : `?name=${encodeURIComponent(name)}`;
+  try {
+    return await log[CALLS].read(`/v1/consumers${query}`, options, isList);
+  } catch (thrown) {
+    throw explainRefusal(thrown, ['consumerList']);
+  }
+}

@@ -1,0 +1,279 @@
+/**
+ * What an operator can do to a consumer: docs/consumer-operations.md. Each change writes the control pair,
+ * which is a condition of every write of an instance. The deadline of a call counts for each of its requests.
+ */
+import { wholeNumber, wrongType } from '../arguments/checkArguments';
+import type { checkOptions } from '../arguments/checkOptions';
+import { randomSession } from '../arguments/sessions';
+import {
+  badArgument,
+  ConditionFailedError,
+  ForbiddenKeyError,
+  RequestError,
+  TrimmedError,
+} from '../clientErrors';
+import type { LogEntry, LogStart, RequestOptions } from '../contract';
+import { CALLS, type LogClient } from '../LogClient';
+import type { Pair } from '../pairContract';
+import { firstIndex } from '../reads/readers';
+import { commandFor, faultAdvice, noSuchConsumer, theConsumer } from './consumerErrors';
+import { SKIPPED_MAX } from './consumerLimits';
+import {
+  formatRecord,
+  isEvent,
+  parseRecordKey,
+  recordKeysOf,
+  recordPrefixOf,
+  type Control,
+  type Progress,
+} from './records';
+import { SavedConsumer } from './SavedConsumer';
+import { checkClient, checkName, startOf } from './settings';
+
+/** Tries all failing events now, instead of after their pauses. An instance that starts does so anyway. */
+export async function retryConsumer(
+  log: LogClient,
+  name: string,
+  options: RequestOptions = {},
+): Promise<{ readonly failingKeys: number; readonly isRunning: boolean }> {
+  return change(log, name, requestOf('retryConsumer', log, name, options), (consumer, put) => {
+    const { control } = usable(consumer);
+    put({ ...control, retries: (control.retries ?? 0) + 1 });
+    return { failingKeys: consumer.failures.size, isRunning: consumer.instance !== null };
+  });
+}
+
+/**
+ * Gives up a waiting event, so that its key goes on. Returns that event; null if the token may not read it.
+ *
+ * @throws RequestError NOT_FOUND if the log is no waiting event; CHANGE_REFUSED if it waits behind a failing
+ * one; TRIMMED
+ */
+export async function skipEvent(
+  log: LogClient,
+  name: string,
+  index: number,
+  options: RequestOptions = {},
+): Promise<LogEntry | null> {
+  const request = requestOf('skipEvent', log, name, options);
+  const at = wholeNumber('the index for skipEvent', index);
+  return change(log, name, request, async (consumer, put) => {
+    const event = await waitingEvent(log, consumer, at, request);
+    put(withSkipped(consumer, [at]));
+    return event;
+  });
+}
+
+/**
+ * Gives up each event that is failing now, and returns their indexes.
+ *
+ * @param options `only` limits that to some indexes, such as those that a person has confirmed
+ */
+export async function skipFailingEvents(
+  log: LogClient,
+  name: string,
+  options: RequestOptions & { readonly only?: readonly number[] | undefined } = {},
+): Promise<number[]> {
+  const request = requestOf('skipFailingEvents', log, name, options);
+  const { only } = options;
+  if (only !== undefined && !(Array.isArray(only) && only.every(Number.isSafeInteger)))
+    throw wrongType('only must be a list of indexes', only);
+  return change(log, name, request, (consumer, put) => {
+    const indexes = [...consumer.failures.keys()].filter((index) => only?.includes(index) ?? true);
+    const control = withSkipped(consumer, indexes);
+    if (indexes.length > 0) put(control);
+    return indexes;
+  });
+}
+
+/**
+ * Accepts the loss of the events that a trim has removed, and keeps all other progress. Returns the range of
+ * logs that may have had such events; null if no trim has passed the consumer.
+ */
+export async function skipTrimmedEvents(
+  log: LogClient,
+  name: string,
+  options: RequestOptions = {},
+): Promise<{ readonly from: number; readonly to: number } | null> {
+  const request = requestOf('skipTrimmedEvents', log, name, options);
+  return change(log, name, request, async (consumer, put) => {
+    const { control, progress } = usable(consumer);
+    const { floor } = await log.info(request);
+    if (floor < progress.needed) return null;
+    put({ ...control, skippedTo: floor });
+    return { from: progress.needed, to: floor };
+  });
+}
+
+/**
+ * Begins a consumer anew, and returns its first index. All events from there on run, again if they were done.
+ * Waiting events before it are dropped.
+ *
+ * @throws RequestError TRIMMED or BAD_ARGUMENT if `from` is not within the log
+ */
+export async function resetConsumer(
+  log: LogClient,
+  name: string,
+  options: RequestOptions & { readonly from: LogStart },
+): Promise<{ readonly from: number }> {
+  const request = requestOf('resetConsumer', log, name, options);
+  const start = startOf(options.from);
+  return change(log, name, request, async (consumer, put) => {
+    if (consumer.control === null) throw unusable(consumer);
+    const { keyPrefix, order } = consumer.control;
+    const from = await firstIndex(log[CALLS], start, request);
+    const [end, { floor }] = [await firstIndex(log[CALLS], 'end', request), await log.info(request)];
+    const refusal = `${theConsumer(consumer)} cannot begin at log ${from}: give an index from ${floor + 1} to ${end}`;
+    if (from <= floor) throw new TrimmedError(floor, refusal);
+    if (from > end) throw badArgument(refusal);
+    const generation = randomSession();
+    put(
+      { generation, keyPrefix, order },
+      { generation, next: from, behind: {}, marksFrom: end, needed: from },
+    );
+    return { from };
+  });
+}
+
+/**
+ * Deletes a consumer's pairs, and returns whether it had any. It works on full disks, and can be repeated.
+ *
+ * @throws RequestError CHANGE_REFUSED while an instance has the lock
+ */
+export async function removeConsumer(
+  log: LogClient,
+  name: string,
+  options: RequestOptions = {},
+): Promise<boolean> {
+  const request = requestOf('removeConsumer', log, name, options);
+  const keys = recordKeysOf(name);
+  const identity = await log.clusterIdentity(request);
+  const indexes = new Map<string, number>();
+  for await (const { key, index } of pairsOf(log, name, request))
+    if (parseRecordKey(key) !== null) indexes.set(key, index);
+  const refusal = new RequestError(
+    'CHANGE_REFUSED',
+    `${theConsumer({ name })} is in use, and was not removed: stop its instances, and try again; after a crash, its lock lasts for ttlMs`,
+  );
+  if (indexes.has(keys.lock)) throw refusal;
+  // The control pair comes first. The conditions keep the pairs of an instance that begins anew meanwhile.
+  for (const [key, ifIndex] of indexes)
+    try {
+      await log.kv().delete(key, { ...request, ifIndex, identity });
+    } catch (thrown) {
+      if (!(thrown instanceof ConditionFailedError)) throw thrown;
+      if (key === keys.control && thrown.lastIndex > 0) throw refusal;
+    }
+  return indexes.size > 0;
+}
+
+/** @internal @throws RequestError NOT_FOUND */
+export async function readConsumer(
+  log: LogClient,
+  name: string,
+  request: RequestOptions,
+): Promise<SavedConsumer> {
+  for await (const consumer of SavedConsumer.allOf(pairsOf(log, name, request))) return consumer;
+  throw noSuchConsumer(name);
+}
+
+async function* pairsOf(log: LogClient, name: string, request: RequestOptions): AsyncGenerator<Pair> {
+  const prefix = recordPrefixOf(name);
+  for await (const pair of log.kv(prefix).list(request)) yield { ...pair, key: prefix + pair.key };
+}
+
+/** Checks the arguments that all operations have, and returns the options for their requests. */
+function requestOf(
+  call: Parameters<typeof checkOptions>[0],
+  log: LogClient,
+  name: string,
+  options: RequestOptions,
+): RequestOptions {
+  checkClient(`the first argument of ${call}`, log);
+  checkName(name);
+  log[CALLS].check(call, options);
+  const { deadline = log[CALLS].deadline, signal } = options;
+  return { deadline, ...(signal && { signal }) };
+}
+
+/** Runs `decide` in a transaction. Its only condition is the control pair, so saves cause no conflicts. */
+async function change<Result>(
+  log: LogClient,
+  name: string,
+  request: RequestOptions,
+  decide: (
+    consumer: SavedConsumer,
+    put: (control: Control, progress?: Progress) => void,
+  ) => Result | Promise<Result>,
+): Promise<Result> {
+  const keys = recordKeysOf(name);
+  const { result } = await log.transaction(async (tx) => {
+    await tx.kv().get(keys.control);
+    return decide(await readConsumer(log, name, request), (control, progress) => {
+      tx.kv().put(keys.control, formatRecord(control));
+      if (progress !== undefined) tx.kv().put(keys.progress, formatRecord(progress));
+    });
+  }, request);
+  return result;
+}
+
+function usable(consumer: SavedConsumer): { control: Control; progress: Progress } {
+  const { control, progress } = consumer;
+  if (control === null || progress === null) throw unusable(consumer);
+  return { control, progress };
+}
+
+function unusable({ name, fault }: SavedConsumer): RequestError {
+  const message = `${theConsumer({ name })} was not changed, because ${faultAdvice(name, String(fault))}`;
+  return new RequestError('CHANGE_REFUSED', message);
+}
+
+/** Adds indexes to those of the control record, and drops those that the progress has passed. */
+function withSkipped(consumer: SavedConsumer, indexes: readonly number[]): Control {
+  const { control, progress } = usable(consumer);
+  const skipped = [...new Set([...consumer.skipped, ...indexes])].filter((index) => index >= progress.needed);
+  if (skipped.length <= SKIPPED_MAX) return { ...control, skipped };
+  throw new RequestError(
+    'TOO_LARGE',
+    `${theConsumer(consumer)} would have over ${SKIPPED_MAX} skipped events after log ${progress.needed}: let an instance finish that log first, or reset the consumer`,
+  );
+}
+
+/**
+ * Reads the event to skip. Earlier events of its key may look unfinished: an event that crashes the process
+ * keeps them from being saved. So only a failing one is a reason to refuse.
+ */
+async function waitingEvent(
+  log: LogClient,
+  consumer: SavedConsumer,
+  index: number,
+  request: RequestOptions,
+): Promise<LogEntry | null> {
+  const { control, progress } = usable(consumer);
+  const notWaiting = (why: string): RequestError =>
+    new RequestError(
+      'NOT_FOUND',
+      `log ${index} is no waiting event of ${theConsumer(consumer)}, because ${why}: consumers NAME shows its oldest and its failing events`,
+    );
+  if (index < progress.needed) throw notWaiting(`it needs no log before ${progress.needed}`);
+  let entry: LogEntry | null;
+  try {
+    entry = await log.get(index, request);
+  } catch (thrown) {
+    if (thrown instanceof ForbiddenKeyError && Object.values(progress.behind).includes(index)) return null;
+    if (!(thrown instanceof TrimmedError)) throw thrown;
+    const command = commandFor('skip', consumer.name, '--trimmed');
+    throw new TrimmedError(thrown.floor, `log ${index} is trimmed: to accept the loss, run ${command}`);
+  }
+  if (entry === null) throw notWaiting('there is no such log yet');
+  const { key } = entry.log;
+  if (!isEvent(entry) || !key.startsWith(control.keyPrefix)) throw notWaiting('it does not handle that log');
+  if (consumer.isSkipped(index)) return entry;
+  if (!consumer.isWaiting(key, index)) throw notWaiting('it is done');
+  const first = consumer.firstOf(key);
+  if (first === index || !consumer.failures.has(first)) return entry;
+  throw new RequestError(
+    'CHANGE_REFUSED',
+    `event ${index} was not skipped, because it only waits for the failing event ${first}: mend or skip that one`,
+  );
+}
