@@ -45,7 +45,7 @@ const layers = [
     'election',
   ]),
   ...within('mokka', ['status', 'requests', 'changes', '']),
-  'metrics',
+  ...['consumers', 'metrics'],
   ...within('cli', ['files', 'answers', 'render', 'process', 'commands', 'lines', 'terminal']),
   ...within('cli', ['socket', 'local', 'remote', 'shell', 'transfer', 'hold', 'cluster', '']),
   ...['TCPMokka.ts', 'node', 'cluster_node.ts', 'embedded', 'index.ts'],

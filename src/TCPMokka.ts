@@ -1,11 +1,14 @@
 import type { ILoggerInterface } from 'mokka/dist/consensus/interfaces/ILoggerInterface';
 import type { NodeModel } from 'mokka/dist/consensus/models/NodeModel';
+import type { ServedNode } from './api';
 import { readListenAddress, type ListenAddress } from './config/members/listenAddress';
+import { NodeConsumers } from './consumers/NodeConsumers';
 import { unknownIdentity } from './entry/RestoredEnd';
 import { StartError } from './errors';
 import { leaveUncaught } from './mokka/NodeEvents';
 import { lowestVersionAt } from './mokka/members/ClusterLevel';
 import { warmUpVoting } from './mokka/MokkaNode';
+import { CONSUMERS, GUARD_TRIMS } from './mokka/privateMembers';
 import type { LinkState } from './mokka/status/NodeView';
 import { ReplicatedMokka, type JoiningSettings, type ReplicatedMokkaSettings } from './mokka/ReplicatedMokka';
 import { descriptorWarning } from './system/systemErrors';
@@ -71,6 +74,8 @@ export class TCPMokka extends ReplicatedMokka {
   private endWarmUp: () => void = () => undefined;
   private readonly identity: LinkIdentity & Pick<NodeCertificate, 'tlsOptions'>;
   private readonly refusals = new RefusalLog((message) => this.loggerOf('refused').error(message));
+  /** @internal */
+  private readonly [CONSUMERS] = this[GUARD_TRIMS]((node) => new NodeConsumers(node));
 
   /**
    * @param settings may be those of 0.1.0, with an `index` in place of `members`.
@@ -99,6 +104,10 @@ export class TCPMokka extends ReplicatedMokka {
     this.addWarning(descriptorWarning);
     this.on('join', (node) => this.join(node));
     this.on('leave', (node) => this.leave(node));
+  }
+
+  override get served(): ServedNode {
+    return { ...super.served, consumers: this[CONSUMERS] };
   }
 
   /**

@@ -7,6 +7,7 @@
  * `Prefer: ordered` stops before its next line.
  */
 import type {
+  ConsumerApi,
   Db,
   NodePairs,
   NodeTransactions,
@@ -37,13 +38,21 @@ export function confinedContext(context: RouteContext, prefixes: readonly string
     readBytes,
     unread,
     keepAlives,
-    metrics,
+    metrics: metrics && {
+      contentType: metrics.contentType,
+      // These name the consumers of other tokens, and count their events.
+      text: async () =>
+        (await metrics.text())
+          .split('\n')
+          .filter((line) => !line.startsWith('mokka_consumer'))
+          .join('\n'),
+    },
     memberUrls,
   };
 }
 
 function confinedNode(node: ServedNode, keys: ConfinedKeys): ServedNode {
-  const { logApi, storedLogs, pairs, transactions, renewals, orderedApi } = node;
+  const { logApi, storedLogs, pairs, transactions, renewals, orderedApi, consumers } = node;
   return {
     logApi: {
       ...confinedPushes(logApi, keys),
@@ -58,6 +67,7 @@ function confinedNode(node: ServedNode, keys: ConfinedKeys): ServedNode {
     ...(transactions && { transactions: confinedTransactions(transactions, keys) }),
     ...(renewals && { renewals: confinedRenewals(renewals, keys) }),
     ...(orderedApi && { orderedApi: confinedOrder(orderedApi, keys) }),
+    ...(consumers && { consumers: confinedConsumers(consumers, keys) }),
   };
 }
 
@@ -114,6 +124,13 @@ function confinedRenewals(api: RenewalApi, keys: ConfinedKeys): RenewalApi {
       keys.each(renewal.pairs);
       return api.renew(renewal);
     },
+  };
+}
+
+function confinedConsumers(api: ConsumerApi, { prefixes }: ConfinedKeys): ConsumerApi {
+  return {
+    list: (selection) => api.list({ ...selection, prefixes }),
+    recent: () => api.recent({ prefixes }),
   };
 }
 

@@ -71,7 +71,8 @@ export const RETAIN_FULL_POLL_MS = 1000;
 
 /**
  * How often, in ms, a leader checks for a trim while its store is near the limit in its settings: often
- * enough that the store does not fill up at 100 MiB a second.
+ * enough that the store does not fill up at 100 MiB a second. It also checks this often while it waits
+ * for the first log to keep.
  */
 export const RETAIN_EXCESS_POLL_MS = 100;
 

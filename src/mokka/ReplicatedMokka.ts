@@ -11,6 +11,7 @@ import type {
   PageOptions,
   Retain,
   ServedNode,
+  TrimApi,
   Trimmed,
 } from '../api';
 import type { LogEntry } from '../entry/Entry';
@@ -34,6 +35,8 @@ import { isElectionPacket, type ElectionPacket, type SenderState } from './messa
 import { leaveUncaught } from './NodeEvents';
 import {
   FLUSHER,
+  GUARD_TRIMS,
+  KEPT_LOGS,
   NEW_FEATURE_LEVELS,
   NEW_FLUSHER,
   PAIR_COUNT,
@@ -48,6 +51,7 @@ import { PushIntake } from './pushes/PushIntake';
 import { LogApi } from './pushes/LogApi';
 import { ReplicatedLog } from './replication/ReplicatedLog';
 import { ConfirmedReads } from './requests/ConfirmedReads';
+import { KeptLogs, type GuardedNode, type TrimGuard } from './requests/KeptLogs';
 import { NodeReads } from './requests/NodeReads';
 import { ReaderReports } from './requests/ReaderReports';
 import { RenewalRequests } from './requests/RenewalRequests';
@@ -119,6 +123,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly [PAIR_LOADING]: PairLoading;
   private readonly [READER_REPORTS]: ReaderReports;
   private readonly [RENEWAL_REQUESTS]: RenewalRequests;
+  private readonly [KEPT_LOGS]: KeptLogs;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
@@ -185,7 +190,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.nodeReads = new NodeReads({ gate, log, reads, answered, view, lagRequests, flushes, onDamage });
 
     const handover = (this.handover = this.newHandover());
-    const trims = (this.trims = new TrimRequests(context, log, gate, reads));
+    const kept = (this[KEPT_LOGS] = new KeptLogs(log, store, this.memberReports));
+    const trims = (this.trims = new TrimRequests(context, log, gate, reads, kept));
     const renewals = (this[RENEWAL_REQUESTS] = new RenewalRequests({
       ...context,
       log,
@@ -203,7 +209,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.receiver = new MessageReceiver({ ...context, ...requests, log, election, intake, view });
 
     const { retain } = settings;
-    const retention = retain ? [new Retention(retain, log, store, clocks, this.clockJumps, limits)] : [];
+    const retention = retain
+      ? [new Retention(retain, log, store, clocks, this.clockJumps, limits, kept)]
+      : [];
     const archiveLog = new ArchiveLog(store, this.log);
     this.timed = [
       log,
@@ -216,6 +224,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       archiveLog,
       handover,
       memberRequests,
+      kept,
       ...retention,
     ];
     this.earlyTicks = new EarlyTicks([logApi, reads], clock);
@@ -255,8 +264,23 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.nodeReads.page(options);
   }
 
-  trim(index: number): Promise<Trimmed> {
-    return this.trims.trim(index);
+  trim(index: number, options?: Parameters<TrimApi['trim']>[1]): Promise<Trimmed> {
+    return this.trims.trim(index, options);
+  }
+
+  /** @internal Makes the part that knows which logs trims must keep, and returns it. */
+  protected [GUARD_TRIMS]<Part extends { readonly guard: TrimGuard }>(
+    make: (node: GuardedNode) => Part,
+  ): Part {
+    const { nodeReads: reads, log: logger } = this;
+    const retention = this.timed.find((each) => each instanceof Retention);
+    const part = make({
+      reads,
+      logger,
+      dueLogNumber: () => reads.readNow(() => retention?.dueLogNumber() ?? 0),
+    });
+    this[KEPT_LOGS].guard = part.guard;
+    return part;
   }
 
   /** The committed log as it is stored, in pages and for live readers. */
@@ -380,7 +404,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** @internal */
   protected override senderState(): SenderState {
-    const state = Object.assign(super.senderState(), this.clockJumps.report);
+    const state = Object.assign(super.senderState(), this.clockJumps.report, this[KEPT_LOGS].report);
     if (this[PAIR_LOADING].isLoading) state.loadsPairs = true;
     return state;
   }

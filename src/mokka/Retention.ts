@@ -13,6 +13,7 @@ import { TRIM_BYTES } from '../entry/trim';
 import type { LogStore, LogPart } from '../storage/LogStore';
 import type { LogLimits, Clock } from './context';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
+import type { KeptLogs } from './requests/KeptLogs';
 import type { ClockJumps } from './status/ClockJumps';
 import type { ReadableLog } from './log/LocalLog';
 
@@ -27,6 +28,8 @@ const DAY_MS = 86_400_000;
  * as too old sooner than without a trim. `bytes` does not keep those entries, and neither does a trim for
  * full disks, because disk space is short then.
  *
+ * `logs` and `days` also stop before the first of the {@link KeptLogs}, and trim nothing until it is known.
+ *
  * No trim frees the bytes of present pairs, so those bytes do not count towards `bytes`. Files that hold
  * little else stay until a later file makes copying their pairs worthwhile, or the store is full.
  *
@@ -40,6 +43,7 @@ export class Retention {
   private polled = { commitIndex: 0, lastFileEnd: 0 };
   /** If the last poll proposed a trim: the next poll comes as soon as the floor has reached this index. */
   private nextPollFloor = Infinity;
+  private awaitsFirstKept = false;
   private readonly age: LogAge;
 
   constructor(
@@ -49,6 +53,7 @@ export class Retention {
     clusterTime: Clock,
     private readonly jumps: Pick<ClockJumps, 'trustedTime'>,
     private readonly limits: LogLimits,
+    private readonly kept: Pick<KeptLogs, 'first'> = { first: () => Infinity },
   ) {
     this.age = new LogAge(log.localLog, store, clusterTime);
   }
@@ -61,13 +66,26 @@ export class Retention {
     this.polledAt = now;
     const { readIndex, takesPushes, localLog } = this.log;
     this.nextPollFloor = Infinity;
+    this.awaitsFirstKept = false;
     if (readIndex === null || !takesPushes) return;
     const parts = this.store.trimmable();
     this.polled = { commitIndex: readIndex, lastFileEnd: parts.at(-1)?.last ?? 0 };
-    const floorIndex = this.due(parts, isFull, oldBefore);
+    let floorIndex = this.due(parts, isFull, oldBefore);
+    const firstKept = floorIndex > localLog.floor.index ? this.kept.first() : Infinity;
+    this.awaitsFirstKept = firstKept === null;
+    if (firstKept !== Infinity) floorIndex = this.due(parts, isFull, oldBefore, firstKept ?? 0);
     if (floorIndex <= localLog.floor.index) return;
     this.log.leading?.proposeTrim(floorIndex);
     this.nextPollFloor = localLog.floor.index + 1;
+  }
+
+  /** The last log that `days` or `logs` would trim from this node's files, if none had to be kept; or 0. */
+  dueLogNumber(): number {
+    const { localLog } = this.log;
+    const [parts, oldBefore] = [this.store.trimmable(), this.oldBefore()];
+    const due = this.due(parts, false, oldBefore);
+    const dueAnyway = Math.max(localLog.floor.index, this.due(parts, false, null, 0));
+    return due > dueAnyway ? localLog.logNumberAt(due) : 0;
   }
 
   /**
@@ -83,7 +101,7 @@ export class Retention {
     const { localLog, readIndex } = this.log;
     const waited = now - this.polledAt;
     if (waited >= RETAIN_POLL_MS || localLog.floor.index >= this.nextPollFloor) return true;
-    if (waited >= RETAIN_EXCESS_POLL_MS && this.excess > 0) return true;
+    if (waited >= RETAIN_EXCESS_POLL_MS && (this.awaitsFirstKept || this.excess > 0)) return true;
     const grows = this.retain.bytes !== undefined && (readIndex ?? 0) > this.polled.commitIndex;
     if (waited >= RETAIN_FULL_POLL_MS && (isFull || grows)) return true;
     return grows && (this.store.trimmable().at(-1)?.last ?? 0) > this.polled.lastFileEnd;
@@ -92,8 +110,13 @@ export class Retention {
   /**
    * The index up to which the log should be trimmed, which is the last index of a file; 0 if no trim is due.
    */
-  private due(parts: readonly LogPart[], isFull: boolean, oldBefore: number | null): number {
-    const { localLog, pairs } = this.log;
+  private due(
+    parts: readonly LogPart[],
+    isFull: boolean,
+    oldBefore: number | null,
+    firstKept = Infinity,
+  ): number {
+    const { pairs } = this.log;
     let tooMany = this.excess;
     if (this.retain.bytes !== undefined) {
       let kept = -pairs.index.heldBytes(0, parts.at(-1)?.last ?? 0);
@@ -103,8 +126,7 @@ export class Retention {
     const oldTo = oldBefore === null ? 0 : this.age.madeBefore(oldBefore, parts);
     let [due, first, freed, copied] = [0, 0, 0, 0];
     for (const part of parts.slice(0, RETAIN_PARTS_A_POLL)) {
-      const isRemembered = !isFull && localLog.commitIndex - part.last < this.limits.REMEMBERED_PUSHES_MAX;
-      if (tooMany <= freed && (isRemembered || (part.last > oldTo && !this.isEnoughAfter(part.last)))) break;
+      if (tooMany <= freed && !this.isDueByDaysOrLogs(part, isFull, oldTo, firstKept)) break;
       const held = pairs.index.heldBytes(first, part.last);
       first = part.last + 1;
       copied += held;
@@ -134,6 +156,13 @@ export class Retention {
    */
   private get excess(): number {
     return this.retain.bytes === undefined ? 0 : (this.store.excess ?? 0);
+  }
+
+  private isDueByDaysOrLogs({ last }: LogPart, isFull: boolean, oldTo: number, firstKept: number): boolean {
+    const { localLog } = this.log;
+    const isRemembered = !isFull && localLog.commitIndex - last < this.limits.REMEMBERED_PUSHES_MAX;
+    if (isRemembered || (last > oldTo && !this.isEnoughAfter(last))) return false;
+    return firstKept === Infinity || localLog.logNumberAt(last) < firstKept;
   }
 
   private isEnoughAfter(index: number): boolean {

@@ -42,7 +42,7 @@ export function servedNode(
     },
     storedLogs: reads.storedLogs,
     getDb: () => reads.servedDb,
-    trim: (index) => trims.trim(index),
+    trim: (index, options) => trims.trim(index, options),
     memberApi,
     pairs: reads.pairs,
     renewals,

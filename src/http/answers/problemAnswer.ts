@@ -47,7 +47,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   NO_LEADER: [503, 'There is no leader; nothing was stored', 'try again, here or at another node'],
   CHANGE_REFUSED: [
     409,
-    'This change of members or pairs, or this transaction, is not possible now; nothing was changed',
+    'This change of members or pairs, transaction or trim is not possible now; nothing was changed',
     'read the detail, which says why and what to do first',
   ],
   // Only the client makes this error.

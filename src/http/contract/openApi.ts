@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { invariant } from '../../errors';
 import { NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
 import type { DocumentedAnswer, Route } from './Route';
+import { consumerListSchema } from './consumerSchemas';
 import { renewalSchema, renewedSchema } from './renewalSchemas';
 import * as schemas from './schemas';
 import * as transactions from './transactionSchemas';
@@ -40,6 +41,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   Trimmed: schemas.trimmedSchema,
   NodeInfo: schemas.infoSchema,
   ClusterStatus: schemas.statusSchema,
+  ConsumerList: consumerListSchema,
   ClusterMembers: schemas.membersSchema,
   NewMember: schemas.newMemberSchema,
   Liveness: schemas.livenessSchema,

@@ -150,7 +150,10 @@ export const pairResultsSchema = z
   .describe('The pairs of the first keys: at most 1 MiB, but at least one result.');
 
 export const trimSchema = z
-  .strictObject({ index: z.int().min(1).describe('index of the last log to remove') })
+  .strictObject({
+    index: z.int().min(1).describe('index of the last log to remove'),
+    force: z.boolean().optional().describe('also remove logs that a consumer still needs'),
+  })
   .describe('How far to trim the log.');
 
 export const trimmedSchema = z
@@ -334,6 +337,7 @@ export const statusSchema = z.object({
     }),
   ),
   level,
+  consumerProblem: z.string().optional().describe('a sentence about the consumers that have trouble'),
 });
 
 export const livenessSchema = z.object({ status: z.enum(['live', 'not live']) });

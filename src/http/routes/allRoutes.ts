@@ -12,7 +12,7 @@ import { pairReadRoutes } from './pairReadRoutes';
 import { pairWriteRoutes } from './pairWriteRoutes';
 import { entryRoute, logRoute } from './readRoutes';
 import { renewRoute } from './renewRoute';
-import { infoRoute, metricsRoute, statusRoute } from './stateRoutes';
+import { consumersRoute, infoRoute, metricsRoute, statusRoute } from './stateRoutes';
 import { appendRoute, transactionRoute, trimRoute } from './writeRoutes';
 
 /** All routes, including that of the OpenAPI document. */
@@ -46,6 +46,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     ...memberRoutes,
     infoRoute,
     statusRoute,
+    consumersRoute,
     ...(hasMetrics ? [metricsRoute] : []),
     documentRoute,
     liveRoute,

@@ -1,6 +1,10 @@
+import { RequestError } from '../../errors';
+import { consumerProblem } from '../../text/consumerProblem';
 import { NOT_STORED, jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
+import { consumerListSchema, consumerQuerySchema } from '../contract/consumerSchemas';
 import type { Route } from '../contract/Route';
 import { infoSchema, noQuerySchema, statusSchema } from '../contract/schemas';
+import { checked } from '../requests/requestBody';
 
 /** `GET /v1/info`. */
 export const infoRoute: Route = {
@@ -30,13 +34,35 @@ export const statusRoute: Route = {
   },
   serve: async (exchange, { node, memberUrls }) => {
     const state = node.getDb().getState();
-    const [members, { level = 0 }] = await Promise.all([state.getStatus(), state.getInfo()]);
+    const [members, { level = 0 }, consumers] = await Promise.all([
+      state.getStatus(),
+      state.getInfo(),
+      node.consumers?.recent(),
+    ]);
     exchange.answer(
       jsonAnswer(200, {
         members: members.map((member) => ({ ...member, http: memberUrls[member.node] ?? null })),
         level,
+        consumerProblem: consumers && consumerProblem(consumers),
       }),
     );
+  },
+};
+
+/** `GET /v1/consumers`. */
+export const consumersRoute: Route = {
+  method: 'get',
+  path: '/v1/consumers',
+  operationId: 'listConsumers',
+  scope: 'read',
+  summary: 'Each consumer’s instance, waiting events, failing keys and troubles.',
+  querySchema: consumerQuerySchema,
+  answers: { 200: { description: 'The consumers', content: { [JSON_TYPE]: consumerListSchema } } },
+  serve: async (exchange, { node }) => {
+    const selection = checked(exchange.query, consumerQuerySchema);
+    if (node.consumers === undefined)
+      throw new RequestError('BAD_COMMAND', 'this server cannot show consumers: pass a TCPMokka to openHttp');
+    exchange.answer(jsonAnswer(200, await node.consumers.list(selection)));
   },
 };
 

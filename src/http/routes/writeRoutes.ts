@@ -171,8 +171,8 @@ export const trimRoute: Route = {
   },
   serve: async (exchange, { node, bytes }) => {
     requireJson(exchange, 'a trim');
-    const { index } = parseBody(await readBody(exchange, bytes), trimSchema);
-    exchange.answer(jsonAnswer(200, await node.trim(index)));
+    const { index, force } = parseBody(await readBody(exchange, bytes), trimSchema);
+    exchange.answer(jsonAnswer(200, await (force === true ? node.trim(index, { force }) : node.trim(index))));
   },
 };
 

@@ -17,10 +17,7 @@ const SILENT_RELEASES: ReadonlyMap<number | null, string> = new Map([[7, '0.2.0'
 export class MemberReports {
   private readonly votes = new Map<string, { readonly at: number; readonly mayVote: boolean }>();
   private readonly programs = new Map<string, MemberProgram>();
-  private readonly stores = new Map<
-    string,
-    Pick<SenderState, 'savesNoMembers' | 'keepsNoPairs' | 'keepsNoRuns' | 'loadsPairs'>
-  >();
+  private readonly stores = new Map<string, SenderState>();
   private leader: { readonly at: number; readonly publicKey: string; readonly heardBy: string } | null = null;
 
   /** A member reported whether it may vote. */
@@ -32,13 +29,9 @@ export class MemberReports {
    * Records a member's release, and the state of its store. `protocolVersion` is that of its link, or null
    * if the link is gone.
    */
-  program(
-    member: string,
-    { version, savesNoMembers, keepsNoPairs, keepsNoRuns, loadsPairs }: SenderState,
-    protocolVersion: number | null,
-  ): void {
-    this.programs.set(member, { version: version ?? SILENT_RELEASES.get(protocolVersion) ?? null });
-    this.stores.set(member, { savesNoMembers, keepsNoPairs, keepsNoRuns, loadsPairs });
+  program(member: string, state: SenderState, protocolVersion: number | null): void {
+    this.programs.set(member, { version: state.version ?? SILENT_RELEASES.get(protocolVersion) ?? null });
+    this.stores.set(member, state);
   }
 
   /** Whether a member last reported that its store cannot save a register of members. */
@@ -49,6 +42,11 @@ export class MemberReports {
   /** Whether a member last reported that it still loads its pairs. */
   loadsPairs(member: string): boolean {
     return this.stores.get(member)?.loadsPairs === true;
+  }
+
+  /** What a leader last reported about the logs that trims keep. */
+  trimsOf(member: string): Pick<SenderState, 'disksFull' | 'keepsLogs'> {
+    return this.stores.get(member) ?? {};
   }
 
   /** The highest level whose entries a member's store can keep, by its last report. */

@@ -58,6 +58,8 @@ const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
  * - `keepsNoPairs`: set if its store cannot keep pairs.
  * - `keepsNoRuns`: set if its store can keep pairs, but no transactions.
  * - `loadsPairs`: set while it loads its pairs after its start. 0.6.0 does not send it.
+ * - `disksFull`, `keepsLogs`: set by a leader whose trims pass every log, or may have to keep some. See
+ *   KeptLogs. 0.6.0 sends neither.
  * - `clockPauseMs`: for how much longer it distrusts the clocks after a jump of the cluster's time. Left out
  *   if there is none. See ClockJumps.
  * - `clockPauseId`: identifies that period of distrust. 0.4.0 does not send it.
@@ -76,6 +78,8 @@ const senderState = {
   keepsNoPairs: z.boolean().optional(),
   keepsNoRuns: z.boolean().optional(),
   loadsPairs: z.boolean().optional(),
+  disksFull: z.boolean().optional(),
+  keepsLogs: z.boolean().optional(),
   clockPauseMs: wholeNumber.optional(),
   clockPauseId: wholeNumber.optional(),
 };

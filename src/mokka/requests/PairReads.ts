@@ -100,6 +100,14 @@ export class PairReads implements NodePairs {
     });
   }
 
+  /** false if no committed pair that this node knows has this prefix, which must be ASCII. It reads nothing. */
+  mayHave(prefix: string): boolean {
+    const { isUsed, isBehind, index } = this.log.pairs;
+    if (!isUsed) return false;
+    const [first] = index.from(prefix);
+    return isBehind || first?.[0].startsWith(prefix) === true;
+  }
+
   /**
    * Runs a read when this node has all pairs, and all entries that were committed before the call. If the
    * floor passes entries that the index needs meanwhile (`CommittedPairs.gaps`), the leader must confirm

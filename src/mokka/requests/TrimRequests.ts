@@ -1,5 +1,5 @@
 import { WaitList } from '../../collections/WaitList';
-import { RequestError } from '../../errors';
+import { RequestError, toError } from '../../errors';
 import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../limits';
 import type { TrimApi, Trimmed } from '../../api';
 import type { NodeContext } from '../context';
@@ -7,6 +7,7 @@ import { spaceAdvice } from '../pairs/spaceAdvice';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { TrimFailedMessage, TrimMessage, TrimRefusedMessage } from '../messages/LogMessage';
 import type { ConfirmedReads } from './ConfirmedReads';
+import type { KeptLogs, TrimGuard } from './KeptLogs';
 import type { Gate } from '../pushes/NewPushes';
 
 /** Why a leader does not trim. */
@@ -17,7 +18,9 @@ interface WaitingTrim {
   /** When the request times out, monotonic ms. Each new copy of pairs postpones this. */
   deadlineAt: number;
   readonly resolve: (trimmed: Trimmed) => void;
-  readonly reject: (error: RequestError) => void;
+  readonly reject: (error: Error) => void;
+  /** Whether the node's guard has allowed the trim. It is not asked again once the trim was sent. */
+  check: 'due' | 'running' | 'passed';
   /** When the request was last sent to the leader; -Infinity if it never was. */
   sentAt: number;
 }
@@ -35,9 +38,10 @@ export class TrimRequests implements TrimApi {
     private readonly log: ReplicatedLog,
     private readonly gate: Pick<Gate, 'refusal'>,
     private readonly reads: Pick<ConfirmedReads, 'get'>,
+    private readonly kept?: Pick<KeptLogs, 'guardOfRequests'>,
   ) {}
 
-  trim(index: number): Promise<Trimmed> {
+  trim(index: number, options?: Parameters<TrimApi['trim']>[1]): Promise<Trimmed> {
     const { clock, limits, flushes } = this.context;
     return new Promise((resolve, reject) => {
       if (!Number.isSafeInteger(index) || index < 1)
@@ -50,7 +54,8 @@ export class TrimRequests implements TrimApi {
           `${TRIMS_WAITING_MAX} trims are waiting for the leader: try again later`,
         );
       const deadlineAt = clock.now() + limits.READ_DEADLINE_MS;
-      this.waiting.add({ logNumber: index, deadlineAt, resolve, reject, sentAt: -Infinity });
+      const check = options?.force === true ? 'passed' : 'due';
+      this.waiting.add({ logNumber: index, deadlineAt, resolve, reject, check, sentAt: -Infinity });
       this.tick(clock.now());
       flushes.schedule();
     });
@@ -131,14 +136,28 @@ export class TrimRequests implements TrimApi {
   private send(trim: WaitingTrim, now: number): void {
     const { agreedLeader, takesPushes } = this.log;
     if (agreedLeader === null && !takesPushes) return;
-    trim.sentAt = now;
+    const guard = trim.check === 'passed' ? null : this.kept?.guardOfRequests;
+    if (guard != null) {
+      if (trim.check === 'due') void this.check(trim, guard);
+      return;
+    }
+    [trim.check, trim.sentAt] = ['passed', now];
     if (agreedLeader !== null)
       this.context.outbox.send(agreedLeader, { type: 'trim', logNumber: trim.logNumber });
     else this.refused(this.propose(trim.logNumber));
   }
+
+  /** The next tick sends a trim that has passed, or checks it again if no read was confirmed. */
+  private async check(trim: WaitingTrim, guard: TrimGuard): Promise<void> {
+    trim.check = 'running';
+    const refusal = await guard.checkTrim(trim.logNumber).then(() => null, toError);
+    if (refusal === null || trim.sentAt > -Infinity) trim.check = 'passed';
+    else if (refusal instanceof RequestError && refusal.code === 'NO_LEADER') trim.check = 'due';
+    else for (const { reject } of this.waiting.take((each) => each === trim)) reject(refusal);
+  }
 }
 
-function noSuchLog(logNumber: number): RequestError {
+export function noSuchLog(logNumber: number): RequestError {
   return new RequestError(
     'NOT_FOUND',
     `there is no log ${logNumber} yet, and nothing was trimmed: info shows the last index`,

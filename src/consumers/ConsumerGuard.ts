@@ -1,0 +1,76 @@
+import { performance } from 'node:perf_hooks';
+import { theConsumer } from '../client/consumers/consumerErrors';
+import { CONSUMERS_PREFIX } from '../client/consumers/records';
+import { RequestError } from '../errors';
+import { NEEDED_AGE_MS_MAX } from '../limits/consumers';
+import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
+import { noSuchLog } from '../mokka/requests/TrimRequests';
+import { BackgroundRead } from './BackgroundRead';
+import { readConsumers } from './readConsumers';
+
+/** Keeps trims from removing the logs that consumers need. It reads their pairs only when a trim is due. */
+export class ConsumerGuard implements TrimGuard {
+  /** The result of `search`, until retention has taken it. */
+  private found: { readonly needed: number; readonly at: number } | null = null;
+  private readonly search = new BackgroundRead(async () => {
+    const { needed } = await this.earliest();
+    this.found = { needed, at: performance.now() };
+  });
+  /** The first trimmed log for which `warnings` has not run. */
+  private unreported = Infinity;
+  private readonly warnings = new BackgroundRead(() => this.logPassed());
+
+  constructor(private readonly node: GuardedNode) {}
+
+  get mayKeepLogs(): boolean {
+    return this.node.reads.pairs.mayHave(CONSUMERS_PREFIX);
+  }
+
+  firstKept(): number | null {
+    if (!this.mayKeepLogs) return Infinity;
+    const { found } = this;
+    this.found = null;
+    if (found !== null && performance.now() - found.at <= NEEDED_AGE_MS_MAX) return found.needed;
+    void this.search.run();
+    return null;
+  }
+
+  async checkTrim(logNumber: number): Promise<void> {
+    const earliest = await this.earliest();
+    const { floor, committedLogNumber } = this.node.reads;
+    const safe = Math.max(floor.logNumber, earliest.needed - 1);
+    if (logNumber <= safe) return;
+    if (logNumber > committedLogNumber) throw noSuchLog(logNumber);
+    throw new RequestError(
+      'CHANGE_REFUSED',
+      `${theConsumer(earliest)} still needs log ${safe + 1}, so nothing was trimmed; the highest safe index is ${safe}: let the consumer catch up, remove it, or trim with force`,
+    );
+  }
+
+  trimmedFrom(logNumber: number): void {
+    if (!this.mayKeepLogs) return;
+    this.unreported = Math.min(this.unreported, logNumber);
+    void this.warnings.run();
+  }
+
+  private async earliest(): Promise<{ readonly name: string; readonly needed: number }> {
+    let earliest = { name: '', needed: Infinity };
+    for await (const { name, needed } of readConsumers(this.node.reads, CONSUMERS_PREFIX))
+      if (needed !== null && needed < earliest.needed) earliest = { name, needed };
+    return earliest;
+  }
+
+  private async logPassed(): Promise<void> {
+    const { reads, logger } = this.node;
+    while (this.unreported <= reads.floor.logNumber) {
+      const [from, floor] = [this.unreported, reads.floor.logNumber];
+      this.unreported = Infinity;
+      for await (const { name, needed } of readConsumers(reads, CONSUMERS_PREFIX))
+        if (needed !== null && needed >= from && needed <= floor)
+          logger.warn(
+            { event: 'consumer_passed', consumer: name, needed, floor },
+            `a trim up to log ${floor} has passed ${theConsumer({ name })}, which needed log ${needed} at its last save: see mokka-cluster consumers`,
+          );
+    }
+  }
+}

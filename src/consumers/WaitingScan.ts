@@ -1,0 +1,106 @@
+import { performance } from 'node:perf_hooks';
+import { RESERVED_PREFIX } from '../client/consumers/records';
+import type { SavedConsumer } from '../client/consumers/SavedConsumer';
+import { entryPairWrite, KEY_AT, keyEnd, type Entry } from '../entry/Entry';
+import {
+  COUNT_KEPT_MS,
+  COUNT_PAUSE_FACTOR,
+  COUNT_PAUSE_MS_MAX,
+  COUNT_STEP_BYTES,
+  COUNT_STEP_LOGS,
+  COUNT_STEP_MS,
+  COUNTED_LENGTH_MAX,
+  COUNTED_LENGTH_MIN,
+} from '../limits/consumers';
+import type { GuardedNode } from '../mokka/requests/KeptLogs';
+import { waitAtMost } from '../system/waitAtMost';
+import { BackgroundRead } from './BackgroundRead';
+import { WaitingEvents, type ScannedEvent } from './WaitingEvents';
+
+interface Count {
+  readonly events: WaitingEvents;
+  /** Its share of COUNTED_LENGTH_MAX. */
+  readonly length: number;
+  readonly askedAt: number;
+}
+
+/**
+ * The one scan of the log that counts the waiting events of all consumers. It runs only while a count that
+ * someone has asked for is unknown.
+ */
+export class WaitingScan {
+  /** By the consumers' names, in the order in which they were last asked for. */
+  private readonly counts = new Map<string, Count>();
+  private length = 0;
+  private readonly scan = new BackgroundRead(() => this.scanAll());
+
+  constructor(private readonly reads: GuardedNode['reads']) {}
+
+  /** Asks for a count up to the log's present end. null: the consumer has no progress, or memory is short. */
+  add(consumer: SavedConsumer): WaitingEvents | null {
+    const [{ name }, { counts, reads }, askedAt] = [consumer, this, performance.now()];
+    const events = counts.get(name)?.events ?? new WaitingEvents(consumer);
+    this.drop(name);
+    for (const [other, count] of counts)
+      if (askedAt - count.askedAt > COUNT_KEPT_MS) this.drop(other);
+      else break;
+    const length = Math.max(consumer.length, COUNTED_LENGTH_MIN);
+    if (consumer.progress === null || this.length + length > COUNTED_LENGTH_MAX) return null;
+    this.length += length;
+    counts.set(name, { events, length, askedAt });
+    events.update(consumer, reads.floor.logNumber, reads.committedLogNumber);
+    return events;
+  }
+
+  /** Resolves when all counts are known, or the log cannot be read. */
+  run(): Promise<void> {
+    return this.scan.run();
+  }
+
+  private drop(name: string): void {
+    this.length -= this.counts.get(name)?.length ?? 0;
+    this.counts.delete(name);
+  }
+
+  /**
+   * Every second step reads for the count that is furthest back. It takes the others along as it reaches
+   * them. The other steps go to each count in turn, so that no short one waits for a long one.
+   */
+  private async scanAll(): Promise<void> {
+    for (let step = 0; ; step++) {
+      const begunAt = performance.now();
+      const all = [...this.counts.values()].map(({ events }) => events);
+      for (const each of all) each.beginAfter(this.reads.floor.logNumber);
+      const open = all.filter(({ count }) => count === null);
+      const inTurn = open[Math.floor(step / 2) % open.length];
+      if (inTurn === undefined) return;
+      const chosen = step % 2 === 0 ? inTurn : open.reduce((a, b) => (b.next < a.next ? b : a));
+      this.step(chosen, open);
+      await waitAtMost(
+        Math.min(COUNT_PAUSE_MS_MAX, Math.ceil(COUNT_PAUSE_FACTOR * (performance.now() - begunAt))),
+      );
+    }
+  }
+
+  private step(chosen: WaitingEvents, open: readonly WaitingEvents[]): void {
+    const from = chosen.next;
+    const logs = this.reads.readFrom(from, COUNT_STEP_BYTES, COUNT_STEP_LOGS);
+    const [events, end] = [eventsOf(logs), from + logs.length];
+    const endsAt = performance.now() + COUNT_STEP_MS;
+    chosen.take(events, end);
+    for (const each of open)
+      if (each.next >= from && each.next < end && performance.now() < endsAt) each.take(events, end);
+  }
+}
+
+/** As `isEvent` of the client, but without decoding any value. */
+function eventsOf(logs: readonly Entry[]): ScannedEvent[] {
+  return logs
+    .filter((entry) => entryPairWrite(entry) === null)
+    .map(({ logNumber: index, createdAt, bytes }) => ({
+      index,
+      createdAt,
+      key: bytes.toString('utf8', KEY_AT, keyEnd(bytes)),
+    }))
+    .filter(({ key }) => !key.startsWith(RESERVED_PREFIX));
+}

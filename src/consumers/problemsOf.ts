@@ -1,0 +1,34 @@
+import { commandFor, faultAdvice } from '../client/consumers/consumerErrors';
+import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX } from '../client/consumers/consumerLimits';
+import type { ConsumerStatus } from '../client/consumerStatus';
+import { STUCK_MS } from '../limits/consumers';
+
+/** A consumer's troubles, the worst first, each with its way out. */
+export function problemsOf(status: Omit<ConsumerStatus, 'problems'>): string[] {
+  const { name, fault, needed, failingKeys, instance, oldest } = status;
+  const problems: string[] = [];
+  if (fault !== null) problems.push(`needs an operator, because ${faultAdvice(name, fault)}`);
+  else if (status.isPassedByTrim)
+    problems.push(
+      `may have lost events to a trim, from log ${needed} on: to go on without them, run ${commandFor('skip', name, '--trimmed')}`,
+    );
+  if (status.isAtLimit) {
+    const limit =
+      failingKeys >= FAILING_KEYS_MAX ? `${FAILING_KEYS_MAX} failing` : `${BEHIND_KEYS_MAX} unfinished`;
+    problems.push(`has stopped at its limit of ${limit} keys: it takes new events when some are done`);
+  }
+  if (failingKeys > 0)
+    problems.push(
+      `has ${failingKeys} failing ${failingKeys === 1 ? 'key' : 'keys'}: mend the cause and run ${commandFor('retry', name)}, or skip the events`,
+    );
+  if (oldest !== null && instance === null) problems.push('has waiting events, but does not run: start it');
+  else if (oldest !== null && oldest.ageMs >= STUCK_MS && failingKeys === 0)
+    problems.push(
+      `is over ${STUCK_MS / 60_000} minutes behind, at event ${oldest.index}: if it stays there, check whether that event hangs or crashes the handler`,
+    );
+  if (status.holdsRetention)
+    problems.push(
+      `holds retention back at log ${needed}: let it catch up, or run ${commandFor('remove', name)}`,
+    );
+  return problems;
+}

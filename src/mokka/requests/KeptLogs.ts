@@ -1,0 +1,69 @@
+import type { LogStore } from '../../storage/LogStore';
+import type { ElectionLogger } from '../election/ElectionNode';
+import type { MemberReports } from '../election/MemberReports';
+import type { SenderState } from '../messages/ElectionPacket';
+import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import type { NodeReads } from './NodeReads';
+
+/** Knows the first log that trims must keep. It comes from outside: see `src/consumers`. */
+export interface TrimGuard {
+  /** false if this node's committed pairs show that no log must be kept. */
+  readonly mayKeepLogs: boolean;
+  /** On a leader: the number of that log, or Infinity. null: it is being read, so call again soon. */
+  firstKept(): number | null;
+  /** Rejects unless a confirmed read shows that the logs up to this one may be trimmed. */
+  checkTrim(logNumber: number): Promise<void>;
+  /** On a leader: the logs from this one up to the floor have just been trimmed. */
+  trimmedFrom(logNumber: number): void;
+}
+
+/** The parts of a node that a {@link TrimGuard} gets. */
+export interface GuardedNode {
+  readonly reads: Pick<NodeReads, 'pairs' | 'readFrom' | 'turn' | 'floor' | 'committedLogNumber'>;
+  readonly logger: ElectionLogger;
+  /** The last log that `retain.days` or `retain.logs` would trim now, if none had to be kept; or 0. */
+  readonly dueLogNumber: () => number;
+}
+
+/** Decides when trims obey the node's {@link TrimGuard}. They do not while the cluster's disks are full. */
+export class KeptLogs {
+  guard: TrimGuard | null = null;
+  private floor: number;
+
+  constructor(
+    private readonly log: ReplicatedLog,
+    private readonly store: Pick<LogStore, 'room'>,
+    private readonly reports: Pick<MemberReports, 'trimsOf'>,
+  ) {
+    this.floor = log.localLog.floor.logNumber;
+  }
+
+  /** What a leader tells its followers in each heartbeat. */
+  get report(): Pick<SenderState, 'disksFull' | 'keepsLogs'> {
+    const { log, guard } = this;
+    if (!log.leads || guard === null) return {};
+    if (log.fullness === 'quorum') return { disksFull: true };
+    return log.readIndex === null || guard.mayKeepLogs ? { keepsLogs: true } : {};
+  }
+
+  /** On a leader: see {@link TrimGuard.firstKept}. */
+  first(): number | null {
+    return this.guard === null || this.log.fullness === 'quorum' ? Infinity : this.guard.firstKept();
+  }
+
+  /** The guard that must allow a user's trim at this node; null if none must. */
+  get guardOfRequests(): TrimGuard | null {
+    const { leader } = this.log;
+    const { disksFull, keepsLogs } = leader === null ? this.report : this.reports.trimsOf(leader);
+    // A follower with a full disk may be unable to catch up, so that no read is ever confirmed there.
+    const trustsLeader = leader !== null && this.store.room !== 'some';
+    return disksFull === true || (trustsLeader && keepsLogs !== true) ? null : this.guard;
+  }
+
+  /** Called every few ms. */
+  tick(): void {
+    const { logNumber } = this.log.localLog.floor;
+    if (logNumber > this.floor && this.log.leads) this.guard?.trimmedFrom(this.floor + 1);
+    this.floor = logNumber;
+  }
+}
