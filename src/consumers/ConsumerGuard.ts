@@ -1,4 +1,3 @@
-import { performance } from 'node:perf_hooks';
 import { theConsumer } from '../client/consumers/consumerErrors';
 import { CONSUMERS_PREFIX } from '../client/consumers/records';
 import { RequestError } from '../errors';

@@ -1,4 +1,3 @@
-import { performance } from 'node:perf_hooks';
 import type { ConsumerApi, ConsumerSelection } from '../api';
 import { noSuchConsumer } from '../client/consumers/consumerErrors';
 import { FAILING_KEYS_MAX } from '../client/consumers/consumerLimits';

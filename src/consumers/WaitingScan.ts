@@ -1,4 +1,3 @@
-import { performance } from 'node:perf_hooks';
 import { RESERVED_PREFIX } from '../client/consumers/records';
 import type { SavedConsumer } from '../client/consumers/SavedConsumer';
 import { entryPairWrite, KEY_AT, keyEnd, type Entry } from '../entry/Entry';

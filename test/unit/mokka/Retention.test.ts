@@ -29,7 +29,8 @@ class Retained {
       return this.parts;
     },
   };
-  private readonly retention: Retention;
+  readonly first = jest.fn<number | null, []>(() => Infinity);
+  readonly retention: Retention;
   private now = 0;
 
   constructor(retain: Retain, remembered = 20) {
@@ -44,6 +45,7 @@ class Retained {
       { now: () => this.wallTime },
       { trustedTime: () => (this.hasJumped ? null : this.wallTime) },
       { ...LOG_LIMITS, REMEMBERED_PUSHES_MAX: remembered },
+      this,
     );
   }
 
@@ -184,4 +186,29 @@ test('while disks are full, retention polls every second, and trims remembered e
   retained.parts.push({ last: 95, bytes: 1000 });
   expect(retained.look(RETAIN_FULL_POLL_MS - 1)).toBe(90);
   expect(retained.look(1)).toBe(95);
+});
+
+describe('the first log to keep', () => {
+  test.each([{ logs: 1 }, { days: 1 }])('stops a trim by %j before its file', (retain) => {
+    const retained = new Retained(retain);
+    retained.wallTime += 9 * DAY_MS;
+    // The entry 30 is the log 29.
+    retained.first.mockReturnValueOnce(29).mockReturnValueOnce(30);
+    expect([retained.look(), retained.look(), retained.retention.dueLogNumber()]).toEqual([20, 30, 79]);
+    expect([retained.look(), retained.retention.dueLogNumber()]).toEqual([80, 0]);
+  });
+
+  test('is asked for again soon while it is unknown, and only if a trim is due', () => {
+    const retained = new Retained({ logs: 45 });
+    retained.first.mockReturnValueOnce(null);
+    expect([retained.look(), retained.look(RETAIN_EXCESS_POLL_MS), retained.look()]).toEqual([0, 50, 50]);
+    expect(retained.first).toHaveBeenCalledTimes(2);
+  });
+
+  test.each([1, null])('does not stop retain.bytes if it is %s', (first) => {
+    const retained = new Retained({ logs: 1, bytes: 4500 });
+    retained.first.mockReturnValue(first);
+    expect(retained.look()).toBe(50);
+    expect(new Retained({ bytes: 4500 }).retention.dueLogNumber()).toBe(0);
+  });
 });

@@ -134,6 +134,10 @@ export class TestedNode {
     return this.node.log;
   }
 
+  get mokka() {
+    return this.node.mokka;
+  }
+
   newClient(): DirectClient {
     return new DirectClient(this.node.mokka, {}, fail);
   }

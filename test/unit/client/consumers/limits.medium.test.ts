@@ -107,7 +107,7 @@ describe('an idle consumer', () => {
 
   test.each<[string, () => Promise<unknown>]>([
     ['10,000 logs', () => node.append(Array(10_000).fill('x').join(' '))],
-    ['a trim', () => awaited(node.log.trim(1))],
+    ['a trim', () => awaited(node.log.trim(1, { force: true }))],
   ])('that may not read all keys asks once, and saves only after %s', async (_, change) => {
     const { errors, pages } = await startWithPagesRefused(new ForbiddenKeyError(['a'], 'refused'));
     expect(await node.record('progress')).toMatchObject({ next: 1 });
@@ -163,7 +163,7 @@ describe('a retry', () => {
   test('of a trimmed event frees its share of the slots, and its record', async () => {
     await node.append('a1 b1');
     const { runs } = await node.start({ concurrency: 1 }, fail);
-    await awaited(node.log.trim(1));
+    await awaited(node.log.trim(1, { force: true }));
     await pass(2200);
     expect([runs, await node.record('failing/1')]).toEqual([['a1', 'b1', 'b1'], undefined]);
   });

@@ -1,10 +1,11 @@
-import { consume, LogClient } from '../../../../src/client';
+import { consume, LogClient, skipTrimmedEvents } from '../../../../src/client';
 import { TrimmedError } from '../../../../src/client/clientErrors';
 import { LogStream } from '../../../../src/client/reads/LogStream';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
-const trim = async (index?: number) => awaited(node.log.trim(index ?? (await node.lastIndex())));
+const trim = async (index?: number) =>
+  awaited(node.log.trim(index ?? (await node.lastIndex()), { force: true }));
 
 describe('a new consumer', () => {
   test.each(['an index', 'a date', 'the floor'])('begins at %s, and later ignores from', async (at) => {
@@ -62,7 +63,7 @@ describe('a new consumer', () => {
   ])('with from %s, and a trim before its first read, handles %j and is %s', async (from, runs, outcome) => {
     await node.append('a1 a2');
     const instance = node.startAtOnce({ from });
-    instance.onSave = (commit) => commit().finally(() => node.log.trim(1));
+    instance.onSave = (commit) => commit().finally(() => node.log.trim(1, { force: true }));
     await pass(500);
     expect([instance.runs, instance.done.outcome]).toEqual([runs, containing(outcome)]);
   });
@@ -76,11 +77,11 @@ describe('a trim', () => {
     const { runs, done, consumer } = await node.start({ from });
     expect([runs, done.outcome]).toEqual([
       [],
-      expect.stringMatching(/^TRIMMED .* delete the pair "_mokka\/consumers\/c#control"/),
+      expect.stringMatching(/^TRIMMED .* consumers skip c --trimmed/),
     ]);
     await expect(consumer.handled(from)).rejects.toMatchObject({ code: 'TRIMMED', floor: from - 1 });
-    await awaited(node.log.kv(RECORDS).delete('control'));
-    expect((await node.start({ from })).runs).toEqual(['a2']);
+    await awaited(skipTrimmedEvents(node.log, 'c'));
+    expect((await node.start()).runs).toEqual(['a2']);
   });
 
   test('of unread events rejects done at a new consumer that has saved once', async () => {

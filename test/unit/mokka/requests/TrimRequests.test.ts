@@ -2,6 +2,7 @@ import { RequestError } from '../../../../src/errors';
 import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { ConfirmedReads } from '../../../../src/mokka/requests/ConfirmedReads';
+import { KeptLogs } from '../../../../src/mokka/requests/KeptLogs';
 import { TrimRequests } from '../../../../src/mokka/requests/TrimRequests';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { LogBus } from '../replication/LogBus';
@@ -13,14 +14,7 @@ function trimsOf(
   name: string,
   refusal: RequestError | null = null,
   get: ConfirmedReads['get'] = () => Promise.resolve(null),
-): {
-  bus: LogBus;
-  trims: TrimRequests;
-  sent: LogMessage[];
-  pass: (ms: number) => void;
-  carryOut: () => void;
-  schedule: jest.Mock;
-} {
+) {
   const bus = new LogBus(['a', 'b', 'c']);
   bus.elect('a', 1);
   for (let nonce = 1; nonce <= 5; nonce++) bus.propose('a', nonce);
@@ -28,6 +22,8 @@ function trimsOf(
   const sent: LogMessage[] = [];
   const schedule = jest.fn();
   let now = 0;
+  const state = { room: 'some' as const, report: {} };
+  const kept = new KeptLogs(bus.log(name), state, { trimsOf: () => state.report });
   const trims = new TrimRequests(
     contextWith({
       send: (_, message) => sent.push(message),
@@ -37,13 +33,14 @@ function trimsOf(
     bus.log(name),
     { refusal: () => refusal },
     { get },
+    kept,
   );
   const pass = (ms: number): void => trims.tick((now += ms));
   const carryOut = (): void => {
     bus.settle('a');
     for (const each of bus.names) bus.log(each).localLog.trim(Infinity);
   };
-  return { bus, trims, sent, pass, carryOut, schedule };
+  return { bus, trims, sent, pass, carryOut, schedule, kept, state };
 }
 
 test('the leader proposes a trim, which is answered once its own log is trimmed that far', async () => {
@@ -217,4 +214,52 @@ test('a leader reports that copies do not fit only to a follower that knows that
   const trims = new TrimRequests(context, bus.log('a'), { refusal: () => null }, { get: jest.fn() });
   for (const from of ['b', 'c']) trims.receive(from, { type: 'trim', logNumber: 3 });
   expect(send.mock.calls).toEqual([['c', { type: 'trimFailed', logNumber: 3, floor: 0, missingBytes: 100 }]]);
+});
+
+describe('a trim at a node with a guard', () => {
+  /** Requests a trim at the follower, and returns how often it is sent in three periods of retries. */
+  async function sends({ trims, sent, pass }: ReturnType<typeof trimsOf>): Promise<number> {
+    trims.trim(3).catch(() => undefined);
+    for (let period = 0; period < 3; period++) {
+      await new Promise(setImmediate);
+      pass(READ_CONFIRM_RETRY_MS);
+    }
+    return sent.length;
+  }
+
+  function guarded(checkTrim: () => Promise<void>) {
+    const follower = trimsOf('b');
+    follower.kept.guard = { checkTrim, mayKeepLogs: true, firstKept: () => 1, trimmedFrom: jest.fn() };
+    return follower;
+  }
+
+  test('is checked again if no read was confirmed, and never after it was sent', async () => {
+    const check = jest
+      .fn()
+      .mockResolvedValue(undefined)
+      .mockRejectedValueOnce(new RequestError('NO_LEADER', ''));
+    expect([await sends(guarded(check)), check.mock.calls.length]).toEqual([2, 2]);
+  });
+
+  test.each([
+    ['some', {}, false],
+    ['some', { disksFull: true }, true],
+    ['full', {}, true],
+    ['full', { keepsLogs: true }, false],
+  ])('with the room %s and the leader’s report %j needs no read: %s', async (room, report, isSent) => {
+    const follower = guarded(() => new Promise(() => undefined));
+    Object.assign(follower.state, { room, report });
+    expect((await sends(follower)) > 0).toBe(isSent);
+  });
+
+  test.each([
+    [null, 1, { keepsLogs: true }],
+    ['leader', 1, { keepsLogs: true }],
+    ['quorum', Infinity, { disksFull: true }],
+  ] as const)('keeps, with the fullness %s, the logs from %s on', (fullness, first, report) => {
+    const { bus, kept } = trimsOf('a');
+    kept.guard = guarded(jest.fn()).kept.guard;
+    Object.defineProperty(bus.log('a'), 'fullness', { value: fullness });
+    expect([kept.first(), kept.report, kept.guardOfRequests === null]).toEqual([first, report, first > 1]);
+  });
 });

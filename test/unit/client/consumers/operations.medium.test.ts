@@ -1,0 +1,241 @@
+import {
+  listConsumers,
+  removeConsumer,
+  resetConsumer,
+  retryConsumer,
+  skipEvent,
+  skipFailingEvents,
+  skipTrimmedEvents,
+  type LogClient,
+} from '../../../../src';
+import { SKIPPED_MAX } from '../../../../src/client/consumers/consumerLimits';
+import { EventReads } from '../../../../src/client/consumers/EventReads';
+import { PairClient } from '../../../../src/client/pairs/PairClient';
+import { all } from '../../../support/all';
+import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+
+const node = new TestedNode();
+const PATIENT = { retryMs: 300_000 };
+const failsAtOnes = ({ value }: { value: string }) => value.endsWith('1') && fail();
+const trim = (index: number) => awaited(node.log.trim(index, { force: true }));
+const recordKeys = async () => (await awaited(all(node.log.kv(RECORDS).list()))).map(({ key }) => key);
+const refusal = (code: string, text: string) => ({ code, message: containing(text) });
+
+describe('retryConsumer', () => {
+  test('ends the pauses of failing events once for each call, and no other request does', async () => {
+    await node.append('a1');
+    const { runs } = await node.start(PATIENT, fail);
+    for (const count of [2, 3]) {
+      expect(await awaited(retryConsumer(node.log, 'c'))).toEqual({ failingKeys: 1, isRunning: true });
+      await pass(50);
+      await node.change({ control: {} });
+      expect(runs).toHaveLength(count);
+    }
+  });
+});
+
+describe('skipEvent', () => {
+  test('returns a failing event, whose key then goes on', async () => {
+    await node.append('a1 b1 a2 b2');
+    const { runs } = await node.start(PATIENT, failsAtOnes);
+    expect(await awaited(skipEvent(node.log, 'c', 1))).toMatchObject({ index: 1, log: { key: 'a' } });
+    await pass(50);
+    expect(runs).toEqual(['a1', 'b1', 'a2']);
+  });
+
+  test.each(['key', 'log'] as const)(
+    'takes an event that no save has reached, with the order %s',
+    async (order) => {
+      await (await node.start({ order })).stop();
+      const last = await node.append('a1 a2 a3');
+      await awaited(skipEvent(node.log, 'c', last - 1));
+      await awaited(skipEvent(node.log, 'c', last - 1));
+      expect((await node.start({ order })).runs).toEqual(['a1', 'a3']);
+    },
+  );
+
+  test('keeps the skips of two operators at once, and later drops those that are saved', async () => {
+    await node.append('a1 b1 c1');
+    await node.start(PATIENT, fail);
+    await awaited(Promise.all([1, 2].map((index) => skipEvent(node.newClient().log, 'c', index))));
+    expect((await node.record('control'))?.['skipped']).toHaveLength(2);
+    await pass(1100, 50);
+    await awaited(skipEvent(node.log, 'c', 3));
+    expect((await node.record('control'))?.['skipped']).toEqual([3]);
+  });
+
+  test('refuses each log that is not the right one, and changes nothing', async () => {
+    await node.appendMany(['e/b', 'e/a', 'e/b', 'e/a', 'other'].map((key) => ({ key, value: '' })));
+    await awaited(node.log.kv().put('e/pair', ''));
+    await (await node.start({ keyPrefix: 'e/' }, ({ key }) => key === 'e/a' && fail())).stop();
+    const skip = (index: number) => expect(awaited(skipEvent(node.log, 'c', index))).rejects;
+    await skip(1).toMatchObject(refusal('NOT_FOUND', 'needs no log before 2'));
+    await skip(3).toMatchObject(refusal('NOT_FOUND', 'it is done'));
+    await skip(4).toMatchObject(refusal('CHANGE_REFUSED', 'the failing event 2'));
+    for (const index of [5, 6]) await skip(index).toMatchObject(refusal('NOT_FOUND', 'does not handle'));
+    await skip(99).toMatchObject(refusal('NOT_FOUND', 'no such log'));
+    await trim(2);
+    await skip(2).toMatchObject(refusal('TRIMMED', 'skip c --trimmed'));
+    expect(await node.record('control')).not.toHaveProperty('skipped');
+  });
+
+  test('is refused when the control record has its most skips', async () => {
+    await node.append('a1');
+    await (await node.start({}, fail)).stop();
+    await node.change({ control: { skipped: Array.from({ length: SKIPPED_MAX }, (_, at) => at + 2) } });
+    await expect(awaited(skipEvent(node.log, 'c', 1))).rejects.toMatchObject({ code: 'TOO_LARGE' });
+  });
+});
+
+test('skipFailingEvents takes the failing events, or only some, and none that still runs', async () => {
+  await node.append('a1 b1 c1 d0 a2 b2 c2');
+  const { runs } = await node.start(PATIENT, (event) => (event.key === 'd' ? never() : failsAtOnes(event)));
+  expect(await awaited(skipFailingEvents(node.log, 'c', { only: [2, 4] }))).toEqual([2]);
+  expect(await awaited(skipFailingEvents(node.log, 'c'))).toEqual([1, 3]);
+  await pass(50);
+  expect(runs.slice(4)).toEqual(['b2', 'a2', 'c2']);
+});
+
+describe('skipTrimmedEvents', () => {
+  test.each(['pauses', 'has stopped', 'has no instance'])(
+    'resumes a key that %s, and repeats no other',
+    async (state) => {
+      await node.append('a1 c1 a2 b2 a3 b3 a4');
+      let instance = await node.start(state === 'pauses' ? PATIENT : { retryMs: 200 }, failsAtOnes);
+      if (state === 'has no instance') await instance.stop();
+      await trim(3);
+      await pass(300, 20);
+      instance.runs.length = instance.errors.length = 0;
+      expect(await awaited(skipTrimmedEvents(node.log, 'c'))).toEqual({ from: 1, to: 3 });
+      expect(await awaited(skipTrimmedEvents(node.log, 'c'))).toBeNull();
+      if (state === 'has no instance') instance = await node.start();
+      await pass(50);
+      await awaited(instance.consumer.handled(await node.append('c2')));
+      expect([instance.runs, instance.errors]).toEqual([['a3', 'a4', 'c2'], []]);
+    },
+  );
+
+  test('loses no event that comes while a key is searched', async () => {
+    await node.append('a1 b2');
+    const { runs } = await node.start(PATIENT, failsAtOnes);
+    await trim(1);
+    const spy = jest.spyOn(EventReads.prototype, 'findFirsts');
+    spy.mockImplementationOnce(function (this: EventReads, ...given) {
+      return this.findFirsts(...given).finally(() => sleep(200));
+    });
+    await awaited(skipTrimmedEvents(node.log, 'c'));
+    await pass(50);
+    await node.append('a2');
+    await pass(300, 20);
+    expect(runs).toEqual(['a1', 'b2', 'a2']);
+  });
+
+  test.each(['key', 'log'] as const)('accepts no later trim, with the order %s', async (order) => {
+    await node.append('a1 a2 a3');
+    await (await node.start({ order }, fail)).stop();
+    await trim(1);
+    await awaited(skipTrimmedEvents(node.log, 'c'));
+    await trim(2);
+    const early = await node.start({ order });
+    await early.stop();
+    expect(early.runs).toEqual([]);
+    expect(await awaited(skipTrimmedEvents(node.log, 'c'))).toEqual({ from: 2, to: 2 });
+    expect((await node.start({ order })).runs).toEqual(['a3']);
+  });
+});
+
+describe('resetConsumer', () => {
+  test('makes a running instance repeat events and their writes within 2 s', async () => {
+    await node.append('a1 a2');
+    const { runs, done } = await node.start({ keyPrefix: 'a' }, ({ value }, { tx }) =>
+      tx.append('out', value),
+    );
+    expect(await awaited(resetConsumer(node.log, 'c', { from: 2 }))).toEqual({ from: 2 });
+    await pass(2000, 50);
+    expect([runs, done.outcome]).toEqual([['a1', 'a2', 'a2'], 'open']);
+    expect(await node.values('out')).toEqual(runs);
+  });
+
+  test('drops the failures and skips of the old generation', async () => {
+    await node.append('a1 b1');
+    await (await node.start({}, fail)).stop();
+    await awaited(skipEvent(node.log, 'c', 1));
+    await awaited(resetConsumer(node.log, 'c', { from: new Date(0) }));
+    expect((await node.start({}, (_, { attempt }) => attempt > 1 && fail())).runs).toEqual(['a1', 'b1']);
+    expect(await recordKeys()).toEqual(['control', 'lock', 'progress']);
+  });
+
+  test('lets a consumer without progress start, which no other operation does', async () => {
+    await (await node.start()).stop();
+    await node.append('a1');
+    await awaited(node.log.kv(RECORDS).delete('progress'));
+    expect((await node.start()).done.outcome).toMatch('consumers reset c --from');
+    await expect(awaited(skipFailingEvents(node.log, 'c'))).rejects.toThrow('consumers reset c --from');
+    await awaited(resetConsumer(node.log, 'c', { from: 'end' }));
+    await node.append('a2');
+    expect((await node.start()).runs).toEqual(['a2']);
+  });
+
+  test('refuses a start outside the log, and a control record of a later version', async () => {
+    await (await node.start()).stop();
+    await trim(2);
+    const reset = (from: number) => expect(awaited(resetConsumer(node.log, 'c', { from }))).rejects;
+    await reset(2).toMatchObject(refusal('TRIMMED', 'give an index from 3'));
+    await reset((await node.lastIndex()) + 2).toMatchObject({ code: 'BAD_ARGUMENT' });
+    await node.change({ control: { version: 2 } });
+    await reset(3).toMatchObject(refusal('CHANGE_REFUSED', 'upgrade'));
+  });
+});
+
+describe('removeConsumer', () => {
+  test('is refused while an instance runs, and then uses single deletes, the control pair first', async () => {
+    await node.append('a1');
+    const instance = await node.start({}, fail);
+    await expect(awaited(removeConsumer(node.log, 'c'))).rejects.toMatchObject({ code: 'CHANGE_REFUSED' });
+    await instance.stop();
+    const from = (await node.lastIndex()) + 1;
+    expect([
+      await awaited(removeConsumer(node.log, 'c')),
+      await awaited(removeConsumer(node.log, 'c')),
+    ]).toEqual([true, false]);
+    const { logs } = await awaited(node.log.entries({ from }));
+    expect(logs.map(({ log, kv, transaction }) => [log.key, kv, transaction])).toEqual(
+      ['control', 'failing/1', 'progress'].map((key) => [RECORDS + key, 'delete', undefined]),
+    );
+  });
+
+  test('keeps the progress of an instance that begins anew between its deletes', async () => {
+    await (await node.start()).stop();
+    jest.spyOn(PairClient.prototype, 'delete').mockImplementationOnce(async (key) => {
+      const deleted = await node.log.kv().delete(key);
+      node.startAtOnce();
+      return sleep(100).then(() => deleted);
+    });
+    await awaited(removeConsumer(node.log, 'c'));
+    expect(await recordKeys()).toEqual(['control', 'lock', 'progress']);
+  });
+});
+
+test('a put of the control pair makes a quiet instance save past it, but not past a waiting event', async () => {
+  await node.start({ keyPrefix: 'a', order: 'log' }, never);
+  const last = await node.append('b1 b2');
+  await node.change({ control: {} });
+  expect((await node.record('progress'))?.['needed']).toBeGreaterThan(last + 1);
+  const second = await node.append('a1 a2');
+  await node.change({ control: {} });
+  await pass(1100, 50);
+  expect(await node.record('progress')).toMatchObject({ needed: second - 1, next: second });
+});
+
+test.each<[string, (log: LogClient) => Promise<unknown>]>([
+  ['there is no consumer "c"', (log) => retryConsumer(log, 'c')],
+  ['there is no consumer "c"', (log) => listConsumers(log, { name: 'c' })],
+  ['the name of a consumer', (log) => removeConsumer(log, 'c#')],
+  ['must be node.log', () => removeConsumer({} as never, 'c')],
+  ['the index for skipEvent', (log) => skipEvent(log, 'c', 1.5)],
+  ['only must be a list', (log) => skipFailingEvents(log, 'c', { only: 1 as never })],
+  ['key is not an option', (log) => skipFailingEvents(log, 'c', { key: 'a' } as never)],
+  ['from must be', (log) => resetConsumer(log, 'c', {} as never)],
+])('a wrong call of an operation is refused with: %s', async (text, call) => {
+  await expect(awaited(call(node.log))).rejects.toThrow(text);
+});

@@ -1,0 +1,172 @@
+import { listConsumers, RequestError, resetConsumer, skipEvent, skipTrimmedEvents } from '../../../src';
+import { RECORD_LENGTH_MAX } from '../../../src/client/consumers/consumerLimits';
+import { NodeConsumers } from '../../../src/consumers/NodeConsumers';
+import * as limits from '../../../src/limits/consumers';
+import { awaited, containing, fail, never, pass, RECORDS, TestedNode } from '../client/consumers/TestedNode';
+import { stoppedConsumer } from './stoppedConsumer';
+
+const node = new TestedNode();
+const shown = async () => (await awaited(listConsumers(node.log, { name: 'c' }))).consumers[0];
+const trim = (index: number, force = false) => awaited(node.log.trim(index, { force }));
+
+/** Another NodeConsumers on the node's reads. Retention would trim up to the log `due`. */
+function consumersOf(due = 0) {
+  const [reads, warn] = [node.mokka['nodeReads'], jest.fn<unknown, [object]>()];
+  const consumers = new NodeConsumers({ reads, logger: { ...console, warn }, dueLogNumber: () => due });
+  return { consumers, guard: consumers.guard, warn, page: jest.spyOn(reads.pairs, 'page') };
+}
+
+/** Lets much time pass without the node's ticks. */
+function jump(ms: number): void {
+  const now = performance.now.bind(performance);
+  jest.spyOn(performance, 'now').mockImplementation(() => now() + ms);
+}
+
+describe('the status of a consumer', () => {
+  test('has its instance, its failing events, and only its own events that are not done', async () => {
+    await node.appendMany(['e/b', 'e/a', 'other', 'e/b', 'e/a'].map((key) => ({ key, value: '' })));
+    await awaited(node.log.kv().put('e/a', ''));
+    const instance = await node.start({ keyPrefix: 'e/' }, ({ key }) => key === 'e/a' && fail());
+    expect(await shown()).toMatchObject({
+      keyPrefix: 'e/',
+      instance: containing(`:${process.pid}`),
+      waiting: 2,
+      oldest: { index: 2, key: 'e/a' },
+      failingKeys: 1,
+      failing: [{ index: 2, key: 'e/a', attempts: 1, error: 'Error: down' }],
+      problems: [containing('has 1 failing key:')],
+    });
+    await instance.stop();
+    await awaited(node.log.transaction((tx) => ['e/b', 'e/c'].forEach((key) => tx.append(key, ''))));
+    await awaited(skipEvent(node.log, 'c', 2));
+    expect(await shown()).toMatchObject({
+      instance: null,
+      waiting: 3,
+      oldest: { index: 5 },
+      failing: [],
+      problems: [containing('does not run')],
+    });
+  });
+
+  test('has no problem until an event has waited for five minutes', async () => {
+    await node.append('a1');
+    await node.start({}, never);
+    expect(await shown()).toMatchObject({ waiting: 1, problems: [] });
+    jest.setSystemTime(Date.now() + limits.STUCK_MS);
+    expect((await shown())?.problems).toEqual([containing('at event 1')]);
+  });
+
+  test('shows a trim that has passed it, until the loss is accepted', async () => {
+    await node.append('a1 a2');
+    await (await node.start({}, fail)).stop();
+    await trim(1, true);
+    expect(await shown()).toMatchObject({ isPassedByTrim: true, waiting: 1, failing: [{ key: null }] });
+    await awaited(skipTrimmedEvents(node.log, 'c'));
+    expect(await shown()).toMatchObject({ isPassedByTrim: false, needed: 2, waiting: 1, failing: [] });
+  });
+
+  test.each([
+    ['progress is malformed', null, { progress: { needed: 'x' } }],
+    ['progress is malformed', 1, { progress: { behind: null } }],
+    ['progress is too large', 1, { progress: { more: 'x'.repeat(RECORD_LENGTH_MAX) } }],
+    ['progress is of a later version', 1, { progress: { version: 2 } }],
+    ['progress is of another generation', 1, { progress: { generation: 'other' } }],
+    ['control is of a later version', 1, { control: { version: 2 } }],
+    ['control is malformed', 1, { control: { keyPrefix: 'x'.repeat(2000) } }],
+  ])('says that its %s, and trims keep log %s', async (fault, needed, records) => {
+    await node.appendMany(stoppedConsumer('c', 1));
+    await node.change(records);
+    expect(await shown()).toMatchObject({ fault, needed, waiting: null, problems: [containing(fault)] });
+    expect(
+      await trim(1).then(
+        () => null,
+        () => 1,
+      ),
+    ).toBe(needed);
+  });
+});
+
+describe('a list', () => {
+  test('ends at its limit, but names the consumer that holds retention back, as a refused trim does', async () => {
+    const others = Array.from({ length: limits.LISTED_CONSUMERS_MAX + 2 }, (_, at) =>
+      stoppedConsumer(`a${at}`, 900),
+    );
+    await node.appendMany([...others.flat(), ...stoppedConsumer('y', 5), ...stoppedConsumer('z', 6)]);
+    const { consumers, unlisted } = await awaited(consumersOf(6).consumers.list());
+    expect(unlisted).toBe(3);
+    expect(consumers.filter(({ holdsRetention }) => holdsRetention)).toMatchObject([
+      { name: 'y', problems: [containing('holds retention back at log 5')] },
+    ]);
+    await expect(trim(8)).rejects.toThrow('"y" still needs log 5');
+  });
+
+  test('is refused while too many are in flight', async () => {
+    const { consumers } = consumersOf();
+    const lists = Array.from({ length: limits.CONSUMER_LISTS_MAX }, () => consumers.list());
+    await expect(consumers.list()).rejects.toMatchObject({ code: 'BUSY' });
+    await awaited(Promise.all(lists));
+    expect(await awaited(consumers.list())).toEqual({ consumers: [], unlisted: 0 });
+  });
+
+  test('for metrics is the last one while no read is confirmed, until that is too old', async () => {
+    await node.appendMany(stoppedConsumer('c', 1));
+    const { consumers, page } = consumersOf();
+    const first = await awaited(consumers.recent());
+    expect(first.consumers).toMatchObject([{ name: 'c', waiting: 0 }]);
+    page.mockRejectedValueOnce(new RequestError('NO_LEADER', '')).mockImplementation(never);
+    expect([await awaited(consumers.recent()), await awaited(consumers.recent())]).toEqual([first, first]);
+    jump(limits.RECENT_AGE_MS_MAX);
+    expect((await awaited(consumers.recent())).consumers).toEqual([]);
+  });
+});
+
+describe('a trim', () => {
+  test('past a consumer is refused with the highest safe index, unless it has force', async () => {
+    await node.appendMany([...stoppedConsumer('b', 4), ...stoppedConsumer('c', 3)]);
+    await expect(trim(3)).rejects.toMatchObject({ code: 'CHANGE_REFUSED' });
+    await expect(trim(4)).rejects.toThrow(/"c" still needs log 3.* safe index is 2/);
+    await expect(trim(5)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    expect([await trim(2), await trim(3, true), await trim(3)]).toEqual([
+      { floor: 2 },
+      { floor: 3 },
+      { floor: 3 },
+    ]);
+    await expect(trim(4)).rejects.toThrow('safe index is 3');
+  });
+
+  test('ignores the progress of a consumer whose control pair is deleted', async () => {
+    await node.appendMany([...stoppedConsumer('b', 9), ...stoppedConsumer('c', 1)]);
+    await awaited(node.log.kv(RECORDS).delete('control'));
+    expect(await trim(4)).toEqual({ floor: 4 });
+  });
+
+  test('is logged once for each consumer that it passes', async () => {
+    await node.appendMany([1, 2, 3, 4].flatMap((needed) => stoppedConsumer(`c${needed}`, needed)));
+    const { guard, warn } = consumersOf();
+    node.mokka['mokka-cluster:keptLogs'].guard = guard;
+    for (const index of [1, 3]) await trim(index, true).then(() => pass(20));
+    expect(warn.mock.calls.map(([fields]) => fields)).toMatchObject(
+      ['c1', 'c2', 'c3'].map((consumer) => ({ event: 'consumer_passed', consumer })),
+    );
+  });
+});
+
+test('retention gets the first needed log from a new read for each trim, and only while it is fresh', async () => {
+  await node.appendMany(stoppedConsumer('c', 2));
+  const { guard } = consumersOf();
+  const afterRead = () => pass(20).then(() => guard.firstKept());
+  expect([guard.firstKept(), await afterRead()]).toEqual([null, 2]);
+  await awaited(resetConsumer(node.log, 'c', { from: 1 }));
+  expect([guard.firstKept(), await afterRead(), guard.firstKept()]).toEqual([null, 1, null]);
+  await pass(20);
+  jump(limits.NEEDED_AGE_MS_MAX + 1);
+  expect(guard.firstKept()).toBeNull();
+});
+
+test('a cluster with pairs but no consumers reads nothing for retention or metrics', async () => {
+  await awaited(node.log.kv().put('later', ''));
+  const { consumers, guard, page } = consumersOf();
+  guard.trimmedFrom(0);
+  expect([guard.firstKept(), (await consumers.recent()).consumers]).toEqual([Infinity, []]);
+  expect(page).not.toHaveBeenCalled();
+});

@@ -1,0 +1,130 @@
+import { keyHashOf } from '../../../src/client/consumers/keyHash';
+import { formatRecord } from '../../../src/client/consumers/records';
+import { SavedConsumer } from '../../../src/client/consumers/SavedConsumer';
+import { WaitingScan } from '../../../src/consumers/WaitingScan';
+import { buildEntry } from '../../../src/entry/Entry';
+import { encodePayload } from '../../../src/entry/payload';
+import * as limits from '../../../src/limits/consumers';
+import { Random } from '../../support/Random';
+
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers().restoreAllMocks());
+
+const KEYS = ['a1', 'a2', 'b1'];
+const ENTRIES = KEYS.map((key) =>
+  buildEntry(
+    { index: 1, term: 1, logNumber: 1, createdAt: 0 },
+    encodePayload({ session: '0'.repeat(16), nonce: 1 }, key, ''),
+    null,
+  ),
+);
+const keyAt = (index: number) => KEYS[index % KEYS.length] ?? '';
+
+/** A scan of a log whose keys repeat those of KEYS. */
+function scanOf(committedLogNumber: number) {
+  const log = {
+    floor: { logNumber: 0 },
+    committedLogNumber,
+    reads: 0,
+    readFrom: (from: number, _: number, count: number) => {
+      expect(from).toBeGreaterThan(log.floor.logNumber);
+      const length = Math.min(count, log.committedLogNumber - from + 1);
+      log.reads += length;
+      return Array.from({ length }, (_, at) => ({
+        ...ENTRIES[(from + at) % KEYS.length],
+        logNumber: from + at,
+      }));
+    },
+  };
+  const scan = new WaitingScan(log as never);
+  return { log, scan, finish: () => Promise.all([scan.run(), jest.runAllTimersAsync()]) };
+}
+
+/** @param firsts the first unfinished events of the keys that are behind */
+function saved(name: string, keyPrefix: string, next: number, firsts: number[] = [], skipped: number[] = []) {
+  const control = { generation: 'g', keyPrefix, order: 'key', skipped };
+  const behind = Object.fromEntries(firsts.map((index) => [keyHashOf(control)(keyAt(index)), index]));
+  const consumer = new SavedConsumer(name, formatRecord(control));
+  consumer['takeProgress'](
+    formatRecord({ generation: 'g', next, behind, marksFrom: 1, needed: Math.min(next, ...firsts) }),
+  );
+  return consumer;
+}
+
+test('a count equals a plain count after any change of the records, the floor and the log', async () => {
+  const random = new Random(1, 'records');
+  const upTo = (max: number) => 1 + Math.floor(random.fraction() * max);
+  const { log, scan, finish } = scanOf(600);
+  let [keyPrefix, next, first, skipped] = ['a', 400, 301, 1];
+  const changes = [
+    () => (keyPrefix = keyPrefix === 'a' ? '' : 'a'),
+    () => (next = 400 + upTo(200)),
+    () => (first = 1 + 3 * upTo(130)),
+    () => (skipped = upTo(600)),
+    () => log.floor.logNumber++,
+    () => log.committedLogNumber++,
+  ];
+  for (let round = 0; round < 200; round++) {
+    changes[upTo(changes.length) - 1]?.();
+    const events = scan.add(saved('c', keyPrefix, next, [12, first], [skipped]));
+    await finish();
+    const waiting = Array.from({ length: log.committedLogNumber + 1 }, (_, index) => index)
+      .filter(
+        (index) => index > log.floor.logNumber && index !== skipped && keyAt(index).startsWith(keyPrefix),
+      )
+      .filter((index) => index >= ([12, first][index % 3] ?? next));
+    expect([events?.count, events?.oldest?.index]).toEqual([waiting.length, waiting[0]]);
+  }
+});
+
+test.each([0, 1, 50_000])('a count of %i events beyond the limit ends there', async (more) => {
+  const { log, scan, finish } = scanOf(limits.WAITING_EVENTS_MAX + more);
+  const events = scan.add(saved('c', '', 1));
+  await finish();
+  expect([events?.count, events?.hasMore]).toEqual([limits.WAITING_EVENTS_MAX, more > 0]);
+  expect(log.reads).toBeLessThanOrEqual(limits.WAITING_EVENTS_MAX + limits.COUNT_STEP_LOGS);
+});
+
+test('20 consumers share the scan, and the next one reads only the new logs', async () => {
+  const { log, scan, finish } = scanOf(10_000);
+  const addAll = () => Array.from({ length: 20 }, (_, at) => scan.add(saved(`c${at}`, 'x', 1 + 400 * at)));
+  addAll();
+  await finish();
+  expect(log.reads).toBeLessThanOrEqual(2 * 10_000);
+  [log.reads, log.committedLogNumber] = [0, 10_007];
+  addAll();
+  await finish();
+  expect(log.reads).toBe(7);
+});
+
+test('the save of a consumer with an old failing key scans only from its previous position', async () => {
+  const { log, scan, finish } = scanOf(3000);
+  for (const next of [2901, 3001]) {
+    log.reads = 0;
+    scan.add(saved('c', '', next, [3]));
+    await finish();
+  }
+  expect(log.reads).toBe(100);
+});
+
+test('a long scan pauses between its steps, holds up no short count, and goes on after a trim', async () => {
+  const { log, scan, finish } = scanOf(1_000_000);
+  jest.spyOn(performance, 'now').mockImplementation(() => log.reads / limits.COUNT_STEP_LOGS);
+  const [long, short] = [scan.add(saved('long', 'x', 1)), scan.add(saved('short', '', 999_999))];
+  void scan.run();
+  await jest.advanceTimersByTimeAsync(100);
+  expect([long?.count, short?.count]).toEqual([null, 2]);
+  expect(log.reads).toBeLessThan(15 * limits.COUNT_STEP_LOGS);
+  log.floor.logNumber = 999_999;
+  await finish();
+  expect([long?.count, short?.count]).toEqual([0, 1]);
+});
+
+test('a count beyond the memory for counts is unknown, until an unused one is dropped', () => {
+  const { scan } = scanOf(1);
+  const huge = Object.assign(saved('huge', '', 1), { length: limits.COUNTED_LENGTH_MAX });
+  expect(scan.add(huge)).toBe(scan.add(huge));
+  expect(scan.add(saved('c', '', 1))).toBeNull();
+  jest.advanceTimersByTime(limits.COUNT_KEPT_MS + 1);
+  expect(scan.add(saved('c', '', 1))).not.toBeNull();
+});
