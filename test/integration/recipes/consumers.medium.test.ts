@@ -1,11 +1,12 @@
 import { EventEmitter } from 'node:events';
 import { compileFunction } from 'node:vm';
-import { consume, type ConsumedEvent, type Consumer } from '../../../src/client';
+import { consume, listConsumers, skipEvent, type ConsumedEvent, type Consumer } from '../../../src/client';
 import { all } from '../../support/all';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { section } from '../../support/pages';
+import { until } from '../../support/until';
 
-/** The examples of docs/consumers.md, taken from the page. */
+/** The examples of docs/consumers.md and docs/consumer-operations.md, taken from the pages. */
 
 const ORDER = JSON.stringify({ email: 'ann@example.com' });
 
@@ -35,8 +36,8 @@ const consumeWithShortPauses: typeof consume = (log, name, options, handler) => 
 };
 
 /** Runs the example of a section with these variables. */
-function run(heading: string, variables: object = {}): Promise<void> {
-  const code = /```js\n([^]*?)```/.exec(section('docs/consumers.md', heading))?.[1] ?? '';
+function run(heading: string, variables: object = {}, page = 'docs/consumers.md'): Promise<void> {
+  const code = /```js\n([^]*?)```/.exec(section(page, heading))?.[1] ?? '';
   const contextExtensions = [{ log: node.log, consume: consumeWithShortPauses, ...variables }];
   return (
     compileFunction(`return (async () => { ${code} })()`, [], { contextExtensions }) as () => Promise<void>
@@ -70,18 +71,13 @@ test('the mailer that gives up notes an order once, after four failures', async 
   expect(await valuesOf('unsent')).toEqual(['order/1']);
 });
 
-test('a restarted mailer repeats an order only after the delete of its control pair', async () => {
-  const order = await node.log.append('order/1', ORDER);
-  const mailsOfOneStart = async (): Promise<number> => {
-    const sendMail = jest.fn();
-    await run('Failures', { sendMail });
-    await handled(order);
-    await stopAll();
-    return sendMail.mock.calls.length;
-  };
-  expect([await mailsOfOneStart(), await mailsOfOneStart()]).toEqual([1, 0]);
-  await run('Begin anew');
-  expect(await mailsOfOneStart()).toBe(1);
+test('the operator’s program skips the order without a mailbox, and no other failing one', async () => {
+  await node.log.appendMany(['no such mailbox', 'timeout'].map((key) => ({ key, value: '' })));
+  consumeWithShortPauses(node.log, 'mailer', {}, ({ key }) => Promise.reject(new Error(key)));
+  const shown = async () => (await listConsumers(node.log)).consumers;
+  await until(10_000, 'two failures', async () => (await shown()).find((each) => each.failingKeys === 2));
+  await run('From a program', { listConsumers, skipEvent }, 'docs/consumer-operations.md');
+  expect(await shown()).toMatchObject([{ failingKeys: 1, oldest: { key: 'timeout' } }]);
 });
 
 test('the consumer with two tokens bills each order once, on a trimmed log and with two instances', async () => {
