@@ -529,7 +529,7 @@ export interface ConsumerSelection {
 export interface ConsumerApi {
   /** Reads them after a confirmed read. @throws RequestError NOT_FOUND for a name; as {@link PairReader} */
   list(selection?: ConsumerSelection): Promise<ConsumerList>;
-  /** The last known list, for metrics and `status`. It comes quickly and never fails, even without a leader. */
+  /** The last known list, for metrics and `status`. It comes quickly, even without a leader. */
   recent(selection?: Pick<ConsumerSelection, 'prefixes'>): Promise<ConsumerList>;
 }
 

@@ -11,6 +11,7 @@ import {
   COUNT_WAIT_MS,
   LISTED_CONSUMERS_MAX,
   RECENT_AGE_MS_MAX,
+  RECENT_PAUSE_MS,
   RECENT_WAIT_MS,
 } from '../limits/consumers';
 import type { GuardedNode } from '../mokka/requests/KeptLogs';
@@ -43,8 +44,12 @@ export class NodeConsumers implements ConsumerApi {
   private readonly scan: WaitingScan;
   private lists = 0;
   private last = { ...NONE, at: -Infinity };
+  private refreshAt = 0;
   private readonly refresh = new BackgroundRead(async () => {
+    const begunAt = performance.now();
+    if (begunAt < this.refreshAt) return;
     this.last = { ...(await this.readRows({})), at: performance.now() };
+    if (this.last.at - begunAt > RECENT_WAIT_MS) this.refreshAt = this.last.at + RECENT_PAUSE_MS;
   });
 
   constructor(private readonly node: GuardedNode) {

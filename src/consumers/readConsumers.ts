@@ -11,10 +11,11 @@ export function readConsumers(reads: Reads, keyPrefix: string): AsyncIterable<Sa
 }
 
 async function* pairsUnder(reads: Reads, keyPrefix: string): AsyncGenerator<Pair, void, undefined> {
-  for (let after = ''; ; await reads.turn()) {
+  for (let after = ''; ;) {
     const { pairs, next } = await reads.pairs.page({ keyPrefix, after, limit: RECORDS_A_PAGE });
     yield* pairs;
     if (next === null) return;
     after = next;
+    await reads.turn();
   }
 }

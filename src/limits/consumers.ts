@@ -41,6 +41,9 @@ export const COUNT_WAIT_MS = 1000;
 /** A scrape or `status` waits this long for a new list, ms. Both must work without a leader. */
 export const RECENT_WAIT_MS = 250;
 
+/** If that list takes longer, the next one is read only after this pause, ms. Pages ask each second. */
+export const RECENT_PAUSE_MS = 10_000;
+
 /** They take no list that is older, ms: two slow intervals of scrapes. A node may have been cut off. */
 export const RECENT_AGE_MS_MAX = 120_000;
 

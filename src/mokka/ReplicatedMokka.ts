@@ -200,11 +200,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       features,
     }));
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
-    const readerReports = (this[READER_REPORTS] = new ReaderReports(
-      context,
-      log,
-      this.nodeReads.subscriptions,
-    ));
+    const { subscriptions } = this.nodeReads;
+    const readerReports = (this[READER_REPORTS] = new ReaderReports(context, log, subscriptions));
     const requests = { logApi, reads, lagRequests, trims, memberRequests, readerReports, renewals };
     this.receiver = new MessageReceiver({ ...context, ...requests, log, election, intake, view });
 

@@ -100,7 +100,7 @@ export class PairReads implements NodePairs {
     });
   }
 
-  /** false if no committed pair that this node knows has this prefix, which must be ASCII. It reads nothing. */
+  /** false if this node knows of no committed pair with this ASCII prefix. It asks no other node. */
   mayHave(prefix: string): boolean {
     const { isUsed, isBehind, index } = this.log.pairs;
     if (!isUsed) return false;

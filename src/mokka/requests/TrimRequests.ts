@@ -85,8 +85,8 @@ export class TrimRequests implements TrimApi {
     this.lastCopy = lastCopy;
     const floor = this.log.localLog.floor.logNumber;
     for (const { resolve } of this.waiting.take(({ logNumber }) => logNumber <= floor)) resolve({ floor });
-    for (const { sentAt, reject } of this.waiting.takeOverdue(now))
-      reject(sentAt === -Infinity ? neverSent() : notSeen());
+    for (const { sentAt, check, reject } of this.waiting.takeOverdue(now))
+      reject(sentAt > -Infinity ? notSeen() : check === 'running' ? notChecked() : neverSent());
     for (const trim of this.waiting) if (now - trim.sentAt >= READ_CONFIRM_RETRY_MS) this.send(trim, now);
   }
 
@@ -151,7 +151,9 @@ export class TrimRequests implements TrimApi {
   private async check(trim: WaitingTrim, guard: TrimGuard): Promise<void> {
     trim.check = 'running';
     const refusal = await guard.checkTrim(trim.logNumber).then(() => null, toError);
-    if (refusal === null || trim.sentAt > -Infinity) trim.check = 'passed';
+    // The read's heartbeat may have brought the news that the disks are full.
+    if (refusal === null || trim.sentAt > -Infinity || this.kept?.guardOfRequests === null)
+      trim.check = 'passed';
     else if (refusal instanceof RequestError && refusal.code === 'NO_LEADER') trim.check = 'due';
     else for (const { reject } of this.waiting.take((each) => each === trim)) reject(refusal);
   }
@@ -177,6 +179,13 @@ function noSpace(
 
 function neverSent(): RequestError {
   return new RequestError('NO_LEADER', 'there was no leader to trim the log; nothing was trimmed: try again');
+}
+
+function notChecked(): RequestError {
+  return new RequestError(
+    'NO_LEADER',
+    'this node could not confirm in time which logs are still needed; nothing was trimmed: try again, here or at another node',
+  );
 }
 
 function stopped(): RequestError {

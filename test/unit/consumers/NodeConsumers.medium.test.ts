@@ -108,6 +108,15 @@ describe('a list', () => {
     expect(await awaited(consumers.list())).toEqual({ consumers: [], unlisted: 0 });
   });
 
+  test('for metrics is not read again soon, if it took long', async () => {
+    await node.appendMany(stoppedConsumer('c', 1));
+    const { consumers, page } = consumersOf();
+    const first = consumers.recent();
+    jump(limits.RECENT_WAIT_MS + 1);
+    expect(await awaited(first)).toEqual(await awaited(consumers.recent()));
+    expect(page).toHaveBeenCalledTimes(1);
+  });
+
   test('for metrics is the last one while no read is confirmed, until that is too old', async () => {
     await node.appendMany(stoppedConsumer('c', 1));
     const { consumers, page } = consumersOf();

@@ -241,6 +241,21 @@ describe('a trim at a node with a guard', () => {
     expect([await sends(guarded(check)), check.mock.calls.length]).toEqual([2, 2]);
   });
 
+  test('is sent despite a refusal, if the disks have become full during the check', async () => {
+    const follower = guarded(() => {
+      follower.state.report = { disksFull: true };
+      return Promise.reject(new RequestError('CHANGE_REFUSED', ''));
+    });
+    expect(await sends(follower)).toBe(3);
+  });
+
+  test('says that nothing was trimmed, if the check outlasts the deadline', async () => {
+    const { trims, pass } = guarded(() => new Promise(() => undefined));
+    const trimmed = trims.trim(3);
+    pass(LOG_LIMITS.READ_DEADLINE_MS + 1);
+    await expect(trimmed).rejects.toThrow('still needed; nothing was trimmed');
+  });
+
   test.each([
     ['some', {}, false],
     ['some', { disksFull: true }, true],
