@@ -64,6 +64,12 @@ export const AMPLE_SPACE_BYTES = 256 * MiB;
 export const TRIMS_WAITING_MAX = 16;
 
 /**
+ * With full disks, a trim waits only this long for its check, ms. A follower that was frozen gets a new
+ * heartbeat meanwhile, which says whether the disks are still full.
+ */
+export const TRIM_CHECK_WAIT_MS = 1000;
+
+/**
  * How often, in ms, a leader trims by `settings.retain` while disks are full, or by `retain.bytes` while the
  * log grows. Each check is a walk over file names and the index of pairs in memory.
  */

@@ -68,7 +68,8 @@ export const IDLE_CHECK_MS = 5000;
 
 /**
  * After this many logs, a consumer without events saves even if its token may not read them. A node serves
- * fewer consumers than that, so their saves cannot keep each other going.
+ * fewer consumers than that, so their saves cannot keep each other going. Retention by days or logs keeps
+ * more entries anyway, so such a consumer never holds it back.
  */
 export const IDLE_LOGS_MAX = 10_000;
 

@@ -51,13 +51,13 @@ export class KeptLogs {
     return this.guard === null || this.log.fullness === 'quorum' ? Infinity : this.guard.firstKept();
   }
 
-  /** The guard that must allow a user's trim at this node; null if none must. */
-  get guardOfRequests(): TrimGuard | null {
+  /** Whether a user's trim goes on, although the guard's check has failed or is late. */
+  get waivesCheck(): boolean {
     const { leader } = this.log;
     const { disksFull, keepsLogs } = leader === null ? this.report : this.reports.trimsOf(leader);
     // A follower with a full disk may be unable to catch up, so that no read is ever confirmed there.
     const trustsLeader = leader !== null && this.store.room !== 'some';
-    return disksFull === true || (trustsLeader && keepsLogs !== true) ? null : this.guard;
+    return disksFull === true || (trustsLeader && keepsLogs !== true);
   }
 
   /** Called every few ms. */

@@ -1,6 +1,6 @@
 import { WaitList } from '../../collections/WaitList';
 import { RequestError, toError } from '../../errors';
-import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../limits';
+import { READ_CONFIRM_RETRY_MS, TRIM_CHECK_WAIT_MS, TRIMS_WAITING_MAX } from '../../limits';
 import type { TrimApi, Trimmed } from '../../api';
 import type { NodeContext } from '../context';
 import { spaceAdvice } from '../pairs/spaceAdvice';
@@ -19,8 +19,10 @@ interface WaitingTrim {
   deadlineAt: number;
   readonly resolve: (trimmed: Trimmed) => void;
   readonly reject: (error: Error) => void;
-  /** Whether the node's guard has allowed the trim. It is not asked again once the trim was sent. */
-  check: 'due' | 'running' | 'passed';
+  /** Whether the trim may be sent. It stays so, even if a log must be kept from then on. */
+  isAllowed: boolean;
+  /** When the check of the node's guard began; null if none runs. */
+  checkedAt: number | null;
   /** When the request was last sent to the leader; -Infinity if it never was. */
   sentAt: number;
 }
@@ -38,7 +40,7 @@ export class TrimRequests implements TrimApi {
     private readonly log: ReplicatedLog,
     private readonly gate: Pick<Gate, 'refusal'>,
     private readonly reads: Pick<ConfirmedReads, 'get'>,
-    private readonly kept?: Pick<KeptLogs, 'guardOfRequests'>,
+    private readonly kept?: Pick<KeptLogs, 'guard' | 'waivesCheck'>,
   ) {}
 
   trim(index: number, options?: Parameters<TrimApi['trim']>[1]): Promise<Trimmed> {
@@ -54,8 +56,8 @@ export class TrimRequests implements TrimApi {
           `${TRIMS_WAITING_MAX} trims are waiting for the leader: try again later`,
         );
       const deadlineAt = clock.now() + limits.READ_DEADLINE_MS;
-      const check = options?.force === true ? 'passed' : 'due';
-      this.waiting.add({ logNumber: index, deadlineAt, resolve, reject, check, sentAt: -Infinity });
+      const check = { isAllowed: options?.force === true, checkedAt: null };
+      this.waiting.add({ logNumber: index, deadlineAt, resolve, reject, sentAt: -Infinity, ...check });
       this.tick(clock.now());
       flushes.schedule();
     });
@@ -85,8 +87,8 @@ export class TrimRequests implements TrimApi {
     this.lastCopy = lastCopy;
     const floor = this.log.localLog.floor.logNumber;
     for (const { resolve } of this.waiting.take(({ logNumber }) => logNumber <= floor)) resolve({ floor });
-    for (const { sentAt, check, reject } of this.waiting.takeOverdue(now))
-      reject(sentAt > -Infinity ? notSeen() : check === 'running' ? notChecked() : neverSent());
+    for (const { sentAt, checkedAt, reject } of this.waiting.takeOverdue(now))
+      reject(sentAt > -Infinity ? notSeen() : checkedAt === null ? neverSent() : notChecked());
     for (const trim of this.waiting) if (now - trim.sentAt >= READ_CONFIRM_RETRY_MS) this.send(trim, now);
   }
 
@@ -136,25 +138,28 @@ export class TrimRequests implements TrimApi {
   private send(trim: WaitingTrim, now: number): void {
     const { agreedLeader, takesPushes } = this.log;
     if (agreedLeader === null && !takesPushes) return;
-    const guard = trim.check === 'passed' ? null : this.kept?.guardOfRequests;
-    if (guard != null) {
-      if (trim.check === 'due') void this.check(trim, guard);
-      return;
-    }
-    [trim.check, trim.sentAt] = ['passed', now];
+    if (!this.isAllowed(trim, now)) return;
+    [trim.isAllowed, trim.sentAt] = [true, now];
     if (agreedLeader !== null)
       this.context.outbox.send(agreedLeader, { type: 'trim', logNumber: trim.logNumber });
     else this.refused(this.propose(trim.logNumber));
   }
 
-  /** The next tick sends a trim that has passed, or checks it again if no read was confirmed. */
+  /** Begins the guard's check, if the trim needs one. */
+  private isAllowed(trim: WaitingTrim, now: number): boolean {
+    const { kept } = this;
+    if (trim.isAllowed || kept?.guard == null) return true;
+    if (trim.checkedAt !== null) return now - trim.checkedAt >= TRIM_CHECK_WAIT_MS && kept.waivesCheck;
+    trim.checkedAt = now;
+    void this.check(trim, kept.guard);
+    return false;
+  }
+
+  /** The next tick sends a trim that is allowed, or checks it again if no read was confirmed. */
   private async check(trim: WaitingTrim, guard: TrimGuard): Promise<void> {
-    trim.check = 'running';
     const refusal = await guard.checkTrim(trim.logNumber).then(() => null, toError);
-    // The read's heartbeat may have brought the news that the disks are full.
-    if (refusal === null || trim.sentAt > -Infinity || this.kept?.guardOfRequests === null)
-      trim.check = 'passed';
-    else if (refusal instanceof RequestError && refusal.code === 'NO_LEADER') trim.check = 'due';
+    if (refusal === null || trim.isAllowed || this.kept?.waivesCheck === true) trim.isAllowed = true;
+    else if (refusal instanceof RequestError && refusal.code === 'NO_LEADER') trim.checkedAt = null;
     else for (const { reject } of this.waiting.take((each) => each === trim)) reject(refusal);
   }
 }

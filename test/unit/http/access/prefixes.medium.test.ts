@@ -115,8 +115,8 @@ const OF_KEY: Record<string, (key: string) => Request[]> = {
   renewPairs: (key) => [post('/v1/renew', { pairs: [OWN, key].map((each) => ({ key: each, index: 2 })) })],
 };
 
-/** They show no key. */
-const FOR_ALL = ['getInfo', 'getStatus', 'getMetrics'];
+/** They show no key in a cluster without consumers. test/unit/consumers has the other case. */
+const FOR_ALL = ['getInfo', 'getStatus', 'getMetrics', 'listConsumers'];
 
 const ROUTES = allRoutes(true);
 

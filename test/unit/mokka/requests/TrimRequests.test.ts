@@ -1,5 +1,5 @@
 import { RequestError } from '../../../../src/errors';
-import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../../../src/limits';
+import { READ_CONFIRM_RETRY_MS, TRIM_CHECK_WAIT_MS, TRIMS_WAITING_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { ConfirmedReads } from '../../../../src/mokka/requests/ConfirmedReads';
 import { KeptLogs } from '../../../../src/mokka/requests/KeptLogs';
@@ -261,11 +261,16 @@ describe('a trim at a node with a guard', () => {
     ['some', { disksFull: true }, true],
     ['full', {}, true],
     ['full', { keepsLogs: true }, false],
-  ])('with the room %s and the leader’s report %j needs no read: %s', async (room, report, isSent) => {
-    const follower = guarded(() => new Promise(() => undefined));
-    Object.assign(follower.state, { room, report });
-    expect((await sends(follower)) > 0).toBe(isSent);
-  });
+  ])(
+    'with the room %s and the leader’s report %j outlasts a late check: %s',
+    async (room, report, isSent) => {
+      const follower = guarded(() => new Promise(() => undefined));
+      Object.assign(follower.state, { room, report });
+      expect(await sends(follower)).toBe(0);
+      follower.pass(TRIM_CHECK_WAIT_MS);
+      expect(follower.sent.length > 0).toBe(isSent);
+    },
+  );
 
   test.each([
     [null, 1, { keepsLogs: true }],
@@ -275,6 +280,6 @@ describe('a trim at a node with a guard', () => {
     const { bus, kept } = trimsOf('a');
     kept.guard = guarded(jest.fn()).kept.guard;
     Object.defineProperty(bus.log('a'), 'fullness', { value: fullness });
-    expect([kept.first(), kept.report, kept.guardOfRequests === null]).toEqual([first, report, first > 1]);
+    expect([kept.first(), kept.report, kept.waivesCheck]).toEqual([first, report, first > 1]);
   });
 });
