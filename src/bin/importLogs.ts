@@ -8,6 +8,7 @@ import { defineProgram, JSON_OPTION, type Shell } from '../cli/shell/Program';
 import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { CheckedFile } from '../cli/transfer/CheckedFile';
 import { checkPrefixes } from '../cli/transfer/checkPrefixes';
+import { ConsumerRecords } from '../cli/transfer/ConsumerRecords';
 import { FileImport } from '../cli/transfer/FileImport';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { importStream } from '../cli/transfer/importStream';
@@ -26,11 +27,13 @@ A value that is not a string is stored as its JSON text. All lines are checked f
 After an interruption, run the same command to resume: no line is stored twice.
 To import a file a second time, delete its progress file.
 Use - as FILE to read stdin. Such an import is not checked first, and cannot be resumed.
+Records of consumers are left out. Each consumer of FILE that the cluster lacks refuses to start until it is reset.
+Stdin and partial exports lack that protection.
 ${DEFAULT_CLUSTER_HELP}`;
 
 const STDIN = '-';
 
-/** The result of an import: a sentence, and its numbers. --json prints `logs` and `skipped`. */
+/** The result of an import: a sentence, and its numbers. --json prints all but `text` and `ttls`. */
 interface Imported {
   readonly text: string;
   /** The number of logs in the input. All are stored now. */
@@ -39,6 +42,8 @@ interface Imported {
   readonly skipped: number;
   /** The number of puts with a TTL in the input; 0 if this run has sent nothing. */
   readonly ttls: number;
+  /** The number of records of consumers in the input, which `logs` does not count. */
+  readonly leftOut: number;
 }
 
 export const program = defineProgram(USAGE, {
@@ -57,10 +62,17 @@ export const program = defineProgram(USAGE, {
     if (file === STDIN && values.progress !== undefined)
       throw badArgument('--progress does not work with stdin: save the input to a file, and import that');
     limitHeap();
-    const { text, ttls, ...result } = await (file === STDIN
+    const { text, ttls, leftOut, ...counts } = await (file === STDIN
       ? fromStdin(values, shell)
       : fromFile(file, values, shell));
-    return { lines: [escapeControls(text)], result, warnings: ttls === 0 ? [] : [ttlNote(ttls)] };
+    return {
+      lines: [escapeControls(text)],
+      result: { ...counts, ...(leftOut > 0 && { leftOut }) },
+      warnings: [
+        ...(ttls === 0 ? [] : [ttlNote(ttls)]),
+        ...(leftOut === 0 ? [] : [recordsNote(leftOut, file)]),
+      ],
+    };
   },
 });
 
@@ -71,11 +83,13 @@ async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): 
   if (fstatSync(0).isDirectory()) throw badArgument('stdin is a directory: give it a file of NDJSON');
   const client = connectTo(await findCluster(values, env), { deadline: TRANSFER_DEADLINE_MS });
   try {
-    const { logs, ttls } = await importStream(stdin, client, stopSignal(), (read) => {
+    const records = new ConsumerRecords();
+    const show = (read: number): void => {
       // The progress line would overwrite what the user types.
       if (!stdin.isTTY) line.show(`${logsInWords(read)} read`);
-    });
-    return { text: `${logsInWords(logs)} imported`, logs, skipped: 0, ttls };
+    };
+    const { logs, ttls } = await importStream(stdin, client, stopSignal(), show, records);
+    return { text: `${logsInWords(logs)} imported`, logs, skipped: 0, ttls, leftOut: records.count };
   } finally {
     stdin.destroy();
   }
@@ -84,7 +98,7 @@ async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): 
 async function fromFile(
   given: string,
   values: RemoteValues & { readonly progress?: string },
-  { env, progress: line }: Shell,
+  { env, err, progress: line }: Shell,
 ): Promise<Imported> {
   const file = await CheckedFile.check(given, (done, total) =>
     line.count(done, total, 'bytes checked'),
@@ -101,12 +115,23 @@ async function fromFile(
       connect: (session) => connectTo(cluster, { deadline: TRANSFER_DEADLINE_MS, session }),
       signal,
       checkRest: (storedTo) => checkPrefixes(file, storedTo, connectTo(cluster, {}), signal),
+      beforeLogs: async (isContinued) => {
+        const client = connectTo(cluster, { deadline: TRANSFER_DEADLINE_MS });
+        line.clear();
+        for await (const name of file.records.putControls(client, isContinued, signal)) err(resetNote(name));
+      },
       onProgress: (stored, before) =>
         stored === before ? line.restart(before) : line.count(stored, logs, 'logs'),
       note: (text) => line.note(text),
     }).run();
     const ttls = skipped < logs ? file.ttlCount : 0;
-    return { text: resultInWords(logs, skipped, progressFile), logs, skipped, ttls };
+    return {
+      text: resultInWords(logs, skipped, progressFile),
+      logs,
+      skipped,
+      ttls,
+      leftOut: file.leftOutCount,
+    };
   } finally {
     await file.close();
   }
@@ -122,6 +147,21 @@ function resultInWords(logs: number, skipped: number, { name }: ProgressFile): s
 function ttlNote(count: number): string {
   const subject = count === 1 ? '1 TTL begins' : `${grouped(count)} TTLs begin`;
   return `note: ${subject} anew with this import, so a pair that has expired since its export is back for its whole TTL`;
+}
+
+function recordsNote(count: number, file: string): string {
+  const subject = count === 1 ? '1 record of a consumer is' : `${grouped(count)} records of consumers are`;
+  const unprotected =
+    file === STDIN
+      ? 'An import of stdin protects no consumer: one that the cluster lacks'
+      : 'A partial export may lack the control pair of a consumer, which then';
+  return `note: ${subject} left out, because the logs get other indexes here. ${unprotected} runs all imported events, unless it has the option from`;
+}
+
+function resetNote(name: string): string {
+  return escapeControls(
+    `note: the consumer ${JSON.stringify(name)} refuses to start here, or it would run its old events again: after the import, run npx mokka-cluster consumers reset NAME --from INDEX|end`,
+  );
 }
 
 function logsInWords(count: number): string {

@@ -4,6 +4,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { FileError, RequestError, toError } from '../../errors';
 import { IMPORT_BLOCK_BYTES } from '../../limits';
 import { isMissing } from '../../storage/directory/durableFile';
+import { ConsumerRecords } from './ConsumerRecords';
 import { countTtls, type InputLog } from './logOfLine';
 import { readLogs } from './readLogs';
 
@@ -21,7 +22,10 @@ export class CheckedFile {
    * a file.
    */
   firstLog: string | null = null;
+  /** The number of logs to import, and of those that are left out as records of consumers. */
   logCount = 0;
+  leftOutCount = 0;
+  readonly records = new ConsumerRecords();
   /** The number of puts with a TTL. */
   ttlCount = 0;
   /** The SHA-256 of each block, in base64. The last block is shorter than the others, and may be empty. */
@@ -58,8 +62,8 @@ export class CheckedFile {
       async () => new CheckedFile(name, realpathSync(given), await open(given)),
     );
     try {
-      for await (const logs of readLogs(file.firstBlocks(), name)) {
-        const [first] = logs;
+      for await (const all of readLogs(file.firstBlocks(), name)) {
+        const [[first], logs] = [all, file.records.others(all)];
         if (first !== undefined) file.firstLog ??= hashOf(JSON.stringify([first.key, first.value]));
         file.logCount += logs.length;
         file.ttlCount += countTtls(logs);
@@ -69,13 +73,19 @@ export class CheckedFile {
       await file.close();
       throw thrown;
     }
+    file.logCount -= file.records.replacingCount;
+    file.leftOutCount = file.records.count + file.records.replacingCount;
     file.fingerprint = hashOf(file.hashes.join());
     return file;
   }
 
   /** @throws RequestError BAD_ARGUMENT when the file has changed; FileError FILE_FAILED */
-  logs(): AsyncGenerator<InputLog[]> {
-    return readLogs(this.sameBlocks(), this.name);
+  async *logs(): AsyncGenerator<InputLog[]> {
+    const records = new ConsumerRecords();
+    for await (const logs of readLogs(this.sameBlocks(), this.name))
+      yield this.leftOutCount === 0
+        ? logs
+        : records.others(logs).filter((log) => !this.records.replacesControl(log));
   }
 
   close(): Promise<void> {

@@ -29,6 +29,8 @@ export interface ImportParts {
    * before a new progress is saved.
    */
   checkRest?(storedTo: number): Promise<void>;
+  /** Runs after all checks, and before this run sends its first log. */
+  beforeLogs?(isContinued: boolean): Promise<void>;
   /** Is called with the number of logs that are stored, and of those that an earlier run has stored. */
   onProgress(stored: number, skipped: number): void;
   /** Is called with a sentence for the user. */
@@ -75,6 +77,7 @@ export class FileImport {
     if (progress.isComplete) return this.file.logCount;
     if (progress.sentTo > 0) this.parts.note(`continuing the import after line ${progress.storedTo}`);
     try {
+      await this.parts.beforeLogs?.(progress.sentTo > 0);
       await this.storeRest(progress);
     } catch (thrown) {
       throw this.interrupted(thrown);

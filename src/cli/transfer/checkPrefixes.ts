@@ -3,6 +3,7 @@ import { ForbiddenKeyError, RequestError } from '../../errors';
 import { ConfinedKeys, describePrefixes } from '../../http/access/ConfinedKeys';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import type { CheckedFile } from './CheckedFile';
+import type { InputLog } from './logOfLine';
 
 /**
  * Refuses a file with a key that has none of the prefixes to which the client's token is limited.
@@ -11,7 +12,7 @@ import type { CheckedFile } from './CheckedFile';
  * @throws ForbiddenKeyError; the errors of the file; the signal's reason
  */
 export async function checkPrefixes(
-  file: Pick<CheckedFile, 'logs' | 'name'>,
+  file: Pick<CheckedFile, 'logs' | 'name' | 'records'>,
   storedTo: number,
   client: Pick<LogClient, 'info'>,
   signal: AbortSignal,
@@ -19,7 +20,7 @@ export async function checkPrefixes(
   const prefixes = await prefixesOf(client, signal);
   if (prefixes === undefined) return;
   const keys = new ConfinedKeys(prefixes);
-  for await (const logs of file.logs()) {
+  const check = (logs: Iterable<InputLog>): void => {
     signal.throwIfAborted();
     for (const { key, line } of logs)
       if (line > storedTo && !keys.has(key))
@@ -27,7 +28,9 @@ export async function checkPrefixes(
           prefixes,
           `line ${line} of ${file.name}: the key ${JSON.stringify(key)} is not allowed: this token is only for ${describePrefixes(prefixes)}`,
         );
-  }
+  };
+  if (storedTo === 0) check(file.records.controls.values());
+  for await (const logs of file.logs()) check(logs);
 }
 
 /**

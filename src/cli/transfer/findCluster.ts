@@ -1,5 +1,5 @@
 /**
- * Finds the cluster of `import`, `export` or `hold`: that of --url, or else that of the nodes which run in
+ * Finds the cluster of a program that uses HTTP: that of --url, or else that of the nodes which run in
  * DATA_DIR.
  */
 import { existsSync, readdirSync } from 'node:fs';

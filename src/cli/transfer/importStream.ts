@@ -2,6 +2,7 @@ import { AppendManyError, type LogClient, type NewLog } from '../../client';
 import { FileError, toError } from '../../errors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import { grouped } from '../process/ProgressLine';
+import { ConsumerRecords } from './ConsumerRecords';
 import { countTtls, newLogOf } from './logOfLine';
 import { readLogs } from './readLogs';
 import { withEnding } from './transferErrors';
@@ -11,6 +12,7 @@ import { withEnding } from './transferErrors';
  * and of the puts with a TTL among them.
  *
  * @param onProgress is called with the number of logs that are read
+ * @param records counts the logs that are left out
  * @throws RequestError or FileError, whose message says how many logs are stored
  */
 export async function importStream(
@@ -18,11 +20,13 @@ export async function importStream(
   client: Pick<LogClient, 'appendMany' | 'since'>,
   signal: AbortSignal,
   onProgress: (read: number) => void,
+  records = new ConsumerRecords(),
 ): Promise<{ logs: number; ttls: number }> {
   let ttls = 0;
   async function* logs(): AsyncGenerator<NewLog> {
     let read = 0;
-    for await (const some of readLogs(chunksOf(input), 'stdin')) {
+    for await (const all of readLogs(chunksOf(input), 'stdin')) {
+      const some = records.others(all);
       for (const log of some) yield newLogOf(log);
       ttls += countTtls(some);
       onProgress((read += some.length));
