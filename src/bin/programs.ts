@@ -105,6 +105,12 @@ export const PROGRAMS: readonly ListedProgram[] = [
     load: async () => (await import('./hold')).program,
   },
   {
+    name: 'consumers',
+    usage: 'consumers [NAME]',
+    summary: 'show the consumers; retry or skip events; reset or remove one',
+    load: async () => (await import('./consumers')).program,
+  },
+  {
     name: 'backup',
     usage: 'backup OUT',
     summary: 'copy the committed log of a running node to a file',

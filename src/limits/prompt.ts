@@ -145,3 +145,17 @@ export const REMOTE_DEADLINE_MS = 35_000;
  * answers them sooner.
  */
 export const DELETE_LAST_ANSWERS_MS = 2000;
+
+/**
+ * The tries of a `trim` that waits for consumers to save, and the pause between them, ms. They last 4 s, and
+ * an instance saves within about a second.
+ */
+export const TRIM_SAVES_TRIES_MAX = 17;
+export const TRIM_SAVES_PAUSE_MS = 250;
+
+/**
+ * `consumers reset` and `remove` end a count at this many events, or after this many ms. A person waits for
+ * it, and the log has no index by prefix.
+ */
+export const CONSUMER_QUESTION_EVENTS_MAX = 10_000;
+export const CONSUMER_QUESTION_MS_MAX = 5000;

@@ -62,6 +62,7 @@ const PROGRAM_NAMES = [
   'import',
   'export',
   'hold',
+  'consumers',
   'backup',
   'restore',
   'verify',

@@ -31,8 +31,19 @@ export async function checkedNode(
   if (await meansLocalCluster(chosen.cluster, env)) return { directory: localDirectory(choice, env) };
   if (isIrreversible)
     for (const directory of await namedNodes(env))
-      await requireSameCluster(directory, chosen.cluster, signal);
+      await requireSameCluster(directory, chosen.cluster, `with --node ${numberOfNode(directory)}`, signal);
   return chosen;
+}
+
+/** The check of {@link checkedNode} for an irreversible program that always uses HTTP, and has no --node. */
+export async function requireOneCluster(
+  { url }: NodeChoice,
+  cluster: RemoteCluster,
+  env: NodeJS.ProcessEnv,
+): Promise<void> {
+  if (url !== undefined || nonEmpty(env['MOKKA_URL']) === undefined) return;
+  for (const directory of await namedNodes(env))
+    await requireSameCluster(directory, cluster, 'by unsetting MOKKA_URL');
 }
 
 /** Whether MOKKA_URL comes without a token, and has an address of the one cluster that runs in DATA_DIR. */
@@ -74,7 +85,8 @@ async function namedNodes(env: NodeJS.ProcessEnv): Promise<string[]> {
 async function requireSameCluster(
   directory: string,
   cluster: RemoteCluster,
-  signal: AbortSignal | undefined,
+  howToChooseLocal: string,
+  signal?: AbortSignal,
 ): Promise<void> {
   const { ClusterOverHttp } = await import('../remote/ClusterOverHttp');
   const state = new ClusterOverHttp(cluster, signal).getDb().getState();
@@ -96,7 +108,7 @@ async function requireSameCluster(
   throw new RequestError(
     'BAD_ARGUMENT',
     `MOKKA_URL names ${nameOf(remote)} at ${urls}, but DATA_DIR or INDEX names ${nameOf(local)} in ${directory}. ` +
-      `Nothing was changed: choose the first with --url ${urls}, or the second with --node ${numberOfNode(directory)}`,
+      `Nothing was changed: choose the first with --url ${urls}, or the second ${howToChooseLocal}`,
   );
 }
 

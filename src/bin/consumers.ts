@@ -1,0 +1,51 @@
+/** `mokka-cluster consumers`: shows consumers, and mends one. See docs/consumer-operations.md. */
+import { ConsumerChange } from '../cli/consumers/ConsumerChange';
+import { CHANGE_OPTIONS, CHANGE_USAGES, changeOf } from '../cli/consumers/consumerWords';
+import { renderConsumers } from '../cli/consumers/renderConsumers';
+import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
+import { connectTo } from '../cli/remote/ShellRequests';
+import { defineProgram, JSON_OPTION, type Output, type Shell } from '../cli/shell/Program';
+import { requireUtf8 } from '../cli/shell/requireUtf8';
+import { requireOneCluster } from '../cli/shell/urlVariable';
+import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
+import { withEnding } from '../cli/transfer/transferErrors';
+import { listConsumers, type LogClient } from '../client';
+import { RequestError } from '../errors';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../limits';
+
+const USAGE = `${['consumers [NAME]', ...CHANGE_USAGES.values()].map((each) => `npx mokka-cluster ${each}`).join('\n')}
+
+Shows each consumer as of its last save. With NAME it also lists the failing events. ? marks what is not known.
+retry tries the failing events at once. skip drops a key’s first waiting event, and prints it.
+reset forgets the progress, and runs all events from START on. remove deletes a consumer that does not run.
+reset, remove, --all-failing and --trimmed say what will be repeated or dropped, and ask.
+${DEFAULT_CLUSTER_HELP}`;
+
+export const program = defineProgram(USAGE, {
+  options: { ...CHANGE_OPTIONS, ...JSON_OPTION, ...REMOTE_OPTIONS },
+  takesWords: true,
+  check: requireUtf8,
+  run: async (values, words, shell) => {
+    const change = changeOf(values, words);
+    const cluster = await findCluster(values, shell.env);
+    if (change !== null && change.type !== 'retry') await requireOneCluster(values, cluster, shell.env);
+    const log = connectTo(cluster, { deadline: TRANSFER_FIRST_DEADLINE_MS });
+    try {
+      if (change === null) return await show(log, words[0], shell);
+      return await new ConsumerChange(log, words[1] ?? '', shell, values.yes === true).run(change);
+    } finally {
+      await log.close();
+    }
+  },
+});
+
+async function show(log: LogClient, name: string | undefined, { style }: Shell): Promise<Output> {
+  try {
+    const result = await listConsumers(log, name === undefined ? {} : { name });
+    return { lines: renderConsumers(result, style), result };
+  } catch (thrown) {
+    const usage = CHANGE_USAGES.get(name ?? '');
+    const isMissing = thrown instanceof RequestError && thrown.code === 'NOT_FOUND';
+    throw isMissing && usage !== undefined ? withEnding(thrown, `did you mean ${usage}?`) : thrown;
+  }
+}
