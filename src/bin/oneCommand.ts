@@ -4,6 +4,7 @@
  */
 import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../cli/commands/CommandTable';
 import { isPairCommand, KV, PAIR_OPTIONS } from '../cli/commands/pairWords';
+import { whyNpmTookOptions } from '../cli/shell/npmOptions';
 import { runOneShot } from '../cli/shell/oneShot';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { withPrefixAdvice } from '../cli/shell/prefixAdvice';
@@ -11,6 +12,7 @@ import type { Program, Shell } from '../cli/shell/Program';
 import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { shellHelp } from '../cli/shell/shellHelp';
 import { COMMAND_OPTIONS, oneShotOf, type Call } from '../cli/shell/shellWords';
+import { RequestError } from '../errors';
 import { PROGRAMS } from './programs';
 
 export function commandProgram({ name, leading, args }: Call, shell: Shell): Program<typeof COMMAND_OPTIONS> {
@@ -22,6 +24,8 @@ export function commandProgram({ name, leading, args }: Call, shell: Shell): Pro
     options: COMMAND_OPTIONS,
     takesWords: true,
     npmMayTake: [
+      // For earlier releases: npm's own --force was harmless. It never forces a trim.
+      'force',
       ...(name === 'trim' ? [] : ['yes']),
       ...(isPairCommand(name) ? [] : Object.keys(PAIR_OPTIONS).filter((option) => option !== 'identity')),
     ],
@@ -37,6 +41,10 @@ export function commandProgram({ name, leading, args }: Call, shell: Shell): Pro
     },
     run: (values, words) =>
       runOneShot(oneShotOf(values, [...named, ...words]), shell, PROGRAMS).catch((thrown: unknown) => {
+        if (name === 'trim' && thrown instanceof RequestError && thrown.code === 'CHANGE_REFUSED') {
+          const why = whyNpmTookOptions('cli', ['force'], shell.env, [name, ...words, '--yes']);
+          if (why !== null) throw new RequestError(thrown.code, `${thrown.message}; ${why}`);
+        }
         const namesKeys =
           (values.key ?? values.prefix) !== undefined || (isPairCommand(name) && words.length > 0);
         throw namesKeys ? thrown : withPrefixAdvice(thrown, name ?? '');

@@ -1,5 +1,5 @@
 /** The contract of a command, which every prompt, pipe and socket runs. */
-import type { ClusterNode, MemberStatus, NodeTransactions, PairReader } from '../../api';
+import type { ClusterNode, ConsumerApi, MemberStatus, NodeTransactions, PairReader } from '../../api';
 import type { TextPieces } from '../answers/AnswerWriter';
 import type { CommandLoad } from '../answers/CommandLoad';
 import type { Style } from '../render/render';
@@ -9,6 +9,8 @@ import type { LogSource } from './logLists';
 export interface ClusterStatus {
   readonly members: readonly MemberStatus[];
   readonly level?: number;
+  /** A sentence about the consumers that are in trouble; missing if none is. */
+  readonly consumerProblem?: string;
 }
 
 /** The calls of the command `transaction`. */
@@ -23,6 +25,8 @@ export interface CommandNode extends ClusterNode {
   readonly pairs?: PairReader | undefined;
   /** Undefined if the node does not support transactions. */
   readonly transactions?: CommandTransactions | undefined;
+  /** @internal Undefined if the node does not report consumers. */
+  readonly consumers?: Pick<ConsumerApi, 'recent'> | undefined;
 }
 
 /** The environment in which a command runs. */

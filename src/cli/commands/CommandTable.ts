@@ -1,10 +1,11 @@
 /** The commands of a node, and the functions that find one for a line and parse its arguments. */
 import { RequestError } from '../../errors';
+import { consumerProblem } from '../../text/consumerProblem';
 import { escapeControls } from '../../text/escapeControls';
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
-import type { NodeInfo, Trimmed } from '../../api';
+import type { NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { renderEntry, renderHelp, renderInfo, type HelpResult } from '../render/render';
+import { paint, renderEntry, renderHelp, renderInfo, wrap, type HelpResult } from '../render/render';
 import { renderList, renderStatus, type LogList } from '../render/renderTables';
 import { entryJson, listJson } from './entryJson';
 import { parseErrorHelp } from './errorHelp';
@@ -15,6 +16,7 @@ import { kvDelete, kvGet, kvList, kvPut } from './pairCommands';
 import { isPairCommand, KV } from './pairWords';
 import { exactTail, tail } from './tailCommands';
 import { transaction } from './transactionCommand';
+import { trim } from './trimCommand';
 import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import {
   clusterAdvice,
@@ -106,20 +108,6 @@ const list: Command<{ from: number; count: number }, LogList> = {
   render: renderList,
 };
 
-const TRIM_USAGE = 'trim INDEX --yes';
-
-const trim: Command<number, Trimmed> = {
-  name: 'trim',
-  usage: TRIM_USAGE,
-  summary: 'permanently remove the logs up to this index, on all nodes',
-  details:
-    'Later logs keep their indexes, and pairs stay. Reading a removed log fails with TRIMMED. Without --yes, trim only says what it would remove.',
-  effect: 'control',
-  parse: parseTrim,
-  run: ({ node }, index) => node.trim(index),
-  render: ({ floor }) => `the log begins with ${floor + 1}`,
-};
-
 const info: Command<undefined, NodeInfo> = {
   name: 'info',
   usage: 'info',
@@ -137,16 +125,22 @@ const status: Command<undefined, ClusterStatus> = {
   usage: 'status',
   summary: 'show all members, one per line, as this node sees them',
   details:
-    'Each line shows the member’s role, whether it is reachable (and if not, why), how many entries it is behind the leader, and how far its clock is from this node’s.',
+    'Each line shows the member’s role, whether it is reachable (and if not, why), how many entries it is behind the leader, and how far its clock is from this node’s. A last line reports consumers that are in trouble.',
   effect: 'inspect',
   parse: parseNothing,
   run: async (context) => {
     if (context.status !== undefined) return context.status();
     const state = context.node.getDb().getState();
     const [members, { level = 0 }] = await Promise.all([state.getStatus(), state.getInfo()]);
-    return { members, level };
+    const consumers = await context.node.consumers?.recent();
+    const problem = consumers && consumerProblem(consumers);
+    return { members, level, ...(problem !== undefined && { consumerProblem: problem }) };
   },
-  render: ({ members, level }, style) => renderStatus(members, style, level),
+  render: ({ members, level, consumerProblem: problem }, style) =>
+    renderStatus(members, style, level) +
+    (problem === undefined
+      ? ''
+      : `\n${paint(wrap(escapeControls(problem), style.columns), 'yellow', style)}`),
 };
 
 const help: PromptCommand<string, HelpResult> = {
@@ -370,16 +364,4 @@ function isBlankText(text: string): boolean {
 function parseNothing(text: string): undefined {
   if (!isBlankText(text))
     throw new RequestError('BAD_ARGUMENT', 'this command takes no arguments: type its name alone');
-}
-
-function parseTrim(text: string): number {
-  const [, digits = '', yes] = /^ *([^ ]+)(?: +(--yes))? *$/.exec(text) ?? [];
-  const index = wholeNumber(digits);
-  if (index === null) throw new RequestError('BAD_ARGUMENT', `trim needs the index of a log: ${TRIM_USAGE}`);
-  if (yes === undefined)
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      `this would permanently remove all logs up to ${index}, on every node; nothing was done: to confirm, run trim ${index} --yes`,
-    );
-  return index;
 }

@@ -69,8 +69,8 @@ const ROWS: Rows = {
   ],
   CHANGE_REFUSED: [
     18,
-    'this change of members, or the first use of pairs or transactions, is not possible now; nothing was changed',
-    'the message says why, and what to do first',
+    'this change of members or of a consumer, a trim past a consumer, or the first use of pairs or transactions, is not possible now; nothing was changed',
+    'the message says why, and what to do first; trim --force also removes logs that a consumer needs',
   ],
   LOCK_LOST: [
     19,

@@ -74,8 +74,8 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
 
   readonly transactions = new TransactionsOverHttp((content, read) => this.repeat(content, read));
 
-  trim(index: number): Promise<Trimmed> {
-    return this.client.trim(index, { signal: this.signal, deadline: TRIM_ANSWER_MS_MAX });
+  trim(index: number, options?: Parameters<ClusterNode['trim']>[1]): Promise<Trimmed> {
+    return this.client.trim(index, { ...options, signal: this.signal, deadline: TRIM_ANSWER_MS_MAX });
   }
 
   getDb(): Db {
@@ -115,9 +115,9 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
    * prompt.
    */
   private async status(): Promise<ClusterStatus> {
-    const { members, level = 0 } = await this.request(isStatus, { path: '/v1/status' });
+    const { members, level = 0, consumerProblem } = await this.request(isStatus, { path: '/v1/status' });
     for (const member of members) Reflect.deleteProperty(member, 'http');
-    return { members, level };
+    return { members, level, ...(consumerProblem !== undefined && { consumerProblem }) };
   }
 
   private request<T>(shape: Shape<T>, content: RequestContent): Promise<T> {

@@ -32,6 +32,7 @@ export const isStatus = objectOf<ClusterStatus>({
     }),
   ),
   level: optional(whole),
+  consumerProblem: optional(text),
 });
 
 export const isMembers = objectOf<ClusterMembers>({

@@ -65,7 +65,8 @@ ${ANY_KEY}`,
 "since"           beside "idempotencyKey": a late repeat needs it (docs/guarantees.md#once)
 Without logs, the conditions are only checked. So {"conditions":[]} shows the last index.
 Take that index before you read a missing pair or a key’s last log, and give it as "ifNoLogAfter".`,
-  trim: 'Without --yes, nothing is removed.',
+  trim: `Without --yes, nothing is removed.
+--force  also remove logs that a consumer still needs. Without it, such a trim fails with CHANGE_REFUSED`,
   tail: `N is ${LIST_ENTRIES_DEFAULT} by default.
 --key KEY       show only the logs of this key, oldest first
 --follow        keep printing new logs until Ctrl-C, even if the node restarts

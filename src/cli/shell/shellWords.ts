@@ -56,6 +56,7 @@ export const COMMAND_OPTIONS = {
   prefix: { type: 'string' },
   before: { type: 'string' },
   yes: { type: 'boolean' },
+  force: { type: 'boolean' },
 } as const;
 
 /** The arguments of `mokka-cluster`, split at the name of the program or command. Nothing is checked yet. */
@@ -94,8 +95,11 @@ export function splitCall(given: readonly string[]): Call {
 export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonly string[]): OneShot {
   const { json = false, follow = false, yes = false, from, identity, key, before, ...choice } = values;
   checkOptionsFit(values, words);
+  if ('force' in values && words[0] !== 'trim')
+    throw badArgument('--force only works with trim: leave it out');
   const prefix = prefixOf(values, words);
   if (json && values.raw === true) throw badArgument('give either --raw or --json');
+  const flags = (['yes', 'force'] as const).filter((flag) => flag in values).map((flag) => `--${flag}`);
   return {
     choice,
     json,
@@ -105,7 +109,7 @@ export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonl
     key,
     ...(prefix !== undefined && { prefix, isConfirmed: yes }),
     ...(isPairCommand(words[0]) && { pairOptions: values }),
-    words: [...words, ...(before === undefined ? [] : ['--before', before]), ...(yes ? ['--yes'] : [])],
+    words: [...words, ...(before === undefined ? [] : ['--before', before]), ...flags],
   };
 }
 

@@ -9,6 +9,7 @@ import { followLogs } from '../commands/logLists';
 import { isPairCommand, type PairWords } from '../commands/pairWords';
 import { exactTail, type TailedList } from '../commands/tailCommands';
 import { TRANSACTION } from '../commands/transactionWords';
+import { trim, type TrimWords } from '../commands/trimCommand';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 
 /** Sends commands to the node of this machine that has this data directory. */
@@ -23,6 +24,10 @@ export function socketRunner(directory: string): CommandRunner {
       } catch (thrown) {
         if (command.effect === 'write' && thrown instanceof NodeUnreachableError && thrown.sent)
           throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may or may not be committed`);
+        // For earlier releases: a node of 0.6.0 does not know --force, and trims past consumers without it.
+        const isRefused = thrown instanceof RequestError && thrown.code === 'BAD_ARGUMENT';
+        if (isRefused && command === trim && (given as TrimWords).force)
+          return shared.request(line.replace(' --force', ''));
         throw explainRefusal(thrown, featuresOf(command, given));
       }
     },

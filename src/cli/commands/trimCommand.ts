@@ -1,0 +1,91 @@
+/** The command `trim`. */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Pair, PairReader, Trimmed } from '../../api';
+import { CONSUMERS_PREFIX, isProgress, parseRecord, parseRecordKey } from '../../client/consumers/records';
+import { ConditionFailedError, RequestError } from '../../errors';
+import { TRIM_SAVES_PAUSE_MS, TRIM_SAVES_TRIES_MAX } from '../../limits';
+import type { Command, CommandNode } from './Command';
+import { wholeNumber } from './wholeNumber';
+
+export interface TrimWords {
+  readonly index: number;
+  readonly force: boolean;
+}
+
+export const trim: Command<TrimWords, Trimmed> = {
+  name: 'trim',
+  usage: 'trim INDEX --yes',
+  summary: 'permanently remove the logs up to this index, on all nodes',
+  details:
+    'Later logs keep their indexes, and pairs stay. Reading a removed log fails with TRIMMED. Without --yes, trim only says what it would remove. If a consumer needs some of the logs, it fails with CHANGE_REFUSED, unless you add --force.',
+  effect: 'control',
+  parse: parseTrim,
+  run: ({ node }, { index, force }) => (force ? node.trim(index, { force }) : trimAfterSaves(node, index)),
+  render: ({ floor }) => `the log begins with ${floor + 1}`,
+};
+
+function parseTrim(text: string): TrimWords {
+  const [digits = '', ...options] = text.split(' ').filter((word) => word !== '');
+  const index = wholeNumber(digits);
+  const [yes, force] = [options.includes('--yes'), options.includes('--force')];
+  if (index === null || options.length > Number(yes) + Number(force))
+    throw new RequestError('BAD_ARGUMENT', `trim needs the index of a log: ${trim.usage}`);
+  if (!yes)
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      `this would permanently remove all logs up to ${index}, on every node; nothing was done: to confirm, run trim ${index} --yes${force ? ' --force' : ''}`,
+    );
+  return { index, force };
+}
+
+/** A quiet consumer's last save may be old. So a refused trim asks for saves, and is tried again. */
+async function trimAfterSaves(node: CommandNode, index: number): Promise<Trimmed> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await node.trim(index);
+    } catch (thrown) {
+      const isRefused = thrown instanceof RequestError && thrown.code === 'CHANGE_REFUSED';
+      if (!isRefused || tries === TRIM_SAVES_TRIES_MAX) throw thrown;
+      // A consumer may have saved since the refusal. So one more try follows, even if none was asked.
+      if (tries === 1 && !(await askForSaves(node, index))) return node.trim(index);
+    }
+    await pause(TRIM_SAVES_PAUSE_MS);
+  }
+}
+
+/** Puts control pairs again, which makes instances save. false: none runs, or the token may not ask. */
+async function askForSaves({ pairs, logApi }: CommandNode, index: number): Promise<boolean> {
+  try {
+    const controls = pairs === undefined ? [] : await runningControls(pairs, index);
+    for (const { key, value, index: ifIndex } of controls)
+      await logApi.push(key, { value }, { kv: 'put', ifIndex }).catch((thrown: unknown) => {
+        // Someone else's put has the same effect.
+        if (!(thrown instanceof ConditionFailedError)) throw thrown;
+      });
+    return controls.length > 0;
+  } catch (thrown) {
+    if (thrown instanceof RequestError) return false;
+    throw thrown;
+  }
+}
+
+/** The control pairs of the running consumers that need a log up to this index. */
+async function runningControls(pairs: PairReader, index: number): Promise<Pair[]> {
+  const found: Pair[] = [];
+  // By the order of keys, a consumer's control comes first, then its lock, and then its progress.
+  let last: { name: string; control: Pair; runs: boolean } | undefined;
+  for (let after: string | null | undefined; after !== null;) {
+    const page = await pairs.page({ keyPrefix: CONSUMERS_PREFIX, after });
+    for (const pair of page.pairs) {
+      const { name = '', kind } = parseRecordKey(pair.key) ?? {};
+      if (kind === 'control') last = { name, control: pair, runs: false };
+      if (last?.name !== name) continue;
+      last.runs ||= kind === 'lock';
+      if (kind !== 'progress' || !last.runs) continue;
+      const progress = parseRecord(pair.value, isProgress);
+      if (typeof progress !== 'string' && progress.needed <= index) found.push(last.control);
+    }
+    after = page.next;
+  }
+  return found;
+}
