@@ -1,7 +1,8 @@
 /** The command `trim`. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Pair, PairReader, Trimmed } from '../../api';
-import { CONSUMERS_PREFIX, isProgress, parseRecord, parseRecordKey } from '../../client/consumers/records';
+import { CONSUMERS_PREFIX, recordKeysOf } from '../../client/consumers/records';
+import { SavedConsumer } from '../../client/consumers/SavedConsumer';
 import { ConditionFailedError, RequestError } from '../../errors';
 import { TRIM_SAVES_PAUSE_MS, TRIM_SAVES_TRIES_MAX } from '../../limits';
 import type { Command, CommandNode } from './Command';
@@ -72,20 +73,18 @@ async function askForSaves({ pairs, logApi }: CommandNode, index: number): Promi
 /** The control pairs of the running consumers that need a log up to this index. */
 async function runningControls(pairs: PairReader, index: number): Promise<Pair[]> {
   const found: Pair[] = [];
-  // By the order of keys, a consumer's control comes first, then its lock, and then its progress.
-  let last: { name: string; control: Pair; runs: boolean } | undefined;
-  for (let after: string | null | undefined; after !== null;) {
-    const page = await pairs.page({ keyPrefix: CONSUMERS_PREFIX, after });
-    for (const pair of page.pairs) {
-      const { name = '', kind } = parseRecordKey(pair.key) ?? {};
-      if (kind === 'control') last = { name, control: pair, runs: false };
-      if (last?.name !== name) continue;
-      last.runs ||= kind === 'lock';
-      if (kind !== 'progress' || !last.runs) continue;
-      const progress = parseRecord(pair.value, isProgress);
-      if (typeof progress !== 'string' && progress.needed <= index) found.push(last.control);
-    }
-    after = page.next;
+  for await (const { name, instance, needed } of SavedConsumer.allOf(recordsIn(pairs))) {
+    if (instance === null || needed === null || needed > index) continue;
+    const control = await pairs.get(recordKeysOf(name).control);
+    if (control !== null) found.push(control);
   }
   return found;
+}
+
+async function* recordsIn(pairs: PairReader): AsyncGenerator<Pair> {
+  for (let after: string | null | undefined; after !== null;) {
+    const page = await pairs.page({ keyPrefix: CONSUMERS_PREFIX, after });
+    yield* page.pairs;
+    after = page.next;
+  }
 }

@@ -8,8 +8,10 @@ import {
   type LogClient,
   type LogStart,
 } from '../../client';
+import { faultAdvice } from '../../client/consumers/consumerErrors';
 import { readConsumer } from '../../client/consumers/operations';
 import type { SavedConsumer } from '../../client/consumers/SavedConsumer';
+import { checkName } from '../../client/consumers/settings';
 import type { FailingEvent } from '../../client/consumerStatus';
 import { CALLS } from '../../client/LogClient';
 import { firstIndex } from '../../client/reads/readers';
@@ -32,6 +34,7 @@ export class ConsumerChange {
     private readonly shell: Shell,
     private readonly isConfirmed: boolean,
   ) {
+    checkName(name);
     this.subject = escapeControls(`the consumer ${JSON.stringify(name)}`);
   }
 
@@ -58,9 +61,9 @@ export class ConsumerChange {
 
   private async skipFailing(): Promise<Output> {
     const { log, name, subject } = this;
-    const saved = await readConsumer(log, name, {});
+    const saved = await this.read('progress');
     const events: FailingEvent[] = [];
-    for (const [index, failure] of [...saved.failures].sort(([one], [other]) => one - other)) {
+    for (const [index, failure] of saved.failures) {
       const key = (await log.get(index).catch(nullFor('TRIMMED', 'FORBIDDEN')))?.log.key ?? null;
       events.push({ ...failure, index, key });
     }
@@ -77,20 +80,20 @@ export class ConsumerChange {
 
   private async skipTrimmed(): Promise<Output> {
     const { log, name, subject } = this;
-    const { needed } = await readConsumer(log, name, {});
+    const { needed } = await this.read('progress');
     const { floor } = await log.info();
     const events = (from: number, to: number): string =>
       `waiting events in the trimmed logs ${from} to ${to}`;
     const isPassed = needed !== null && needed <= floor;
     if (isPassed) await this.confirm(`let ${subject} go on without its ${events(needed, floor)}`);
-    const lost = isPassed || this.isConfirmed ? await skipTrimmedEvents(log, name) : null;
+    const lost = isPassed ? await skipTrimmedEvents(log, name) : null;
     const outcome = lost === null ? 'needs no trimmed log' : `skips its ${events(lost.from, lost.to)}`;
     return { lines: [`${subject} ${outcome}`], result: { lost } };
   }
 
   private async reset(start: LogStart): Promise<Output> {
     const { log, name, subject } = this;
-    const saved = await readConsumer(log, name, {});
+    const saved = await this.read('control');
     // The index is fixed before the question, so that `end` drops no event that comes meanwhile.
     const from = await firstIndex(log[CALLS], start, {});
     const [end, { floor }] = await Promise.all([firstIndex(log[CALLS], 'end', {}), log.info()]);
@@ -131,6 +134,14 @@ export class ConsumerChange {
     );
     const removed = await removeConsumer(log, name);
     return { lines: [`${subject} ${removed ? `is removed${loss}` : 'does not exist'}`], result: { removed } };
+  }
+
+  /** Reads the consumer. A change that lacks its record is refused before any question. */
+  private async read(record: 'control' | 'progress'): Promise<SavedConsumer> {
+    const saved = await readConsumer(this.log, this.name, {});
+    if (saved[record] !== null) return saved;
+    const why = faultAdvice(this.name, String(saved.fault));
+    throw new RequestError('CHANGE_REFUSED', `${this.subject} was not changed, because ${why}`);
   }
 
   /** Without a progress, as after an import, any event may be done. */

@@ -1,9 +1,10 @@
 import type { LogClient } from '../../client';
-import { objectOf, text, type Shape } from '../../client/answers/shapes';
+import type { Shape } from '../../client/answers/shapes';
 import { randomSession } from '../../client/arguments/sessions';
 import {
   isControl,
   isFailure,
+  isLock,
   isMark,
   isProgress,
   parseRecord,
@@ -14,7 +15,7 @@ import { ConditionFailedError, ForbiddenKeyError } from '../../errors';
 import type { InputLog } from './logOfLine';
 
 const SHAPES: Record<keyof RecordKeys, Shape<unknown>> = {
-  lock: objectOf<{ instance: string }>({ instance: text }),
+  lock: isLock,
   control: isControl,
   progress: isProgress,
   failing: isFailure,

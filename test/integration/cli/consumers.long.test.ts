@@ -1,0 +1,216 @@
+/** `consumers`, `trim` and `status` at real nodes with consumers. */
+import { consume, listConsumers, type Consumer, type LogClient } from '../../../src/client';
+import { readConsumer } from '../../../src/client/consumers/operations';
+import { CONSUMERS_PREFIX, recordKeysOf } from '../../../src/client/consumers/records';
+import { CONSUMER_QUESTION_EVENTS_MAX } from '../../../src/limits';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
+import { clientOf, start, urlsOf } from '../../support/cluster/transferShell';
+import { runInProcess, type Printed } from '../../support/processes/runInProcess';
+import type { Ending } from '../../support/processes/StartedProgram';
+import { until } from '../../support/until';
+import { RemoteShell } from './RemoteShell';
+
+const HOUR_MS = 3_600_000;
+
+let http: HttpCluster;
+let log: LogClient;
+let remote: NodeJS.ProcessEnv;
+let calls: string[];
+const instances: Consumer[] = [];
+
+beforeAll(async () => {
+  http = await HttpCluster.calm();
+  log = clientOf(http);
+  remote = { MOKKA_URL: urlsOf(http), MOKKA_TOKEN: http.token };
+});
+beforeEach(() => void (calls = []));
+afterEach(async () => {
+  for (const instance of instances.splice(0)) await instance.stop();
+  const records = log.kv(CONSUMERS_PREFIX);
+  for await (const { key } of records.list()) await records.delete(key);
+});
+afterAll(async () => {
+  await log.close();
+  await http.cluster.end();
+});
+
+const run = (line: string, env: NodeJS.ProcessEnv = {}): Promise<Ending> =>
+  start(http, line.split(' '), { MOKKA_TOKEN: http.token, ...env }).ended;
+const resultOf = async (line: string): Promise<unknown> =>
+  (JSON.parse((await run(`${line} --json`)).stdout) as { result: unknown }).result;
+const atTerminal = (line: string, ask: (question: string) => Promise<string>): Promise<Printed> =>
+  runInProcess(line.split(' '), { env: remote, ask });
+const append = async (key: string, value = 'good'): Promise<number> => (await log.append(key, value)).index;
+const having = (text: string): unknown => expect.stringContaining(text);
+const eventually = (holds: () => Promise<boolean> | boolean): Promise<boolean> =>
+  until(60_000, holds.toString(), async () => (await holds()) || undefined);
+const failures = async (name: string): Promise<number[]> => [
+  ...(await readConsumer(log, name, {})).failures.keys(),
+];
+
+/** Starts a consumer of `NAME/`, for which the value `bad` fails. Resolves when it has done one event. */
+async function started(name: string): Promise<Consumer> {
+  const options = { keyPrefix: `${name}/`, from: 'end', retryMs: [HOUR_MS, HOUR_MS] } as const;
+  const instance = consume(log, name, { ...options, onError: () => undefined }, ({ value }) => {
+    calls.push(value);
+    if (value === 'bad') throw new Error('no\x1b[2Jmail');
+  });
+  instances.push(instance);
+  await instance.handled(await append(`${name}/first`, 'first'));
+  return instance;
+}
+
+async function failed(name: string, key: string): Promise<number> {
+  const index = await append(`${name}/${key}`, 'bad');
+  await eventually(async () => (await failures(name)).includes(index));
+  return index;
+}
+
+test('consumers and status show a failing consumer named retry, with escaped texts and status 0', async () => {
+  expect(await run('consumers')).toMatchObject({ status: 0, stdout: 'no consumers\n' });
+  expect(await resultOf('status')).not.toHaveProperty('consumerProblem');
+  expect(await run('consumers retry')).toMatchObject({ status: 3, stderr: having('consumers retry NAME') });
+  const instance = await started('retry');
+  const index = await failed('retry', '\x07');
+  await instance.stop();
+  await eventually(async () => (await listConsumers(log)).consumers[0]?.waiting === 1);
+  expect((await run('consumers')).stdout).toMatch(/\nretry +retry\/ +nobody +1 +\d+ s +1\n\nretry \w/);
+  const { status, stdout } = await run('consumers retry', remote);
+  expect([status, stdout]).toEqual([0, having(`oldest event: index ${index}, key retry/\\x07\n`)]);
+  expect(stdout).toMatch(/retry\/\\x07 +1 +.*no\\x1b\[2Jmail/);
+  expect(await resultOf('consumers retry')).toMatchObject({ consumers: [{ failing: [{ index }] }] });
+
+  await eventually(async () => 'consumerProblem' in Object(await http.cluster.node(0).expectOk('status')));
+  const shown = await new RemoteShell(http).bothWays('status');
+  expect([shown.status, shown.stdout]).toEqual([
+    0,
+    expect.stringMatching(/^(node .*\n){3}level .*\n.*retry.*\n$/),
+  ]);
+});
+
+test('retry runs a failing event again, and skip prints it and lets its key go on', async () => {
+  const instance = await started('mail');
+  const index = await failed('mail', 'a');
+  const later = await append('mail/a');
+  expect(await resultOf('consumers retry mail')).toEqual({ failingKeys: 1, isRunning: true });
+  await eventually(() => calls.length === 3);
+  expect((await run(`consumers skip mail ${index}`)).stdout).toMatch(/key +mail\/a\nvalue +bad/);
+  await instance.handled(later);
+  expect(calls).toEqual(['first', 'bad', 'bad', 'good']);
+});
+
+test('skip --all-failing keeps an event that fails during its question', async () => {
+  await started('all');
+  await failed('all', 'shown');
+  const line = 'consumers skip all --all-failing';
+  expect(await run(line)).toMatchObject({ status: 2, stderr: having('would drop 1 failing event') });
+  let late = 0;
+  const printed = await atTerminal(line, async () => {
+    late = await failed('all', 'late');
+    return 'y';
+  });
+  expect(printed).toMatchObject({ status: 0, stderr: having('all/shown') });
+  expect(await resultOf(`${line} --yes`)).toEqual({ skipped: [late] });
+});
+
+test('reset counts repeated and dropped events, and changes nothing without a yes', async () => {
+  const instance = await started('again');
+  await failed('again', 'a');
+  const from = await append('again/b');
+  await Promise.all([append('again/c'), append('again/a'), append('other'), log.kv().put('again/pair', '')]);
+  await eventually(() => calls.length === 4);
+  await instance.stop();
+  const [line, before] = [`consumers reset again --from ${from}`, await append('other')];
+  const effect = having('2 done events will run again, and 1 waiting event will be dropped');
+  expect(await run(line)).toMatchObject({ status: 2, stderr: effect });
+  expect(await atTerminal(line, () => Promise.resolve(''))).toMatchObject({ status: 2 });
+  expect(await run(`${line}000`)).toMatchObject({ status: 2, stderr: having('the log ends at') });
+  expect(await append('other')).toBe(before + 1);
+  expect(await run(`${line} --yes`)).toMatchObject({ status: 0, stdout: effect });
+  expect(await readConsumer(log, 'again', {})).toMatchObject({ needed: from });
+});
+
+test('reset to the end says "at least" at its bound, and keeps an event that comes during its question', async () => {
+  await (await started('many')).stop();
+  await log.appendMany(
+    Array.from({ length: CONSUMER_QUESTION_EVENTS_MAX + 1 }, () => ({ key: 'many/', value: '' })),
+  );
+  let [asked, needed] = ['', 0];
+  await atTerminal('consumers reset many --from end', async (question) => {
+    [asked, needed] = [question, await append('many/late')];
+    return 'yes';
+  });
+  expect(asked).toMatch(/at least 10.000 waiting events/);
+  expect(await readConsumer(log, 'many', {})).toMatchObject({ needed });
+});
+
+test('remove refuses a running consumer, says what a stopped one loses, and can be repeated', async () => {
+  const instance = await started('old');
+  expect(await run('consumers remove old')).toMatchObject({ status: 18 });
+  await instance.stop();
+  await append('old/a');
+  expect(await run('consumers remove old')).toMatchObject({ status: 2, stderr: having(' 1 waiting event ') });
+  const token = await http.createToken('--scope', 'read,append', '--prefix', `${CONSUMERS_PREFIX}old`);
+  expect((await run('consumers remove old', { MOKKA_TOKEN: token })).stderr).toContain('an unknown number');
+  expect(await resultOf('consumers remove old --yes')).toEqual({ removed: true });
+  await log.kv().put(recordKeysOf('old').progress, 'left by an interrupted removal');
+  expect(await resultOf('consumers remove old --yes')).toEqual({ removed: true });
+  expect(await resultOf('consumers remove old --yes')).toEqual({ removed: false });
+});
+
+test('an irreversible change is refused if MOKKA_URL and DATA_DIR name different clusters', async () => {
+  const other = await HttpCluster.started();
+  try {
+    const env = { ...remote, DATA_DIR: other.cluster.dataDirectory };
+    for (const words of ['remove a --yes', 'skip a 1', 'reset a --from end --yes'])
+      expect(await run(`consumers ${words}`, env)).toMatchObject({
+        status: 2,
+        stderr: having('unsetting MOKKA_URL'),
+      });
+    for (const line of ['consumers', `consumers remove a --yes --url ${urlsOf(http)}`])
+      expect(await run(line, env)).toMatchObject({ status: 0 });
+  } finally {
+    await other.cluster.end();
+  }
+});
+
+test('a trim past a stopped consumer needs --force at each input, and skip --trimmed accepts the loss', async () => {
+  await (await started('lost')).stop();
+  const line = 'consumers skip lost --trimmed';
+  expect(await resultOf(line)).toEqual({ lost: null });
+  const npm = { npm_lifecycle_event: 'cli', npm_config_force: 'true' };
+  for (const env of [{}, remote, npm]) {
+    const to = await append('lost/a');
+    const stderr = having(env === npm ? 'npm took --force' : '"lost"');
+    expect(await run(`trim ${to} --yes`, env)).toMatchObject({ status: 18, stderr });
+    expect(await run(`trim ${to} --force`, env)).toMatchObject({ status: 2 });
+    expect(await run(`trim --force ${to} --yes`, env)).toMatchObject({ status: 0 });
+    for (const node of http.cluster.running) await eventually(async () => (await node.info()).floor === to);
+    expect(await run(line)).toMatchObject({ status: 2, stderr: having(`to ${to}; nothing was changed`) });
+    expect(await resultOf(`${line} --yes`)).toMatchObject({ lost: { to } });
+  }
+  const floor = await append('lost/a');
+  expect(await http.cluster.node(1).expectOk(`trim ${floor} --force --yes`)).toMatchObject({ floor });
+});
+
+test('trim asks a quiet consumer to save, unless its token may not', async () => {
+  await started('quiet');
+  const tokens = [
+    await http.createToken('--scope', 'admin'),
+    await http.createToken('--scope', 'admin,read'),
+  ];
+  for (const env of [{}, remote]) {
+    // An idle consumer does not save for logs under this prefix.
+    const event = await append('quiet/a');
+    await eventually(async () => ((await readConsumer(log, 'quiet', {})).needed ?? 0) > event);
+    const line = `trim ${await append(`${CONSUMERS_PREFIX}other`)} --yes`;
+    for (const MOKKA_TOKEN of tokens)
+      expect(await run(line, { ...remote, MOKKA_TOKEN })).toMatchObject({ status: 18 });
+    expect(await run(line, env)).toMatchObject({ status: 0 });
+  }
+});
+
+test('trim past the failing event of a running consumer ends with the refusal', async () => {
+  await started('stuck');
+  expect(await run(`trim ${await failed('stuck', 'a')} --yes`)).toMatchObject({ status: 18 });
+});

@@ -1,0 +1,124 @@
+/** Imports of files that have records of consumers. */
+import { consume, removeConsumer, type LogClient } from '../../../src/client';
+import { formatRecord, recordKeysOf } from '../../../src/client/consumers/records';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
+import { clientOf, fileOf, logsIn, start } from '../../support/cluster/transferShell';
+import type { Ending } from '../../support/processes/StartedProgram';
+
+const CONTROL = { generation: 'old', keyPrefix: 'a/', order: 'log', skipped: [3], skippedTo: 2 };
+
+let http: HttpCluster;
+let log: LogClient;
+let files = 0;
+
+beforeAll(async () => {
+  http = await HttpCluster.calm();
+  log = clientOf(http);
+});
+afterAll(async () => {
+  await log.close();
+  await http.cluster.end();
+});
+
+const run = (args: string[], MOKKA_TOKEN = http.token): Promise<Ending> =>
+  start(http, args, { MOKKA_TOKEN }).ended;
+const textOf = (logs: object[]): string => logs.map((each) => JSON.stringify(each)).join('\n');
+const fileWith = (text: string): string => fileOf(http, `input-${files++}`, text);
+const control = (name: string, value = formatRecord(CONTROL)): object => ({
+  key: recordKeysOf(name).control,
+  value,
+  kv: 'put',
+});
+const removal = (name: string): object => ({ key: recordKeysOf(name).control, kv: 'delete' });
+
+/** Runs an import, and adds the keys of the logs that it has stored. */
+async function imported(file: string, token?: string): Promise<Ending & { keys: string[] }> {
+  const { index } = await log.append('before', '');
+  const ending = await run(['import', file, '--json'], token);
+  const { logs } = await log.entries({ from: index + 1 });
+  return { ...ending, keys: logs.map((entry) => entry.log.key.replace('_mokka/consumers/', '')) };
+}
+
+test('an imported export keeps the writes of handlers, and its consumer starts only after a reset', async () => {
+  const seen: string[] = [];
+  const mailer = (): ReturnType<typeof consume> =>
+    consume(
+      log,
+      'mailer',
+      { keyPrefix: 'order/', retryMs: [1500, 1500], onError: () => undefined },
+      ({ key }, { tx, attempt }) => {
+        if (key === 'order/1' && attempt === 1) throw new Error('once');
+        seen.push(key);
+        tx.kv().put('sent', key);
+      },
+    );
+  const first = mailer();
+  await first.handled((await log.append('order/1', '')).index);
+  await first.stop();
+  const [whole, pairs] = [(await run(['export'])).stdout, (await run(['export', '--pairs'])).stdout];
+  expect((await imported(fileWith(whole))).keys).toEqual(['order/1', 'sent']);
+  await removeConsumer(log, 'mailer');
+  expect((await imported(fileWith(pairs))).keys).toEqual(['mailer#control', 'sent']);
+  await removeConsumer(log, 'mailer');
+
+  const { keys, stdout, stderr } = await imported(fileWith(whole));
+  expect(keys).toEqual(['mailer#control', 'order/1', 'sent']);
+  expect(JSON.parse(stdout)).toMatchObject({ result: { logs: 2, leftOut: logsIn(whole).length - 2 } });
+  expect(stderr).toMatch(/^note: the consumer "mailer" refuses.*\nnote: \d+ records .*partial export.*\n$/);
+  await expect(mailer().done).rejects.toThrow(/reset/);
+  const reset = await run(['consumers', 'reset', 'mailer', '--from', 'end', '--yes']);
+  expect(reset.stdout).toContain('3 earlier events will not');
+  const second = mailer();
+  await second.handled((await log.append('order/2', '')).index);
+  await second.stop();
+  expect(seen).toEqual(['order/1', 'order/2']);
+});
+
+test('only the last control record of a name counts, and other values are imported with their deletes', async () => {
+  const file = fileWith(
+    textOf([
+      ...[control('gone'), removal('gone')],
+      ...[control('foreign', 'text'), removal('foreign')],
+      ...[control('anew'), control('anew', 'damaged'), removal('anew')],
+      control('anew', formatRecord({ ...CONTROL, keyPrefix: 'b/' })),
+      { key: recordKeysOf('anew').lock, kv: 'delete', expired: true },
+      { key: recordKeysOf('anew').marks, value: 'text' },
+    ]),
+  );
+  const { keys, stdout } = await imported(file);
+  expect(keys).toEqual(['anew#control', 'foreign#control', 'foreign#control', 'anew#marks']);
+  expect(JSON.parse(stdout)).toMatchObject({ result: { logs: 3, skipped: 0, leftOut: 7 } });
+  expect((await log.kv('', JSON).get(recordKeysOf('anew').control))?.value).toEqual({
+    version: 1,
+    generation: expect.not.stringMatching(/^old$/) as string,
+    keyPrefix: 'b/',
+    order: 'log',
+  });
+  await removeConsumer(log, 'anew');
+  expect(await imported(file)).toMatchObject({ status: 0, keys: [] });
+});
+
+test('a token with prefixes stores no event of a file whose consumer it cannot protect', async () => {
+  for (const scope of ['read,append', 'append']) {
+    const token = await http.createToken('--scope', scope, '--prefix', 'a/');
+    const file = fileWith(textOf([{ key: 'a/1', value: '' }, control('b/mailer')]));
+    const { keys, stdout } = await imported(file, token);
+    expect([keys, stdout]).toEqual([[], expect.stringMatching(/FORBIDDEN.*b\/mailer#control/)]);
+  }
+});
+
+test('a continued import stores each log and the control pair once', async () => {
+  const token = await http.createToken('--scope', 'append', '--prefix', 'a/');
+  const file = fileWith(textOf([{ key: 'a/1', value: '' }, control('a/mailer'), { key: 'b/1', value: '' }]));
+  const [first, second] = [await imported(file, token), await imported(file)];
+  expect([first.stdout, first.keys[0]]).toEqual([expect.stringContaining('FORBIDDEN'), 'a/mailer#control']);
+  expect([second.status, ...first.keys, ...second.keys]).toEqual([0, 'a/mailer#control', 'a/1', 'b/1']);
+});
+
+test('an import of stdin leaves records out, and says that it protects no consumer', async () => {
+  const piped = start(http, ['import', '-'], { MOKKA_TOKEN: http.token });
+  piped.child.stdin?.end(textOf([control('piped'), { key: 'a/1', value: '' }]));
+  const { stdout, stderr } = await piped.ended;
+  expect([stdout, stderr]).toEqual(['1 log imported\n', expect.stringContaining('protects no consumer')]);
+  expect(await log.kv().get(recordKeysOf('piped').control)).toBeNull();
+});

@@ -1,0 +1,56 @@
+import { renderConsumers } from '../../../src/cli/consumers/renderConsumers';
+import type { ConsumerStatus } from '../../../src/client/consumerStatus';
+import { runInProcess } from '../../support/processes/runInProcess';
+
+const IDLE: ConsumerStatus = {
+  name: 'idle',
+  keyPrefix: '',
+  instance: null,
+  waiting: 0,
+  hasMoreWaiting: false,
+  oldest: null,
+  failingKeys: 0,
+  isAtLimit: false,
+  needed: 1,
+  isPassedByTrim: false,
+  holdsRetention: false,
+  fault: null,
+  problems: [],
+};
+
+test('the table of consumers marks unknown and limited counts, and escapes control characters', () => {
+  const oldest = { index: 1, key: 'order/1', ageMs: 750_000 };
+  const consumers = [
+    IDLE,
+    { ...IDLE, name: '郵便', keyPrefix: 'order/', waiting: 10_000, hasMoreWaiting: true, oldest },
+    { ...IDLE, name: 'odd', keyPrefix: null, instance: 'a\n', waiting: null, problems: ['has\x1b'] },
+  ];
+  expect(renderConsumers({ consumers, unlisted: 2 }, { columns: 80, color: false })).toEqual([
+    'name  events  runs on  waiting  oldest  failing keys',
+    'idle  (all)   nobody   0        -       0',
+    '郵便  order/  nobody   10000+   12 min  0',
+    'odd   ?       a\\x0a    ?        ?       0',
+    '',
+    'and 2 more: consumers NAME shows any consumer',
+    '',
+    'odd has\\x1b',
+  ]);
+});
+
+test.each([
+  ['consumers mailer retry', 'consumers [NAME]'],
+  ['consumers remove --yes', 'consumers remove NAME'],
+  ['consumers remove a b', 'consumers remove NAME'],
+  ['consumers reset a', '--from INDEX|TIME|end'],
+  ['consumers reset a --from soon', '--from must be'],
+  ['consumers skip a 0', 'skip NAME INDEX'],
+  ['consumers skip a 1 --trimmed', 'skip NAME INDEX'],
+  ['consumers skip a --all-failing --trimmed', 'skip NAME INDEX'],
+  ['info --force', 'only works with trim'],
+  ['trim 3 --force', 'trim 3 --yes --force'],
+])('%s is refused without a node, and names "%s"', async (line, advice) => {
+  expect(await runInProcess(line.split(' '))).toEqual({
+    status: 2,
+    stderr: expect.stringContaining(advice) as string,
+  });
+});
