@@ -15,6 +15,7 @@ import { importStream } from '../cli/transfer/importStream';
 import { limitHeap } from '../cli/transfer/limitHeap';
 import { PROGRESS_ENDING, ProgressFile } from '../cli/transfer/ProgressFile';
 import { withEnding } from '../cli/transfer/transferErrors';
+import { commandFor } from '../client/consumers/consumerErrors';
 import { RequestError } from '../errors';
 import { TRANSFER_DEADLINE_MS } from '../limits';
 import { escapeControls } from '../text/escapeControls';
@@ -160,7 +161,7 @@ function recordsNote(count: number, file: string): string {
 
 function resetNote(name: string): string {
   return escapeControls(
-    `note: the consumer ${JSON.stringify(name)} refuses to start here, or it would run its old events again: after the import, run npx mokka-cluster consumers reset NAME --from INDEX|end`,
+    `note: the consumer ${JSON.stringify(name)} refuses to start here, or it would run its old events again: after the import, run npx ${commandFor('reset', name, '--from INDEX|end')}`,
   );
 }
 

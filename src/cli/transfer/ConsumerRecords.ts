@@ -6,7 +6,7 @@ import {
   isFailure,
   isLock,
   isMark,
-  isProgress,
+  parseProgress,
   parseRecord,
   parseRecordKey,
   type RecordKeys,
@@ -14,13 +14,18 @@ import {
 import { ConditionFailedError, ForbiddenKeyError } from '../../errors';
 import type { InputLog } from './logOfLine';
 
-const SHAPES: Record<keyof RecordKeys, Shape<unknown>> = {
+const SHAPES: Record<Exclude<keyof RecordKeys, 'progress'>, Shape<unknown>> = {
   lock: isLock,
   control: isControl,
-  progress: isProgress,
   failing: isFailure,
   marks: isMark,
 };
+
+/** A record of any generation counts, and so does one of a later version. */
+function isRecordOf(kind: keyof RecordKeys, value: string): boolean {
+  if (kind !== 'progress') return parseRecord(value, SHAPES[kind]) !== 'malformed';
+  return parseProgress(value, { generation: '', keyPrefix: '', order: '' }) !== 'malformed';
+}
 
 /**
  * Finds the records of consumers in one reading of an import's input. They are left out, because their
@@ -77,7 +82,7 @@ export class ConsumerRecords {
     if (record === null || (record.kind === 'marks') !== (kv === undefined)) return false;
     const { writes, isPresent } = this.foreign.get(key) ?? { writes: 0, isPresent: false };
     // A delete has no value to recognise. It is imported only after an imported put.
-    const isRecord = kv === 'delete' ? !isPresent : parseRecord(value, SHAPES[record.kind]) !== 'malformed';
+    const isRecord = kv === 'delete' ? !isPresent : isRecordOf(record.kind, value);
     if (!isRecord) this.foreign.set(key, { writes: writes + 1, isPresent: kv === 'put' });
     if (isRecord && kv === 'put' && record.kind === 'control')
       this.controls.set(key, { ...log, name: record.name });

@@ -193,24 +193,30 @@ test('a trim past a stopped consumer needs --force at each input, and skip --tri
   expect(await http.cluster.node(1).expectOk(`trim ${floor} --force --yes`)).toMatchObject({ floor });
 });
 
-test('trim asks a quiet consumer to save, unless its token may not', async () => {
+test('trim passes a quiet consumer, after it has asked for a save', async () => {
   await started('quiet');
-  const tokens = [
-    await http.createToken('--scope', 'admin'),
-    await http.createToken('--scope', 'admin,read'),
-  ];
-  for (const env of [{}, remote]) {
-    // An idle consumer does not save for logs under this prefix.
-    const event = await append('quiet/a');
-    await eventually(async () => ((await readConsumer(log, 'quiet', {})).needed ?? 0) > event);
-    const line = `trim ${await append(`${CONSUMERS_PREFIX}other`)} --yes`;
-    for (const MOKKA_TOKEN of tokens)
-      expect(await run(line, { ...remote, MOKKA_TOKEN })).toMatchObject({ status: 18 });
-    expect(await run(line, env)).toMatchObject({ status: 0 });
-  }
+  // An idle consumer does not save for logs under this prefix.
+  for (const env of [{}, remote])
+    expect(await run(`trim ${await append(`${CONSUMERS_PREFIX}other`)} --yes`, env)).toMatchObject({
+      status: 0,
+    });
 });
 
-test('trim past the failing event of a running consumer ends with the refusal', async () => {
+test('a refused trim asks only the running consumers that need its logs, and only if its token may', async () => {
+  await (await started('stopped')).stop();
   await started('stuck');
-  expect(await run(`trim ${await failed('stuck', 'a')} --yes`)).toMatchObject({ status: 18 });
+  const line = `trim ${await failed('stuck', 'a')} --yes`;
+  await started('ahead');
+  const from = await append('other');
+  const asked = async (): Promise<string[]> =>
+    (await log.entries({ from })).logs
+      .map((entry) => entry.log.key)
+      .filter((key) => key.endsWith('#control'));
+  for (const scope of ['admin', 'admin,read']) {
+    const MOKKA_TOKEN = await http.createToken('--scope', scope);
+    expect(await run(line, { ...remote, MOKKA_TOKEN })).toMatchObject({ status: 18 });
+  }
+  expect(await asked()).toEqual([]);
+  expect(await run(line)).toMatchObject({ status: 18 });
+  expect(await asked()).toEqual([recordKeysOf('stuck').control]);
 });
