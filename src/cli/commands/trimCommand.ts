@@ -54,7 +54,7 @@ async function trimAfterSaves(node: CommandNode, index: number): Promise<Trimmed
   }
 }
 
-/** Puts control pairs again, which makes instances save. false: none runs, or the token may not ask. */
+/** Puts control pairs again, which makes instances save. false: none runs, or a request has failed. */
 async function askForSaves({ pairs, logApi }: CommandNode, index: number): Promise<boolean> {
   try {
     const controls = pairs === undefined ? [] : await runningControls(pairs, index);

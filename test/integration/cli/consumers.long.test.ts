@@ -202,7 +202,7 @@ test('trim passes a quiet consumer, after it has asked for a save', async () => 
     });
 });
 
-test('a refused trim asks only the running consumers that need its logs, and only if its token may', async () => {
+test('a refused trim asks only the running consumers that need its logs', async () => {
   await (await started('stopped')).stop();
   await started('stuck');
   const line = `trim ${await failed('stuck', 'a')} --yes`;
@@ -212,11 +212,6 @@ test('a refused trim asks only the running consumers that need its logs, and onl
     (await log.entries({ from })).logs
       .map((entry) => entry.log.key)
       .filter((key) => key.endsWith('#control'));
-  for (const scope of ['admin', 'admin,read']) {
-    const MOKKA_TOKEN = await http.createToken('--scope', scope);
-    expect(await run(line, { ...remote, MOKKA_TOKEN })).toMatchObject({ status: 18 });
-  }
-  expect(await asked()).toEqual([]);
   expect(await run(line)).toMatchObject({ status: 18 });
   expect(await asked()).toEqual([recordKeysOf('stuck').control]);
 });

@@ -1,5 +1,8 @@
+import type { CommandNode } from '../../../src/cli/commands/Command';
+import { trim } from '../../../src/cli/commands/trimCommand';
 import { renderConsumers } from '../../../src/cli/consumers/renderConsumers';
 import type { ConsumerStatus } from '../../../src/client/consumerStatus';
+import { RequestError } from '../../../src/errors';
 import { runInProcess } from '../../support/processes/runInProcess';
 
 const IDLE: ConsumerStatus = {
@@ -35,6 +38,13 @@ test('the table of consumers marks unknown and limited counts, and escapes contr
     '',
     'odd has\\x1b',
   ]);
+});
+
+test('a refused trim that cannot ask for saves ends with its refusal', async () => {
+  const refusal = new RequestError('CHANGE_REFUSED', 'a consumer needs log 1');
+  const pairs = { page: () => Promise.reject(new RequestError('FORBIDDEN', 'no reads')) };
+  const node = { trim: () => Promise.reject(refusal), pairs } as unknown as CommandNode;
+  await expect(trim.run({ node }, { index: 1, force: false })).rejects.toBe(refusal);
 });
 
 test.each([
