@@ -1,6 +1,6 @@
 import type { CommandNode } from '../../../src/cli/commands/Command';
 import { trim } from '../../../src/cli/commands/trimCommand';
-import { renderConsumers } from '../../../src/cli/consumers/renderConsumers';
+import { renderConsumers } from '../../../src/cli/render/renderConsumers';
 import type { ConsumerStatus } from '../../../src/client/consumerStatus';
 import { RequestError } from '../../../src/errors';
 import { runInProcess } from '../../support/processes/runInProcess';

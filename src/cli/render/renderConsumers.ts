@@ -1,7 +1,7 @@
 /** Formats the state of consumers for people. Any token with `append` can write its texts. */
 import type { ConsumerList, ConsumerStatus, FailingEvent } from '../../client/consumerStatus';
 import { escapeControls } from '../../text/escapeControls';
-import { columnsOf, paint, splitCharacters, wrap, type Style } from '../render/render';
+import { columnsOf, paint, splitCharacters, wrap, type Style } from './render';
 
 /** The table, and the problems. A consumer that was requested by its name also has its events. */
 export function renderConsumers({ consumers, unlisted }: ConsumerList, style: Style): string[] {

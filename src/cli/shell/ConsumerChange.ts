@@ -18,11 +18,11 @@ import { firstIndex } from '../../client/reads/readers';
 import { RequestError, TrimmedError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import { renderEntry } from '../render/render';
-import { badArgument } from '../shell/parseOptions';
-import type { Output, Shell } from '../shell/Program';
+import { badArgument } from './parseOptions';
+import type { Output, Shell } from './Program';
 import type { Change } from './consumerWords';
 import { countEvents, inWords, type EventCount } from './countEvents';
-import { renderFailing } from './renderConsumers';
+import { renderFailing } from '../render/renderConsumers';
 
 /** One change of a consumer at a shell: it says what will be repeated or dropped, asks, and does it. */
 export class ConsumerChange {
