@@ -17,7 +17,8 @@ export function problemsOf(status: Omit<ConsumerStatus, 'problems'>): string[] {
       failingKeys >= FAILING_KEYS_MAX ? `${FAILING_KEYS_MAX} failing` : `${BEHIND_KEYS_MAX} unfinished`;
     problems.push(`has stopped at its limit of ${limit} keys: it takes new events when some are done`);
   }
-  if (failingKeys > 0)
+  // No retry helps a trimmed event.
+  if (failingKeys > 0 && !status.isPassedByTrim)
     problems.push(
       `has ${failingKeys} failing ${failingKeys === 1 ? 'key' : 'keys'}: mend the cause and run ${commandFor('retry', name)}, or skip the events`,
     );

@@ -1,9 +1,12 @@
-import type { Pair } from '../api';
+import type { Pair, PairReader } from '../api';
 import { SavedConsumer } from '../client/consumers/SavedConsumer';
 import { RECORDS_A_PAGE } from '../limits/consumers';
-import type { GuardedNode } from '../mokka/requests/KeptLogs';
 
-type Reads = GuardedNode['reads'];
+interface Reads {
+  readonly pairs: PairReader;
+  /** Resolves in a later turn of the event loop. */
+  turn(): Promise<void>;
+}
 
 /** Yields the consumers whose records' keys have this prefix, by confirmed reads. @throws RequestError */
 export function readConsumers(reads: Reads, keyPrefix: string): AsyncIterable<SavedConsumer> {

@@ -1,8 +1,8 @@
 /** The command `trim`. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import type { Pair, PairReader, Trimmed } from '../../api';
 import { CONSUMERS_PREFIX, recordKeysOf } from '../../client/consumers/records';
-import { SavedConsumer } from '../../client/consumers/SavedConsumer';
+import { readConsumers } from '../../consumers/readConsumers';
 import { ConditionFailedError, RequestError } from '../../errors';
 import { TRIM_SAVES_PAUSE_MS, TRIM_SAVES_TRIES_MAX } from '../../limits';
 import type { Command, CommandNode } from './Command';
@@ -73,18 +73,10 @@ async function askForSaves({ pairs, logApi }: CommandNode, index: number): Promi
 /** The control pairs of the running consumers that need a log up to this index. */
 async function runningControls(pairs: PairReader, index: number): Promise<Pair[]> {
   const found: Pair[] = [];
-  for await (const { name, instance, needed } of SavedConsumer.allOf(recordsIn(pairs))) {
+  for await (const { name, instance, needed } of readConsumers({ pairs, turn: nextTurn }, CONSUMERS_PREFIX)) {
     if (instance === null || needed === null || needed > index) continue;
     const control = await pairs.get(recordKeysOf(name).control);
     if (control !== null) found.push(control);
   }
   return found;
-}
-
-async function* recordsIn(pairs: PairReader): AsyncGenerator<Pair> {
-  for (let after: string | null | undefined; after !== null;) {
-    const page = await pairs.page({ keyPrefix: CONSUMERS_PREFIX, after });
-    yield* page.pairs;
-    after = page.next;
-  }
 }

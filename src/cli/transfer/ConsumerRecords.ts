@@ -6,7 +6,7 @@ import {
   isFailure,
   isLock,
   isMark,
-  parseProgress,
+  isProgress,
   parseRecord,
   parseRecordKey,
   type RecordKeys,
@@ -14,17 +14,18 @@ import {
 import { ConditionFailedError, ForbiddenKeyError } from '../../errors';
 import type { InputLog } from './logOfLine';
 
-const SHAPES: Record<Exclude<keyof RecordKeys, 'progress'>, Shape<unknown>> = {
+const SHAPES: Record<keyof RecordKeys, Shape<unknown>> = {
   lock: isLock,
   control: isControl,
+  progress: isProgress,
   failing: isFailure,
   marks: isMark,
 };
 
 /** A record of any generation counts, and so does one of a later version. */
 function isRecordOf(kind: keyof RecordKeys, value: string): boolean {
-  if (kind !== 'progress') return parseRecord(value, SHAPES[kind]) !== 'malformed';
-  return parseProgress(value, { generation: '', keyPrefix: '', order: '' }) !== 'malformed';
+  const record = parseRecord(value, SHAPES[kind]);
+  return record !== 'malformed' && record !== 'too large';
 }
 
 /**

@@ -121,11 +121,7 @@ export async function resetConsumer(
   return change(log, name, request, async (consumer, put) => {
     if (consumer.control === null) throw unusable(consumer);
     const { keyPrefix, order } = consumer.control;
-    const from = await firstIndex(log[CALLS], start, request);
-    const [end, { floor }] = [await firstIndex(log[CALLS], 'end', request), await log.info(request)];
-    const refusal = `${theConsumer(consumer)} cannot begin at log ${from}: give an index from ${floor + 1} to ${end}`;
-    if (from <= floor) throw new TrimmedError(floor, refusal);
-    if (from > end) throw badArgument(refusal);
+    const { from, end } = await findStart(log, name, start, request);
     const generation = randomSession();
     put(
       { generation, keyPrefix, order },
@@ -165,6 +161,21 @@ export async function removeConsumer(
       if (key === keys.control && thrown.lastIndex > 0) throw refusal;
     }
   return indexes.size > 0;
+}
+
+/** @internal The index of a reset's start, and the index after the log's end. */
+export async function findStart(
+  log: LogClient,
+  name: string,
+  start: LogStart,
+  request: RequestOptions,
+): Promise<{ readonly from: number; readonly end: number }> {
+  const from = await firstIndex(log[CALLS], start, request);
+  const [end, { floor }] = [await firstIndex(log[CALLS], 'end', request), await log.info(request)];
+  const refusal = `${theConsumer({ name })} cannot begin at log ${from}, and was not changed: give an index from ${floor + 1} to ${end}, or end`;
+  if (from <= floor) throw new TrimmedError(floor, refusal);
+  if (from > end) throw badArgument(refusal);
+  return { from, end };
 }
 
 /** @internal @throws RequestError NOT_FOUND */
@@ -223,7 +234,8 @@ function usable(consumer: SavedConsumer): { control: Control; progress: Progress
   return { control, progress };
 }
 
-function unusable({ name, fault }: SavedConsumer): RequestError {
+/** @internal The refusal of a change, for a consumer that has a fault. */
+export function unusable({ name, fault }: SavedConsumer): RequestError {
   const message = `${theConsumer({ name })} was not changed, because ${faultAdvice(name, String(fault))}`;
   return new RequestError('CHANGE_REFUSED', message);
 }

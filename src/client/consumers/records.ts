@@ -75,7 +75,7 @@ export const isControl = objectOf<Control>({
   retries: optional(positive),
 });
 export const isLock = objectOf<{ readonly instance: string }>({ instance: text });
-const isProgress = objectOf<Progress>({
+export const isProgress = objectOf<Progress>({
   generation: text,
   next: positive,
   behind: isBehind,

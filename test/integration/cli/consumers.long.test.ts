@@ -124,7 +124,7 @@ test('reset counts repeated and dropped events, and changes nothing without a ye
   const effect = having('2 done events will run again, and 1 waiting event will be dropped');
   expect(await run(line)).toMatchObject({ status: 2, stderr: effect });
   expect(await atTerminal(line, () => Promise.resolve(''))).toMatchObject({ status: 2 });
-  expect(await run(`${line}000`)).toMatchObject({ status: 2, stderr: having('the log ends at') });
+  expect(await run(`${line}000`)).toMatchObject({ status: 2, stderr: having('give an index from') });
   expect(await append('other')).toBe(before + 1);
   expect(await run(`${line} --yes`)).toMatchObject({ status: 0, stdout: effect });
   expect(await readConsumer(log, 'again', {})).toMatchObject({ needed: from });

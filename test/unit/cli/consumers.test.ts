@@ -4,6 +4,7 @@ import { renderConsumers } from '../../../src/cli/render/renderConsumers';
 import type { ConsumerStatus } from '../../../src/client/consumerStatus';
 import { RequestError } from '../../../src/errors';
 import { runInProcess } from '../../support/processes/runInProcess';
+import { ConsumerRecords } from '../../../src/cli/transfer/ConsumerRecords';
 
 const IDLE: ConsumerStatus = {
   name: 'idle',
@@ -63,4 +64,9 @@ test.each([
     status: 2,
     stderr: expect.stringContaining(advice) as string,
   });
+});
+
+test('an import takes a huge value under the key of a control record for no record', () => {
+  const log = { key: '_mokka/consumers/c#control', value: 'x'.repeat(600_000), kv: 'put' as const };
+  expect(new ConsumerRecords().others([log])).toHaveLength(1);
 });

@@ -15,7 +15,7 @@ beforeAll(async () => {
     ...stoppedConsumer('billing/own', 1, 'billing/'),
   ]);
   await new Promise((stopped) => {
-    const options = { keyPrefix: 'shop/', onError: () => stopped(consumer.stop()) };
+    const options = { keyPrefix: 'shop/', onError: (): void => stopped(consumer.stop()) };
     const consumer = consume(node.log, 'billing/shop', options, () => Promise.reject(new Error('down')));
   });
 });

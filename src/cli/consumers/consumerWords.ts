@@ -1,8 +1,8 @@
 /** Parses the arguments of `mokka-cluster consumers`. */
 import type { LogStart } from '../../client';
 import { wholeNumber } from '../commands/wholeNumber';
-import { indexOrTime } from './indexOrTime';
-import { badArgument, type Values } from './parseOptions';
+import { indexOrTime } from '../shell/indexOrTime';
+import { badArgument, type Values } from '../shell/parseOptions';
 
 export const CHANGE_OPTIONS = {
   'all-failing': { type: 'boolean', help: 'with skip: drop each failing event' },

@@ -8,21 +8,18 @@ import {
   type LogClient,
   type LogStart,
 } from '../../client';
-import { faultAdvice } from '../../client/consumers/consumerErrors';
-import { readConsumer } from '../../client/consumers/operations';
+import { findStart, readConsumer, unusable } from '../../client/consumers/operations';
 import type { SavedConsumer } from '../../client/consumers/SavedConsumer';
 import { checkName } from '../../client/consumers/settings';
 import type { FailingEvent } from '../../client/consumerStatus';
-import { CALLS } from '../../client/LogClient';
-import { firstIndex } from '../../client/reads/readers';
-import { RequestError, TrimmedError } from '../../errors';
+import { RequestError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import { renderEntry } from '../render/render';
-import { badArgument } from './parseOptions';
-import type { Output, Shell } from './Program';
+import { renderFailing } from '../render/renderConsumers';
+import { badArgument } from '../shell/parseOptions';
+import type { Output, Shell } from '../shell/Program';
 import type { Change } from './consumerWords';
 import { countEvents, inWords, type EventCount } from './countEvents';
-import { renderFailing } from '../render/renderConsumers';
 
 /** One change of a consumer at a shell: it says what will be repeated or dropped, asks, and does it. */
 export class ConsumerChange {
@@ -95,11 +92,7 @@ export class ConsumerChange {
     const { log, name, subject } = this;
     const saved = await this.read('control');
     // The index is fixed before the question, so that `end` drops no event that comes meanwhile.
-    const from = await firstIndex(log[CALLS], start, {});
-    const [end, { floor }] = await Promise.all([firstIndex(log[CALLS], 'end', {}), log.info()]);
-    const advice = `nothing was changed: give --from ${floor + 1} to ${end}, or end`;
-    if (from <= floor) throw new TrimmedError(floor, `log ${from} is trimmed; ${advice}`);
-    if (from > end) throw badArgument(`the log ends at ${end - 1}; ${advice}`);
+    const { from, end } = await findStart(log, name, start, {});
     const [repeated, dropped] = await Promise.all([
       this.countDone(saved, from, end - 1),
       this.countWaiting(saved, from - 1),
@@ -123,7 +116,7 @@ export class ConsumerChange {
     if (saved?.instance != null)
       throw new RequestError(
         'CHANGE_REFUSED',
-        `${subject} runs on ${saved.instance}; nothing was changed: stop all its instances first`,
+        `${subject} runs on ${saved.instance}; nothing was changed: stop all its instances first; after a crash, its lock lasts for ttlMs`,
       );
     const waiting = saved && (await this.countWaiting(saved, (await log.info()).committedIndex));
     const loss = waiting === null ? '' : `, with its progress and ${inWords('waiting event', waiting)}`;
@@ -139,9 +132,8 @@ export class ConsumerChange {
   /** Reads the consumer. A change that lacks its record is refused before any question. */
   private async read(record: 'control' | 'progress'): Promise<SavedConsumer> {
     const saved = await readConsumer(this.log, this.name, {});
-    if (saved[record] !== null) return saved;
-    const why = faultAdvice(this.name, String(saved.fault));
-    throw new RequestError('CHANGE_REFUSED', `${this.subject} was not changed, because ${why}`);
+    if (saved[record] === null) throw unusable(saved);
+    return saved;
   }
 
   /** Without a progress, as after an import, any event may be done. */
