@@ -67,6 +67,6 @@ test.each([
 });
 
 test('an import takes a huge value under the key of a control record for no record', () => {
-  const log = { key: '_mokka/consumers/c#control', value: 'x'.repeat(600_000), kv: 'put' as const };
+  const log = { key: '_mokka/consumers/c#control', value: 'x'.repeat(600_000), line: 1, kv: 'put' as const };
   expect(new ConsumerRecords().others([log])).toHaveLength(1);
 });
