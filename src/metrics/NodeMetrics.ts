@@ -1,14 +1,15 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RequestErrorCode } from '../errors';
-import type { MemberStatus } from '../api';
+import type { MemberStatus, ServedNode } from '../api';
 import type { AddCounts } from '../mokka/pushes/AddCounts';
 import type { NodeVitals } from '../mokka/status/NodeView';
 import { packageVersion } from '../system/packageVersion';
 import { diskSpace } from '../storage/room/diskSpace';
 import { lacksDescriptors } from '../system/systemErrors';
+import { type ConsumerSnapshot, measureConsumers } from './consumerMetrics';
 import { EventLoopDelay } from './EventLoopDelay';
-import { type Labelled, SnapshotMetrics } from './SnapshotMetrics';
+import { type Labelled, MS_PER_S, SnapshotMetrics } from './SnapshotMetrics';
 
 /** A node whose metrics can be read, such as a TCPMokka. */
 export interface MeasuredNode {
@@ -18,6 +19,8 @@ export interface MeasuredNode {
    * @throws RequestError NODE_UNREACHABLE when the node has stopped
    */
   vitals(): NodeVitals;
+  /** @internal Reports the consumers. Missing in a node object that a program has implemented itself. */
+  readonly served?: Pick<ServedNode, 'consumers'>;
 }
 
 export interface NodeMetricsOptions {
@@ -58,8 +61,6 @@ const ENDS_ADDS: Readonly<Record<RequestErrorCode, boolean>> = {
 
 const ADD_ERRORS = (Object.keys(ENDS_ADDS) as RequestErrorCode[]).filter((code) => ENDS_ADDS[code]);
 
-const MS_PER_S = 1000;
-
 /** The bytes that a store uses on its disk, and the free bytes; null for a store without a directory. */
 interface DiskUse {
   /**
@@ -70,7 +71,7 @@ interface DiskUse {
   readonly freeBytes: number | null;
 }
 
-type Snapshot = NodeVitals & DiskUse;
+type Snapshot = NodeVitals & DiskUse & ConsumerSnapshot;
 
 /**
  * The metrics of one node, for Prometheus (docs/metrics.md). Between two scrapes only the event loop is
@@ -91,6 +92,7 @@ export class NodeMetrics {
     this.measurePeers();
     this.measurePrograms();
     this.measureProcess();
+    measureConsumers(this.metrics);
   }
 
   /** The content type of {@link text}. */
@@ -104,8 +106,11 @@ export class NodeMetrics {
    * @throws RequestError NODE_UNREACHABLE when the node has stopped
    */
   async text(): Promise<string> {
-    const disk = await diskUse(this.options.dataDirectory);
-    return this.metrics.text({ ...this.node.vitals(), ...disk });
+    const [disk, consumerList = null] = await Promise.all([
+      diskUse(this.options.dataDirectory),
+      this.node.served?.consumers?.recent(),
+    ]);
+    return this.metrics.text({ ...this.node.vitals(), ...disk, consumerList });
   }
 
   /** Stops all measuring. `text` must not be called afterwards. */

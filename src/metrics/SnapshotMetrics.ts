@@ -97,7 +97,7 @@ export class SnapshotMetrics<Snapshot> {
   }
 }
 
-const MS_PER_S = 1000;
+export const MS_PER_S = 1000;
 
 /** The data of a histogram. */
 type CountedDurations = Pick<DurationCounts, 'cumulative' | 'totalMs'>;

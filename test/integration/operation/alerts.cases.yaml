@@ -195,3 +195,175 @@ tests:
           - { labels: '{alertname="MokkaMemberBehind",severity="ticket"}', value: 1 }
           - { labels: '{alertname="MokkaSlowDisk",severity="ticket"}', value: 1 }
           - { labels: '{alertname="MokkaClocksDiffer",severity="ticket"}', value: 1 }
+
+  - name: MokkaConsumerStuck names the consumer once, through an election and gaps in the samples
+    interval: 1m
+    input_series:
+      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x5 }
+      - {
+          series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="a",consumer="mailer"}',
+          values: 1200 1200 stale 1200x5,
+        }
+      - {
+          series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="b",consumer="mailer"}',
+          values: _ 1200x5,
+        }
+      - {
+          series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="c",consumer="mailer"}',
+          values: 1200 stale,
+        }
+      - {
+          series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="a",consumer="search"}',
+          values: 0x5,
+        }
+    alert_rule_test:
+      - { alertname: MokkaConsumerStuck, eval_time: 4m, exp_alerts: [] }
+      - alertname: MokkaConsumerStuck
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: mokka, consumer: mailer, severity: ticket }
+            exp_annotations:
+              summary: The consumer mailer has an event that has waited for 20m 0s. mokka-cluster consumers says why.
+
+  - name: MokkaConsumerFailing names the consumer once, through an election and gaps in the samples
+    interval: 1m
+    input_series:
+      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x10 }
+      - {
+          series: 'mokka_consumer_failing_keys{job="mokka",instance="a",consumer="mailer"}',
+          values: 2 2 stale 2x10,
+        }
+      - { series: 'mokka_consumer_failing_keys{job="mokka",instance="b",consumer="mailer"}', values: _ 2x10 }
+      - { series: 'mokka_consumer_failing_keys{job="mokka",instance="c",consumer="mailer"}', values: 2 stale }
+      - { series: 'mokka_consumer_failing_keys{job="mokka",instance="a",consumer="search"}', values: 0x10 }
+    alert_rule_test:
+      - { alertname: MokkaConsumerFailing, eval_time: 9m, exp_alerts: [] }
+      - alertname: MokkaConsumerFailing
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { job: mokka, consumer: mailer, severity: ticket }
+            exp_annotations:
+              summary: The consumer mailer has failing keys. mokka-cluster consumers NAME lists the errors. Mend the handler, or skip the events.
+
+  - name: MokkaConsumerPassedByTrim names the consumer once, through an election and gaps in the samples
+    interval: 1m
+    input_series:
+      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x5 }
+      - {
+          series: 'mokka_consumer_passed_by_trim{job="mokka",instance="a",consumer="mailer"}',
+          values: 1 1 stale 1x5,
+        }
+      - { series: 'mokka_consumer_passed_by_trim{job="mokka",instance="b",consumer="mailer"}', values: _ 1x5 }
+      - {
+          series: 'mokka_consumer_passed_by_trim{job="mokka",instance="c",consumer="mailer"}',
+          values: 1 stale,
+        }
+      - { series: 'mokka_consumer_passed_by_trim{job="mokka",instance="a",consumer="search"}', values: 0x5 }
+    alert_rule_test:
+      - { alertname: MokkaConsumerPassedByTrim, eval_time: 4m, exp_alerts: [] }
+      - alertname: MokkaConsumerPassedByTrim
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: mokka, consumer: mailer, severity: page }
+            exp_annotations:
+              summary: The consumer mailer needs logs that a trim has removed. Accept the loss by mokka-cluster consumers skip NAME --trimmed, or reset it.
+
+  - name: MokkaConsumerHoldsRetention names the consumer once, through an election and gaps in the samples
+    interval: 1m
+    input_series:
+      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x60 }
+      - {
+          series: 'mokka_consumer_holds_retention{job="mokka",instance="a",consumer="mailer"}',
+          values: 1 1 stale 1x60,
+        }
+      - {
+          series: 'mokka_consumer_holds_retention{job="mokka",instance="b",consumer="mailer"}',
+          values: _ 1x60,
+        }
+      - {
+          series: 'mokka_consumer_holds_retention{job="mokka",instance="c",consumer="mailer"}',
+          values: 1 stale,
+        }
+      - { series: 'mokka_consumer_holds_retention{job="mokka",instance="a",consumer="search"}', values: 0x60 }
+    alert_rule_test:
+      - { alertname: MokkaConsumerHoldsRetention, eval_time: 59m, exp_alerts: [] }
+      - alertname: MokkaConsumerHoldsRetention
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: { job: mokka, consumer: mailer, severity: ticket }
+            exp_annotations:
+              summary: The consumer mailer keeps logs that retention would remove. Let it catch up, or run mokka-cluster consumers remove NAME.
+
+  - name: MokkaConsumerRecordsUnusable names the consumer once, through an election and gaps in the samples
+    interval: 1m
+    input_series:
+      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x5 }
+      - {
+          series: 'mokka_consumer_records_unusable{job="mokka",instance="a",consumer="mailer"}',
+          values: 1 1 stale 1x5,
+        }
+      - {
+          series: 'mokka_consumer_records_unusable{job="mokka",instance="b",consumer="mailer"}',
+          values: _ 1x5,
+        }
+      - {
+          series: 'mokka_consumer_records_unusable{job="mokka",instance="c",consumer="mailer"}',
+          values: 1 stale,
+        }
+      - { series: 'mokka_consumer_records_unusable{job="mokka",instance="a",consumer="search"}', values: 0x5 }
+    alert_rule_test:
+      - { alertname: MokkaConsumerRecordsUnusable, eval_time: 4m, exp_alerts: [] }
+      - alertname: MokkaConsumerRecordsUnusable
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: mokka, consumer: mailer, severity: ticket }
+            exp_annotations:
+              summary: The consumer mailer has records that cannot be used, so trims may not wait for it. mokka-cluster consumers says what to do.
+
+  - name: a busy consumer with short troubles fires nothing
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x70 }
+      - { series: 'mokka_has_leader{job="mokka",instance="a"}', values: 1x70 }
+      - {
+          series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="a",consumer="mailer"}',
+          values: 30x70,
+        }
+      - {
+          series: 'mokka_consumer_failing_keys{job="mokka",instance="a",consumer="mailer"}',
+          values: 0 1 1 0 1 0x65,
+        }
+      - {
+          series: 'mokka_consumer_passed_by_trim{job="mokka",instance="a",consumer="mailer"}',
+          values: 0 1 1 0 1 0x65,
+        }
+      - {
+          series: 'mokka_consumer_holds_retention{job="mokka",instance="a",consumer="mailer"}',
+          values: 0 1 1 0 1 0x65,
+        }
+      - {
+          series: 'mokka_consumer_records_unusable{job="mokka",instance="a",consumer="mailer"}',
+          values: 0 1 1 0 1 0x65,
+        }
+    promql_expr_test:
+      - { expr: *ever, eval_time: 70m, exp_samples: [] }
+
+  - name: the old report of a node without a leader fires no alert of a consumer
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x70 }
+      - { series: 'mokka_has_leader{job="mokka",instance="a"}', values: 1x70 }
+      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 0x70 }
+      - {
+          series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="b",consumer="mailer"}',
+          values: 1200x70,
+        }
+      - { series: 'mokka_consumer_failing_keys{job="mokka",instance="b",consumer="mailer"}', values: 2x70 }
+      - { series: 'mokka_consumer_passed_by_trim{job="mokka",instance="b",consumer="mailer"}', values: 1x70 }
+      - { series: 'mokka_consumer_holds_retention{job="mokka",instance="b",consumer="mailer"}', values: 1x70 }
+      - {
+          series: 'mokka_consumer_records_unusable{job="mokka",instance="b",consumer="mailer"}',
+          values: 1x70,
+        }
+    promql_expr_test:
+      - { expr: *ever, eval_time: 70m, exp_samples: [] }

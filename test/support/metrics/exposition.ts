@@ -13,7 +13,7 @@ export interface ExposedSample {
 
 const HELP = /^# HELP ([a-z_:][a-z0-9_:]*) (\S.*)$/;
 const TYPE = /^# TYPE (\S+) (counter|gauge|histogram|summary)$/;
-const SAMPLE = /^([a-z_:][a-z0-9_:]*)(?:\{(.*)\})? (\S+)$/;
+const SAMPLE = /^([a-z_:][a-z0-9_:]*)(?:\{(.*)\})? (\S+)$/s;
 const LABEL = /([a-z_][a-z0-9_]*)="((?:[^"\\\n]|\\[\\"n])*)"(?:,|$)/gy;
 const SUFFIXES: Record<string, readonly string[]> = {
   histogram: ['_bucket', '_sum', '_count'],

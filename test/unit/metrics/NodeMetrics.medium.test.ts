@@ -4,6 +4,7 @@ import { AddCounts } from '../../../src/mokka/pushes/AddCounts';
 import { DURATION_BOUNDS_MS, DurationCounts } from '../../../src/collections/DurationCounts';
 import { RequestError } from '../../../src/errors';
 import type { MemberStatus } from '../../../src/api';
+import type { ConsumerList, ConsumerStatus } from '../../../src/client/consumerStatus';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import type { NodeVitals } from '../../../src/mokka/status/NodeView';
 import { LoneNode } from '../mokka/LoneNode';
@@ -35,6 +36,14 @@ const TYPES = {
   mokka_disk_free_bytes: 'gauge',
   mokka_event_loop_delay_seconds: 'summary',
   mokka_build_info: 'gauge',
+  mokka_consumer_oldest_age_seconds: 'gauge',
+  mokka_consumer_waiting_events: 'gauge',
+  mokka_consumer_failing_keys: 'gauge',
+  mokka_consumer_running: 'gauge',
+  mokka_consumer_passed_by_trim: 'gauge',
+  mokka_consumer_holds_retention: 'gauge',
+  mokka_consumer_records_unusable: 'gauge',
+  mokka_consumers_unlisted: 'gauge',
 };
 
 const LEADER: NodeVitals = {
@@ -121,6 +130,7 @@ test('names, units and help texts follow the rules of promtool', async () => {
       name.includes('duration') ||
         name.includes('delay') ||
         name.includes('offset') ||
+        name.includes('_age_') ||
         name.includes('timestamp'),
     ).toBe(name.endsWith('_seconds'));
     expect(help).toMatch(/^[A-Z].*\.$/);
@@ -295,4 +305,74 @@ test('a running node counts its leaders, adds, writes and subscribers', async ()
   expect(valuesOf(metrics, 'mokka_followers')).toEqual({ '': 1 });
   await logs.return();
   await node.disconnect();
+});
+
+describe('the metrics of consumers', () => {
+  const IDLE: ConsumerStatus = {
+    name: 'idle',
+    keyPrefix: '',
+    instance: 'a:1',
+    waiting: 0,
+    hasMoreWaiting: false,
+    oldest: null,
+    failingKeys: 0,
+    isAtLimit: false,
+    needed: 1,
+    isPassedByTrim: false,
+    holdsRetention: false,
+    fault: null,
+    problems: [],
+  };
+
+  async function exposedWith(consumers: Partial<ConsumerStatus>[]): Promise<Map<string, Exposed>> {
+    const recent = (): Promise<ConsumerList> =>
+      Promise.resolve({ consumers: consumers.map((fields) => ({ ...IDLE, ...fields })), unlisted: 7 });
+    const served = { consumers: { recent, list: jest.fn() } };
+    const metrics = new NodeMetrics({ vitals: () => LEADER, served }, { dataDirectory: null });
+    open.push(metrics);
+    return parseExposition(await metrics.text());
+  }
+
+  test.each<[string, Partial<ConsumerStatus>, number | undefined]>([
+    ['oldest_age_seconds', { waiting: null, oldest: { index: 1, key: 'k', ageMs: 1500 } }, 1.5],
+    ['oldest_age_seconds', { waiting: null }, undefined],
+    ['waiting_events', { waiting: 3 }, 3],
+    ['waiting_events', { waiting: null }, undefined],
+    ['failing_keys', { failingKeys: 2 }, 2],
+    ['running', { instance: null }, 0],
+    ['passed_by_trim', { isPassedByTrim: true }, 1],
+    ['holds_retention', { holdsRetention: true }, 1],
+    ['records_unusable', { fault: 'progress is malformed' }, 1],
+    ['records_unusable', { needed: null }, 1],
+  ])('%s of a consumer with %j is %s', async (name, fields, value) => {
+    const metrics = await exposedWith([IDLE, { name: 'other', ...fields }]);
+    expect(valuesOf(metrics, `mokka_consumer_${name}`)).toEqual({
+      'consumer=idle': Number(name === 'running'),
+      'consumer=other': value,
+    });
+  });
+
+  test('count the unlisted ones, unless the node reports no consumers', async () => {
+    expect(valuesOf(await exposedWith([]), 'mokka_consumers_unlisted')).toEqual({ '': 7 });
+    expect(valuesOf(await exposed(LEADER), 'mokka_consumers_unlisted')).toEqual({});
+  });
+
+  test('give each odd name a series of its own', async () => {
+    const names = [
+      'a',
+      'a,',
+      'a ',
+      'a\n',
+      'a\\n',
+      'a\\',
+      'a"} 1',
+      'a\u2028',
+      '__proto__',
+      '\u00e9',
+      'e\u0301',
+    ];
+    const metrics = await exposedWith(names.map((name) => ({ name })));
+    const labels = metrics.get('mokka_consumer_running')?.samples.map(({ labels }) => labels['consumer']);
+    expect(labels?.map((label): unknown => JSON.parse(`"${label}"`))).toEqual(names);
+  });
 });

@@ -1,0 +1,53 @@
+import type { ConsumerList, ConsumerStatus } from '../client/consumerStatus';
+import { MS_PER_S, type SnapshotMetrics } from './SnapshotMetrics';
+
+/** The part of a snapshot with the consumers; null for a node that does not report them. */
+export interface ConsumerSnapshot {
+  readonly consumerList: ConsumerList | null;
+}
+
+/**
+ * Adds the metrics of consumers. Each name must begin with `mokka_consumer`, because the server hides those
+ * from tokens with prefixes.
+ */
+export function measureConsumers(metrics: Pick<SnapshotMetrics<ConsumerSnapshot>, 'gauge' | 'gauges'>): void {
+  function gauge(name: string, help: string, read: (one: ConsumerStatus) => number | boolean | null): void {
+    metrics.gauges({ name, help, labelNames: ['consumer'] }, ({ consumerList }) =>
+      (consumerList?.consumers ?? []).flatMap((consumer) => {
+        const value = read(consumer);
+        return value === null ? [] : [{ labels: { consumer: consumer.name }, value: Number(value) }];
+      }),
+    );
+  }
+  gauge('mokka_consumer_oldest_age_seconds', 'Age of the first waiting event; 0 if none waits.', oldestAge);
+  gauge('mokka_consumer_waiting_events', 'Events that are not done, up to a limit.', (one) => one.waiting);
+  gauge('mokka_consumer_failing_keys', 'Keys whose first waiting event fails.', (one) => one.failingKeys);
+  gauge('mokka_consumer_running', 'Whether an instance has the lock.', (one) => one.instance !== null);
+  gauge(
+    'mokka_consumer_passed_by_trim',
+    'Whether a trim has removed logs that the consumer needs.',
+    (one) => one.isPassedByTrim,
+  );
+  gauge(
+    'mokka_consumer_holds_retention',
+    'Whether retain.days or retain.logs waits for the consumer.',
+    (one) => one.holdsRetention,
+  );
+  gauge(
+    'mokka_consumer_records_unusable',
+    "Whether the consumer's records cannot be used, or name no first needed log.",
+    (one) => one.fault !== null || one.needed === null,
+  );
+  metrics.gauge(
+    {
+      name: 'mokka_consumers_unlisted',
+      help: 'Consumers beyond the limit of the list. They have no metrics.',
+    },
+    ({ consumerList }) => consumerList?.unlisted ?? null,
+  );
+}
+
+function oldestAge({ oldest, waiting }: ConsumerStatus): number | null {
+  if (oldest !== null) return oldest.ageMs / MS_PER_S;
+  return waiting === 0 ? 0 : null;
+}
