@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
-import { connect, type LogClient } from '../../src/client';
+import { connect, consume, type LogClient } from '../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
 import { startBrowser } from './chromium';
 import { ALL_THREE, inWorkspace } from './record';
@@ -33,6 +33,7 @@ export function takeScreenshots(startPort: number, folder: string): Promise<void
       await page.getByText('up to date').nth(2).waitFor();
       await page.screenshot({ path: join(folder, 'page.png'), fullPage: true });
       await takePairs(page, log, folder);
+      await takeConsumers(page, log, folder);
     } finally {
       await Promise.all([log.close(), browser.close()]);
     }
@@ -83,4 +84,22 @@ async function takePairs(page: Page, log: LogClient, folder: string): Promise<vo
   await page.getByRole('button', { name: 'Save' }).click();
   await page.getByRole('button', { name: 'Overwrite' }).waitFor();
   await page.screenshot({ path: join(folder, 'narrow.png') });
+}
+
+async function takeConsumers(page: Page, log: LogClient, folder: string): Promise<void> {
+  const ignore = (): void => undefined;
+  const search = consume(log, 'search', { keyPrefix: 'item/' }, ignore);
+  await search.handled((await log.append('item/tea', 'added')).index);
+  await search.stop();
+  await log.append('item/coffee', 'added');
+  consume(log, 'sales', { keyPrefix: 'order/' }, ignore);
+  consume(log, 'mailer', { keyPrefix: 'order/', onError: ignore }, ({ key }) => {
+    if (key === 'order/1041') throw new Error('550 mailbox unavailable');
+  });
+  await page.keyboard.press('Escape');
+  await page.setViewportSize({ ...WIDE, height: 480 });
+  await page.getByRole('link', { name: 'Consumers' }).click();
+  await page.getByRole('button', { name: 'mailer', exact: true }).click();
+  await page.locator('[data-label=attempts]', { hasText: '3' }).waitFor();
+  await page.screenshot({ path: join(folder, 'consumers.png') });
 }

@@ -191,6 +191,15 @@ export async function pair(key, signal = null) {
 }
 
 /**
+ * @param {string} name '' for all; a name also brings its failing events
+ * @param {AbortSignal} signal
+ * @returns {Promise<import('./consumerWords.js').ConsumerList>}
+ */
+export function consumers(name, signal) {
+  return requestJson(`/v1/consumers?${query({ name })}`, { signal });
+}
+
+/**
  * Whether the token may append. The page tries it with an NDJSON request without a log, which stores nothing.
  */
 export async function mayAppend() {

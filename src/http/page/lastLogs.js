@@ -1,19 +1,26 @@
 /** Keeps the list of the last logs up to date. */
 import * as api from './api.js';
-import { part, say } from './elements.js';
+import { field, onSubmit, part, say } from './elements.js';
 import { lookUpKey } from './keyHistory.js';
 import { whole } from './logLookUp.js';
 import { LOGS_SHOWN_MAX, showLogs } from './logRows.js';
 import { SEARCHED_LOGS_MAX, searchLast } from './prefixSearch.js';
 import { repeat } from './repeat.js';
+import { searchShown } from './shownSearch.js';
 import { isInView } from './views.js';
 import { searchSentence } from './words.js';
 
 /** A list that lags by this number of logs skips to the latest ones: nobody could read them all. */
 const SKIP_LOGS = 1000;
+/** The keys of consumers' records begin with this, as in src/client/consumers/records.ts. */
+const RESERVED_PREFIX = '_mokka/';
+/** @type {import('./logRows.js').LogActions} */
+const ACTIONS = { whole, ofKey: (key) => void lookUpKey(key) };
 
 /** The list has only logs whose keys begin with this. */
 let prefix = '';
+/** Whether the prefix selects logs under RESERVED_PREFIX that nobody has asked for. */
+let hidesReserved = false;
 /** Index of the next log to show; 0: not known yet. */
 let next = 0;
 /** The number of logs that came since the last poll of the node's state. */
@@ -26,13 +33,25 @@ let listing = new AbortController();
 /** Ends the current stream of logs. The next one may begin at another index. */
 let following = new AbortController();
 
+export function listenForFilters() {
+  const filter = () => {
+    setPaused(false);
+    followLogs(field('logs-prefix').value);
+  };
+  onSubmit('logs-form', filter);
+  part('logs-reserved').addEventListener('change', filter);
+}
+
+/** @param {boolean} isPaused */
+function setPaused(isPaused) {
+  paused = isPaused;
+  part('pause').setAttribute('aria-pressed', String(paused));
+  say('logs-note', paused ? 'Paused: new logs are not shown.' : '', 'hint');
+  endUnseenStream();
+}
+
 export function listenForPauses() {
-  part('pause').addEventListener('click', () => {
-    paused = !paused;
-    part('pause').setAttribute('aria-pressed', String(paused));
-    say('logs-note', paused ? 'Paused: new logs are not shown.' : '', 'hint');
-    endUnseenStream();
-  });
+  part('pause').addEventListener('click', () => setPaused(!paused));
   document.addEventListener('visibilitychange', endUnseenStream);
   addEventListener('hashchange', endUnseenStream);
 }
@@ -70,7 +89,10 @@ function empty() {
 /** Begins the list anew. @param {string} keyPrefix '' for all logs */
 export function followLogs(keyPrefix) {
   forgetLogs();
-  prefix = keyPrefix;
+  field('logs-prefix').value = prefix = keyPrefix;
+  const selectsBoth = RESERVED_PREFIX.startsWith(prefix) && prefix !== RESERVED_PREFIX;
+  part('logs-reserved-label').hidden = !selectsBoth;
+  hidesReserved = selectsBoth && !field('logs-reserved').checked;
   listing = new AbortController();
   void repeat(listing.signal, followOnce, (thrown) =>
     say('logs-note', `Cannot receive new logs: ${api.reason(thrown)}.`, 'bad'),
@@ -101,16 +123,34 @@ async function findPosition(signal) {
   if (identity !== cluster || next > last + 1) empty();
   cluster = identity;
   if (next !== 0 && last - next <= SKIP_LOGS) return;
-  const first = Math.max(floor + 1, next);
-  const count = LOGS_SHOWN_MAX;
-  const { from, isComplete } =
-    prefix === ''
-      ? { from: Math.max(first, last - count + 1), isComplete: true }
-      : await searchLast({ first, last, count }, (at) => api.logPage(prefix, at, count, signal));
+  const { from, isComplete, logs } = await search(Math.max(floor + 1, next), last, signal);
   signal.throwIfAborted();
   if (next !== 0 && from > next) say('logs-note', 'Logs arrive too fast to show them all.', 'hint');
   if (next === 0 && !isComplete) say('logs-searched', searchSentence(from), 'hint');
-  next = from;
+  if (logs !== undefined) showLogs(logs, ACTIONS);
+  next = logs === undefined ? from : last + 1;
+}
+
+/**
+ * Finds where the list begins. The result has the logs up to `last` if the search had to read them.
+ *
+ * @param {number} first
+ * @param {number} last
+ * @param {AbortSignal} signal
+ * @returns {Promise<{ from: number, isComplete: boolean, logs?: import('./words.js').Entry[] }>}
+ */
+async function search(first, last, signal) {
+  const count = LOGS_SHOWN_MAX;
+  /** @param {number} from */
+  const pageFrom = (from, limit = count) => api.logPage(prefix, from, limit, signal);
+  if (hidesReserved) return searchShown({ first, last, count }, pageFrom, isShown);
+  if (prefix !== '') return searchLast({ first, last, count }, pageFrom);
+  return { from: Math.max(first, last - count + 1), isComplete: true };
+}
+
+/** @param {import('./words.js').Entry} entry */
+function isShown({ log }) {
+  return !hidesReserved || !log.key.startsWith(RESERVED_PREFIX);
 }
 
 /** Shows new logs as they come, once a frame. @param {AbortSignal} signal */
@@ -119,7 +159,7 @@ async function showComing(signal) {
   /** @type {import('./words.js').Entry[]} */
   let coming = [];
   const draw = () => {
-    if (!listed.aborted) showLogs(coming, { whole, ofKey: (key) => void lookUpKey(key) });
+    if (!listed.aborted) showLogs(coming, ACTIONS);
     coming = [];
   };
   for await (const item of api.follow(prefix, next, signal)) {
@@ -130,6 +170,7 @@ async function showComing(signal) {
     }
     next = item.index + 1;
     received++;
+    if (!isShown(item)) continue;
     if (coming.length === 0) requestAnimationFrame(draw);
     coming.push(item);
     if (coming.length > LOGS_SHOWN_MAX) coming.shift();

@@ -1,9 +1,10 @@
 /** Takes the token, polls the state of the node that served the page, and starts the page's parts. */
 import { listenForAdds } from './addLog.js';
 import * as api from './api.js';
+import { forgetConsumers, pollConsumers } from './consumerList.js';
 import { field, onSubmit, part, say } from './elements.js';
 import { closeKey, listenForKeys, lookUpKey } from './keyHistory.js';
-import { followLogs, forgetLogs, listenForPauses, skipIfBehind } from './lastLogs.js';
+import { followLogs, forgetLogs, listenForFilters, listenForPauses, skipIfBehind } from './lastLogs.js';
 import { lookUpLog } from './logLookUp.js';
 import { showMembers } from './members.js';
 import { closePair } from './pairDialog.js';
@@ -11,7 +12,7 @@ import { forgetPairs, listenForPairs, listPairs, refreshPairs } from './pairList
 import { showRate } from './rates.js';
 import { repeat } from './repeat.js';
 import { offerPrefixes } from './tokenPrefixes.js';
-import { drawView, isInView, showView } from './views.js';
+import { drawView, shownView, showView } from './views.js';
 import { beginSentence, leaderSentence, levelSentence, problemSentence, timeOfDay } from './words.js';
 
 /** Ends everything that uses the current token, when another one replaces it. */
@@ -23,6 +24,7 @@ function endSession() {
   closeKey();
   forgetLogs();
   forgetPairs();
+  forgetConsumers();
 }
 
 /** Asks for a token. @param {string} why */
@@ -49,6 +51,7 @@ function start() {
   const { signal } = session;
   void pollState(signal);
   void showWriting(signal);
+  pollConsumers();
 }
 
 /**
@@ -120,7 +123,7 @@ onSubmit('token-form', () => {
   else {
     start();
     // The field that had the focus is hidden now.
-    part(isInView('log') ? 'log-link' : 'pairs-link').focus();
+    part(`${shownView()}-link`).focus();
   }
 });
 onSubmit('look-form', () => lookUpLog(field('look-index').value));
@@ -129,10 +132,12 @@ listenForAdds(showInPairs);
 listenForKeys(showInPairs);
 listenForPairs();
 listenForPauses();
+listenForFilters();
 addEventListener('hashchange', () => {
   if (api.takeTokenFromAddress()) start();
   drawView();
   refreshPairs();
+  pollConsumers();
 });
 api.takeTokenFromAddress();
 drawView();

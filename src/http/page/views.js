@@ -1,14 +1,17 @@
-/**
- * Switches between the log and the pairs. The page's URL names the view, so that the choice outlasts a
- * reload.
- */
+/** Switches between the views. The page's URL names the view, so that the choice outlasts a reload. */
 import { part } from './elements.js';
 
-/** @typedef {'log' | 'pairs'} View */
+const VIEWS = /** @type {const} */ (['log', 'pairs', 'consumers']);
+
+/** @typedef {typeof VIEWS[number]} View */
+
+export function shownView() {
+  return VIEWS.find((view) => location.hash === `#${view}`) ?? 'log';
+}
 
 /** @param {View} view */
 export function isInView(view) {
-  return (location.hash === '#pairs') === (view === 'pairs');
+  return view === shownView();
 }
 
 /** @param {View} view */
@@ -19,7 +22,7 @@ export function showView(view) {
 
 /** Shows the view that the page's URL names. */
 export function drawView() {
-  for (const view of /** @type {const} */ (['log', 'pairs'])) {
+  for (const view of VIEWS) {
     part(`${view}-view`).hidden = !isInView(view);
     part(`${view}-link`).setAttribute('aria-current', isInView(view) ? 'page' : 'false');
   }

@@ -1,6 +1,6 @@
 import type { Browser, Page } from 'playwright-core';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../../scripts/transcripts/chromium';
-import { connect, type LogClient } from '../../../../src/client';
+import { connect, consume, type LogClient } from '../../../../src/client';
 import { SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
 import { HttpCluster } from '../../../support/cluster/HttpCluster';
 import { MOKKA_CLUSTER } from '../../../support/processes/programs';
@@ -93,6 +93,34 @@ import { focusByTab, openPage, polled } from './openPage';
     await page.locator('#log-link').press('Enter');
     await says('logs', 'x/new');
     expect(await page.locator('#logs .key').allTextContents()).toEqual(['x/new', 'x/long']);
+  });
+
+  test('with a prefix, the filter and the view of consumers show only what the token may see', async () => {
+    const { index } = await log.append('shop/order', 'placed');
+    await log.append('shop/item', 'added');
+    for (const name of ['shop/mailer', 'secret/mailer']) {
+      const consumer = consume(log, name, { keyPrefix: 'shop/' }, () => undefined);
+      await consumer.handled(index);
+      await consumer.stop();
+    }
+    await openWith('--name shop --scope read --prefix shop/');
+    await says('logs', 'shop/item');
+    for (const [prefix, id, text] of [
+      ['secret/', 'logs-note', /only for .*shop\//],
+      ['_mokka/consumers/shop/', 'logs', '#progress'],
+      ['shop/o', 'logs', 'shop/order'],
+    ] as const) {
+      await page.fill('#logs-prefix', prefix);
+      await page.keyboard.press('Enter');
+      await says(id, text);
+    }
+    expect(await page.locator('#logs-note, #logs .key').allTextContents()).toEqual(['', 'shop/order']);
+    await page.click('#consumers-link');
+    await says('consumer-rows', 'shop/mailer');
+    expect(await page.locator('#consumer-rows button').count()).toBe(1);
+    await command('token remove shop');
+    await page.locator('#token:focus').waitFor();
+    expect(await page.textContent('main')).not.toContain('mailer');
   });
 
   test('a read-only token sees whole values and no buttons that write, until it is removed', async () => {

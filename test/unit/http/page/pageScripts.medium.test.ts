@@ -75,3 +75,62 @@ describe('the search for the last logs of a prefix', () => {
     expect(await search(spaced(500, 100, last - 1), 1, 1)).toMatchObject({ isComplete: false });
   });
 });
+
+describe('the search for the last logs that are not hidden', () => {
+  interface Log {
+    index: number;
+  }
+  const { searchShown } = loadScript('shownSearch.js') as {
+    searchShown: (
+      range: { first: number; last: number; count: number },
+      pageFrom: (from: number, limit: number) => Promise<{ logs: Log[]; next: number }>,
+      isShown: (log: Log) => boolean,
+    ) => Promise<{ logs: Log[]; isComplete: boolean }>;
+  };
+  const last = 100_000;
+
+  test.each([
+    { hidden: 0, first: 1, fitting: 1000, found: 50, requestsMax: 1, isComplete: true },
+    { hidden: 15_000, first: 1, fitting: 1000, found: 50, requestsMax: 20, isComplete: true },
+    { hidden: 3000, first: 1, fitting: 300, found: 50, requestsMax: 25, isComplete: true },
+    { hidden: 0, first: 1, fitting: 1, found: 50, requestsMax: 51, isComplete: true },
+    { hidden: 3000, first: 96_998, fitting: 1000, found: 3, requestsMax: 7, isComplete: true },
+    { hidden: 19_990, first: 1, fitting: 1000, found: 10, requestsMax: 24, isComplete: false },
+    { hidden: 3000, first: 1, fitting: 1, found: 0, requestsMax: 60, isComplete: false },
+  ])(
+    'before $hidden hidden logs, with $fitting in a page, finds $found in at most $requestsMax requests',
+    async ({ hidden, first, fitting, found, requestsMax, isComplete }) => {
+      const logsFrom = (from: number, length: number): Log[] =>
+        Array.from({ length }, (_, at) => ({ index: from + at }));
+      const pageFrom = jest.fn((from: number, limit: number) => {
+        const logs = logsFrom(from, Math.min(limit, fitting));
+        return Promise.resolve({ logs, next: from + logs.length });
+      });
+      const result = await searchShown(
+        { first, last, count: 50 },
+        pageFrom,
+        ({ index }) => index <= last - hidden,
+      );
+      expect(result.logs.slice(-50)).toEqual(logsFrom(last - hidden - found + 1, found));
+      expect(result.isComplete).toBe(isComplete);
+      expect(pageFrom.mock.calls.length).toBeLessThanOrEqual(requestsMax);
+    },
+  );
+});
+
+test.each([
+  [{ waiting: 0 }, { events: 'all keys', 'runs on': 'nobody', waiting: '0', oldest: '–' }],
+  [
+    { waiting: null, keyPrefix: null },
+    { events: 'unknown', waiting: 'unknown', oldest: 'unknown' },
+  ],
+  [
+    { waiting: 10_000, hasMoreWaiting: true, oldest: { ageMs: 750_000 } },
+    { waiting: '10,000+', oldest: '12 min' },
+  ],
+])('a consumer with %j has the cells %j', (fields, cells) => {
+  const { consumerCells } = loadScript('consumerWords.js') as { consumerCells: (consumer: object) => object };
+  expect(
+    consumerCells({ keyPrefix: '', instance: null, oldest: null, failingKeys: 0, ...fields }),
+  ).toMatchObject(cells);
+});

@@ -116,13 +116,19 @@ test.each([
   async (prefix, count, lagMax) => {
     const streams: { from: number; signal: AbortSignal }[] = [];
     let committedIndex = 0;
+    const logAt = (index: number): object => ({ index, log: { key: prefix } });
     const api = {
       info: () => Promise.resolve({ committedIndex, floor: 0, identity: 'one' }),
       logPage: (_: string, at: number) =>
-        Promise.resolve({ logs: Array(Math.min(50, committedIndex - at + 1)), next: at + 50 }),
+        Promise.resolve({
+          logs: Array.from({ length: Math.min(50, committedIndex - at + 1) }, (_, offset) =>
+            logAt(at + offset),
+          ),
+          next: at + 50,
+        }),
       async *follow(_: string, from: number, signal: AbortSignal) {
         streams.push({ from, signal });
-        for (let at = 0; at < count; at++) yield { index: from + at };
+        for (let at = 0; at < count; at++) yield logAt(from + at);
         await abortOf(signal);
       },
     };
@@ -131,6 +137,7 @@ test.each([
       'elements.js': elements(),
       'keyHistory.js': {},
       'logLookUp.js': {},
+      'logRows.js': { LOGS_SHOWN_MAX: 50, showLogs: jest.fn() },
       'views.js': { isInView: () => true },
     }) as { followLogs: (prefix: string) => void; skipIfBehind: (index: number) => void };
     async function skipsAt(lag: number): Promise<boolean | undefined> {

@@ -1,0 +1,46 @@
+/** The page's texts about consumers. This file needs no browser. */
+import { counted, number, shortKey } from './words.js';
+
+/** @typedef {import('../../client/consumerStatus.js').ConsumerStatus} Consumer */
+/** @typedef {import('../../client/consumerStatus.js').ConsumerList} ConsumerList */
+
+/** @type {[string, number][]} */
+const UNITS = [
+  ['days', 86_400_000],
+  ['h', 3_600_000],
+  ['min', 60_000],
+];
+
+/** @param {number} ms */
+function ageWords(ms) {
+  const [unit, size] = UNITS.find(([, each]) => ms >= 2 * each) ?? ['s', 1000];
+  return `${number(Math.floor(ms / size))} ${unit}`;
+}
+
+/** The cells after a consumer's name, by the titles of their columns. @param {Consumer} consumer */
+export function consumerCells({ keyPrefix, instance, waiting, hasMoreWaiting, oldest, failingKeys }) {
+  const noAge = waiting === 0 ? '–' : 'unknown';
+  return {
+    events: keyPrefix === '' ? 'all keys' : shortKey(keyPrefix ?? 'unknown'),
+    'runs on': shortKey(instance ?? 'nobody'),
+    waiting: waiting === null ? 'unknown' : `${number(waiting)}${hasMoreWaiting ? '+' : ''}`,
+    oldest: oldest === null ? noAge : ageWords(oldest.ageMs),
+    'failing keys': number(failingKeys),
+  };
+}
+
+/** @param {ConsumerList} list */
+export function listSentence({ consumers, unlisted }) {
+  if (consumers.length === 0) return 'There are no consumers that this token may see.';
+  const more = unlisted === 0 ? '' : ` Not listed: ${number(unlisted)} more.`;
+  return `${counted(consumers.length, 'consumer')}.${more} Choose a name to see its failing events.`;
+}
+
+/** @param {Consumer} consumer */
+export function failingSentence({ failing = [], failingKeys, oldest }) {
+  const part = failing.length < failingKeys ? ` of ${number(failingKeys)}` : '';
+  const count =
+    failingKeys === 0 ? 'No event is failing.' : `${counted(failing.length, 'failing event')}${part}.`;
+  if (oldest === null) return count;
+  return `${count} The oldest waiting event is #${oldest.index}, with the key ${shortKey(oldest.key)}.`;
+}

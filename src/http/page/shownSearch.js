@@ -1,0 +1,44 @@
+/**
+ * Finds the last logs that are not hidden. A node cannot leave out a prefix, so the page reads the hidden logs
+ * too. This file needs no browser.
+ */
+
+/** The search goes back by this many logs at most. So many records of consumers have about 10 MB. */
+const READ_LOGS_MAX = 20_000;
+/** Limits the search among large logs. It is enough for a full list if each log fills a page. */
+const REQUESTS_MAX = 60;
+/** The most logs in a node's page, as in src/client/sharedLimits.ts. */
+const PAGE_LOGS_MAX = 1000;
+
+/** @typedef {import('./words.js').Entry} Entry */
+
+/**
+ * Reads pages backwards from `last`, until it has `count` logs to show.
+ *
+ * @param {{ first: number, last: number, count: number }} range
+ * @param {(from: number, limit: number) => Promise<{ logs: Entry[], next: number }>} pageFrom
+ * @param {(entry: Entry) => boolean} isShown
+ * @returns {Promise<{ logs: Entry[], from: number, isComplete: boolean }>} the logs to show from `from` on.
+ * `isComplete` is false if the limits ended the search early
+ */
+export async function searchShown({ first, last, count }, pageFrom, isShown) {
+  const lowest = Math.max(first, last - READ_LOGS_MAX + 1);
+  /** @type {Entry[]} */
+  const logs = [];
+  let from = last + 1;
+  let size = count;
+  for (let requests = 0; requests < REQUESTS_MAX && from > lowest && logs.length < count; requests++) {
+    const start = Math.max(lowest, from - size);
+    const page = await pageFrom(start, from - start);
+    if (page.next < from) {
+      // The page ended at the node's limit of bytes or time, and would leave a gap.
+      size = Math.max(1, page.next - start);
+      continue;
+    }
+    const shown = page.logs.filter((entry) => entry.index < from && isShown(entry));
+    logs.unshift(...shown);
+    from = start;
+    if (shown.length < size) size = Math.min(2 * size, PAGE_LOGS_MAX);
+  }
+  return { logs, from, isComplete: from <= first || logs.length >= count };
+}
