@@ -120,9 +120,9 @@ export function info() {
   return requestJson('/v1/info');
 }
 
-/** @returns {Promise<import('./words.js').Member[]>} */
-export async function members() {
-  return (await requestJson('/v1/status')).members;
+/** @returns {Promise<{ members: import('./words.js').Member[], consumerProblem?: string }>} */
+export function status() {
+  return requestJson('/v1/status');
 }
 
 /** @param {string} index @returns {Promise<import('./words.js').Entry>} */

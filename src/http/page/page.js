@@ -63,7 +63,7 @@ function start() {
 function pollState(signal) {
   let seenAt = 0;
   const once = async () => {
-    const [info, members] = await Promise.all([api.info(), api.members()]);
+    const [info, { members, consumerProblem }] = await Promise.all([api.info(), api.status()]);
     if (signal.aborted) return;
     if (seenAt === 0) offerPrefixes(info.prefixes ?? [], followPrefix);
     seenAt = Date.now();
@@ -72,6 +72,8 @@ function pollState(signal) {
     say('leader', leaderSentence(info));
     const [sentence, isProblem] = problemSentence(info, members);
     say('problem', sentence, isProblem ? 'bad' : 'well');
+    part('consumer-warning').hidden = consumerProblem === undefined;
+    part('problem').hidden = !isProblem && consumerProblem !== undefined;
     showMembers(members, info.node);
     say('level', levelSentence(info), 'hint');
     say('logs-begin', beginSentence(info.floor), 'hint');

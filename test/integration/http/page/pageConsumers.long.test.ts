@@ -1,0 +1,156 @@
+import type { Browser, Page } from 'playwright-core';
+import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../../scripts/transcripts/chromium';
+import { connect, consume, type LogClient, removeConsumer } from '../../../../src/client';
+import { HttpCluster } from '../../../support/cluster/HttpCluster';
+import { faintOf, overflowing } from './looks';
+import { NARROW, openPage, polled, WIDE } from './openPage';
+
+const MARKUP = '<img src=x>&a=+\u202e';
+const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
+
+(CHROMIUM === null ? describe.skip : describe)(`consumers in a browser${WITHOUT_BROWSER}`, () => {
+  let http: HttpCluster;
+  let browser: Browser;
+  let log: LogClient;
+  let page: Page;
+  const faults: string[] = [];
+  const address = (): string => `http://127.0.0.1:${http.portOf(0)}`;
+  const ignore = (): void => undefined;
+
+  beforeAll(async () => {
+    [http, browser] = await Promise.all([HttpCluster.started(), startBrowser()]);
+    log = connect({ endpoints: [address()], token: http.token });
+    for (const key of ['order/1', 'order/2', 'order/1', `odd/${MARKUP}`]) await log.append(key, 'placed');
+    consume(log, 'mailer', { keyPrefix: 'order/', onError: ignore }, ({ key }) => {
+      if (key === 'order/1') throw new Error('mailbox unavailable');
+    });
+    consume(log, MARKUP + 'n'.repeat(100), { keyPrefix: 'odd/', onError: ignore }, () => {
+      throw new Error(MARKUP + 'e'.repeat(300));
+    });
+    await addStopped('search');
+    await log.append('item/1', 'added');
+    await log.kv().put('_mokka/consumers/broken#control', '{');
+  });
+  afterAll(async () => {
+    await Promise.all([log.close(), browser.close()]);
+    await http.cluster.end();
+  });
+  beforeEach(async () => {
+    page = await openPage(browser, `${address()}/#token=${http.token}`, faults);
+  });
+  afterEach(async () => {
+    await page.close();
+    expect(faults.splice(0)).toEqual([]);
+  });
+
+  const says = (id: string, hasText: string | RegExp): Promise<void> =>
+    page.locator(`#${id}`, { hasText }).waitFor();
+  const keys = (): Promise<string[]> => page.locator('#logs .key').allTextContents();
+
+  async function addStopped(name: string): Promise<void> {
+    const consumer = consume(log, name, { keyPrefix: 'item/' }, ignore);
+    await consumer.handled(1);
+    await consumer.stop();
+  }
+
+  async function choose(name: string): Promise<void> {
+    await page.click('#consumers-link');
+    await page.locator('#consumer-rows button', { hasText: name }).click();
+  }
+
+  async function filter(prefix: string): Promise<void> {
+    await page.fill('#logs-prefix', prefix);
+    await page.keyboard.press('Enter');
+  }
+
+  test('the view shows each consumer, its problems, and the failing events of the chosen one', async () => {
+    await choose('mailer');
+    await says('consumer-rows', new RegExp(`mailerorder/.+:${process.pid}2\\d+ (s|min)1`));
+    await says('consumer-rows', /searchitem\/nobody1\d+ (s|min)0/);
+    await page.locator('.problems', { hasText: /^broken .*malformed/ }).waitFor();
+    await says('failing-rows', /^#1order\/1\d+.*mailbox unavailable$/);
+    await choose('search');
+    await says('failing-note', /^No event is failing.*item\/1/);
+    expect(await page.isVisible('#failing-table')).toBe(false);
+  });
+
+  test('the log links to the consumers while one has a problem, and does not say that there is none', async () => {
+    await page.getByRole('link', { name: 'A consumer has a problem.' }).click();
+    await says('consumer-rows', 'broken');
+    expect(await page.getByText('No problem.').isVisible()).toBe(false);
+  });
+
+  test.each([
+    ['light', WIDE],
+    ['dark', NARROW],
+  ] as const)(
+    'long names and errors with markup stay readable text in %s colours at %j',
+    async (colorScheme, size) => {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize(size);
+      await choose(MARKUP_SHOWN);
+      await says('failing-rows', `${MARKUP_SHOWN}eee`);
+      await says('failing-rows', `odd/${MARKUP_SHOWN}`);
+      expect(await page.locator('img').count()).toBe(0);
+      expect(await page.textContent('main')).not.toContain('\u202e');
+      expect(await overflowing(page)).toEqual([]);
+      expect(await faintOf(page, ['.problems', '#consumer-rows button', '#failing-note'])).toEqual([]);
+    },
+  );
+
+  test('a chosen consumer that is removed leaves the view, and another name keeps the focus', async () => {
+    await addStopped('unused');
+    await choose('unused');
+    await page.getByRole('button', { name: 'mailer' }).focus();
+    await removeConsumer(log, 'unused');
+    await page.locator('#failing-section').waitFor({ state: 'hidden' });
+    expect(await page.textContent('#consumers-view')).not.toContain('unused');
+    expect(await page.textContent(':focus')).toBe('mailer');
+  });
+
+  test('the view keeps its rows and says so while its polls fail', async () => {
+    await choose('mailer');
+    await page.route(/\/v1\/consumers/, (route) => route.abort());
+    await says('consumers-problem', 'Not up to date');
+    await says('consumer-rows', 'mailer');
+    await page.unrouteAll();
+    await page.locator('#consumers-problem').waitFor({ state: 'hidden' });
+  });
+
+  test('the page asks for no consumers after another view is chosen', async () => {
+    await choose('mailer');
+    await page.click('#pairs-link');
+    await says('pair-rows', 'broken');
+    let polls = 0;
+    page.on('request', (request) => void (polls += Number(request.url().includes('/v1/consumers'))));
+    await polled(page);
+    await polled(page);
+    expect(polls).toBe(0);
+  });
+
+  test('the log shows the records only with the checkbox or their prefix, and a filter ends a pause', async () => {
+    await says('logs', 'item/1');
+    expect((await keys()).join()).not.toContain('_mokka/');
+    await page.check('#logs-reserved');
+    await says('logs', '_mokka/consumers/');
+    await page.uncheck('#logs-reserved');
+    await filter('_mokka/');
+    await says('logs', '_mokka/consumers/');
+    await page.click('#pause');
+    await filter('order/');
+    await page.locator('#logs li').nth(2).waitFor();
+    expect(await keys()).toEqual(['order/1', 'order/2', 'order/1']);
+  });
+
+  test('the log shows the last logs of users among thousands of records, also after a reload', async () => {
+    await says('logs', 'order/2');
+    const expected = ['last', ...(await keys())];
+    await Promise.all(Array.from({ length: 5000 }, () => log.append('_mokka/consumers/old#marks', '{}')));
+    await log.append('last', 'of all');
+    await says('logs', 'of all');
+    expect(await keys()).toEqual(expected);
+    await page.reload();
+    await says('logs', 'of all');
+    expect(await keys()).toEqual(expected);
+  });
+});
