@@ -110,23 +110,17 @@ groups:
         annotations:
           summary: The clock of node {{ $labels.peer }} is {{ $value }} s off. Set it by NTP.
 
-      # All nodes report each consumer, so these rules take the maximum. They leave out a node that has had no
-      # leader for two minutes, because its report is old.
+      # All nodes report each consumer, so these rules take the maximum. A node that is cut off repeats its
+      # last report for two minutes, so keep each `for` longer than that.
       - alert: MokkaConsumerStuck
-        expr: |
-          max by (job, consumer) (
-            mokka_consumer_oldest_age_seconds unless on (job, instance) max_over_time(mokka_has_leader[2m]) == 0
-          ) > 600
+        expr: max by (job, consumer) (mokka_consumer_oldest_age_seconds) > 600
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: The consumer {{ $labels.consumer }} has an event that has waited for {{ $value | humanizeDuration }}. mokka-cluster consumers says why.
 
       - alert: MokkaConsumerFailing
-        expr: |
-          max by (job, consumer) (
-            mokka_consumer_failing_keys unless on (job, instance) max_over_time(mokka_has_leader[2m]) == 0
-          ) > 0
+        expr: max by (job, consumer) (mokka_consumer_failing_keys) > 0
         for: 10m
         labels: { severity: ticket }
         annotations:
@@ -134,30 +128,21 @@ groups:
 
       # A running consumer that has already read past the trim shows this until its next save.
       - alert: MokkaConsumerPassedByTrim
-        expr: |
-          max by (job, consumer) (
-            mokka_consumer_passed_by_trim unless on (job, instance) max_over_time(mokka_has_leader[2m]) == 0
-          ) == 1
+        expr: max by (job, consumer) (mokka_consumer_passed_by_trim) == 1
         for: 5m
         labels: { severity: page }
         annotations:
           summary: The consumer {{ $labels.consumer }} needs logs that a trim has removed. Accept the loss by mokka-cluster consumers skip NAME --trimmed, or reset it.
 
       - alert: MokkaConsumerHoldsRetention
-        expr: |
-          max by (job, consumer) (
-            mokka_consumer_holds_retention unless on (job, instance) max_over_time(mokka_has_leader[2m]) == 0
-          ) == 1
+        expr: max by (job, consumer) (mokka_consumer_holds_retention) == 1
         for: 1h
         labels: { severity: ticket }
         annotations:
           summary: The consumer {{ $labels.consumer }} keeps logs that retention would remove. Let it catch up, or run mokka-cluster consumers remove NAME.
 
       - alert: MokkaConsumerRecordsUnusable
-        expr: |
-          max by (job, consumer) (
-            mokka_consumer_records_unusable unless on (job, instance) max_over_time(mokka_has_leader[2m]) == 0
-          ) == 1
+        expr: max by (job, consumer) (mokka_consumer_records_unusable) == 1
         for: 5m
         labels: { severity: ticket }
         annotations:

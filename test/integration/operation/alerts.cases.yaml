@@ -196,10 +196,9 @@ tests:
           - { labels: '{alertname="MokkaSlowDisk",severity="ticket"}', value: 1 }
           - { labels: '{alertname="MokkaClocksDiffer",severity="ticket"}', value: 1 }
 
-  - name: MokkaConsumerStuck names the consumer once, through an election and gaps in the samples
+  - name: MokkaConsumerStuck names the consumer once, though each node lacks some samples
     interval: 1m
     input_series:
-      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x5 }
       - {
           series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="a",consumer="mailer"}',
           values: 1200 1200 stale 1200x5,
@@ -225,10 +224,9 @@ tests:
             exp_annotations:
               summary: The consumer mailer has an event that has waited for 20m 0s. mokka-cluster consumers says why.
 
-  - name: MokkaConsumerFailing names the consumer once, through an election and gaps in the samples
+  - name: MokkaConsumerFailing names the consumer once, though each node lacks some samples
     interval: 1m
     input_series:
-      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x10 }
       - {
           series: 'mokka_consumer_failing_keys{job="mokka",instance="a",consumer="mailer"}',
           values: 2 2 stale 2x10,
@@ -245,10 +243,9 @@ tests:
             exp_annotations:
               summary: The consumer mailer has failing keys. mokka-cluster consumers NAME lists the errors. Mend the handler, or skip the events.
 
-  - name: MokkaConsumerPassedByTrim names the consumer once, through an election and gaps in the samples
+  - name: MokkaConsumerPassedByTrim names the consumer once, though each node lacks some samples
     interval: 1m
     input_series:
-      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x5 }
       - {
           series: 'mokka_consumer_passed_by_trim{job="mokka",instance="a",consumer="mailer"}',
           values: 1 1 stale 1x5,
@@ -268,10 +265,9 @@ tests:
             exp_annotations:
               summary: The consumer mailer needs logs that a trim has removed. Accept the loss by mokka-cluster consumers skip NAME --trimmed, or reset it.
 
-  - name: MokkaConsumerHoldsRetention names the consumer once, through an election and gaps in the samples
+  - name: MokkaConsumerHoldsRetention names the consumer once, though each node lacks some samples
     interval: 1m
     input_series:
-      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x60 }
       - {
           series: 'mokka_consumer_holds_retention{job="mokka",instance="a",consumer="mailer"}',
           values: 1 1 stale 1x60,
@@ -294,10 +290,9 @@ tests:
             exp_annotations:
               summary: The consumer mailer keeps logs that retention would remove. Let it catch up, or run mokka-cluster consumers remove NAME.
 
-  - name: MokkaConsumerRecordsUnusable names the consumer once, through an election and gaps in the samples
+  - name: MokkaConsumerRecordsUnusable names the consumer once, though each node lacks some samples
     interval: 1m
     input_series:
-      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 1 0 1x5 }
       - {
           series: 'mokka_consumer_records_unusable{job="mokka",instance="a",consumer="mailer"}',
           values: 1 1 stale 1x5,
@@ -324,46 +319,25 @@ tests:
     interval: 1m
     input_series:
       - { series: 'up{job="mokka",instance="a"}', values: 1x70 }
-      - { series: 'mokka_has_leader{job="mokka",instance="a"}', values: 1x70 }
       - {
           series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="a",consumer="mailer"}',
           values: 30x70,
         }
       - {
           series: 'mokka_consumer_failing_keys{job="mokka",instance="a",consumer="mailer"}',
-          values: 0 1 1 0 1 0x65,
+          values: 0 1 1 1 0 1 0x64,
         }
       - {
           series: 'mokka_consumer_passed_by_trim{job="mokka",instance="a",consumer="mailer"}',
-          values: 0 1 1 0 1 0x65,
+          values: 0 1 1 1 0 1 0x64,
         }
       - {
           series: 'mokka_consumer_holds_retention{job="mokka",instance="a",consumer="mailer"}',
-          values: 0 1 1 0 1 0x65,
+          values: 0 1 1 1 0 1 0x64,
         }
       - {
           series: 'mokka_consumer_records_unusable{job="mokka",instance="a",consumer="mailer"}',
-          values: 0 1 1 0 1 0x65,
-        }
-    promql_expr_test:
-      - { expr: *ever, eval_time: 70m, exp_samples: [] }
-
-  - name: the old report of a node without a leader fires no alert of a consumer
-    interval: 1m
-    input_series:
-      - { series: 'up{job="mokka",instance="a"}', values: 1x70 }
-      - { series: 'mokka_has_leader{job="mokka",instance="a"}', values: 1x70 }
-      - { series: 'mokka_has_leader{job="mokka",instance="b"}', values: 1 0x70 }
-      - {
-          series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="b",consumer="mailer"}',
-          values: 1200x70,
-        }
-      - { series: 'mokka_consumer_failing_keys{job="mokka",instance="b",consumer="mailer"}', values: 2x70 }
-      - { series: 'mokka_consumer_passed_by_trim{job="mokka",instance="b",consumer="mailer"}', values: 1x70 }
-      - { series: 'mokka_consumer_holds_retention{job="mokka",instance="b",consumer="mailer"}', values: 1x70 }
-      - {
-          series: 'mokka_consumer_records_unusable{job="mokka",instance="b",consumer="mailer"}',
-          values: 1x70,
+          values: 0 1 1 1 0 1 0x64,
         }
     promql_expr_test:
       - { expr: *ever, eval_time: 70m, exp_samples: [] }

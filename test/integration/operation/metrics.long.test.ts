@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { connect, consume } from '../../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../../src/config/httpConfig';
 import { JOURNAL_BYTES } from '../../../src/storage/StoreLimits';
 import { RULES } from '../../support/metrics/alertRules';
@@ -14,14 +15,17 @@ let cluster: Cluster;
 beforeAll(async () => (cluster = await Cluster.started()));
 afterAll(() => cluster.end());
 
+function token(): string {
+  return readFileSync(path.join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim();
+}
+
 function ask(node: number, headers: Record<string, string>): Promise<Response> {
   return fetch(`http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + node}/metrics`, { headers });
 }
 
 /** The metrics that a node serves to a caller with the token. */
 async function scrape(node: number): Promise<ReadonlyMap<string, Exposed>> {
-  const token = readFileSync(path.join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim();
-  const answer = await ask(node, { authorization: `Bearer ${token}` });
+  const answer = await ask(node, { authorization: `Bearer ${token()}` });
   expect(answer.status).toBe(200);
   expect(answer.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8');
   return parseExposition(await answer.text());
@@ -75,7 +79,26 @@ test('the metrics of each node show who leads, its adds and its disk activity', 
   }
 });
 
+/** Adds a stopped consumer with one waiting event, and waits until each node reports that. */
+async function addReportedConsumer(): Promise<void> {
+  const log = connect({
+    endpoints: `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET}`,
+    token: token(),
+  });
+  const mailer = consume(log, 'mailer', { keyPrefix: 'order/' }, () => undefined);
+  await mailer.handled((await log.append('order/1', '')).index);
+  await mailer.stop();
+  await log.append('order/2', '');
+  await log.close();
+  for (const node of cluster.nodes.keys())
+    await until(SERVES_WITHIN_MS, 'the node reports the waiting event', async () => {
+      const waiting = valueOf(await scrape(node), 'mokka_consumer_waiting_events', { consumer: 'mailer' });
+      return waiting === 1 || undefined;
+    });
+}
+
 test('a leader reports every metric, label and label value that the shipped alerts use', async () => {
+  await addReportedConsumer();
   const leader = await cluster.leader();
   const samples = [...(await scrape(leader.options.index)).values()].flatMap((metric) => metric.samples);
   for (const { alert, expr, annotations } of RULES) {
