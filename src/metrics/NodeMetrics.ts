@@ -1,5 +1,6 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { getHeapStatistics } from 'node:v8';
 import type { RequestErrorCode } from '../errors';
 import type { MemberStatus, ServedNode } from '../api';
 import type { AddCounts } from '../mokka/pushes/AddCounts';
@@ -92,6 +93,7 @@ export class NodeMetrics {
     this.measurePeers();
     this.measurePrograms();
     this.measureProcess();
+    this.measureMemory();
     measureConsumers(this.metrics);
   }
 
@@ -129,13 +131,12 @@ export class NodeMetrics {
       { name: 'mokka_is_leader', help: 'Whether this node is the leader.' },
       ({ info }) => info.state === 'leader',
     );
-    metrics.counters(
+    metrics.counter(
       {
         name: 'mokka_leader_changes_total',
         help: 'Leader changes seen by this node. A leader that is elected again counts again.',
-        labelNames: [],
       },
-      ({ leaderChanges }) => [{ labels: {}, value: leaderChanges }],
+      ({ leaderChanges }) => leaderChanges,
     );
     metrics.gauge({ name: 'mokka_term', help: 'The term of this node.' }, ({ info }) => info.currentTerm);
     metrics.gauge(
@@ -180,6 +181,14 @@ export class NodeMetrics {
       { name: 'mokka_followers', help: 'Readers that follow the log of this node.' },
       ({ followers }) => followers,
     );
+    metrics.counter(
+      { name: 'mokka_trims_total', help: 'Trims that this node has carried out.' },
+      ({ trims }) => trims ?? 0,
+    );
+    metrics.gauge(
+      { name: 'mokka_floor_index', help: 'Index of the last trimmed log.' },
+      ({ info }) => info.floor,
+    );
   }
 
   private measurePairs(): void {
@@ -191,6 +200,29 @@ export class NodeMetrics {
     metrics.gauge(
       { name: 'mokka_pair_bytes', help: 'Bytes of the keys and values of the pairs that this node knows.' },
       ({ info }) => info.pairBytes ?? 0,
+    );
+    metrics.counter(
+      { name: 'mokka_expiries_total', help: 'Deletes of expired pairs that this node appended as leader.' },
+      ({ expiries }) => expiries ?? 0,
+    );
+    metrics.counters(
+      {
+        name: 'mokka_transactions_refused_total',
+        help: 'Transactions with writes that failed at this node, by error code.',
+        labelNames: ['result'],
+      },
+      ({ refusedTransactions }) => (refusedTransactions === undefined ? [] : byError(refusedTransactions)),
+    );
+  }
+
+  private measureMemory(): void {
+    this.metrics.gauge(
+      { name: 'mokka_memory_resident_bytes', help: 'Resident memory of the process.' },
+      residentBytes,
+    );
+    this.metrics.gauge(
+      { name: 'mokka_memory_heap_bytes', help: 'Used part of the JavaScript heap.' },
+      () => getHeapStatistics().used_heap_size,
     );
   }
 
@@ -297,11 +329,21 @@ export class NodeMetrics {
 }
 
 function addsByResult(adds: AddCounts): Labelled[] {
-  const codes = new Set([...ADD_ERRORS, ...adds.codes]);
-  return [
-    { labels: { result: 'ok' }, value: adds.committed.cumulative.at(-1) ?? 0 },
-    ...[...codes].map((code) => ({ labels: { result: code }, value: adds.refusedWith(code) })),
-  ];
+  return [{ labels: { result: 'ok' }, value: adds.committed.cumulative.at(-1) ?? 0 }, ...byError(adds)];
+}
+
+function byError(counts: Pick<AddCounts, 'codes' | 'refusedWith'>): Labelled[] {
+  const codes = new Set([...ADD_ERRORS, ...counts.codes]);
+  return [...codes].map((code) => ({ labels: { result: code }, value: counts.refusedWith(code) }));
+}
+
+/** null if the system does not tell. On Linux that needs `/proc` and a free file descriptor. */
+function residentBytes(): number | null {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return null;
+  }
 }
 
 /** Reads the disk use of a store's directory; null: the store is in memory. */

@@ -71,6 +71,11 @@ export class SnapshotMetrics<Snapshot> {
     });
   }
 
+  /** Adds a counter without labels. */
+  counter(named: Named, read: (snapshot: Snapshot) => number): void {
+    this.counters({ ...named, labelNames: [] }, (snapshot) => [{ labels: {}, value: read(snapshot) }]);
+  }
+
   counters(named: NamedWithLabels, read: (snapshot: Snapshot) => readonly Labelled[]): void {
     const values = (): readonly Labelled[] => this.read(read);
     new Counter({

@@ -42,6 +42,7 @@ import {
   PAIR_COUNT,
   PAIR_LOADING,
   READER_REPORTS,
+  REFUSED_TRANSACTIONS,
   RENEWAL_REQUESTS,
 } from './privateMembers';
 import { AddCounts } from './pushes/AddCounts';
@@ -107,6 +108,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly joined: JoinedMembers;
   private readonly memberRequests: MemberRequests;
   private readonly adds = new AddCounts();
+  private readonly [REFUSED_TRANSACTIONS] = new AddCounts();
   private readonly warnings: (() => string | null)[] = [() => this.clockJumps.warning];
   private readonly replicatedLog: ReplicatedLog;
   private readonly clusterLevel: ClusterLevel;
@@ -250,7 +252,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** The interface through which HTTP routes and commands use this node: see {@link servedNode}. */
   get served(): ServedNode {
     const { logApi, nodeReads, trims, memberRequests, [RENEWAL_REQUESTS]: renewals, replicatedLog } = this;
-    return servedNode(logApi, nodeReads, trims, memberRequests, renewals, replicatedLog);
+    const refusals = this[REFUSED_TRANSACTIONS];
+    return servedNode(logApi, nodeReads, trims, memberRequests, renewals, replicatedLog, refusals);
   }
 
   follow(options?: FollowOptions): AsyncGenerator<LogEntry, void, undefined> {
@@ -329,6 +332,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       leaderChanges,
       adds,
       writes,
+      ...this.replicatedLog.localLog.counts,
+      refusedTransactions: this[REFUSED_TRANSACTIONS],
       pendingAdds: logApi.waitingCount,
       followers: nodeReads.subscriptions.count,
     };

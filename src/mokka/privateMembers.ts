@@ -18,6 +18,7 @@ export const KEPT_LOGS = 'mokka-cluster:keptLogs';
 export const PAIR_COUNT = 'mokka-cluster:pairCount';
 export const PAIR_LOADING = 'mokka-cluster:pairLoading';
 export const READER_REPORTS = 'mokka-cluster:readerReports';
+export const REFUSED_TRANSACTIONS = 'mokka-cluster:refusedTransactions';
 export const RENEWAL_REQUESTS = 'mokka-cluster:renewalRequests';
 export const NEW_FEATURE_LEVELS = 'mokka-cluster:newFeatureLevels';
 export const NEW_FLUSHER = 'mokka-cluster:newFlusher';

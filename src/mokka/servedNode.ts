@@ -6,8 +6,10 @@ import type {
   TransactionApi,
   TransactionOptions,
 } from '../api';
+import { toError } from '../errors';
 import { PUSH_DEADLINE_MS } from '../limits/pushes';
 import type { MemberRequests } from './changes/MemberRequests';
+import type { AddCounts } from './pushes/AddCounts';
 import type { LogApi } from './pushes/LogApi';
 import type { NodeReads } from './requests/NodeReads';
 import type { TrimRequests } from './requests/TrimRequests';
@@ -23,6 +25,7 @@ export function servedNode(
   memberApi: MemberRequests,
   renewals: RenewalApi,
   log: { readonly leads: boolean },
+  refusedTransactions: AddCounts,
 ): ServedNode {
   return {
     logApi: {
@@ -37,7 +40,7 @@ export function servedNode(
       },
       sequence: (skipsConflicts) => {
         const sequence = logApi.sequence(skipsConflicts);
-        return { push: withDeadline(sequence), transact: transactWithDeadline(sequence) };
+        return { push: withDeadline(sequence), transact: servedTransact(sequence, refusedTransactions) };
       },
     },
     storedLogs: reads.storedLogs,
@@ -46,13 +49,18 @@ export function servedNode(
     memberApi,
     pairs: reads.pairs,
     renewals,
-    transactions: { ...reads.ofTransactions, transact: transactWithDeadline(logApi) },
+    transactions: { ...reads.ofTransactions, transact: servedTransact(logApi, refusedTransactions) },
   };
 }
 
-function transactWithDeadline(api: TransactionApi): TransactionApi['transact'] {
-  return (transaction, { session, nonce, since, deadline = PUSH_DEADLINE_MS } = {}) =>
-    api.transact(transaction, { session, nonce, since, deadline } as TransactionOptions);
+/** Counts refusals here, because a ContinuingSequence may send one transaction to LogApi several times. */
+function servedTransact(api: TransactionApi, counts: AddCounts): TransactionApi['transact'] {
+  const count = (thrown: unknown): void => counts.refused(toError(thrown));
+  return (transaction, { session, nonce, since, deadline = PUSH_DEADLINE_MS } = {}) => {
+    const logs = api.transact(transaction, { session, nonce, since, deadline } as TransactionOptions);
+    logs.catch(count);
+    return logs;
+  };
 }
 
 function withDeadline(api: PushApi): PushApi['push'] {

@@ -67,6 +67,8 @@ export class LocalLog {
   committedLogNumber: number;
   /** Index up to which the store has reported entries to be on disk. Only this class sets it. */
   savedIndex: number;
+  /** For metrics: see `NodeVitals`. */
+  readonly counts = { trims: 0, expiries: 0 };
   /** The pushes that made the last entries. */
   readonly pushes: RememberedPushes;
   readonly pushEntries: PushEntries;
@@ -500,6 +502,7 @@ export class LocalLog {
     if (floor.index <= this.floor.index) return;
     if (this.store.commitIndex < floor.index) this.store.append([], this.commitIndex);
     this.store.trimTo(floor);
+    this.counts.trims++;
     this.recent.trimTo(floor.index);
     // Without receipts, the pushes of trimmed entries can no longer be recognised. The pushes of the other
     // entries are read back in steps.

@@ -208,9 +208,10 @@ export class Leader {
 
   private stageExpiry(key: Buffer): boolean {
     const payload = encodeExpiry(key);
-    const hasRoom = this.checks.refusalByRoom(payload) === null;
-    if (hasRoom) this.stageLog(null, payload);
-    return hasRoom;
+    if (this.checks.refusalByRoom(payload) !== null) return false;
+    this.stageLog(null, payload);
+    this.log.counts.expiries++;
+    return true;
   }
 
   private stageLog(id: PushId | null, payload: Buffer): Entry {

@@ -46,6 +46,12 @@ export interface NodeVitals extends NodeStatus {
   readonly pendingAdds: number;
   /** The number of live readers at this node. These are not Raft's followers. */
   readonly followers: number;
+  /** The trims that this node has carried out. */
+  readonly trims?: number;
+  /** The deletes of expired pairs that this node has appended as a leader. */
+  readonly expiries?: number;
+  /** The transactions with writes that have ended with an error at this node. */
+  readonly refusedTransactions?: Pick<AddCounts, 'codes' | 'refusedWith'>;
 }
 
 /** Whether a peer is linked, and if not, why not. */

@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { startNode } from '../../../src';
 import { AddCounts } from '../../../src/mokka/pushes/AddCounts';
 import { DURATION_BOUNDS_MS, DurationCounts } from '../../../src/collections/DurationCounts';
 import { RequestError } from '../../../src/errors';
@@ -10,6 +11,7 @@ import type { NodeVitals } from '../../../src/mokka/status/NodeView';
 import { LoneNode } from '../mokka/LoneNode';
 import { type Exposed, parseExposition } from '../../support/metrics/exposition';
 import { temporaryFolder } from '../../support/temporaryFolder';
+import { until } from '../../support/until';
 
 const TYPES = {
   mokka_has_leader: 'gauge',
@@ -35,6 +37,12 @@ const TYPES = {
   mokka_store_fill_ratio: 'gauge',
   mokka_disk_free_bytes: 'gauge',
   mokka_event_loop_delay_seconds: 'summary',
+  mokka_trims_total: 'counter',
+  mokka_floor_index: 'gauge',
+  mokka_expiries_total: 'counter',
+  mokka_transactions_refused_total: 'counter',
+  mokka_memory_resident_bytes: 'gauge',
+  mokka_memory_heap_bytes: 'gauge',
   mokka_build_info: 'gauge',
   mokka_consumer_oldest_age_seconds: 'gauge',
   mokka_consumer_waiting_events: 'gauge',
@@ -305,6 +313,42 @@ test('a running node counts its leaders, adds, writes and subscribers', async ()
   expect(valuesOf(metrics, 'mokka_followers')).toEqual({ '': 1 });
   await logs.return();
   await node.disconnect();
+});
+
+test('the resident memory is left out while it cannot be read, and the heap is still reported', async () => {
+  expect(valuesOf(await exposed(LEADER), 'mokka_memory_resident_bytes')['']).toBeGreaterThan(1e6);
+  const rss = jest.spyOn(process.memoryUsage, 'rss').mockImplementation(() => {
+    throw new Error('EMFILE');
+  });
+  const metrics = await exposed(LEADER).finally(() => rss.mockRestore());
+  expect(valuesOf(metrics, 'mokka_memory_resident_bytes')).toEqual({});
+  expect(valuesOf(metrics, 'mokka_memory_heap_bytes')['']).toBeGreaterThan(1e6);
+});
+
+test('a real node counts a conflict of a transaction but not of a put, an expiry, and a repeated trim once', async () => {
+  const { mokka, log, stop } = await startNode({ memory: true, logLevel: 'error' });
+  try {
+    await log.transaction(async (tx) => {
+      if ((await tx.kv().get('stock')) === null)
+        await mokka.logApi.push('stock', { value: '1' }, { kv: 'put' });
+      tx.append('order', 'placed');
+    });
+    await expect(log.kv().put('stock', '2', { ifIndex: 0 })).rejects.toThrow();
+    await log.kv().put('offer', '', { ttlMs: 1000 });
+    await until(60_000, 'the pair expires', async () => (await log.kv().get('offer')) === null || undefined);
+    await log.trim(2);
+    await log.trim(2);
+    const metrics = await exposed(mokka.vitals());
+    expect(valuesOf(metrics, 'mokka_transactions_refused_total')).toMatchObject({
+      'result=CONDITION_FAILED': 1,
+      'result=STORE_FULL': 0,
+    });
+    expect(valuesOf(metrics, 'mokka_expiries_total')).toEqual({ '': 1 });
+    expect(valuesOf(metrics, 'mokka_trims_total')).toEqual({ '': 1 });
+    expect(valuesOf(metrics, 'mokka_floor_index')).toEqual({ '': 2 });
+  } finally {
+    await stop();
+  }
 });
 
 describe('the metrics of consumers', () => {
