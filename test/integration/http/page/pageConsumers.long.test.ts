@@ -153,4 +153,14 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
     await says('logs', 'of all');
     expect(await keys()).toEqual(expected);
   });
+
+  test('a node without a quorum still shows its last logs, and says why it lists no consumers', async () => {
+    await says('logs', 'item/1');
+    for (const node of http.cluster.nodes.slice(1)) await node.kill();
+    await says('leader', 'No leader');
+    await page.reload();
+    await says('logs', 'item/1');
+    await page.click('#consumers-link');
+    await says('consumers-problem', /leader|quorum/);
+  });
 });
