@@ -113,7 +113,7 @@ groups:
       # All nodes report each consumer, so these rules take the maximum. A node that is cut off repeats its
       # last report for two minutes, so keep each `for` longer than that.
       - alert: MokkaConsumerStuck
-        expr: max by (job, consumer) (mokka_consumer_oldest_age_seconds) > 600
+        expr: max by (job, consumer) (mokka_consumer_oldest_age_seconds) > 300
         for: 5m
         labels: { severity: ticket }
         annotations:

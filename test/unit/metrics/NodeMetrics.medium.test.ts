@@ -154,6 +154,11 @@ test('a leader reports its own state and that of its peers', async () => {
   const plain = [...metrics.keys()].filter((name) => Object.keys(valuesOf(metrics, name)).join() === '');
   const reported = Object.fromEntries(plain.map((name) => [name, valuesOf(metrics, name)['']]));
   expect(reported).toEqual({
+    mokka_trims_total: 0,
+    mokka_expiries_total: 0,
+    mokka_floor_index: 0,
+    mokka_memory_heap_bytes: expect.any(Number) as unknown,
+    mokka_memory_resident_bytes: expect.any(Number) as unknown,
     mokka_has_leader: 1,
     mokka_is_leader: 1,
     mokka_leader_changes_total: 4,
@@ -268,8 +273,8 @@ test('the versions are those of package.json and of Node.js', async () => {
 test('two concurrent scrapes return the same values', async () => {
   const metrics = metricsOf(() => LEADER, null);
   const [one, other] = await Promise.all([metrics.text(), metrics.text()]);
-  const withoutDelays = (text: string): string => text.replaceAll(/^mokka_event_loop.*$/gm, '');
-  expect(withoutDelays(one)).toBe(withoutDelays(other));
+  const withoutProcess = (text: string): string => text.replaceAll(/^mokka_(event_loop|memory).*$/gm, '');
+  expect(withoutProcess(one)).toBe(withoutProcess(other));
 });
 
 test('a scrape of a stopped node rejects with the node’s error', async () => {
