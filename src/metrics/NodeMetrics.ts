@@ -93,7 +93,7 @@ export class NodeMetrics {
     this.measurePeers();
     this.measurePrograms();
     this.measureProcess();
-    this.measureMemory();
+    measureMemory(this.metrics);
     measureConsumers(this.metrics);
   }
 
@@ -215,17 +215,6 @@ export class NodeMetrics {
     );
   }
 
-  private measureMemory(): void {
-    this.metrics.gauge(
-      { name: 'mokka_memory_resident_bytes', help: 'Resident memory of the process.' },
-      residentBytes,
-    );
-    this.metrics.gauge(
-      { name: 'mokka_memory_heap_bytes', help: 'Used part of the JavaScript heap.' },
-      () => getHeapStatistics().used_heap_size,
-    );
-  }
-
   private measurePeers(): void {
     this.peerGauge(
       'mokka_peer_connected',
@@ -335,6 +324,17 @@ function addsByResult(adds: AddCounts): Labelled[] {
 function byError(counts: Pick<AddCounts, 'codes' | 'refusedWith'>): Labelled[] {
   const codes = new Set([...ADD_ERRORS, ...counts.codes]);
   return [...codes].map((code) => ({ labels: { result: code }, value: counts.refusedWith(code) }));
+}
+
+function measureMemory(metrics: SnapshotMetrics<Snapshot>): void {
+  metrics.gauge(
+    { name: 'mokka_memory_resident_bytes', help: 'Resident memory of the process.' },
+    residentBytes,
+  );
+  metrics.gauge(
+    { name: 'mokka_memory_heap_bytes', help: 'Used part of the JavaScript heap.' },
+    () => getHeapStatistics().used_heap_size,
+  );
 }
 
 /** null if the system does not tell. On Linux that needs `/proc` and a free file descriptor. */

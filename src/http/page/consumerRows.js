@@ -15,7 +15,7 @@ export function showConsumers(consumers, choose) {
   showRows('consumer', rows);
 }
 
-/** The row exists without problems too, so that a new problem moves no other row. @param {Consumer} consumer */
+/** The row exists without problems too, so that a new one moves no other row. @param {Consumer} consumer */
 function problemRow({ name, problems }) {
   const cell = newElement('td', '', 'whole-line problems bad');
   cell.colSpan = 6;
@@ -34,7 +34,7 @@ export function showFailing(events) {
   showRows('failing', rows);
 }
 
-/** A narrow screen shows the labels in the place of the table's head. @param {Record<string, string>} texts */
+/** A narrow screen shows the labels instead of the table's head. @param {Record<string, string>} texts */
 function labelledCells(texts) {
   return Object.entries(texts).map(([label, text]) => {
     const cell = newElement('td', text);

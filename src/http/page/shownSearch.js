@@ -1,6 +1,6 @@
 /**
- * Finds the last logs that are not hidden. A node cannot leave out a prefix, so the page reads the hidden logs
- * too. This file needs no browser.
+ * Finds the last logs that are not hidden. A node cannot leave out a prefix, so the page reads the hidden
+ * logs too. This file needs no browser.
  */
 
 /** The search goes back by this many logs at most. So many records of consumers have about 10 MB. */

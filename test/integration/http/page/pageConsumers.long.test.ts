@@ -156,7 +156,7 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
 
   test('a node without a quorum still shows its last logs, and says why it lists no consumers', async () => {
     await says('logs', 'item/1');
-    for (const node of http.cluster.nodes.slice(1)) await node.kill();
+    for (const node of http.cluster.running.slice(1)) await node.kill();
     await says('leader', 'No leader');
     await page.reload();
     await says('logs', 'item/1');
