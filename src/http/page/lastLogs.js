@@ -28,6 +28,8 @@ let received = 0;
 /** The cluster whose logs are shown. @type {string | null | undefined} */
 let cluster;
 let paused = false;
+/** Whether the search has ended. Polls must not restart a slow one, or it would never end. */
+let isStreaming = false;
 /** Aborted when the token or the prefix changes, which ends the present list. */
 let listing = new AbortController();
 /** Ends the current stream of logs. The next one may begin at another index. */
@@ -70,7 +72,7 @@ export function skipIfBehind(committedIndex) {
   // A quiet stream of a prefix only seems to lag, since it seldom reports the logs that it skips.
   const lagMax = prefix === '' || received > LOGS_SHOWN_MAX ? SKIP_LOGS : SEARCHED_LOGS_MAX;
   received = 0;
-  if (next !== 0 && committedIndex - next > lagMax) following.abort();
+  if (isStreaming && next !== 0 && committedIndex - next > lagMax) following.abort();
 }
 
 /** Ends the list, and empties it. */
@@ -104,7 +106,9 @@ async function followOnce() {
   following = new AbortController();
   const { signal } = following;
   try {
+    isStreaming = false;
     await findPosition(signal);
+    isStreaming = true;
     if (part('logs-note').className === 'bad') say('logs-note', '');
     await showComing(signal);
   } catch (thrown) {

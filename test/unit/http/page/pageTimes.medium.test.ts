@@ -149,6 +149,12 @@ test.each([
       return stream?.signal.aborted;
     }
     expect([await skipsAt(lagMax), await skipsAt(lagMax + 1)]).toEqual([false, true]);
+    // A poll during the search must not end it.
+    const { logPage } = api;
+    api.logPage = (...given) => {
+      skipIfBehind(committedIndex);
+      return logPage(...given);
+    };
     await jest.advanceTimersByTimeAsync(1000);
     expect(streams.at(-1)?.from).toBeGreaterThan(committedIndex - 100);
   },
