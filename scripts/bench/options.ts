@@ -32,7 +32,7 @@ const KV_ROWS = [
 export type KvRow = (typeof KV_ROWS)[number];
 
 /** The parts of --consumers. */
-const CONSUMERS_ROWS = ['backlog', 'latency', 'failing', 'tx', 'pauses', 'memory'] as const;
+const CONSUMERS_ROWS = ['backlog', 'latency', 'failing', 'tx', 'pauses', 'memory', 'stopped'] as const;
 export type ConsumersRow = (typeof CONSUMERS_ROWS)[number];
 
 /** The parts of --against, in the order in which they run. The first needs nodes that have had no load. */
@@ -93,7 +93,7 @@ export interface BenchOptions {
   readonly kvClients: number;
   readonly consumers: boolean;
   readonly consumersRows: readonly ConsumersRow[];
-  /** The events of the row `backlog`. Other rows have a tenth of them, or ten times as many. */
+  /** The events of the row `backlog`. Other rows have a tenth of them, or up to ten times as many. */
   readonly consumersEvents: number;
   /** The commit that the working tree is compared with; undefined where none was named. */
   readonly against: string | undefined;
@@ -216,6 +216,8 @@ Other measures:
                       tx       N/10 events with a get and a put, beside plain transactions. By default with --inflight 16,64
                       pauses   ms without a handler at a deploy, and after kill -9
                       memory   the program's peak with N events, and with ten times as many. It runs once
+                      stopped  100 stopped consumers on 5 N entries: the slowest scrape, the time until all are
+                               counted (null after 55 s), and the p99 of single appends meanwhile
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
                     pause in appends, reads and follow, N times each: a killed and a frozen leader,

@@ -15,7 +15,7 @@ export interface Side {
 export async function compareSides(
   { options, progress, report }: Run,
   row: string,
-  unit: 'rate' | 'p50_ms',
+  unit: 'rate' | 'p50_ms' | 'p99_ms',
   sides: readonly Side[],
 ): Promise<void> {
   const results = sides.map((side) => ({ ...side, all: new Array<number>() }));

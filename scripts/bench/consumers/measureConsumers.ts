@@ -7,6 +7,7 @@ import { withJobProgram, type JobRun } from './JobProcess';
 import { measureLatency } from './latency';
 import { measurePauses } from './pauses';
 import { measureBacklog, measureFailing, measureMemory, measureTx } from './rates';
+import { measureStopped } from './stopped';
 
 const ROWS: Record<ConsumersRow, (run: JobRun, systems: readonly System[]) => Promise<void>> = {
   backlog: measureBacklog,
@@ -15,6 +16,7 @@ const ROWS: Record<ConsumersRow, (run: JobRun, systems: readonly System[]) => Pr
   tx: measureTx,
   pauses: measurePauses,
   memory: measureMemory,
+  stopped: measureStopped,
 };
 
 /** The rows of `--consumers`. Each has servers of its own, and each consumer a process of its own. */

@@ -32,9 +32,16 @@ describe('npm run bench', () => {
         events,
         ratio: existsSync('/proc/self/status') ? number : null,
       })),
+      ...['appends during the scan', 'without consumers'].map((of) => ({
+        row: 'stopped',
+        of,
+        p99_ms: number,
+      })),
+      { row: 'stopped', to: 'without consumers', ratio: number },
+      { row: 'stopped', consumers: 100, entries: 5000, scrape_max_ms: number, counted_ms: number },
     ]);
-    for (const { rate, p50_ms, median_ms, ratio } of rows.slice(1))
-      expect(rate ?? p50_ms ?? median_ms ?? ratio).toBeGreaterThan(0);
+    for (const { rate, p50_ms, p99_ms, median_ms, counted_ms, ratio } of rows.slice(1))
+      expect(rate ?? p50_ms ?? p99_ms ?? median_ms ?? counted_ms ?? ratio).toBeGreaterThan(0);
     expect(readdirSync(directory)).toEqual([]);
   });
 });
