@@ -77,10 +77,23 @@ export class Mailers {
     return lines.map((line) => JSON.parse(line) as Mail);
   }
 
-  async append(count: number): Promise<void> {
+  /** Returns the index of the last event. */
+  async append(count: number): Promise<number> {
     const values = Array.from({ length: count }, () => this.appended++);
-    await this.log.appendMany(values.map((value) => ({ key: this.keyOf(value), value: String(value) })));
+    const { last } = await this.log.appendMany(
+      values.map((value) => ({ key: this.keyOf(value), value: String(value) })),
+    );
     this.values.push(...values);
+    return last?.index ?? 0;
+  }
+
+  /** An instance handles an event of each key, and stops. Then `count` events come, as by {@link append}. */
+  async leaveWaiting(count: number): Promise<number> {
+    await this.append(KEYS);
+    await this.start();
+    await this.expectMailedOnce();
+    await this.stop();
+    return this.append(count);
   }
 
   /** Only calls for lower values go on. The others wait, so that a backlog lasts as long as a test needs it. */
