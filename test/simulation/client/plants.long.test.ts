@@ -2,7 +2,7 @@ import { section } from '../../support/pages';
 import { casesOfShare } from '../../support/share';
 import { runClientSchedule } from './ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from './plants';
-import { CONSUMER_SEEDS, PROFILES, usesBusyKey, usesLocks } from './profiles';
+import { CONSUMER_SEEDS, OPERATOR_SEEDS, PROFILES, usesBusyKey, usesLocks } from './profiles';
 
 /** A simulator that needs more schedules than this to find a known bug would not find an unknown one. */
 const SCHEDULES_MAX = 200;
@@ -40,6 +40,8 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'close-skips-work': 1600,
   'late-work-is-released': 2600,
   'retry-keeps-slot': CONSUMER_SEEDS,
+  'stopped-key-stays': OPERATOR_SEEDS,
+  'resumed-key-drops-events': OPERATOR_SEEDS,
   'event-jumps-queue': CONSUMER_SEEDS,
   'catch-up-misses-event': CONSUMER_SEEDS + 10,
   'marks-unread': CONSUMER_SEEDS,

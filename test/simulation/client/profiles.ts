@@ -102,6 +102,9 @@ export function usesConsumer(seed: number): boolean {
   return seed >= CONSUMER_SEEDS || Math.floor(seed / 100) % 10 === 8;
 }
 
+/** From this seed on, trims often pass the consumer, and an operator mends it. */
+export const OPERATOR_SEEDS = 100_000_000_000;
+
 /** In each third hundred with locks, the key of a lock also gets plain logs: 2600 to 2699, 5600 to 5699, and so on. */
 export function appendsToLock(seed: number): boolean {
   return usesLocks(seed) && Math.floor(seed / 1000) % 3 === 2;

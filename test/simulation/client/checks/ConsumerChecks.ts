@@ -1,27 +1,11 @@
 import { TrimmedError, type ConsumedEvent } from '../../../../src/client';
-import type { Progress } from '../../../../src/client/consumers/records';
+import type { Control, Progress } from '../../../../src/client/consumers/records';
+import { Random } from '../../../support/Random';
 import { RECORDS, type ConsumerPlan } from '../consumers/plan';
 import type { World } from '../Program';
 import type { CommittedLog } from './CommittedLogs';
+import { Generation, isDone, type Event } from './Generation';
 import type { InstanceChecks } from './InstanceChecks';
-
-/** The events that keep their order: those of one key, or all with the order `log`. */
-interface Sequence {
-  last: Event | null;
-  /** The index of its last event whose writes are stored. */
-  written: number;
-  /** Whether an instance has reported that a trim has stopped it. */
-  isStopped: boolean;
-}
-
-interface Event {
-  readonly log: CommittedLog;
-  readonly sequence: Sequence;
-  readonly previous: Event | null;
-  readonly runs: Run[];
-  /** Its last run that has succeeded. */
-  success: Run | null;
-}
 
 /** One call of the handler. It succeeds when it returns in time and, with `tx`, its writes are committed. */
 export interface Run {
@@ -36,14 +20,13 @@ export interface Run {
 
 /** The promises of docs/consumers.md about events. It sees only the handlers' calls and the true log. */
 export class ConsumerChecks {
-  /** The last progress that is committed. */
-  saved: Progress | null = null;
-  /** When an event last succeeded, ms. */
+  /** When an event last succeeded or was skipped, ms. */
   succeededAt = 0;
-  /** Whether a trim has ended an instance. No event needs to be done then. */
+  /** Whether a trim has ended an instance without an operator. No event needs to be done then. */
   hasFailed = false;
-  private readonly events = new Map<number, Event>();
-  private readonly sequences = new Map<string, Sequence>();
+  /** An instance goes on in an earlier generation until it learns of the reset. */
+  private readonly generations = new Map<string, Generation>();
+  private present: Generation;
   private readonly runsByTag = new Map<string, Run>();
   /** The successes whose events have run again. */
   private readonly repeated: Run[] = [];
@@ -56,38 +39,49 @@ export class ConsumerChecks {
     private readonly world: World,
     readonly plan: ConsumerPlan,
   ) {
+    this.present = new Generation(plan);
     world.times.watches.add(() => this.update());
+  }
+
+  get saved(): Progress | null {
+    return this.present.saved;
   }
 
   /** The indexes of the events that must still succeed. */
   get unfinished(): number[] {
     this.update();
-    return [...this.events.values()]
-      .filter(({ success, sequence }) => success === null && !sequence.isStopped)
-      .map(({ log }) => log.index);
+    return this.present.unfinished.filter(({ sequence }) => !sequence.isStopped).map(({ log }) => log.index);
   }
 
   get hasStoppedKeys(): boolean {
-    return [...this.sequences.values()].some(({ isStopped }) => isStopped);
+    return this.present.hasStoppedKeys;
+  }
+
+  /** Whether only a skip can end this event. */
+  alwaysFails(index: number): boolean {
+    return this.plan.hasOperator && new Random(this.world.cluster.settings.seed, `log ${index}`).perMille(20);
   }
 
   begins(instance: InstanceChecks, given: ConsumedEvent, attempt: number, signal: AbortSignal): Run {
     this.update();
     const { index, key, value } = given;
-    const event = this.events.get(index);
+    const { events, saved } = this.generations.get(instance.generation) ?? this.present;
+    const event = events.get(index);
     if (event?.log.key !== key || event.log.tag !== value) {
       this.violated(`Every event: log ${index} is no event ${value} of ${key}`);
       throw new Error('no event');
     }
-    const { previous, sequence, success, runs } = event;
+    const { sequence, success, runs } = event;
     const run = { event, instance, lock: this.lock, attempt, signal, hasReturned: false };
     instance.begins(run);
-    if (previous?.success === null)
+    let { previous } = event;
+    while (previous !== null && isDone(previous)) ({ previous } = previous);
+    if (previous !== null)
       this.violated(`Key's order: event ${index} runs before ${previous.log.index} has succeeded`);
     if (index <= sequence.written)
       this.violated(`Writes once: event ${index} runs after the commit for event ${sequence.written}`);
     if (success?.lock === this.lock) this.violated(`No repeat: event ${index} runs again under one lock`);
-    if (index < (this.saved?.needed ?? 0)) this.violated(`No repeat: event ${index} was saved as done`);
+    if (index < (saved?.needed ?? 0)) this.violated(`No repeat: event ${index} was saved as done`);
     if (success !== null) this.repeated.push(success);
     runs.push(run);
     return run;
@@ -109,21 +103,24 @@ export class ConsumerChecks {
   handled(index: number): void {
     this.update();
     if (index > this.checkedTo) this.violated(`Handled: it resolves before there is a log ${index}`);
-    this.expectDone(index, `Handled: it resolves for ${index}`);
+    const isDoneIn = ({ unfinished }: Generation): boolean =>
+      unfinished.every(({ log }) => log.index > index);
+    if (![...this.generations.values()].some(isDoneIn))
+      this.expectDone(index, `Handled: it resolves for ${index}`);
   }
 
   /** An instance reports that a trim has stopped the key of this event. */
-  keyStopped(index: number): void {
-    const event = this.events.get(index);
+  keyStopped({ generation }: InstanceChecks, index: number): void {
+    const event = this.generations.get(generation)?.events.get(index);
     if (event === undefined || index > this.world.logs.floor || this.plan.trimsBefore === 'needed')
       this.violated(`Every event: a key is stopped at ${index} without cause`);
-    else event.sequence.isStopped = true;
+    else event.sequence.isStopped = !this.plan.hasOperator;
   }
 
   /** An instance has ended with this error. */
   failed(thrown: unknown): void {
     this.update();
-    if (thrown instanceof TrimmedError && this.wasOvertaken) this.hasFailed = true;
+    if (thrown instanceof TrimmedError && this.wasOvertaken) this.hasFailed = !this.plan.hasOperator;
     else this.violated(`No end: the consumer fails with ${String(thrown)}`);
   }
 
@@ -147,23 +144,38 @@ export class ConsumerChecks {
     const { index, key, kv, tag } = log;
     const run = this.runsByTag.get(tag);
     if (run !== undefined) this.written(run);
-    if (kv === null && key.startsWith(this.plan.keyPrefix) && key !== RECORDS.marks) this.addEvent(log);
+    for (const generation of new Set([this.present, ...this.generations.values()])) generation.add(log);
     if (key === RECORDS.lock && kv === 'put') this.lock = index;
-    if (key !== RECORDS.progress) return;
-    this.saved = JSON.parse(this.world.logs.valueAt(index)) as Progress;
-    this.expectDone(this.saved.needed - 1, `Every event: the progress has reached ${this.saved.needed}`);
+    if (key === RECORDS.control) this.controlPut(JSON.parse(this.world.logs.valueAt(index)) as Control);
+    if (key === RECORDS.progress)
+      this.progressPut(JSON.parse(this.world.logs.valueAt(index)) as Progress, index);
   }
 
-  private addEvent(log: CommittedLog): void {
-    const name = this.plan.order === 'log' ? '' : log.key;
-    const sequence = this.sequences.get(name) ?? { last: null, written: 0, isStopped: false };
-    sequence.last = { log, sequence, previous: sequence.last, runs: [], success: null };
-    this.sequences.set(name, sequence);
-    this.events.set(log.index, sequence.last);
+  private controlPut(control: Control): void {
+    const { generation, skippedTo = 0 } = control;
+    if (skippedTo > this.world.logs.floor)
+      this.violated(`Every event: log ${skippedTo} is skipped as trimmed`);
+    if (this.generations.size > 0 && !this.generations.has(generation))
+      this.present = new Generation(this.plan);
+    this.generations.set(generation, this.present);
+    const { length } = this.present.unfinished;
+    this.present.skip(control);
+    if (this.present.unfinished.length < length) this.succeededAt = this.world.times.now;
+  }
+
+  private progressPut(progress: Progress, index: number): void {
+    const { present, generations, world } = this;
+    if (generations.get(progress.generation) !== present) this.violated('Every event: a save undoes a reset');
+    const isReset = present.saved === null && generations.size > 1;
+    if (isReset) for (const log of world.logs.all.slice(progress.next - 1, index)) present.add(log);
+    present.saved = progress;
+    this.expectDone(progress.needed - 1, `Every event: the progress has reached ${progress.needed}`);
   }
 
   private written(run: Run): void {
-    const { log, sequence, success } = run.event;
+    const { log, sequence, success, isSkipped } = run.event;
+    if (isSkipped || this.present.events.get(log.index) !== run.event)
+      this.violated(`Writes once: those of event ${log.index} are stored after its skip or a reset`);
     if (success !== null) this.violated(`Writes once: those of event ${log.index} are stored again`);
     if (!run.hasReturned) this.violated(`Writes once: a failed run of event ${log.index} has stored its own`);
     sequence.written = log.index;
@@ -176,8 +188,8 @@ export class ConsumerChecks {
   }
 
   private expectDone(upTo: number, claim: string): void {
-    for (const [index, { success }] of this.events)
-      if (index <= upTo && success === null) this.violated(`${claim}, but event ${index} has not succeeded`);
+    const index = this.present.unfinished[0]?.log.index ?? Infinity;
+    if (index <= upTo) this.violated(`${claim}, but event ${index} has not succeeded`);
   }
 
   private violated(words: string): void {

@@ -1,4 +1,4 @@
-import { RECORDS } from '../consumers/plan';
+import { generationAt, RECORDS } from '../consumers/plan';
 import type { Program } from '../Program';
 import type { Run } from './ConsumerChecks';
 
@@ -21,6 +21,10 @@ export class InstanceChecks {
     private readonly program: Program,
     private readonly concurrency: number,
   ) {}
+
+  get generation(): string {
+    return generationAt(this.program.client);
+  }
 
   /** The number of times that it has tried to save a new progress. */
   get saveCount(): number {

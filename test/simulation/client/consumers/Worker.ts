@@ -28,6 +28,8 @@ export class Worker {
   constructor(
     readonly program: Program,
     private readonly checks: ConsumerChecks,
+    /** Called when `done` rejects. */
+    private readonly onFailed: () => void,
   ) {
     const { process, random } = program;
     this.concurrency = random.pick([1, 2, 3, 16]);
@@ -72,6 +74,7 @@ export class Worker {
       (thrown: unknown) => {
         instance.troubled();
         checks.failed(thrown);
+        this.onFailed();
       },
     );
     const stopping = new AbortController();
@@ -124,8 +127,8 @@ export class Worker {
   private reported(text: string): void {
     const { process, world } = this.program;
     const [, trimmed] = /its event (\d+) was trimmed/.exec(text) ?? [];
-    if (trimmed !== undefined) this.checks.keyStopped(Number(trimmed));
-    else if (world.profile.faults !== 'none' || /did not stop within|are trimmed/.test(text))
+    if (trimmed !== undefined) this.checks.keyStopped(this.instance, Number(trimmed));
+    else if (world.profile.faults !== 'none' || /did not stop within|are trimmed|was reset/.test(text))
       this.instance.troubled();
     else process.violated(`No end: without a fault, the consumer reports ${text}`);
   }

@@ -4,6 +4,7 @@ import { MS } from '../ClientProcess';
 import { appendAtLeader } from '../locks';
 import type { Connection } from '../network/Connection';
 import { Program, type World } from '../Program';
+import { Operator } from './Operator';
 import { RECORDS, type ConsumerPlan } from './plan';
 import { Worker } from './Worker';
 
@@ -18,6 +19,7 @@ export class Workers {
   readonly checks: ConsumerChecks;
   private readonly all: Worker[] = [];
   private readonly random: Random;
+  private readonly operator: Operator | null;
   private endsAt = 0;
 
   constructor(
@@ -28,14 +30,15 @@ export class Workers {
   ) {
     this.checks = new ConsumerChecks(world, plan);
     this.random = new Random(world.cluster.settings.seed, 'workers');
+    this.operator = plan.hasOperator ? new Operator(new Program('O', world), this.checks) : null;
   }
 
   /** The programs that have not ended. The one that has worked last is first, where most faults strike. */
   get programs(): Program[] {
-    return this.all
-      .filter(({ program }) => !program.hasEnded)
-      .sort((a, b) => b.instance.lock - a.instance.lock)
-      .map(({ program }) => program);
+    const workers = this.all.toSorted((a, b) => b.instance.lock - a.instance.lock);
+    return [...workers, this.operator]
+      .flatMap((each) => each?.program ?? [])
+      .filter(({ hasEnded }) => !hasEnded);
   }
 
   private get running(): Worker[] {
@@ -44,6 +47,7 @@ export class Workers {
 
   start(endsAt: number): void {
     this.endsAt = endsAt;
+    this.operator?.start(endsAt);
     while (this.all.length < this.checks.plan.instances) this.add();
   }
 
@@ -66,12 +70,15 @@ export class Workers {
 
   stop(): void {
     for (const worker of this.running) worker.stop(0);
+    if (this.operator !== null) this.operator.isStopped = true;
   }
 
   private add(): void {
     const { world, random } = this;
     const { cluster, times } = world;
-    const worker = new Worker(new Program(`W${this.all.length + 1}`, world), this.checks);
+    const worker: Worker = new Worker(new Program(`W${this.all.length + 1}`, world), this.checks, () =>
+      this.restart(worker),
+    );
     const { instance, program } = worker;
     const [moment, dueAt] = [random.pick(MOMENTS), times.now + random.below(random.pick([1000, 8000]))];
     const reached = (now: (typeof MOMENTS)[number]): void => {
@@ -100,6 +107,13 @@ export class Workers {
     const { cluster, appends } = this.world;
     down.silentUntil = Math.max(down.silentUntil, cluster.now + 50 * MS);
     appendAtLeader(cluster, key, appends.newOrder()());
+  }
+
+  /** Replaces an instance that a trim has ended, if an operator will let it go on. */
+  private restart(worker: Worker): void {
+    if (this.operator === null || !worker.isRunning) return;
+    worker.stop(0);
+    this.add();
   }
 
   private replace(worker: Worker): void {

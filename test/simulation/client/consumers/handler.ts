@@ -5,7 +5,7 @@ import type { InstanceChecks } from '../checks/InstanceChecks';
 import type { Program } from '../Program';
 import { SHARED_KEY } from './plan';
 
-/** A handler that fails, hangs and conflicts. Each event fails only a few times, so that all can be done. */
+/** A handler that fails, hangs and conflicts. Without an operator, each event fails only a few times. */
 export function handlerOf(
   program: Program,
   checks: ConsumerChecks,
@@ -19,7 +19,7 @@ export function handlerOf(
     const usesTx = ofEvent.perMille(plan.withTx);
     const failures = ofEvent.perMille(plan.failing) ? ofEvent.between(1, 3) : 0;
     const run = checks.begins(instance, event, attempt, signal);
-    const fails = run.event.runs.length <= failures;
+    const fails = run.event.runs.length <= failures || checks.alwaysFails(event.index);
     // A handler that hangs ignores its signal, and goes on later.
     const hangs = fails && random.perMille(250);
     const ms = hangs ? 1.5 * timeoutMs : random.pick([0, 0, 1, 5, 20, 100]);

@@ -1,10 +1,12 @@
 import os from 'node:os';
+import type { LogClient } from '../../../../src/client';
 import { Backlog } from '../../../../src/client/consumers/Backlog';
 import { EVENT_OVERHEAD_LENGTH } from '../../../../src/client/consumers/consumerLimits';
+import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { recordKeysOf } from '../../../../src/client/consumers/records';
 import { Random } from '../../../support/Random';
-import { profileOf } from '../profiles';
+import { OPERATOR_SEEDS, profileOf } from '../profiles';
 import { redefine, undoAll, wrap, type Undo } from '../wrap';
 
 export const NAME = 'mailer';
@@ -32,10 +34,14 @@ export interface ConsumerPlan {
   readonly inDoubt: number;
   /** Whether a request may take a second without a fault. */
   readonly isSlow: boolean;
+  readonly hasOperator: boolean;
+  /** How many of a thousand actions of the operator are resets. */
+  readonly resets: number;
 }
 
 export function consumerPlanOf(seed: number): ConsumerPlan {
   const random = new Random(seed, 'consumer');
+  const hasOperator = seed >= OPERATOR_SEEDS;
   return {
     order: random.perMille(200) ? 'log' : 'key',
     keyPrefix: random.pick(['', 'event/']),
@@ -43,12 +49,22 @@ export function consumerPlanOf(seed: number): ConsumerPlan {
     instances: random.pick([1, 2, 2, 3]),
     withTx: random.pick([0, 300, 700, 1000]),
     failing: random.pick([10, 50, 150]),
-    trimsBefore: random.perMille(800) ? 'needed' : random.pick(['next', 'next', null] as const),
+    trimsBefore:
+      !hasOperator && random.perMille(800) ? 'needed' : random.pick(['next', 'next', null] as const),
     keyEvents: random.pick([1, 2, 4, 500]),
     pageLogs: random.pick([1, 3, 500]),
     inDoubt: profileOf(seed).faults === 'none' ? 0 : random.pick([0, 10, 50]),
     isSlow: profileOf(seed).callWithin >= 60_000,
+    hasOperator,
+    resets: random.pick([0, 0, 100]),
   };
+}
+
+const stores = new WeakMap<LogClient, ConsumerStore>();
+
+/** The generation in which the instance of this client works. A handler is not told that. */
+export function generationAt(client: LogClient): string {
+  return stores.get(client)?.generation ?? '';
 }
 
 /** Shrinks a consumer's limits, so that few events reach them. Gives its lock the same value in each run. */
@@ -57,6 +73,10 @@ export function simulateConsumers({ keyEvents, pageLogs }: ConsumerPlan): Undo {
   return undoAll([
     redefine(Backlog.prototype, 'keyBudget', (keyEvents + 0.5) * EVENT_OVERHEAD_LENGTH),
     wrap(reads, 'page', (page, _, keys, from, to, limit) => page(keys, from, to, Math.min(limit, pageLogs))),
+    wrap(ConsumerStore.prototype, 'open', (open, store, ...parameters) => {
+      stores.set(store['settings'].log, store);
+      return open(...parameters);
+    }),
     // The client uses this name where it cannot load `node:os`, as on Node.js 20.0.
     wrap(os, 'hostname', () => 'unknown'),
     redefine(process, 'pid', 1),

@@ -6,6 +6,7 @@ import { ReadyKeys } from '../../../../src/client/consumers/ReadyKeys';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { Scheduler } from '../../../../src/client/consumers/Scheduler';
 import { SharedCommits } from '../../../../src/client/consumers/SharedCommits';
+import { StoppedKeys } from '../../../../src/client/consumers/StoppedKeys';
 import { undoAll, wrap, type ClientPlant, type Undo } from '../wrap';
 
 /** Known mistakes in consumers. */
@@ -15,6 +16,18 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     story: 'A retry that has ended still counts among the retries that may run at once.',
     rule: 'Every event',
     plant: () => wrap(ReadyKeys.prototype, 'endTurn', () => undefined),
+  },
+  {
+    name: 'stopped-key-stays',
+    story: 'A key that a trim has stopped does not go on when an operator accepts the loss.',
+    rule: 'Every event',
+    plant: () => wrap(StoppedKeys.prototype, 'resume', () => Promise.resolve()),
+  },
+  {
+    name: 'resumed-key-drops-events',
+    story: 'A stopped key goes on at the main reader, without its events between the trim and there.',
+    rule: 'Every event',
+    plant: () => wrap(Backlog.prototype, 'resume', (resume, _, key) => resume(key, Infinity)),
   },
   {
     name: 'event-jumps-queue',
