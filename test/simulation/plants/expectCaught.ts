@@ -75,6 +75,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'closing-during-sync': 7,
   'trim-overtakes-appends': 10,
   'opening-ahead-of-disk': 7,
+  'trims-before-needed-is-known': 3,
 };
 
 /** Whether a schedule, or the scenario of a plant, fails with this seed. */

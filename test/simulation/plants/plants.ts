@@ -2,6 +2,7 @@ import type { Plant } from '../simulator/Plant';
 import * as commits from './commits';
 import * as conditions from './conditions';
 import * as confirmations from './confirmations';
+import * as consumers from './consumers';
 import * as election from './election';
 import * as expiry from './expiry';
 import * as idle from './idle';
@@ -43,6 +44,7 @@ export const plants: ReadonlyMap<string, Plant> = new Map(
     lateSyncs,
     transactions,
     expiry,
+    consumers,
   ]
     .flatMap((file) => Object.values(file))
     .map((plant) => [plant.name, plant]),

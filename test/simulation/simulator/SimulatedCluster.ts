@@ -53,6 +53,8 @@ export interface ClusterSettings {
   readonly rolls: boolean;
   /** Whether users have pairs. */
   readonly pairs: boolean;
+  /** Whether nodes protect consumers. Each trim then needs a read, which would change all schedules. */
+  readonly consumers?: true;
   /** The only member whose clock ever jumps; null: any may. */
   readonly wrongClock: number | null;
   /** The room for a node's logs on its disk, bytes: see SimulatedDisk. */
@@ -558,6 +560,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
       },
       limits,
     );
+    if (this.settings.consumers) mokka.protectConsumers();
     mokka.on('fatal', (error: Error) => process.fail(error));
     mokka.on('error', (error: Error) => this.violated(`node ${node} blames a peer: ${error.message}`));
     for (const member of members) mokka.nodeApi.join(member);

@@ -1,3 +1,5 @@
+import { NodeConsumers } from '../../../src/consumers/NodeConsumers';
+import { GUARD_TRIMS } from '../../../src/mokka/privateMembers';
 import type { LogLimits } from '../../../src/mokka/context';
 import { CLOCK_JUMP_REST_MS } from '../../../src/limits';
 import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
@@ -39,6 +41,11 @@ export class SimulatedMokka extends ReplicatedMokka {
   /** Trims the log as the cluster's settings say; undefined if they retain all logs. */
   get retention(): Retention | undefined {
     return this['timed'].find((part) => part instanceof Retention);
+  }
+
+  /** Makes trims wait for consumers, as TCPMokka does. */
+  protectConsumers(): void {
+    this[GUARD_TRIMS]((node) => new NodeConsumers(node));
   }
 
   override write(address: string, packet: Buffer): void {

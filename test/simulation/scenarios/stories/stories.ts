@@ -9,6 +9,7 @@ import {
   RETAINING,
   RETAINING_SECONDS,
 } from './clocks';
+import { trimsBesideConsumers, withConsumers } from './consumers';
 import {
   judgedByALostTail,
   judgedByAnOldLeader,
@@ -163,6 +164,9 @@ const stories = {
   'clocks-jump-past-expiry': { size: 3, play: clocksJumpPastExpiry },
   'leader-clock-behind': { size: 3, play: leaderClockBehind },
   'expiry-without-space': { size: 3, play: expiryWithoutSpace },
+  'consumers-hold-logs': { size: 3, ...withConsumers({ logs: 3 }), play: trimsBesideConsumers },
+  'consumers-hold-days': { size: 3, ...withConsumers({ days: 0.5 / 86_400 }), play: trimsBesideConsumers },
+  'consumers-refuse-trims': { size: 3, ...withConsumers(null), play: trimsBesideConsumers },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 

@@ -1,0 +1,43 @@
+import { KEPT_LOGS } from '../../../src/mokka/privateMembers';
+import type { Plant } from '../simulator/Plant';
+
+/** The stories need stores with files. */
+const onStore = (): void => undefined;
+
+export const trimsBeforeNeededIsKnown: Plant = {
+  name: 'trims-before-needed-is-known',
+  story: 'A new leader trims by its settings while it first reads which logs the consumers need.',
+  scenario: 'consumers-hold-logs',
+  onStore,
+  onStart(mokka) {
+    const kept = mokka[KEPT_LOGS];
+    const first = kept.first.bind(kept);
+    let knownInTerm = 0;
+    kept.first = () => {
+      const needed = first();
+      if (needed !== null) knownInTerm = mokka.term;
+      return knownInTerm === mokka.term ? needed : Infinity;
+    };
+  },
+};
+
+export const trimCheckUnconfirmed: Plant = {
+  name: 'trim-check-unconfirmed',
+  story: 'A node checks a trim against the consumers that it knows, and asks no leader for later ones.',
+  scenario: 'consumers-refuse-trims',
+  onStore,
+  onStart(mokka) {
+    mokka['nodeReads'].confirmed = () => Promise.resolve();
+  },
+};
+
+export const fullDisksWaitForConsumer: Plant = {
+  name: 'full-disks-wait-for-consumer',
+  story: 'On full disks, retention waits for a consumer, which cannot save its progress then.',
+  scenario: 'consumers-hold-days',
+  onStore,
+  onStart(mokka) {
+    const kept = mokka[KEPT_LOGS];
+    kept.first = () => kept.guard?.firstKept() ?? null;
+  },
+};

@@ -1,0 +1,130 @@
+/** Trims at nodes that protect consumers. The stories write the consumers' pairs themselves. */
+import type { Retain } from '../../../../src/api';
+import { formatRecord, recordKeysOf, type Progress } from '../../../../src/client/consumers/records';
+import { RequestError } from '../../../../src/errors';
+import { Random } from '../../../support/Random';
+import type { Scenario, ScenarioOptions } from '../Scenario';
+import { RETAINING } from './clocks';
+
+const NAMES = ['mailer', 'search'];
+const ROUNDS = 12;
+
+/** A cluster that protects consumers, with files of a few logs each. */
+export function withConsumers(retain: Retain | null): ScenarioOptions {
+  return { ...RETAINING, settings: { ...RETAINING.settings, retain, consumers: true } };
+}
+
+/** Each keeps one node from learning of new logs. */
+const FAULTS: readonly ((scenario: Scenario, node: number) => void)[] = [
+  (scenario, node) => scenario.crash(node),
+  (scenario, node) => scenario.wipe(node),
+  (scenario, node) => scenario.freeze(node),
+  (scenario, node) => scenario.cut([node]),
+  (scenario, node) => {
+    if (node === scenario.leader()) scenario.cut([node]);
+    else scenario.intercept((_, to, words) => (to === node && words.startsWith('append') ? [] : null));
+  },
+];
+
+/**
+ * Consumers begin, save and are removed while one node fails. Retention trims, or else a user at that node.
+ * No trim may pass a committed `needed` until the disks are full. A consumer begins at the end of the log, so
+ * that also holds for a trim that was checked before it began.
+ */
+export function trimsBesideConsumers(scenario: Scenario): boolean {
+  const { cluster } = scenario;
+  const { checks, onStep, retain } = cluster;
+  const random = new Random(cluster.settings.seed, 'consumers');
+  let isFull = false;
+  cluster.onStep = (process) => {
+    onStep(process);
+    if (!isFull && checks.trimmedTo >= firstNeeded(scenario))
+      cluster.violated(`a trim up to ${checks.trimmedTo} passes a consumer at ${firstNeeded(scenario)}`);
+  };
+  // The first pair needs all members.
+  scenario.expectAnswered(scenario.beginPut(scenario.leader(), 'other'));
+  for (let round = 0; round < ROUNDS; round++) playRound(scenario, random);
+
+  save(scenario, scenario.leader(), 'mailer', checks.committedLogs.length + 1);
+  for (let count = 0; count < 40; count++) scenario.push(scenario.leader());
+  scenario.wait(2000);
+  const hasTrimmed = checks.trimmedTo > 0;
+  isFull = true;
+  for (const { disk } of cluster.machines) disk.room = 'full';
+  scenario.wait(1000);
+  if (retain === null) scenario.trim(random.pick(scenario.nodes), firstNeeded(scenario));
+  scenario.until('a trim on full disks passes a consumer', () => checks.trimmedTo >= firstNeeded(scenario));
+  return hasTrimmed;
+}
+
+function playRound(scenario: Scenario, random: Random): void {
+  const { cluster, nodes } = scenario;
+  scenario.until('all vote', () => nodes.every((node) => scenario.membership(node) === 'voter'));
+  scenario.expectEqualLogs();
+  const failed = random.pick([...nodes, scenario.leader()]);
+  random.pick(FAULTS)(scenario, failed);
+  const leader = scenario.leader(nodes.filter((node) => node !== failed));
+  for (const name of NAMES) changeConsumer(scenario, leader, name, random);
+  for (let count = random.between(1, 20); count > 0; count--) scenario.push(leader);
+  scenario.wait(random.below(700));
+  scenario.start(failed);
+  const last = cluster.checks.committedLogs.length;
+  const index = random.pick([last, Math.min(last, firstNeeded(scenario) - random.below(2))]);
+  const isAnswered = cluster.retain === null ? beginTrim(scenario, failed, index) : () => true;
+  scenario.wait(random.below(100));
+  scenario.thaw(failed);
+  scenario.heal();
+  scenario.intercept(() => null);
+  scenario.until('the trim is answered', isAnswered);
+}
+
+function changeConsumer(scenario: Scenario, node: number, name: string, random: Random): void {
+  const [needed, end] = [neededBy(scenario, name), scenario.cluster.checks.committedLogs.length + 1];
+  if (random.perMille(300)) return;
+  if (needed === Infinity) save(scenario, node, name, end);
+  else if (random.perMille(400)) save(scenario, node, name, random.between(needed, end));
+  else scenario.expectAnswered(scenario.beginDelete(node, recordKeysOf(name).control));
+}
+
+function save(scenario: Scenario, node: number, name: string, needed: number): void {
+  const [{ control, progress }, generation] = [recordKeysOf(name), 'first'];
+  const put = (key: string, value: string): void =>
+    scenario.expectAnswered(scenario.beginPut(node, key, undefined, value));
+  // The history tells puts apart by their values.
+  const count = scenario.committed;
+  put(progress, formatRecord({ generation, next: needed, behind: {}, marksFrom: count, needed }));
+  put(control, formatRecord({ generation, keyPrefix: '', order: 'key', retries: count }));
+}
+
+/** Begins a trim, which may be refused only for a consumer. The result says whether it is answered. */
+function beginTrim(scenario: Scenario, node: number, index: number): () => boolean {
+  const process = scenario.cluster.processAt(node);
+  let isAnswered = false;
+  const refused = (thrown: unknown): void => {
+    if (!(
+      thrown instanceof RequestError &&
+      thrown.code === 'CHANGE_REFUSED' &&
+      index >= firstNeeded(scenario)
+    ))
+      scenario.cluster.violated(`the trim up to ${index} fails with ${String(thrown)}`);
+  };
+  process?.handle(
+    () =>
+      void process.mokka
+        .trim(index)
+        .catch(refused)
+        .finally(() => (isAnswered = true)),
+  );
+  return () => isAnswered;
+}
+
+function firstNeeded(scenario: Scenario): number {
+  return Math.min(...NAMES.map((name) => neededBy(scenario, name)));
+}
+
+/** By the committed pairs; Infinity if there is no such consumer. */
+function neededBy({ cluster }: Scenario, name: string): number {
+  const [{ present }, { control, progress }] = [cluster.checks.pairs, recordKeysOf(name)];
+  const saved = present.has(control) ? present.get(progress) : undefined;
+  return saved === undefined ? Infinity : (JSON.parse(saved.value) as Progress).needed;
+}
