@@ -50,19 +50,16 @@ export class WaitingEvents {
     this.first = this.next = first;
   }
 
-  /** Takes the events of a range of logs that includes `next`, and ends before `end`. */
-  take(events: readonly ScannedEvent[], end: number): void {
-    const { consumer, indexes, next, keyPrefix } = this;
-    for (const event of events)
-      if (
-        event.index >= next &&
-        event.key.startsWith(keyPrefix) &&
-        consumer.isWaiting(event.key, event.index)
-      ) {
-        this.oldest ??= event;
-        indexes.push(event.index);
-      }
-    this.next = end;
+  /** Takes the scan's next event with the consumer's prefix. */
+  take(event: ScannedEvent): void {
+    if (event.index < this.next || !this.consumer.isWaiting(event.key, event.index)) return;
+    this.oldest ??= event;
+    this.indexes.push(event.index);
+  }
+
+  /** All events before this index were given to {@link take}. */
+  passTo(next: number): void {
+    this.next = Math.max(this.next, next);
   }
 
   private rescanFrom(index: number): void {

@@ -1,5 +1,6 @@
 import { RESERVED_PREFIX } from '../client/consumers/records';
 import type { SavedConsumer } from '../client/consumers/SavedConsumer';
+import { PrefixMap } from '../collections/PrefixMap';
 import { entryPairWrite, KEY_AT, keyEnd, type Entry } from '../entry/Entry';
 import {
   COUNT_KEPT_MS,
@@ -73,33 +74,39 @@ export class WaitingScan {
       const open = all.filter(({ count }) => count === null);
       const inTurn = open[Math.floor(step / 2) % open.length];
       if (inTurn === undefined) return;
-      const chosen = step % 2 === 0 ? inTurn : open.reduce((a, b) => (b.next < a.next ? b : a));
-      this.step(chosen, open);
+      this.step(step % 2 === 0 ? inTurn.next : Math.min(...open.map(({ next }) => next)), open);
       await waitAtMost(
         Math.min(COUNT_PAUSE_MS_MAX, Math.ceil(COUNT_PAUSE_FACTOR * (performance.now() - begunAt))),
       );
     }
   }
 
-  private step(chosen: WaitingEvents, open: readonly WaitingEvents[]): void {
-    const from = chosen.next;
+  private step(from: number, open: readonly WaitingEvents[]): void {
     const logs = this.reads.readFrom(from, COUNT_STEP_BYTES, COUNT_STEP_LOGS);
-    const [events, end] = [eventsOf(logs), from + logs.length];
+    const reached = open.filter(({ next }) => next >= from && next < from + logs.length);
+    const byPrefix = new PrefixMap<WaitingEvents[]>();
+    for (const each of reached) {
+      const alike = byPrefix.get(each.keyPrefix);
+      if (alike === undefined) byPrefix.set(each.keyPrefix, [each]);
+      else alike.push(each);
+    }
     const endsAt = performance.now() + COUNT_STEP_MS;
-    chosen.take(events, end);
-    for (const each of open)
-      if (each.next >= from && each.next < end && performance.now() < endsAt) each.take(events, end);
+    let next = from;
+    for (const log of logs) {
+      const event = eventOf(log);
+      if (event !== null)
+        byPrefix.forPrefixesOf(event.key, (alike) => alike.forEach((each) => each.take(event)));
+      next++;
+      if (performance.now() >= endsAt) break;
+    }
+    for (const each of reached) each.passTo(next);
   }
 }
 
-/** As `isEvent` of the client, but without decoding any value. */
-function eventsOf(logs: readonly Entry[]): ScannedEvent[] {
-  return logs
-    .filter((entry) => entryPairWrite(entry) === null)
-    .map(({ logNumber: index, createdAt, bytes }) => ({
-      index,
-      createdAt,
-      key: bytes.toString('utf8', KEY_AT, keyEnd(bytes)),
-    }))
-    .filter(({ key }) => !key.startsWith(RESERVED_PREFIX));
+/** As `isEvent` of the client, but without decoding the value. */
+function eventOf(entry: Entry): ScannedEvent | null {
+  if (entryPairWrite(entry) !== null) return null;
+  const { logNumber: index, createdAt, bytes } = entry;
+  const key = bytes.toString('utf8', KEY_AT, keyEnd(bytes));
+  return key.startsWith(RESERVED_PREFIX) ? null : { index, key, createdAt };
 }

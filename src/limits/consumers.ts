@@ -5,6 +5,9 @@ import { MiB } from './bytes';
 /** The consumers in a list, and so in the metrics. A team has dozens. Trims wait for any number. */
 export const LISTED_CONSUMERS_MAX = 500;
 
+/** The further consumers that a refused trim names. More would bury its advice. */
+export const NAMED_CONSUMERS_MAX = 10;
+
 /** The lists that a node makes at once. People and pages ask every few seconds, and each takes up to one. */
 export const CONSUMER_LISTS_MAX = 32;
 
@@ -32,8 +35,8 @@ export const COUNT_STEP_MS = 0.5;
 /** After a step, the scan pauses this many times as long. So it takes a tenth of one core. */
 export const COUNT_PAUSE_FACTOR = 9;
 
-/** The longest such pause, ms. A step may only seem long, because the process was suspended. */
-export const COUNT_PAUSE_MS_MAX = 1000;
+/** The longest such pause, ms. A step may only seem long, because the process waited for a core. */
+export const COUNT_PAUSE_MS_MAX = 50;
 
 /** A list waits this long for the scan, ms. That is short for a person. */
 export const COUNT_WAIT_MS = 1000;
