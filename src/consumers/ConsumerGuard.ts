@@ -1,7 +1,7 @@
 import { theConsumer } from '../client/consumers/consumerErrors';
 import { CONSUMERS_PREFIX } from '../client/consumers/records';
 import { RequestError } from '../errors';
-import { NEEDED_AGE_MS_MAX } from '../limits/consumers';
+import { NAMED_CONSUMERS_MAX, NEEDED_AGE_MS_MAX } from '../limits/consumers';
 import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
 import { noSuchLog } from '../mokka/requests/TrimRequests';
 import { BackgroundRead } from './BackgroundRead';
@@ -35,14 +35,20 @@ export class ConsumerGuard implements TrimGuard {
   }
 
   async checkTrim(logNumber: number): Promise<void> {
-    const earliest = await this.earliest();
+    const names: string[] = [];
+    let count = 0;
+    const earliest = await this.earliest((name, needed) => {
+      if (needed <= logNumber && ++count <= NAMED_CONSUMERS_MAX) names.push(JSON.stringify(name));
+    });
     const { floor, committedLogNumber } = this.node.reads;
     const safe = Math.max(floor.logNumber, earliest.needed - 1);
     if (logNumber <= safe) return;
     if (logNumber > committedLogNumber) throw noSuchLog(logNumber);
+    const rest = count > names.length ? ', …' : '';
+    const all = count === 1 ? '' : `, which passes ${count} consumers (${names.join(', ')}${rest})`;
     throw new RequestError(
       'CHANGE_REFUSED',
-      `${theConsumer(earliest)} still needs log ${safe + 1}, so nothing was trimmed; the highest safe index is ${safe}: let the consumer catch up, remove it, or trim with force`,
+      `${theConsumer(earliest)} still needs log ${safe + 1}, so nothing was trimmed; the highest safe index is ${safe}: let the consumer catch up, remove it, or trim with force${all}`,
     );
   }
 
@@ -52,10 +58,16 @@ export class ConsumerGuard implements TrimGuard {
     void this.warnings.run();
   }
 
-  private async earliest(): Promise<{ readonly name: string; readonly needed: number }> {
+  /** @param visit gets each consumer that needs a log */
+  private async earliest(
+    visit?: (name: string, needed: number) => void,
+  ): Promise<{ readonly name: string; readonly needed: number }> {
     let earliest = { name: '', needed: Infinity };
-    for await (const { name, needed } of readConsumers(this.node.reads, CONSUMERS_PREFIX))
-      if (needed !== null && needed < earliest.needed) earliest = { name, needed };
+    for await (const { name, needed } of readConsumers(this.node.reads, CONSUMERS_PREFIX)) {
+      if (needed === null) continue;
+      visit?.(name, needed);
+      if (needed < earliest.needed) earliest = { name, needed };
+    }
     return earliest;
   }
 

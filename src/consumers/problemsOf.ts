@@ -1,5 +1,5 @@
 import { commandFor, faultAdvice } from '../client/consumers/consumerErrors';
-import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX } from '../client/consumers/consumerLimits';
+import { FAILING_KEYS_MAX } from '../client/consumers/consumerLimits';
 import type { ConsumerStatus } from '../client/consumerStatus';
 import { STUCK_MS } from '../limits/consumers';
 
@@ -13,8 +13,7 @@ export function problemsOf(status: Omit<ConsumerStatus, 'problems'>): string[] {
       `may have lost events to a trim, from log ${needed} on: to go on without them, run ${commandFor('skip', name, '--trimmed')}`,
     );
   if (status.isAtLimit) {
-    const limit =
-      failingKeys >= FAILING_KEYS_MAX ? `${FAILING_KEYS_MAX} failing` : `${BEHIND_KEYS_MAX} unfinished`;
+    const limit = failingKeys >= FAILING_KEYS_MAX ? 'failing' : 'unfinished';
     problems.push(`has stopped at its limit of ${limit} keys: it takes new events when some are done`);
   }
   // No retry helps a trimmed event.

@@ -5,7 +5,7 @@ import { MiB } from './bytes';
 /** The consumers in a list, and so in the metrics. A team has dozens. Trims wait for any number. */
 export const LISTED_CONSUMERS_MAX = 500;
 
-/** The further consumers that a refused trim names. More would bury its advice. */
+/** The consumers that a refused trim names. More would bury its advice. */
 export const NAMED_CONSUMERS_MAX = 10;
 
 /** The lists that a node makes at once. People and pages ask every few seconds, and each takes up to one. */

@@ -55,9 +55,12 @@ export class KeptLogs {
   get waivesCheck(): boolean {
     const { leader } = this.log;
     const { disksFull, keepsLogs } = leader === null ? this.report : this.reports.trimsOf(leader);
-    // A follower with a full disk may be unable to catch up, so that no read is ever confirmed there.
-    const trustsLeader = leader !== null && this.store.room !== 'some';
-    return disksFull === true || (trustsLeader && keepsLogs !== true);
+    return disksFull === true || (this.isFullFollower && keepsLogs !== true);
+  }
+
+  /** Such a node may be unable to catch up, so that no read is ever confirmed there. */
+  get isFullFollower(): boolean {
+    return this.log.leader !== null && this.store.room !== 'some';
   }
 
   /** Called every few ms. */

@@ -40,7 +40,7 @@ export class TrimRequests implements TrimApi {
     private readonly log: ReplicatedLog,
     private readonly gate: Pick<Gate, 'refusal'>,
     private readonly reads: Pick<ConfirmedReads, 'get'>,
-    private readonly kept?: Pick<KeptLogs, 'guard' | 'waivesCheck'>,
+    private readonly kept?: KeptLogs,
   ) {}
 
   trim(index: number, options?: Parameters<TrimApi['trim']>[1]): Promise<Trimmed> {
@@ -89,7 +89,8 @@ export class TrimRequests implements TrimApi {
     for (const { resolve } of this.waiting.take(({ logNumber }) => logNumber <= floor)) resolve({ floor });
     for (const { sentAt, checkedAt, reject } of this.waiting.takeOverdue(now))
       reject(sentAt > -Infinity ? notSeen() : checkedAt === null ? neverSent() : notChecked());
-    for (const trim of this.waiting) if (now - trim.sentAt >= READ_CONFIRM_RETRY_MS) this.send(trim, now);
+    for (const trim of [...this.waiting])
+      if (now - trim.sentAt >= READ_CONFIRM_RETRY_MS) this.send(trim, now);
   }
 
   /** Whether no trim waits. */
@@ -145,13 +146,17 @@ export class TrimRequests implements TrimApi {
     else this.refused(this.propose(trim.logNumber));
   }
 
-  /** Begins the guard's check, if the trim needs one. */
+  /** Begins the guard's check, if the trim needs one. With full disks, it ends a check that is late. */
   private isAllowed(trim: WaitingTrim, now: number): boolean {
     const { kept } = this;
     if (trim.isAllowed || kept?.guard == null) return true;
-    if (trim.checkedAt !== null) return now - trim.checkedAt >= TRIM_CHECK_WAIT_MS && kept.waivesCheck;
-    trim.checkedAt = now;
-    void this.check(trim, kept.guard);
+    if (trim.checkedAt === null) {
+      trim.checkedAt = now;
+      void this.check(trim, kept.guard);
+    } else if (now - trim.checkedAt >= TRIM_CHECK_WAIT_MS) {
+      if (kept.waivesCheck) return true;
+      if (kept.isFullFollower) this.reject(trim, cannotCheck());
+    }
     return false;
   }
 
@@ -160,7 +165,11 @@ export class TrimRequests implements TrimApi {
     const refusal = await guard.checkTrim(trim.logNumber).then(() => null, toError);
     if (refusal === null || trim.isAllowed || this.kept?.waivesCheck === true) trim.isAllowed = true;
     else if (refusal instanceof RequestError && refusal.code === 'NO_LEADER') trim.checkedAt = null;
-    else for (const { reject } of this.waiting.take((each) => each === trim)) reject(refusal);
+    else this.reject(trim, refusal);
+  }
+
+  private reject(trim: WaitingTrim, error: Error): void {
+    for (const { reject } of this.waiting.take((each) => each === trim)) reject(error);
   }
 }
 
@@ -190,6 +199,13 @@ function notChecked(): RequestError {
   return new RequestError(
     'NO_LEADER',
     'this node could not confirm in time which logs are still needed; nothing was trimmed: try again, here or at another node',
+  );
+}
+
+function cannotCheck(): RequestError {
+  return new RequestError(
+    'STORE_FULL',
+    'this node’s disk is full, so it cannot learn which logs are still needed; nothing was trimmed: trim at another node, or with force',
   );
 }
 

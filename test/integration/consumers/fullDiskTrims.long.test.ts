@@ -98,12 +98,11 @@ mounting('the only full follower does not trim past a consumer, which can still 
   const mailers = await startNodes();
   const last = await mailers.leaveWaiting(KEYS);
   const follower = await fillFollower();
-  // A client would try again until its deadline.
   const answer = await nodes.http.fetch(follower.options.index, '/v1/trim', {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ index: last }),
   });
-  expect(await answer.text()).toMatch(/nothing was trimmed.*another node/);
+  expect(await answer.text()).toMatch(/disk is full.*nothing was trimmed.*another node/);
   expect((await cluster.infos()).map(({ floor }) => floor)).toEqual([0, 0, 0]);
 });

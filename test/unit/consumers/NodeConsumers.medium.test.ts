@@ -133,7 +133,9 @@ describe('a trim', () => {
   test('past a consumer is refused with the highest safe index, unless it has force', async () => {
     await node.appendMany([...stoppedConsumer('b', 4), ...stoppedConsumer('c', 3)]);
     await expect(trim(3)).rejects.toMatchObject({ code: 'CHANGE_REFUSED' });
-    await expect(trim(4)).rejects.toThrow(/"c" still needs log 3.* safe index is 2/);
+    await expect(trim(4)).rejects.toThrow(
+      /"c" still needs log 3.* safe index is 2.* passes 2 consumers \("b", "c"\)$/,
+    );
     await expect(trim(5)).rejects.toMatchObject({ code: 'NOT_FOUND' });
     expect([await trim(2), await trim(3, true), await trim(3)]).toEqual([
       { floor: 2 },

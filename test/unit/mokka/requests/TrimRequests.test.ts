@@ -249,6 +249,14 @@ describe('a trim at a node with a guard', () => {
     expect(await sends(follower)).toBe(3);
   });
 
+  test('is refused soon at a full follower that cannot check it', async () => {
+    const { trims, pass, state } = guarded(() => new Promise(() => undefined));
+    Object.assign(state, { room: 'full', report: { keepsLogs: true } });
+    const trimmed = trims.trim(3);
+    pass(TRIM_CHECK_WAIT_MS);
+    await expect(trimmed).rejects.toMatchObject({ code: 'STORE_FULL' });
+  });
+
   test('says that nothing was trimmed, if the check outlasts the deadline', async () => {
     const { trims, pass } = guarded(() => new Promise(() => undefined));
     const trimmed = trims.trim(3);
