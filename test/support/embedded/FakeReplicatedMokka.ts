@@ -1,6 +1,7 @@
 import type { ClusterName } from '../../../src/api';
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import { Strangers } from '../../../src/mokka/election/Joining';
+import { GUARD_TRIMS } from '../../../src/mokka/privateMembers';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { Mokka } from 'mokka';
 
@@ -22,6 +23,10 @@ export abstract class ReplicatedMokka extends Mokka {
 
   override connect(): void {
     // Mokka's own would start to elect.
+  }
+
+  protected [GUARD_TRIMS](): void {
+    // There is no log to trim.
   }
 
   protected addWarning(): void {
