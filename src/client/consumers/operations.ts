@@ -1,5 +1,5 @@
 /**
- * What an operator can do to a consumer: docs/consumer-operations.md. Each change writes the control pair,
+ * An operator's changes of a consumer: docs/consumer-operations.md. Each change writes the control pair,
  * which is a condition of every write of an instance. The deadline of a call counts for each of its requests.
  */
 import { wholeNumber, wrongType } from '../arguments/checkArguments';

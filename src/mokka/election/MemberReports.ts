@@ -44,7 +44,7 @@ export class MemberReports {
     return this.stores.get(member)?.loadsPairs === true;
   }
 
-  /** What a leader last reported about the logs that trims keep. */
+  /** A leader's last report about the logs that trims keep. */
   trimsOf(member: string): Pick<SenderState, 'disksFull' | 'keepsLogs'> {
     return this.stores.get(member) ?? {};
   }

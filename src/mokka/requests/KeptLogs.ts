@@ -38,7 +38,7 @@ export class KeptLogs {
     this.floor = log.localLog.floor.logNumber;
   }
 
-  /** What a leader tells its followers in each heartbeat. */
+  /** The flags that a leader sends in each heartbeat. */
   get report(): Pick<SenderState, 'disksFull' | 'keepsLogs'> {
     const { log, guard } = this;
     if (!log.leads || guard === null) return {};
