@@ -91,13 +91,17 @@ export class WaitingScan {
       else alike.push(each);
     }
     const endsAt = performance.now() + COUNT_STEP_MS;
-    let next = from;
+    let [next, isLate] = [from, false];
     for (const log of logs) {
       const event = eventOf(log);
+      // Only a consumer's own events can take long. To end at another log would waste the rest of the read.
       if (event !== null)
-        byPrefix.forPrefixesOf(event.key, (alike) => alike.forEach((each) => each.take(event)));
+        byPrefix.forPrefixesOf(event.key, (alike) => {
+          for (const each of alike) each.take(event);
+          isLate = performance.now() >= endsAt;
+        });
       next++;
-      if (performance.now() >= endsAt) break;
+      if (isLate) break;
     }
     for (const each of reached) each.passTo(next);
   }

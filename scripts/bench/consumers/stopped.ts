@@ -20,8 +20,8 @@ const ENTRIES_FACTOR = 5;
 /** The pause between two scrapes of a node, ms. The end of a scan is seen at most this late. */
 const SCRAPE_PAUSE_MS = 1000;
 
-/** A round ends after this time even if counts are unknown, ms. So three rounds take under four minutes. */
-const SCAN_MS_MAX = 55_000;
+/** A round ends after this time even if counts are unknown, ms. A scan that slow is a fault. */
+const SCAN_MS_MAX = 300_000;
 
 /** The cost of counting for stopped consumers. They have few events, so each node scans its whole log. */
 export async function measureStopped(run: Run): Promise<void> {

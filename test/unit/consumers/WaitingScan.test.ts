@@ -120,6 +120,27 @@ test('a long scan pauses between its steps, holds up no short count, and goes on
   expect([long?.count, short?.count]).toEqual([0, 1]);
 });
 
+test.each([
+  ['the first event that it counts', '', 1],
+  ['the end of its read, if it counts none', 'x', limits.COUNT_STEP_LOGS],
+])('a step whose time is up ends at %s', (_, keyPrefix, scanned) => {
+  const { scan } = scanOf(1000);
+  let now = 0;
+  jest.spyOn(performance, 'now').mockImplementation(() => now++);
+  const events = scan.add(saved('c', keyPrefix, 1));
+  void scan.run();
+  expect(events?.next).toBe(1 + scanned);
+});
+
+test('a scan whose process was frozen for a minute within a step goes on within 100 ms', async () => {
+  const { log, scan } = scanOf(limits.COUNT_STEP_LOGS + 1);
+  jest.spyOn(performance, 'now').mockImplementation(() => (log.reads > 0 ? 60_000 : 0));
+  const events = scan.add(saved('c', 'x', 1));
+  void scan.run();
+  await jest.advanceTimersByTimeAsync(100);
+  expect(events?.count).toBe(0);
+});
+
 test('a count beyond the memory for counts is unknown, until an unused one is dropped', () => {
   const { scan } = scanOf(1);
   const huge = Object.assign(saved('huge', '', 1), { length: limits.COUNTED_LENGTH_MAX });
