@@ -2,9 +2,16 @@ import type { CommandNode } from '../../../src/cli/commands/Command';
 import { trim } from '../../../src/cli/commands/trimCommand';
 import { renderConsumers } from '../../../src/cli/render/renderConsumers';
 import type { ConsumerStatus } from '../../../src/client/consumerStatus';
-import { RequestError } from '../../../src/errors';
+import { ConditionFailedError, RequestError } from '../../../src/errors';
 import { runInProcess } from '../../support/processes/runInProcess';
 import { ConsumerRecords } from '../../../src/cli/transfer/ConsumerRecords';
+import { TRIM_SAVES_TRIES_MAX } from '../../../src/limits';
+import { stoppedConsumer } from '../consumers/stoppedConsumer';
+
+jest.mock('node:timers/promises', () => ({
+  ...jest.requireActual<object>('node:timers/promises'),
+  setTimeout: () => Promise.resolve(),
+}));
 
 const IDLE: ConsumerStatus = {
   name: 'idle',
@@ -49,6 +56,26 @@ test('a refused trim that cannot ask for saves ends with its refusal', async () 
 });
 
 test.each([
+  ['CHANGE_REFUSED', 3, TRIM_SAVES_TRIES_MAX, 1],
+  ['CHANGE_REFUSED', 4, 2, 0],
+  ['NOT_FOUND', 3, 1, 0],
+] as const)(
+  'trim 3 with %s and a running consumer at log %i has %i tries and %i conditional puts',
+  async (code, needed, tries, puts) => {
+    const pairs = [...stoppedConsumer('c', needed), { key: '_mokka/consumers/c#lock', value: '' }];
+    const push = jest.fn<Promise<never>, unknown[]>().mockRejectedValue(new ConditionFailedError(8, ''));
+    const node = {
+      trim: jest.fn().mockRejectedValue(new RequestError(code, '')),
+      pairs: { page: () => ({ pairs, next: null }), get: () => ({ ...pairs[0], index: 7 }) },
+      logApi: { push },
+    };
+    await expect(trim.run({ node } as never, { index: 3, force: false })).rejects.toMatchObject({ code });
+    expect(node.trim).toHaveBeenCalledTimes(tries);
+    expect(push.mock.calls.map((call) => call[2])).toEqual(Array(puts).fill({ kv: 'put', ifIndex: 7 }));
+  },
+);
+
+test.each([
   ['consumers mailer retry', 'consumers [NAME]'],
   ['consumers remove --yes', 'consumers remove NAME'],
   ['consumers remove a b', 'consumers remove NAME'],
@@ -69,4 +96,23 @@ test.each([
 test('an import takes a huge value under the key of a control record for no record', () => {
   const log = { key: '_mokka/consumers/c#control', value: 'x'.repeat(600_000), line: 1, kv: 'put' as const };
   expect(new ConsumerRecords().others([log])).toHaveLength(1);
+});
+
+test('an import leaves out a record of a later version, but no plain append with its key and value', () => {
+  const [records, log] = [
+    new ConsumerRecords(),
+    { key: '_mokka/consumers/c#control', value: '{"version":2}', line: 1 },
+  ];
+  expect(records.others([{ ...log, kv: 'put' }, log])).toEqual([log]);
+  expect([records.controls.size, records.replacesControl(log)]).toEqual([1, false]);
+});
+
+test('an import keeps only the first delete after a put that is no record', () => {
+  const logs = (['put', 'delete', 'delete'] as const).map((kv, line) => ({
+    key: '_mokka/consumers/c#lock',
+    value: '',
+    line,
+    kv,
+  }));
+  expect(new ConsumerRecords().others(logs)).toEqual(logs.slice(0, 2));
 });

@@ -1,8 +1,27 @@
-import { listConsumers, RequestError, resetConsumer, skipEvent, skipTrimmedEvents } from '../../../src';
-import { RECORD_LENGTH_MAX } from '../../../src/client/consumers/consumerLimits';
+import {
+  listConsumers,
+  removeConsumer,
+  RequestError,
+  resetConsumer,
+  skipEvent,
+  skipTrimmedEvents,
+} from '../../../src';
+import { FAILING_KEYS_MAX, RECORD_LENGTH_MAX } from '../../../src/client/consumers/consumerLimits';
+import { BackgroundRead } from '../../../src/consumers/BackgroundRead';
 import { NodeConsumers } from '../../../src/consumers/NodeConsumers';
+import { WaitingEvents } from '../../../src/consumers/WaitingEvents';
+import { WaitingScan } from '../../../src/consumers/WaitingScan';
 import * as limits from '../../../src/limits/consumers';
-import { awaited, containing, fail, never, pass, RECORDS, TestedNode } from '../client/consumers/TestedNode';
+import {
+  awaited,
+  containing,
+  fail,
+  never,
+  outcomeOf,
+  pass,
+  RECORDS,
+  TestedNode,
+} from '../client/consumers/TestedNode';
 import { stoppedConsumer } from './stoppedConsumer';
 
 const node = new TestedNode();
@@ -56,6 +75,23 @@ describe('the status of a consumer', () => {
     expect((await shown())?.problems).toEqual([containing('at event 1')]);
   });
 
+  test('has no negative age on a late clock, and says that its count has ended at the limit', async () => {
+    await node.appendMany([{ key: 'a', value: '' }, ...stoppedConsumer('c', 1)]);
+    jest.setSystemTime(Date.now() - 60_000);
+    expect(await shown()).toMatchObject({ oldest: { ageMs: 0 }, hasMoreWaiting: false });
+    jest.spyOn(WaitingEvents.prototype, 'hasMore', 'get').mockReturnValue(true);
+    expect(await shown()).toMatchObject({ hasMoreWaiting: true });
+  });
+
+  test('is at its limit with too many failing keys, and lists only that many', async () => {
+    const indexes = Array.from({ length: FAILING_KEYS_MAX + 1 }, (_, at) => at + 1);
+    const failures = indexes.map((at) => ({ key: `${RECORDS}failing/${at}`, value: '', kv: 'put' }));
+    await node.appendMany([...stoppedConsumer('c', 1), ...failures]);
+    await node.change({ progress: { behind: Object.fromEntries(indexes.entries()) } });
+    const status = await shown();
+    expect([status?.isAtLimit, status?.failing?.length]).toEqual([true, FAILING_KEYS_MAX]);
+  });
+
   test('shows a trim that has passed it, until the loss is accepted', async () => {
     await node.append('a1 a2');
     await (await node.start({}, fail)).stop();
@@ -76,7 +112,13 @@ describe('the status of a consumer', () => {
   ])('says that its %s, and trims keep log %s', async (fault, needed, records) => {
     await node.appendMany(stoppedConsumer('c', 1));
     await node.change(records);
-    expect(await shown()).toMatchObject({ fault, needed, waiting: null, problems: [containing(fault)] });
+    expect(await shown()).toMatchObject({
+      fault,
+      needed,
+      waiting: null,
+      isPassedByTrim: false,
+      problems: [containing(fault)],
+    });
     expect(
       await trim(1).then(
         () => null,
@@ -98,6 +140,36 @@ describe('a list', () => {
       { name: 'y', problems: [containing('holds retention back at log 5')] },
     ]);
     await expect(trim(8)).rejects.toThrow('"y" still needs log 5');
+    await expect(trim(900)).rejects.toThrow(/passes 504 consumers \(("a\d+", ){10}…\)$/);
+    const unheld = consumersOf().consumers;
+    expect((await awaited(unheld.recent())).unlisted).toBe(4);
+    expect(await awaited(unheld.recent({ prefixes: ['x'] }))).toEqual({ consumers: [], unlisted: 0 });
+  });
+
+  test('waits a limited time for a slow scan, and then has no count', async () => {
+    await node.appendMany(stoppedConsumer('c', 1));
+    jest.spyOn(WaitingScan.prototype, 'run').mockImplementation(never);
+    const list = consumersOf(1).consumers.list();
+    const call = outcomeOf(list);
+    await pass(limits.COUNT_WAIT_MS - 100, 50);
+    expect(call.outcome).toBe('open');
+    await pass(300, 50);
+    expect(call.outcome).toBe('resolved');
+    expect((await list).consumers).toMatchObject([{ waiting: null, holdsRetention: true }]);
+  });
+
+  test('for status has the names that begin with any prefix of a token, and no count beyond them', async () => {
+    await node.appendMany(['a', 'b', 'ca'].flatMap((name) => stoppedConsumer(name, 1)));
+    const { consumers } = await awaited(consumersOf().consumers.recent({ prefixes: ['a', 'b'] }));
+    expect(consumers).toMatchObject(['a', 'b'].map((name) => ({ name, waiting: null })));
+  });
+
+  test('for metrics loses each removed consumer at once, also the last one', async () => {
+    await node.appendMany(['a', 'b'].flatMap((name) => stoppedConsumer(name, 1)));
+    const { consumers } = consumersOf();
+    const count = async () => (await awaited(consumers.recent())).consumers.length;
+    const without = (name: string) => awaited(removeConsumer(node.log, name)).then(count);
+    expect([await count(), await without('a'), await without('b')]).toEqual([2, 1, 0]);
   });
 
   test('is refused while too many are in flight', async () => {
@@ -115,6 +187,10 @@ describe('a list', () => {
     jump(limits.RECENT_WAIT_MS + 1);
     expect(await awaited(first)).toEqual(await awaited(consumers.recent()));
     expect(page).toHaveBeenCalledTimes(1);
+    jest.spyOn(performance, 'now').mockRestore();
+    jump(limits.RECENT_WAIT_MS + 1 + limits.RECENT_PAUSE_MS);
+    await awaited(consumers.recent());
+    expect(page).toHaveBeenCalledTimes(2);
   });
 
   test('for metrics is the last one while no read is confirmed, until that is too old', async () => {
@@ -133,6 +209,7 @@ describe('a trim', () => {
   test('past a consumer is refused with the highest safe index, unless it has force', async () => {
     await node.appendMany([...stoppedConsumer('b', 4), ...stoppedConsumer('c', 3)]);
     await expect(trim(3)).rejects.toMatchObject({ code: 'CHANGE_REFUSED' });
+    await expect(trim(3)).rejects.toThrow(/with force$/);
     await expect(trim(4)).rejects.toThrow(
       /"c" still needs log 3.* safe index is 2.* passes 2 consumers \("b", "c"\)$/,
     );
@@ -149,6 +226,22 @@ describe('a trim', () => {
     await node.appendMany([...stoppedConsumer('b', 9), ...stoppedConsumer('c', 1)]);
     await awaited(node.log.kv(RECORDS).delete('control'));
     expect(await trim(4)).toEqual({ floor: 4 });
+  });
+
+  test('is refused for a consumer that comes after one without progress', async () => {
+    await node.appendMany([...stoppedConsumer('b', 1).slice(0, 1), ...stoppedConsumer('c', 1)]);
+    await expect(trim(1)).rejects.toThrow('"c" still needs');
+  });
+
+  test('is logged, even if it comes during the read for an earlier one', async () => {
+    await node.appendMany([1, 2, 3].flatMap((needed) => stoppedConsumer(`c${needed}`, needed)));
+    const { guard, warn } = consumersOf();
+    const reads = node.mokka['nodeReads'];
+    const floor = { ...reads.floor };
+    jest.spyOn(reads, 'floor', 'get').mockReturnValue(floor);
+    while (floor.logNumber < 3) guard.trimmedFrom(++floor.logNumber);
+    await pass(20);
+    expect(warn.mock.calls).toMatchObject([1, 2, 3].map((needed) => [{ needed }, containing('has passed')]));
   });
 
   test('is logged once for each consumer that it passes', async () => {
@@ -180,4 +273,11 @@ test('a cluster with pairs but no consumers reads nothing for retention or metri
   guard.trimmedFrom(0);
   expect([guard.firstKept(), (await consumers.recent()).consumers]).toEqual([Infinity, []]);
   expect(page).not.toHaveBeenCalled();
+});
+
+test('a background read runs once for two callers, and hides no bug from them', async () => {
+  const read = jest.fn().mockRejectedValue(new TypeError('a bug'));
+  const background = new BackgroundRead(read);
+  await expect(Promise.all([background.run(), background.run()])).rejects.toThrow('a bug');
+  expect(read).toHaveBeenCalledTimes(1);
 });

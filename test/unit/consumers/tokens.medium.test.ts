@@ -1,4 +1,5 @@
 import { consume, listConsumers, skipEvent, type LogClient } from '../../../src';
+import { confinedContext } from '../../../src/http/confinedContext';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { until } from '../../support/until';
 import { stoppedConsumer } from './stoppedConsumer';
@@ -38,6 +39,17 @@ describe('a token with a prefix', () => {
     expect(await lineFor('billing')).toMatch(
       /billing\/own.. has waiting events, but does not run; 1 more has/,
     );
+  });
+
+  test('gets the metrics of the node, and none of consumers', async () => {
+    const lines = [
+      'mokka_consumer_running{consumer="audit"} 0',
+      'mokka_consumers_unlisted 3',
+      'mokka_term 1',
+    ];
+    const metrics = { text: () => Promise.resolve(lines.join('\n')) };
+    const context = confinedContext({ node: { logApi: {}, storedLogs: {} }, metrics } as never, ['billing/']);
+    expect(await context.metrics?.text()).toBe('mokka_term 1');
   });
 
   test('skips a failing event that it may not read, but no other one', async () => {

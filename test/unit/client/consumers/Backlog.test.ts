@@ -17,6 +17,22 @@ test.each([
   expect(backlog.progress()).toEqual(expect.objectContaining({ behind, marksFrom }));
 });
 
+test('inherited marks no longer count when their events were skipped with the trimmed ones', () => {
+  const backlog = backlogOf({ a: 5 });
+  backlog.inheritMark({ keyHash: 'a', index: 5 }, 20);
+  backlog.inheritMark({ keyHash: 'b', index: 10 }, 21);
+  for (const key of backlog.behind.values()) backlog.resume(key, 6);
+  expect(backlog.progress().marksFrom).toBe(21);
+  backlog.passTo(11);
+  expect(backlog.progress().marksFrom).toBe(31);
+});
+
+test('a late read does not move the position back', () => {
+  const backlog = backlogOf({});
+  backlog.passTo(9);
+  expect(backlog.next).toBe(10);
+});
+
 test('a commit that has failed no longer holds back the index from which marks count', () => {
   const [backlog, key] = [backlogOf({}), new BehindKey('a', 5)];
   backlog.beginCommit(key);

@@ -8,11 +8,14 @@ import {
   skipTrimmedEvents,
   type LogClient,
 } from '../../../../src';
+import { ConditionFailedError, TrimmedError } from '../../../../src/client/clientErrors';
 import { SKIPPED_MAX } from '../../../../src/client/consumers/consumerLimits';
 import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { PairClient } from '../../../../src/client/pairs/PairClient';
+import { LogPages } from '../../../../src/client/reads/LogPages';
 import { all } from '../../../support/all';
-import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+import { stoppedConsumer } from '../../consumers/stoppedConsumer';
+import { awaited, containing, fail, never, outcomeOf, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
 const PATIENT = { retryMs: 300_000 };
@@ -20,6 +23,43 @@ const failsAtOnes = ({ value }: { value: string }) => value.endsWith('1') && fai
 const trim = (index: number) => awaited(node.log.trim(index, { force: true }));
 const recordKeys = async () => (await awaited(all(node.log.kv(RECORDS).list()))).map(({ key }) => key);
 const refusal = (code: string, text: string) => ({ code, message: containing(text) });
+
+/** Makes each page of logs end after its first one. */
+function shortenPages(): void {
+  const read = Reflect.get(LogPages.prototype, 'read');
+  jest.spyOn(LogPages.prototype, 'read').mockImplementation(function (this: LogPages, from, to, _, wait) {
+    return read.call(this, from, to, 1, wait);
+  });
+}
+
+/** Makes each search for the first events of keys take 200 ms. */
+function slowSearches() {
+  const find = Reflect.get(EventReads.prototype, 'findFirsts');
+  return jest.spyOn(EventReads.prototype, 'findFirsts').mockImplementation(function (
+    this: EventReads,
+    ...given
+  ) {
+    return find.apply(this, given).finally(() => sleep(200));
+  });
+}
+
+test('an operation keeps the earlier requests, and a reset keeps the order', async () => {
+  await node.append('a1 a2 a3');
+  await (await node.start({ order: 'log' }, fail)).stop();
+  for (const index of [1, 2]) await awaited(skipEvent(node.log, 'c', index));
+  await trim(1);
+  await awaited(skipTrimmedEvents(node.log, 'c'));
+  expect(await awaited(retryConsumer(node.log, 'c'))).toEqual({ failingKeys: 0, isRunning: false });
+  await awaited(skipEvent(node.log, 'c', 3));
+  expect(await node.record('control')).toMatchObject({ skipped: [2, 3], skippedTo: 1, retries: 1 });
+  await awaited(resetConsumer(node.log, 'c', { from: 2 }));
+  expect(await node.record('control')).toMatchObject({ order: 'log' });
+});
+
+test('skipFailingEvents writes nothing if no event fails', async () => {
+  await node.appendMany(stoppedConsumer('c', 1));
+  expect([await awaited(skipFailingEvents(node.log, 'c')), await node.lastIndex()]).toEqual([[], 2]);
+});
 
 describe('retryConsumer', () => {
   test('ends the pauses of failing events once for each call, and no other request does', async () => {
@@ -115,14 +155,50 @@ describe('skipTrimmedEvents', () => {
     },
   );
 
+  test('finds the next event of a key on a later page, after a put of that key', async () => {
+    await node.append('a1');
+    const { runs, errors } = await node.start(PATIENT, failsAtOnes);
+    await awaited(node.log.kv().put('a', ''));
+    await node.append('a2');
+    await trim(1);
+    shortenPages();
+    await awaited(skipTrimmedEvents(node.log, 'c'));
+    await pass(100);
+    expect([runs, errors]).toEqual([['a1', 'a2'], ['down']]);
+  });
+
+  test('searches once for each stopped key, although more of its events were trimmed', async () => {
+    await node.append('a1 b1');
+    const { runs } = await node.start({ retryMs: 200 }, failsAtOnes);
+    await trim(2);
+    await pass(300, 20);
+    await trim((await node.append('a2 a3 b3')) - 2);
+    const search = slowSearches();
+    runs.length = 0;
+    await awaited(skipTrimmedEvents(node.log, 'c'));
+    await node.change({ control: {} });
+    await pass(300, 20);
+    expect([runs.sort(), search.mock.calls.length]).toEqual([['a3', 'b3'], 1]);
+  });
+
+  test('waits for another call, if a trim overtakes the search', async () => {
+    await node.append('a1 a2 a3');
+    const { runs, errors } = await node.start(PATIENT, failsAtOnes);
+    await trim(1);
+    jest.spyOn(EventReads.prototype, 'findFirsts').mockRejectedValueOnce(new TrimmedError(2, ''));
+    await awaited(skipTrimmedEvents(node.log, 'c'));
+    await pass(50);
+    await trim(2);
+    await awaited(skipTrimmedEvents(node.log, 'c'));
+    await pass(50);
+    expect([runs, errors]).toEqual([['a1', 'a3'], ['down']]);
+  });
+
   test('loses no event that comes while a key is searched', async () => {
     await node.append('a1 b2');
     const { runs } = await node.start(PATIENT, failsAtOnes);
     await trim(1);
-    const spy = jest.spyOn(EventReads.prototype, 'findFirsts');
-    spy.mockImplementationOnce(function (this: EventReads, ...given) {
-      return this.findFirsts(...given).finally(() => sleep(200));
-    });
+    slowSearches();
     await awaited(skipTrimmedEvents(node.log, 'c'));
     await pass(50);
     await node.append('a2');
@@ -204,6 +280,23 @@ describe('removeConsumer', () => {
     );
   });
 
+  test.each([
+    ['was changed meanwhile', new ConditionFailedError(9, ''), 'CHANGE_REFUSED', true],
+    ['was deleted meanwhile', new ConditionFailedError(0, ''), 'resolved', false],
+    ['cannot be deleted', new Error('down'), 'down', true],
+  ])('keeps the progress only while a control pair may exist: it %s', async (_, error, outcome, isKept) => {
+    await node.appendMany(stoppedConsumer('c', 1));
+    jest.spyOn(PairClient.prototype, 'delete').mockRejectedValueOnce(error);
+    const call = outcomeOf(removeConsumer(node.log, 'c'));
+    await pass(50);
+    expect([call.outcome, (await recordKeys()).includes('progress')]).toEqual([containing(outcome), isKept]);
+  });
+
+  test('keeps a pair that is no record', async () => {
+    await awaited(node.log.kv(RECORDS).put('note', ''));
+    expect([await awaited(removeConsumer(node.log, 'c')), await recordKeys()]).toEqual([false, ['note']]);
+  });
+
   test('keeps the progress of an instance that begins anew between its deletes', async () => {
     await (await node.start()).stop();
     jest.spyOn(PairClient.prototype, 'delete').mockImplementationOnce(async (key) => {
@@ -227,6 +320,19 @@ test('a put of the control pair makes a quiet instance save past it, but not pas
   expect(await node.record('progress')).toMatchObject({ needed: second - 1, next: second });
 });
 
+test('a request to save passes pages of puts up to an unread event, and passes no trimmed log', async () => {
+  jest.spyOn(EventReads.prototype, 'follow').mockImplementation(never);
+  const { errors, done } = await node.start({ keyPrefix: 'a' });
+  await awaited(node.log.kv().put('a', ''));
+  const next = await node.append('a1');
+  shortenPages();
+  await node.change({ control: {} });
+  expect(await node.record('progress')).toMatchObject({ next });
+  await trim(next);
+  await node.change({ control: {} });
+  expect([await node.record('progress'), errors, done.outcome]).toMatchObject([{ next }, [], 'open']);
+});
+
 test.each<[string, (log: LogClient) => Promise<unknown>]>([
   ['there is no consumer "c"', (log) => retryConsumer(log, 'c')],
   ['there is no consumer "c"', (log) => listConsumers(log, { name: 'c' })],
@@ -235,6 +341,7 @@ test.each<[string, (log: LogClient) => Promise<unknown>]>([
   ['the index for skipEvent', (log) => skipEvent(log, 'c', 1.5)],
   ['only must be a list', (log) => skipFailingEvents(log, 'c', { only: 1 as never })],
   ['key is not an option', (log) => skipFailingEvents(log, 'c', { key: 'a' } as never)],
+  ['given up', (log) => retryConsumer(log, 'c', { signal: AbortSignal.abort(new Error('given up')) })],
   ['from must be', (log) => resetConsumer(log, 'c', {} as never)],
 ])('a wrong call of an operation is refused with: %s', async (text, call) => {
   await expect(awaited(call(node.log))).rejects.toThrow(text);

@@ -249,6 +249,28 @@ describe('a trim at a node with a guard', () => {
     expect(await sends(follower)).toBe(3);
   });
 
+  test('goes on once it was sent, although the disks have room again and its check refuses', async () => {
+    let refuse: (error: Error) => void = jest.fn();
+    const { trims, pass, state, sent } = guarded(() => new Promise((_, reject) => (refuse = reject)));
+    state.report = { disksFull: true };
+    trims.trim(3).catch(() => undefined);
+    pass(TRIM_CHECK_WAIT_MS);
+    state.report = {};
+    refuse(new RequestError('CHANGE_REFUSED', ''));
+    await new Promise(setImmediate);
+    pass(READ_CONFIRM_RETRY_MS);
+    expect(sent).toHaveLength(2);
+  });
+
+  test('waits for its late check, while another trim is refused', async () => {
+    const check = jest.fn().mockReturnValueOnce(new Promise(() => undefined));
+    const { trims, pass } = guarded(check.mockRejectedValue(new Error('needed')));
+    trims.trim(2).catch(() => undefined);
+    await expect(trims.trim(3)).rejects.toThrow('needed');
+    pass(TRIM_CHECK_WAIT_MS);
+    expect(trims.idle).toBe(false);
+  });
+
   test('is refused soon at a full follower that cannot check it', async () => {
     const { trims, pass, state } = guarded(() => new Promise(() => undefined));
     Object.assign(state, { room: 'full', report: { keepsLogs: true } });
@@ -289,5 +311,42 @@ describe('a trim at a node with a guard', () => {
     kept.guard = guarded(jest.fn()).kept.guard;
     Object.defineProperty(bus.log('a'), 'fullness', { value: fullness });
     expect([kept.first(), kept.report, kept.waivesCheck]).toEqual([first, report, first > 1]);
+  });
+});
+
+describe('KeptLogs', () => {
+  const guardOf = (mayKeepLogs: boolean) => ({
+    mayKeepLogs,
+    checkTrim: jest.fn(),
+    firstKept: jest.fn(),
+    trimmedFrom: jest.fn(),
+  });
+
+  test('reports kept logs without consumers only at a leader that does not know its pairs yet', () => {
+    const [leader, { kept, bus }] = [trimsOf('a').kept, trimsOf('b')];
+    leader.guard = kept.guard = guardOf(false);
+    expect([leader.report, kept.report]).toEqual([{}, {}]);
+    bus.log('b').lead(2, votersOf(['a', 'c']));
+    expect(kept.report).toEqual({ keepsLogs: true });
+  });
+
+  test('does not take a full leader for a full follower', () => {
+    const { kept, state } = trimsOf('a');
+    Object.assign(state, { room: 'full' });
+    expect([kept.isFullFollower, kept.waivesCheck]).toEqual([false, false]);
+  });
+
+  test.each([
+    ['a', [[1]]],
+    ['b', []],
+  ])('tells only a leader’s guard of a trim, and not again after a restart: node %s', (name, calls) => {
+    const [{ bus, kept, state, carryOut }, guard] = [trimsOf(name), guardOf(true)];
+    bus.leader('a').proposeTrim(4);
+    carryOut();
+    for (const each of [kept, new KeptLogs(bus.log(name), state, { trimsOf: () => ({}) })]) {
+      each.guard = guard;
+      each.tick();
+    }
+    expect(guard.trimmedFrom.mock.calls).toEqual(calls);
   });
 });

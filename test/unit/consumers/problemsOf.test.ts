@@ -1,0 +1,18 @@
+import { FAILING_KEYS_MAX } from '../../../src/client/consumers/consumerLimits';
+import type { ConsumerStatus } from '../../../src/client/consumerStatus';
+import { problemsOf } from '../../../src/consumers/problemsOf';
+import { STUCK_MS } from '../../../src/limits/consumers';
+
+const IDLE = { name: 'c', instance: 'host:1', fault: null, oldest: null, failingKeys: 0 } as ConsumerStatus;
+
+test.each<[Partial<ConsumerStatus>, string[]]>([
+  [{ isPassedByTrim: true, failingKeys: 1 }, ['skip c --trimmed']],
+  [{ isPassedByTrim: true, fault: 'progress is malformed' }, ['needs an operator']],
+  [{ isAtLimit: true }, ['limit of unfinished keys']],
+  [{ isAtLimit: true, failingKeys: FAILING_KEYS_MAX }, ['limit of failing keys', 'retry c']],
+  [{ oldest: { index: 1, key: 'a', ageMs: STUCK_MS }, failingKeys: 1 }, ['retry c']],
+])('a consumer with %j has only the problems %j', (fields, texts) => {
+  expect(problemsOf({ ...IDLE, ...fields })).toEqual(
+    texts.map((text): unknown => expect.stringContaining(text)),
+  );
+});
