@@ -49,8 +49,11 @@ async function fillFollower(): Promise<NodeProcess> {
   await nodes.closeFile();
   await cluster.converged();
   const disk = cluster.directoryOf(follower.options.index);
+  // The node must not measure a half-filled disk. It would trust that result for a second, and fail to write.
+  follower.signalGroup('SIGSTOP');
   const { bavail, bsize } = statfsSync(disk);
   writeFileSync(join(disk, 'other'), Buffer.alloc(bavail * bsize - LEFT_BYTES));
+  follower.signalGroup('SIGCONT');
   await problemOf(cluster, follower.options.index, /full|room|space/);
   await nodes.closeFile();
   return follower;
