@@ -23,11 +23,11 @@ import type { Settings } from './settings';
 
 /** A consumer's records, for the instance that holds its lock. Call {@link open} first. */
 export class ConsumerStore {
-  /** Only this class sets these four. */
+  /** Only this class sets these three. */
   generation = '';
-  skipped: ReadonlySet<number> = new Set();
   skippedTo = 0;
   retries = 0;
+  private skipped: ReadonlySet<number> = new Set();
   /** Holds while the control pair is the one that they come from. */
   private condition = { key: '', ifIndex: 0 };
   private readonly holding: Lock;
@@ -136,6 +136,10 @@ export class ConsumerStore {
     const limit = { deadline, endsAt: performance.now() + deadline, signal };
     const { logs } = await log[TRANSACTIONS].runWith((attempt) => attempt, work, limit, this.holding);
     return logs.at(-1)?.index ?? 0;
+  }
+
+  isSkipped(index: number): boolean {
+    return index <= this.skippedTo || this.skipped.has(index);
   }
 
   private takeControl(pair: Pair | null): void {

@@ -108,7 +108,7 @@ export class HandlerCall {
   }
 
   private throwIfSkipped(): void {
-    if (this.parts.store.skipped.has(this.event.index)) throw skipped(this.event.index);
+    if (this.parts.store.isSkipped(this.event.index)) throw skipped(this.event.index);
   }
 
   private mayBeStored(thrown: unknown): boolean {

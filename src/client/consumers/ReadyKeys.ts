@@ -10,7 +10,7 @@ export class ReadyKeys {
   private readonly newKeys: BehindKey[] = [];
   private readonly paused = new Map<BehindKey, ReturnType<typeof setTimeout>>();
   /** The failing keys whose pauses are over. */
-  private readonly due: BehindKey[] = [];
+  private readonly due = new Set<BehindKey>();
   /** The failing keys that are ready, or have a slot. */
   private readonly retrying = new Set<BehindKey>();
 
@@ -71,8 +71,14 @@ export class ReadyKeys {
 
   /** Adds a failing key without a pause. */
   retry(key: BehindKey): void {
-    this.due.push(key);
+    this.due.add(key);
     this.admitRetry();
+  }
+
+  /** Makes a key ready whose failing event was skipped, so that it waits for no other key's retry. */
+  cancelRetry(key: BehindKey): void {
+    clearTimeout(this.paused.get(key));
+    if (this.paused.delete(key) || this.due.delete(key)) this.add(key);
   }
 
   close(): void {
@@ -80,8 +86,9 @@ export class ReadyKeys {
   }
 
   private admitRetry(): void {
-    const key = this.retrying.size < this.slots / 2 ? this.due.shift() : undefined;
-    if (key === undefined) return;
+    const [key] = this.due;
+    if (key === undefined || this.retrying.size >= this.slots / 2) return;
+    this.due.delete(key);
     this.retrying.add(key);
     this.ready.push(key);
   }

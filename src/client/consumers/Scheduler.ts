@@ -48,7 +48,7 @@ export class Scheduler {
       this.fillSlots();
     });
     for (const key of backlog.behind.values())
-      if (backlog.failures.has(key.first)) this.keys.retry(key);
+      if (backlog.failures.has(key.first) && !parts.store.isSkipped(key.first)) this.keys.retry(key);
       else this.keys.add(key);
     saves.onSaved = () => this.fillSlots();
     onAbort(signal, () => this.abort(signal.reason));
@@ -80,11 +80,12 @@ export class Scheduler {
     const { backlog, store, fail } = this.parts;
     const retriesAll = store.retries !== this.retries;
     this.retries = store.retries;
-    for (const key of backlog.behind.values()) {
-      const isSkipped = store.skipped.has(key.first);
-      if (isSkipped) this.calls.get(key)?.abort(skipped(key.first));
-      if (isSkipped || retriesAll || key.first <= store.skippedTo) this.keys.endPause(key);
-    }
+    for (const key of backlog.behind.values())
+      if (store.isSkipped(key.first)) {
+        this.calls.get(key)?.abort(skipped(key.first));
+        this.keys.cancelRetry(key);
+      } else if (retriesAll) this.keys.endPause(key);
+    this.fillSlots();
     this.stopped.resume().catch(fail);
   }
 
@@ -145,18 +146,21 @@ export class Scheduler {
     const { backlog, store, signal } = this.parts;
     const attempt = 1 + (backlog.failures.get(event.index)?.attempts ?? 0);
     const call = new HandlerCall(this.parts, this.slices, key, event, attempt);
+    const { retries } = this;
     let failure: { readonly thrown: unknown } | null = null;
     this.calls.set(key, call);
     try {
-      if (!backlog.isMarked(key) && !store.skipped.has(event.index)) await call.start();
+      if (!backlog.isMarked(key) && !store.isSkipped(event.index)) await call.start();
     } catch (thrown) {
-      if (!store.skipped.has(event.index)) failure = { thrown };
+      if (!store.isSkipped(event.index)) failure = { thrown };
     }
     this.calls = without(this.calls, key);
     if (signal.aborted) return;
     this.keys.endTurn(key);
     if (failure === null) this.done(key);
     else this.failed(key, call, failure.thrown);
+    // An operator's retry also counts for a call that had begun before the cause was mended.
+    if (retries !== this.retries) this.keys.endPause(key);
   }
 
   private done(key: BehindKey): void {

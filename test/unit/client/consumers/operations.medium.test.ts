@@ -62,6 +62,14 @@ test('skipFailingEvents writes nothing if no event fails', async () => {
 });
 
 describe('retryConsumer', () => {
+  test('counts once for a call that has begun before it, and fails after it', async () => {
+    await node.append('a1');
+    const { runs } = await node.start(PATIENT, () => sleep(500).then(fail));
+    await awaited(retryConsumer(node.log, 'c'));
+    await pass(1500, 50);
+    expect(runs).toEqual(['a1', 'a1']);
+  });
+
   test('ends the pauses of failing events once for each call, and no other request does', async () => {
     await node.append('a1');
     const { runs } = await node.start(PATIENT, fail);
@@ -75,6 +83,23 @@ describe('retryConsumer', () => {
 });
 
 describe('skipEvent', () => {
+  test.each(['is due', 'has no instance'])(
+    'frees a key that %s, although another retry hangs',
+    async (state) => {
+      await node.append('a1 b1 b2');
+      const start = () =>
+        node.start({ retryMs: 1, concurrency: 2 }, (event, { attempt }) =>
+          event.key === 'a' && attempt > 1 ? never() : failsAtOnes(event),
+        );
+      let instance = await start();
+      if (state === 'has no instance') await awaited(instance.consumer.stop({ deadline: 1 }));
+      await awaited(skipEvent(node.log, 'c', 2));
+      if (state === 'has no instance') instance = await start();
+      await pass(50);
+      expect(instance.runs).toContain('b2');
+    },
+  );
+
   test('returns a failing event, whose key then goes on', async () => {
     await node.append('a1 b1 a2 b2');
     const { runs } = await node.start(PATIENT, failsAtOnes);
@@ -137,6 +162,18 @@ test('skipFailingEvents takes the failing events, or only some, and none that st
 });
 
 describe('skipTrimmedEvents', () => {
+  test.each(['key', 'log'] as const)(
+    'ends a hanging call, and runs no skipped event, with the order %s',
+    async (order) => {
+      await node.append('a1 a2 a3');
+      const { runs } = await node.start({ order }, ({ value }) => value === 'a1' && never());
+      await trim(2);
+      await awaited(skipTrimmedEvents(node.log, 'c'));
+      await pass(50);
+      expect(runs).toEqual(['a1', 'a3']);
+    },
+  );
+
   test.each(['pauses', 'has stopped', 'has no instance'])(
     'resumes a key that %s, and repeats no other',
     async (state) => {
