@@ -7,6 +7,7 @@ import type { Backlog } from './Backlog';
 import { callsLate, explainForbidden, explainLoss, mayPass } from './consumerErrors';
 import { RESTART_PAUSE_MS, STOP_OVERRUN_MS } from './consumerLimits';
 import { ConsumerStart } from './ConsumerStart';
+import { GenerationEnded } from './ConsumerStore';
 import { ConsumerWork } from './ConsumerWork';
 import { formatRecord } from './records';
 import { reportOf, type Report } from './reports';
@@ -89,7 +90,8 @@ export class Instance {
         if (this.isStopped) return;
         if (!mayPass(thrown)) throw thrown;
         onError(thrown);
-        await wait(RESTART_PAUSE_MS, signal);
+        // Without a lock, a consumer that was just reset would look stopped, and could be removed.
+        if (!(thrown instanceof GenerationEnded)) await wait(RESTART_PAUSE_MS, signal);
       }
   }
 

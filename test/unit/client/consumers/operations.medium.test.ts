@@ -258,13 +258,13 @@ describe('skipTrimmedEvents', () => {
 });
 
 describe('resetConsumer', () => {
-  test('makes a running instance repeat events and their writes within 2 s', async () => {
+  test('makes a running instance repeat events and their writes without a pause', async () => {
     await node.append('a1 a2');
     const { runs, done } = await node.start({ keyPrefix: 'a' }, ({ value }, { tx }) =>
       tx.append('out', value),
     );
     expect(await awaited(resetConsumer(node.log, 'c', { from: 2 }))).toEqual({ from: 2 });
-    await pass(2000, 50);
+    await pass(200);
     expect([runs, done.outcome]).toEqual([['a1', 'a2', 'a2'], 'open']);
     expect(await node.values('out')).toEqual(runs);
   });
