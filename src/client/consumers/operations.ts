@@ -203,6 +203,9 @@ function requestOf(
   checkClient(`the first argument of ${call}`, log);
   checkName(name);
   log[CALLS].check(call, options);
+  // A list of indexes in the place of `{ only }` must not skip all events.
+  if (Symbol.iterator in options)
+    throw badArgument(`${call} takes an object of options, not a list; nothing was changed`);
   const { deadline = log[CALLS].deadline, signal } = options;
   return { deadline, ...(signal && { signal }) };
 }

@@ -377,6 +377,7 @@ test.each<[string, (log: LogClient) => Promise<unknown>]>([
   ['must be node.log', () => removeConsumer({} as never, 'c')],
   ['the index for skipEvent', (log) => skipEvent(log, 'c', 1.5)],
   ['only must be a list', (log) => skipFailingEvents(log, 'c', { only: 1 as never })],
+  ['not a list', (log) => skipFailingEvents(log, 'c', [1] as never)],
   ['key is not an option', (log) => skipFailingEvents(log, 'c', { key: 'a' } as never)],
   ['given up', (log) => retryConsumer(log, 'c', { signal: AbortSignal.abort(new Error('given up')) })],
   ['from must be', (log) => resetConsumer(log, 'c', {} as never)],
