@@ -112,3 +112,12 @@ export const SKIPPED_MAX = 10 * FAILING_KEYS_MAX;
 
 /** A longer record counts as too large. The longest real one, a progress, has two thirds of this. */
 export const RECORD_LENGTH_MAX = 512 * 1024;
+
+/**
+ * A record with more commas and opening brackets is not parsed at all. A real one has about half as many.
+ * A megabyte of brackets can block a node until it loses its leadership.
+ */
+export const RECORD_PARTS_MAX = 2 * Math.max(BEHIND_KEYS_MAX, SKIPPED_MAX);
+
+/** The highest number in a record. No index is higher, and the next number is still a safe integer. */
+export const RECORD_NUMBER_MAX = 2 ** 48;

@@ -17,7 +17,7 @@ import { CALLS, type LogClient } from '../LogClient';
 import type { Pair } from '../pairContract';
 import { firstIndex } from '../reads/readers';
 import { commandFor, faultAdvice, noSuchConsumer, theConsumer } from './consumerErrors';
-import { SKIPPED_MAX } from './consumerLimits';
+import { RECORD_NUMBER_MAX, SKIPPED_MAX } from './consumerLimits';
 import {
   formatRecord,
   isEvent,
@@ -38,7 +38,7 @@ export async function retryConsumer(
 ): Promise<{ readonly failingKeys: number; readonly isRunning: boolean }> {
   return change(log, name, requestOf('retryConsumer', log, name, options), (consumer, put) => {
     const { control } = usable(consumer);
-    put({ ...control, retries: (control.retries ?? 0) + 1 });
+    put({ ...control, retries: ((control.retries ?? 0) % RECORD_NUMBER_MAX) + 1 });
     return { failingKeys: consumer.failures.size, isRunning: consumer.instance !== null };
   });
 }

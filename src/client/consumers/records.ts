@@ -6,7 +6,7 @@ import { parse } from '../answers/answers';
 import { listOf, objectOf, optional, text, whole, type Shape } from '../answers/shapes';
 import type { LogEntry } from '../contract';
 import { KEY_BYTES_MAX } from '../sharedLimits';
-import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX } from './consumerLimits';
+import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX, RECORD_NUMBER_MAX, RECORD_PARTS_MAX } from './consumerLimits';
 
 /** The keys of this package. No handler gets one. */
 export const RESERVED_PREFIX = '_mokka/';
@@ -61,14 +61,18 @@ export interface MarkedEvent {
   readonly index: number;
 }
 
-const positive = (value: unknown): value is number => whole(value) && value >= 1;
+const positive = (value: unknown): value is number =>
+  whole(value) && value >= 1 && value <= RECORD_NUMBER_MAX;
+
+const isKeyPrefix = (value: unknown): value is string =>
+  text(value) && !/\p{Cs}/u.test(value) && new TextEncoder().encode(value).length <= KEY_BYTES_MAX;
 
 const isBehind = (value: unknown): value is Progress['behind'] =>
   typeof value === 'object' && value !== null && Object.values(value).every(positive);
 
 export const isControl = objectOf<Control>({
   generation: text,
-  keyPrefix: (value): value is string => text(value) && value.length <= KEY_BYTES_MAX,
+  keyPrefix: isKeyPrefix,
   order: text,
   skipped: optional(listOf(positive)),
   skippedTo: optional(positive),
@@ -140,7 +144,7 @@ export function parseRecord<Fields>(
   value: string,
   shape: Shape<Fields>,
 ): Fields | 'malformed' | 'too large' | 'of a later version' {
-  if (value.length > RECORD_LENGTH_MAX) return 'too large';
+  if (value.length > RECORD_LENGTH_MAX || hasTooManyParts(value)) return 'too large';
   const content: unknown = parse(value);
   const { version } = Object(content) as { version?: unknown };
   if (version === VERSION && shape(content, true)) return content;
@@ -159,8 +163,15 @@ export function parseProgress(value: string, { generation, skippedTo = 0 }: Cont
 
 /** The field `needed` of a progress of any version; null if it has none. */
 export function neededIn(value: string): number | null {
+  if (hasTooManyParts(value)) return null;
   const { needed } = Object(parse(value)) as { needed?: unknown };
   return positive(needed) ? needed : null;
+}
+
+function hasTooManyParts(value: string): boolean {
+  return (
+    value.length > RECORD_PARTS_MAX && value.split(/[,[{]/, RECORD_PARTS_MAX).length === RECORD_PARTS_MAX
+  );
 }
 
 /** Whether a log is for handlers: a plain append that this package has not made. */

@@ -6,7 +6,11 @@ import {
   skipEvent,
   skipTrimmedEvents,
 } from '../../../src';
-import { FAILING_KEYS_MAX, RECORD_LENGTH_MAX } from '../../../src/client/consumers/consumerLimits';
+import {
+  FAILING_KEYS_MAX,
+  RECORD_LENGTH_MAX,
+  RECORD_PARTS_MAX,
+} from '../../../src/client/consumers/consumerLimits';
 import { BackgroundRead } from '../../../src/consumers/BackgroundRead';
 import { NodeConsumers } from '../../../src/consumers/NodeConsumers';
 import { WaitingEvents } from '../../../src/consumers/WaitingEvents';
@@ -105,10 +109,13 @@ describe('the status of a consumer', () => {
     ['progress is malformed', null, { progress: { needed: 'x' } }],
     ['progress is malformed', 1, { progress: { behind: null } }],
     ['progress is too large', 1, { progress: { more: 'x'.repeat(RECORD_LENGTH_MAX) } }],
+    ['progress is too large', null, { progress: { more: Array(RECORD_PARTS_MAX / 2).fill([]) } }],
     ['progress is of a later version', 1, { progress: { version: 2 } }],
     ['progress is of another generation', 1, { progress: { generation: 'other' } }],
     ['control is of a later version', 1, { control: { version: 2 } }],
-    ['control is malformed', 1, { control: { keyPrefix: 'x'.repeat(2000) } }],
+    ['control is malformed', 1, { control: { keyPrefix: 'é'.repeat(600) } }],
+    ['control is malformed', 1, { control: { keyPrefix: '\ud800' } }],
+    ['control is malformed', 1, { control: { skippedTo: Number.MAX_SAFE_INTEGER } }],
   ])('says that its %s, and trims keep log %s', async (fault, needed, records) => {
     await node.appendMany(stoppedConsumer('c', 1));
     await node.change(records);

@@ -9,7 +9,7 @@ import {
   type LogClient,
 } from '../../../../src';
 import { ConditionFailedError, TrimmedError } from '../../../../src/client/clientErrors';
-import { SKIPPED_MAX } from '../../../../src/client/consumers/consumerLimits';
+import { RECORD_NUMBER_MAX, SKIPPED_MAX } from '../../../../src/client/consumers/consumerLimits';
 import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { PairClient } from '../../../../src/client/pairs/PairClient';
 import { LogPages } from '../../../../src/client/reads/LogPages';
@@ -68,6 +68,13 @@ describe('retryConsumer', () => {
     await awaited(retryConsumer(node.log, 'c'));
     await pass(1500, 50);
     expect(runs).toEqual(['a1', 'a1']);
+  });
+
+  test('counts from 1 again after the highest number of a record', async () => {
+    await node.appendMany(stoppedConsumer('c', 1));
+    await node.change({ control: { retries: RECORD_NUMBER_MAX } });
+    await awaited(retryConsumer(node.log, 'c'));
+    expect(await node.record('control')).toMatchObject({ retries: 1 });
   });
 
   test('ends the pauses of failing events once for each call, and no other request does', async () => {
