@@ -15,7 +15,7 @@ export class ConsumerGuard implements TrimGuard {
     const { needed } = await this.earliest();
     this.found = { needed, at: performance.now() };
   });
-  /** The first trimmed log for which `warnings` has not run. */
+  /** The first trimmed log for which `warnings` has not run. After a refused read, the next trim covers it. */
   private unreported = Infinity;
   private readonly warnings = new BackgroundRead(() => this.logPassed());
 
@@ -75,13 +75,13 @@ export class ConsumerGuard implements TrimGuard {
     const { reads, logger } = this.node;
     while (this.unreported <= reads.floor.logNumber) {
       const [from, floor] = [this.unreported, reads.floor.logNumber];
-      this.unreported = Infinity;
       for await (const { name, needed } of readConsumers(reads, CONSUMERS_PREFIX))
         if (needed !== null && needed >= from && needed <= floor)
           logger.warn(
             { event: 'consumer_passed', consumer: name, needed, floor },
             `a trim up to log ${floor} has passed ${theConsumer({ name })}, which needed log ${needed} at its last save: see mokka-cluster consumers`,
           );
+      this.unreported = floor < reads.floor.logNumber ? floor + 1 : Infinity;
     }
   }
 }

@@ -92,16 +92,17 @@ export class NodeConsumers implements ConsumerApi {
     const { reads, dueLogNumber } = this.node;
     const [rows, due] = [[] as Row[], dueLogNumber()];
     let count = 0;
-    // Beyond the limit, the consumer that holds retention back most is still listed.
-    let holder: SavedConsumer | null = null;
+    // Beyond the limit, the consumer that is furthest back is still listed, if trims have reached it.
+    const reached = Math.max(due, reads.floor.logNumber);
+    let furthest: SavedConsumer | null = null;
     const keyPrefix = name === undefined ? CONSUMERS_PREFIX : recordPrefixOf(name);
     for await (const consumer of readConsumers(reads, keyPrefix)) {
       if (!isWithin(consumer.name, prefixes)) continue;
       const failing = name === undefined ? {} : { failing: await this.failingOf(consumer, prefixes) };
       if (++count <= LISTED_CONSUMERS_MAX) rows.push(this.rowOf(consumer, due, failing));
-      else if ((consumer.needed ?? Infinity) <= (holder?.needed ?? due)) holder = consumer;
+      else if ((consumer.needed ?? Infinity) <= (furthest?.needed ?? reached)) furthest = consumer;
     }
-    if (holder !== null) rows.push(this.rowOf(holder, due));
+    if (furthest !== null) rows.push(this.rowOf(furthest, due));
     return { rows, unlisted: count - rows.length };
   }
 

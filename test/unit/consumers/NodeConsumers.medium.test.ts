@@ -151,6 +151,11 @@ describe('a list', () => {
     const unheld = consumersOf().consumers;
     expect((await awaited(unheld.recent())).unlisted).toBe(4);
     expect(await awaited(unheld.recent({ prefixes: ['x'] }))).toEqual({ consumers: [], unlisted: 0 });
+    await trim(5, true);
+    expect((await awaited(unheld.list())).consumers.at(-1)).toMatchObject({
+      name: 'y',
+      isPassedByTrim: true,
+    });
   });
 
   test('waits a limited time for a slow scan, and then has no count', async () => {
@@ -251,15 +256,19 @@ describe('a trim', () => {
     expect(warn.mock.calls).toMatchObject([1, 2, 3].map((needed) => [{ needed }, containing('has passed')]));
   });
 
-  test('is logged once for each consumer that it passes', async () => {
-    await node.appendMany([1, 2, 3, 4].flatMap((needed) => stoppedConsumer(`c${needed}`, needed)));
-    const { guard, warn } = consumersOf();
-    node.mokka['mokka-cluster:keptLogs'].guard = guard;
-    for (const index of [1, 3]) await trim(index, true).then(() => pass(20));
-    expect(warn.mock.calls.map(([fields]) => fields)).toMatchObject(
-      ['c1', 'c2', 'c3'].map((consumer) => ({ event: 'consumer_passed', consumer })),
-    );
-  });
+  test.each(['confirmed', 'refused'])(
+    'is logged once for each passed consumer, if the first read is %s',
+    async (read) => {
+      await node.appendMany([1, 2, 3, 4].flatMap((needed) => stoppedConsumer(`c${needed}`, needed)));
+      const { guard, warn, page } = consumersOf();
+      if (read === 'refused') page.mockRejectedValueOnce(new RequestError('NO_LEADER', ''));
+      node.mokka['mokka-cluster:keptLogs'].guard = guard;
+      for (const index of [1, 3]) await trim(index, true).then(() => pass(20));
+      expect(warn.mock.calls.map(([fields]) => fields)).toMatchObject(
+        ['c1', 'c2', 'c3'].map((consumer) => ({ event: 'consumer_passed', consumer })),
+      );
+    },
+  );
 });
 
 test('retention gets the first needed log from a new read for each trim, and only while it is fresh', async () => {
