@@ -51,7 +51,7 @@ function changeOfForm(form: string, value: string): Change | null {
   if (form === 'skip all-failing') return { type: 'skipFailing' };
   if (form === 'skip trimmed') return { type: 'skipTrimmed' };
   if (form === 'reset from')
-    return { type: 'reset', from: value === 'end' ? value : indexOrTime('--from', value) };
+    return { type: 'reset', from: value === 'end' ? value : indexOrTime('--from', value, ['end']) };
   const index = wholeNumber(value);
   return form === 'skip INDEX' && index !== null ? { type: 'skip', index } : null;
 }

@@ -7,13 +7,18 @@ const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\
 /** The forms of a time, for help and errors. */
 export const TIME_FORMS = '2026-11-27, "2026-11-27 16:34", 2026-11-27T16:34:29Z, or an age: 90s, 15m, 2h, 7d';
 
-/** Parses the value of `--from` or `--to`. @throws RequestError BAD_ARGUMENT */
-export function indexOrTime(option: string, text: string): number | Date {
+/**
+ * Parses the value of `--from` or `--to`.
+ *
+ * @param words the option's other values, for the error
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function indexOrTime(option: string, text: string, words: readonly string[] = []): number | Date {
   const value = wholeNumber(text) ?? new Date(timeOf(text));
   if (!Number.isNaN(Number(value))) return value;
   const fault = TIME.test(text)
     ? `${text}: there is no such date or time; the order is year-month-day hour:minute`
-    : `must be an index (1, 2, …) or a time such as ${TIME_FORMS}`;
+    : `must be ${[...words, 'an index (1, 2, …)'].join(', ')} or a time such as ${TIME_FORMS}`;
   throw new RequestError('BAD_ARGUMENT', `${option} ${fault}`);
 }
 

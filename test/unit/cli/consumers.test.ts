@@ -1,5 +1,6 @@
 import type { CommandNode } from '../../../src/cli/commands/Command';
 import { trim } from '../../../src/cli/commands/trimCommand';
+import { changeOf } from '../../../src/cli/consumers/consumerWords';
 import { renderConsumers } from '../../../src/cli/render/renderConsumers';
 import type { ConsumerStatus } from '../../../src/client/consumerStatus';
 import { ConditionFailedError, RequestError } from '../../../src/errors';
@@ -115,4 +116,8 @@ test('an import keeps only the first delete after a put that is no record', () =
     kv,
   }));
   expect(new ConsumerRecords().others(logs)).toEqual(logs.slice(0, 2));
+});
+
+test('the error for a bad start of a reset names all three forms', () => {
+  expect(() => changeOf({ from: 'END' }, ['reset', 'c'])).toThrow(/must be end, an index .* or a time/);
 });
