@@ -142,6 +142,18 @@ export class ConsumerStore {
     return index <= this.skippedTo || this.skipped.has(index);
   }
 
+  /**
+   * Whether an operator has accepted the loss of the logs up to a floor. It reads the control pair, because
+   * the watch may be late.
+   *
+   * @throws when the generation has ended. Its position no longer holds trims back then.
+   */
+  async acceptsTrim(floor: number): Promise<boolean> {
+    const { log, keys } = this.settings;
+    if (floor > this.skippedTo) this.takeControl(await log.kv().get(keys.control, this.request));
+    return floor <= this.skippedTo;
+  }
+
   private takeControl(pair: Pair | null): void {
     if (pair !== null && pair.index <= this.condition.ifIndex) return;
     const control = pair && this.ofGeneration(pair.value, isControl);

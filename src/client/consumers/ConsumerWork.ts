@@ -128,8 +128,8 @@ export class ConsumerWork {
         await reads.follow((event) => scheduler.take(event));
       } catch (thrown) {
         if (!(thrown instanceof TrimmedError)) throw thrown;
-        const isLoss = thrown.floor >= backlog.next && thrown.floor > store.skippedTo;
-        if (isLoss && (!this.beginsAtFloor || saves.hasSaved))
+        const isLoss = thrown.floor >= backlog.next && (!this.beginsAtFloor || saves.hasSaved);
+        if (isLoss && !(await store.acceptsTrim(thrown.floor)))
           throw trimmedEvents(this.instance.settings, backlog.next, thrown.floor);
         backlog.passTo(thrown.floor + 1);
         saves.progressChanged();

@@ -131,14 +131,14 @@ export class Scheduler {
       this.keys.putBack(key);
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError)) throw thrown;
-      const isAccepted = thrown.floor <= store.skippedTo;
+      const isAccepted = await store.acceptsTrim(thrown.floor);
       if (settings.order === 'log' && !isAccepted) throw trimmedEvents(settings, key.first, thrown.floor);
       this.keys.endTurn(key);
       backlog.close(key);
       saves.progressChanged();
       this.stopped.add(key, thrown.floor);
-      if (isAccepted) this.stopped.resume().catch(fail);
-      else report(trimmedKey(settings, key.key, key.first, thrown.floor));
+      this.stopped.resume().catch(fail);
+      if (!isAccepted) report(trimmedKey(settings, key.key, key.first, thrown.floor));
     }
   }
 

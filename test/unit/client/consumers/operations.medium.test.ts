@@ -10,6 +10,7 @@ import {
 } from '../../../../src';
 import { ConditionFailedError, TrimmedError } from '../../../../src/client/clientErrors';
 import { RECORD_NUMBER_MAX, SKIPPED_MAX } from '../../../../src/client/consumers/consumerLimits';
+import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { PairClient } from '../../../../src/client/pairs/PairClient';
 import { LogPages } from '../../../../src/client/reads/LogPages';
@@ -265,6 +266,23 @@ describe('skipTrimmedEvents', () => {
 });
 
 describe('resetConsumer', () => {
+  test.each(['follow', 'load'] as const)(
+    'ends no instance whose %s meets a later trim before it hears of the reset',
+    async (read) => {
+      jest.spyOn(ConsumerStore.prototype, 'watchControl').mockImplementationOnce(never);
+      jest.spyOn(EventReads.prototype, read).mockImplementationOnce(async () => {
+        await sleep(500);
+        throw new TrimmedError(1, '');
+      });
+      await node.append('a1');
+      const { runs, done } = await node.start({ order: 'log', retryMs: 1, from: 1 }, failsAtOnes);
+      await awaited(resetConsumer(node.log, 'c', { from: 'end' }));
+      await node.append('a2');
+      await pass(700, 20);
+      expect([runs.at(-1), done.outcome]).toEqual(['a2', 'open']);
+    },
+  );
+
   test('makes a running instance repeat events and their writes without a pause', async () => {
     await node.append('a1 a2');
     const { runs, done } = await node.start({ keyPrefix: 'a' }, ({ value }, { tx }) =>
