@@ -42,6 +42,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'retry-keeps-slot': CONSUMER_SEEDS,
   'stopped-key-stays': OPERATOR_SEEDS,
   'resumed-key-drops-events': OPERATOR_SEEDS,
+  'loss-by-old-control': OPERATOR_SEEDS + 83,
   'event-jumps-queue': CONSUMER_SEEDS,
   'catch-up-misses-event': CONSUMER_SEEDS + 10,
   'marks-unread': CONSUMER_SEEDS,

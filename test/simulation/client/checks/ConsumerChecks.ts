@@ -111,8 +111,10 @@ export class ConsumerChecks {
 
   /** An instance reports that a trim has stopped the key of this event. */
   keyStopped({ generation }: InstanceChecks, index: number): void {
-    const event = this.generations.get(generation)?.events.get(index);
-    if (event === undefined || index > this.world.logs.floor || this.plan.trimsBefore === 'needed')
+    this.update();
+    const { events, floor = 0 } = this.generations.get(generation) ?? {};
+    const event = events?.get(index);
+    if (event === undefined || index > floor || this.plan.trimsBefore === 'needed')
       this.violated(`Every event: a key is stopped at ${index} without cause`);
     else event.sequence.isStopped = !this.plan.hasOperator;
   }
@@ -136,6 +138,7 @@ export class ConsumerChecks {
     const { logs } = this.world;
     const first = this.saved?.[this.plan.order === 'log' ? 'needed' : 'next'] ?? Infinity;
     this.wasOvertaken ||= logs.floor >= first;
+    this.present.floor = logs.floor;
     for (const log of logs.all.slice(this.checkedTo)) this.committed(log);
     this.checkedTo = logs.last;
   }

@@ -30,6 +30,8 @@ export function isDone({ success, isSkipped, isLost }: Event): boolean {
 
 /** The true state of a consumer's events since its start, or since a reset. */
 export class Generation {
+  /** The log's floor while this generation was the present one. A later trim takes nothing from it. */
+  floor = 0;
   /** The last progress that is committed. */
   saved: Progress | null = null;
   readonly events = new Map<number, Event>();

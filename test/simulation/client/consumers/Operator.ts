@@ -20,6 +20,7 @@ export class Operator {
   constructor(
     readonly program: Program,
     private readonly checks: ConsumerChecks,
+    private readonly delayControlWatch: () => void,
   ) {}
 
   start(endsAt: number): void {
@@ -40,8 +41,7 @@ export class Operator {
     const { plan, unfinished } = this.checks;
     const index = random.pick([...unfinished.slice(0, 4), world.logs.last + 1]);
     const from = random.pick(['end', random.between(world.logs.floor, world.logs.last) + 1] as const);
-    if (random.perMille(plan.resets))
-      return this.call(`reset to ${from}`, () => resetConsumer(client, NAME, { from }));
+    if (random.perMille(plan.resets)) return this.reset(from);
     return random.pick([
       () => this.skipHopeless(),
       () => this.call('skip trimmed', () => skipTrimmedEvents(client, NAME)),
@@ -49,6 +49,16 @@ export class Operator {
       () => this.call('retry', () => retryConsumer(client, NAME)),
       () => this.call('ask for a save', () => this.putControlAgain()),
     ])();
+  }
+
+  /** Retention may trim at once after a reset, while the instance still works at its old position. */
+  private async reset(from: number | 'end'): Promise<void> {
+    const { client, random, world } = this.program;
+    const trims = world.profile.faults !== 'none' && random.perMille(700);
+    if (trims) this.delayControlWatch();
+    await this.call(`reset to ${from}`, () => resetConsumer(client, NAME, { from }));
+    const index = (this.checks.saved?.needed ?? 0) - 1;
+    if (trims && index > world.logs.floor) await this.call(`trim ${index}`, () => client.trim(index));
   }
 
   private async skipHopeless(): Promise<void> {

@@ -21,6 +21,7 @@ export class Workers {
   private readonly random: Random;
   private readonly operator: Operator | null;
   private endsAt = 0;
+  private controlWatch: Connection | null = null;
 
   constructor(
     private readonly world: World,
@@ -30,7 +31,9 @@ export class Workers {
   ) {
     this.checks = new ConsumerChecks(world, plan);
     this.random = new Random(world.cluster.settings.seed, 'workers');
-    this.operator = plan.hasOperator ? new Operator(new Program('O', world), this.checks) : null;
+    this.operator = plan.hasOperator
+      ? new Operator(new Program('O', world), this.checks, () => this.delay(this.controlWatch, 1000))
+      : null;
   }
 
   /** The programs that have not ended. The one that has worked last is first, where most faults strike. */
@@ -88,6 +91,7 @@ export class Workers {
     cluster.at(Math.ceil(dueAt) * MS, () => reached('any'));
     program.network.onRequest = ({ searchParams }, connection) => {
       const key = searchParams.get('key') ?? '';
+      if (key === RECORDS.control && searchParams.has('follow')) this.controlWatch = connection;
       if (!this.checks.plan.keys.includes(key)) return;
       if (times.now < this.endsAt && random.perMille(150)) this.overtakeRead(key, connection);
       reached('read by key');
@@ -103,10 +107,15 @@ export class Workers {
   }
 
   /** Delays the answer to a read by key, so that the main reader first passes a new event of that key. */
-  private overtakeRead(key: string, { down }: Connection): void {
+  private overtakeRead(key: string, connection: Connection): void {
     const { cluster, appends } = this.world;
-    down.silentUntil = Math.max(down.silentUntil, cluster.now + 50 * MS);
+    this.delay(connection, 50);
     appendAtLeader(cluster, key, appends.newOrder()());
+  }
+
+  private delay(connection: Connection | null, ms: number): void {
+    if (connection === null) return;
+    connection.down.silentUntil = Math.max(connection.down.silentUntil, this.world.cluster.now + ms * MS);
   }
 
   /** Replaces an instance that a trim has ended, if an operator will let it go on. */

@@ -30,6 +30,15 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     plant: () => wrap(Backlog.prototype, 'resume', (resume, _, key) => resume(key, Infinity)),
   },
   {
+    name: 'loss-by-old-control',
+    story: 'An instance takes a trim for a loss, because it has not yet heard of an earlier reset.',
+    rule: 'Every event',
+    plant: () =>
+      wrap(ConsumerStore.prototype, 'acceptsTrim', (_, store, floor) =>
+        Promise.resolve(floor <= store.skippedTo),
+      ),
+  },
+  {
     name: 'event-jumps-queue',
     story: 'A new event waits in memory, although earlier ones of its key must still be read.',
     rule: "Key's order",
