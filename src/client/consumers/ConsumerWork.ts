@@ -5,7 +5,7 @@ import { Backlog } from './Backlog';
 import { lastSaveLate, trimmedEvents } from './consumerErrors';
 import { IDLE_CHECK_MS, LAST_SAVE_MS } from './consumerLimits';
 import type { ConsumerStart } from './ConsumerStart';
-import { ConsumerStore } from './ConsumerStore';
+import { ConsumerStore, GenerationEnded } from './ConsumerStore';
 import { EventReads } from './EventReads';
 import { keyHashOf } from './keyHash';
 import type { Report } from './reports';
@@ -56,8 +56,9 @@ export class ConsumerWork {
       await this.work();
     } catch (thrown) {
       // A last save that fails must not hide the error that has ended the work.
-      if (thrown !== ending.signal.reason && this.failure === null) this.failure = { thrown };
-      else if (thrown === givingUp.signal.reason && lock.end === null) this.instance.report(thrown);
+      const isNew = thrown !== ending.signal.reason;
+      if (isNew && this.failure === null) this.failure = { thrown };
+      else if (isNew && thrown === givingUp.signal.reason && lock.end === null) this.instance.report(thrown);
       ending.abort(thrown);
     }
     for (const cancel of [...cancels, this.cancelTimer]) cancel?.();
@@ -71,6 +72,8 @@ export class ConsumerWork {
       this.givingUp.abort(lastSaveLate(this.instance.settings)),
     );
     this.ending.abort(thrown);
+    // No save of an earlier generation can be stored.
+    if (thrown instanceof GenerationEnded) this.givingUp.abort(thrown);
   }
 
   private readonly fail = (thrown: unknown): void => {

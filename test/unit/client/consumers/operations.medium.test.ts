@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import {
   listConsumers,
   removeConsumer,
@@ -266,6 +267,18 @@ describe('skipTrimmedEvents', () => {
 });
 
 describe('resetConsumer', () => {
+  test('does not wait for a slow save of the old generation', async () => {
+    jest.spyOn(ConsumerStore.prototype, 'transact').mockImplementationOnce(async ({ signal }) => {
+      await once(signal, 'abort');
+      throw signal.reason;
+    });
+    await node.append('a1');
+    const { runs, errors } = await node.start();
+    await awaited(resetConsumer(node.log, 'c', { from: 1 }));
+    await pass(200);
+    expect([runs, errors]).toEqual([['a1', 'a1'], [containing('was reset')]]);
+  });
+
   test.each(['follow', 'load'] as const)(
     'ends no instance whose %s meets a later trim before it hears of the reset',
     async (read) => {
