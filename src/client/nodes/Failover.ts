@@ -86,7 +86,7 @@ export class Failover<T> {
       (result) => {
         if (!this.remove(request)) return;
         const ms = Math.max(0, performance.now() - begunAt - request.quietMs);
-        const wasOnlySlow = number < this.count && this.open.length > 0;
+        const wasOnlySlow = number < this.count && this.open.length > 0 && this.search.outageAt < begunAt;
         if (!work.waitMs) work.times.took(ms, wasOnlySlow ? Infinity : lateMs, work.length);
         if (!work.waitMs && ms > lateMs) this.busy.answeredLate(request.node);
         this.end();

@@ -16,6 +16,8 @@ interface Search {
  * the last of them.
  */
 export class NodeSearch {
+  /** When the node of an overdue request last failed a probe, monotonic ms. Only this class sets it. */
+  outageAt = -Infinity;
   private readonly searches = new Map<string, Search>();
 
   constructor(
@@ -61,6 +63,7 @@ export class NodeSearch {
       if (step >= endpoints.urls.length) endpoints.stateOf(node).reconnects = true;
       void this.probe(node, signal).then((passes) => {
         if (passes) for (const end of waiting) end(node);
+        else if (node === first && !signal.aborted) this.outageAt = performance.now();
       });
       await wait(pause, signal);
       pause = Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_SEARCH_PAUSE_GROWTH * pause);
