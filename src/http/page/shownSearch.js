@@ -25,20 +25,27 @@ export async function searchShown({ first, last, count }, pageFrom, isShown) {
   const lowest = Math.max(first, last - READ_LOGS_MAX + 1);
   /** @type {Entry[]} */
   const logs = [];
+  /**
+   * The pages that have ended before `from`: at the node's limit of bytes, or because the entry of an
+   * election or a trim has counted as a log. Each waits until the gap after it is read.
+   *
+   * @type {{ start: number, next: number, shown: Entry[] }[]}
+   */
+  const early = [];
   let from = last + 1;
   let size = count;
   for (let requests = 0; requests < REQUESTS_MAX && from > lowest && logs.length < count; requests++) {
-    const start = Math.max(lowest, from - size);
+    const start = Math.max(early.at(-1)?.next ?? lowest, from - size);
     const page = await pageFrom(start, from - start);
-    if (page.next < from) {
-      // The page ended at the node's limit of bytes or time, and would leave a gap.
-      size = Math.max(1, page.next - start);
-      continue;
-    }
     const shown = page.logs.filter((entry) => entry.index < from && isShown(entry));
-    logs.unshift(...shown);
-    from = start;
-    if (shown.length < size) size = Math.min(2 * size, PAGE_LOGS_MAX);
+    if (page.next < from) size = Math.max(1, page.next - start);
+    else if (shown.length < size) size = Math.min(2 * size, PAGE_LOGS_MAX);
+    early.push({ start, next: page.next, shown });
+    for (let near = early.at(-1); near !== undefined && near.next >= from; near = early.at(-1)) {
+      logs.unshift(...near.shown);
+      from = near.start;
+      early.pop();
+    }
   }
   return { logs, from, isComplete: from <= first || logs.length >= count };
 }

@@ -18,6 +18,8 @@ test.each([
   ['transactions keep their rules in a storm', 34],
   ['on slow disks, a consumer with a short deadline still makes its last save', 10000000467],
   ['in a distant cluster, a consumer with a short deadline still makes its last save', 10000000468],
+  ['the length of an outage does not delay the next failover', 100001000020],
+  ['in a distant cluster, a reset causes no warning about the last save', 100001000088],
 ])('%s', async (_, seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
 });

@@ -142,16 +142,19 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
     expect(await keys()).toEqual(['order/1', 'order/2', 'order/1']);
   });
 
-  test('the log shows the last logs of users among thousands of records, also after a reload', async () => {
+  test('the log shows the last logs of users among thousands of records and a trim, also after a reload', async () => {
     await says('logs', 'order/2');
     const expected = ['last', ...(await keys())];
-    await Promise.all(Array.from({ length: 5000 }, () => log.append('_mokka/consumers/old#marks', '{}')));
+    const marks = Array.from({ length: 3000 }, () => ({ key: '_mokka/consumers/old#marks', value: '{}' }));
+    await log.appendMany(marks);
+    await log.trim(1, { force: true });
+    await log.appendMany(marks);
     await log.append('last', 'of all');
     await says('logs', 'of all');
     expect(await keys()).toEqual(expected);
     await page.reload();
     await says('logs', 'of all');
-    expect(await keys()).toEqual(expected);
+    expect(await keys()).toEqual(expected.slice(0, -1));
   });
 
   test('a node without a quorum still shows its last logs, and says why it lists no consumers', async () => {

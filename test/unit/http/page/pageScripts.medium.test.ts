@@ -93,6 +93,7 @@ describe('the search for the last logs that are not hidden', () => {
     { hidden: 0, first: 1, fitting: 1000, found: 50, requestsMax: 1, isComplete: true },
     { hidden: 15_000, first: 1, fitting: 1000, found: 50, requestsMax: 20, isComplete: true },
     { hidden: 3000, first: 1, fitting: 300, found: 50, requestsMax: 25, isComplete: true },
+    { hidden: 15_000, first: 1, fitting: 'one too few', found: 50, requestsMax: 40, isComplete: true },
     { hidden: 0, first: 1, fitting: 1, found: 50, requestsMax: 51, isComplete: true },
     { hidden: 3000, first: 96_998, fitting: 1000, found: 3, requestsMax: 7, isComplete: true },
     { hidden: 19_990, first: 1, fitting: 1000, found: 10, requestsMax: 24, isComplete: false },
@@ -103,7 +104,11 @@ describe('the search for the last logs that are not hidden', () => {
       const logsFrom = (from: number, length: number): Log[] =>
         Array.from({ length }, (_, at) => ({ index: from + at }));
       const pageFrom = jest.fn((from: number, limit: number) => {
-        const logs = logsFrom(from, Math.min(limit, fitting));
+        // The entry of an election or a trim counts towards the limit of a page.
+        const logs = logsFrom(
+          from,
+          typeof fitting === 'number' ? Math.min(limit, fitting) : Math.max(1, limit - 1),
+        );
         return Promise.resolve({ logs, next: from + logs.length });
       });
       const result = await searchShown(
