@@ -15,7 +15,7 @@ export class ConsumerGuard implements TrimGuard {
     const { needed } = await this.earliest();
     this.found = { needed, at: performance.now() };
   });
-  /** The first trimmed log for which `warnings` has not run. After a refused read, the next trim covers it. */
+  /** The first trimmed log for which `warnings` has not run. If its read fails, the next trim retries. */
   private unreported = Infinity;
   private readonly warnings = new BackgroundRead(() => this.logPassed());
 
