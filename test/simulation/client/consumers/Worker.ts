@@ -1,4 +1,5 @@
 import { consume, RequestError, type Consumer } from '../../../../src/client';
+import { STOP_OVERRUN_MS } from '../../../../src/client/consumers/consumerLimits';
 import { CALLS } from '../../../../src/client/LogClient';
 import type { ConsumerChecks } from '../checks/ConsumerChecks';
 import { InstanceChecks } from '../checks/InstanceChecks';
@@ -126,6 +127,8 @@ export class Worker {
 
   private reported(text: string): void {
     const { process, world } = this.program;
+    // The instance now takes the lock anew, and a stop may cancel that.
+    if (text.includes('was reset')) lingerAfterHold(this.program, this.ttlMs);
     const [, trimmed] = /its event (\d+) was trimmed/.exec(text) ?? [];
     if (trimmed !== undefined) this.checks.keyStopped(this.instance, Number(trimmed));
     else if (world.profile.faults !== 'none' || /did not stop within|are trimmed|was reset/.test(text))
@@ -138,11 +141,14 @@ export class Worker {
     const closes = (program.closes = program.random.perMille(300));
     const deadline = closes ? STOP_MS : program.random.pick([0, 50, STOP_MS, STOP_MS]);
     const what = closes ? 'close' : `stop within ${deadline} ms`;
+    const givesUpAt = program.process.now() + deadline + STOP_OVERRUN_MS;
     this.instance.isStopped = true;
     await program.call(what, {}, { within: deadline + OVERRUN_MS }, async () => {
       await (closes ? program.client.close() : consumer.stop({ deadline }));
       await done;
     });
+    // A stop that has used up its time leaves the release of the lock running.
+    if (program.process.now() >= givesUpAt) lingerAfterHold(program, this.ttlMs);
   }
 
   private async pollHandled(consumer: Consumer, signal: AbortSignal): Promise<void> {
