@@ -147,10 +147,10 @@ export const REMOTE_DEADLINE_MS = 35_000;
 export const DELETE_LAST_ANSWERS_MS = 2000;
 
 /**
- * The tries of a `trim` that waits for consumers to save, and the pause between them, ms. They last 4 s, and
- * an instance saves within about a second.
+ * How long a refused `trim` waits for consumers to save, and the pause between its tries, ms. An
+ * instance saves within about a second.
  */
-export const TRIM_SAVES_TRIES_MAX = 17;
+export const TRIM_SAVES_MS_MAX = 4000;
 export const TRIM_SAVES_PAUSE_MS = 250;
 
 /**

@@ -4,7 +4,7 @@ import type { Pair, PairReader, Trimmed } from '../../api';
 import { CONSUMERS_PREFIX, recordKeysOf } from '../../client/consumers/records';
 import { readConsumers } from '../../consumers/readConsumers';
 import { ConditionFailedError, RequestError } from '../../errors';
-import { TRIM_SAVES_PAUSE_MS, TRIM_SAVES_TRIES_MAX } from '../../limits';
+import { TRIM_SAVES_MS_MAX, TRIM_SAVES_PAUSE_MS } from '../../limits';
 import type { Command, CommandNode } from './Command';
 import { wholeNumber } from './wholeNumber';
 
@@ -41,14 +41,15 @@ function parseTrim(text: string): TrimWords {
 
 /** A quiet consumer's last save may be old. So a refused trim asks for saves, and is tried again. */
 async function trimAfterSaves(node: CommandNode, index: number): Promise<Trimmed> {
-  for (let tries = 1; ; tries++) {
+  for (let askedAt: number | null = null; ;) {
     try {
       return await node.trim(index);
     } catch (thrown) {
       const isRefused = thrown instanceof RequestError && thrown.code === 'CHANGE_REFUSED';
-      if (!isRefused || tries === TRIM_SAVES_TRIES_MAX) throw thrown;
+      if (!isRefused || (askedAt !== null && performance.now() - askedAt >= TRIM_SAVES_MS_MAX)) throw thrown;
       // A consumer may have saved since the refusal. So one more try follows, even if none was asked.
-      if (tries === 1 && !(await askForSaves(node, index))) return node.trim(index);
+      if (askedAt === null && !(await askForSaves(node, index))) return node.trim(index);
+      askedAt ??= performance.now();
     }
     await pause(TRIM_SAVES_PAUSE_MS);
   }

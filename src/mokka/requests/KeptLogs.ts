@@ -46,6 +46,12 @@ export class KeptLogs {
     return log.readIndex === null || guard.mayKeepLogs ? { keepsLogs: true } : {};
   }
 
+  /** The leader's last {@link report}, a new object with each heartbeat; null unless this node follows. */
+  get heardReport(): KeptLogs['report'] | null {
+    const { leader } = this.log;
+    return leader === null ? null : this.reports.trimsOf(leader);
+  }
+
   /** On a leader: see {@link TrimGuard.firstKept}. */
   first(): number | null {
     return this.guard === null || this.log.fullness === 'quorum' ? Infinity : this.guard.firstKept();
@@ -53,8 +59,7 @@ export class KeptLogs {
 
   /** Whether a user's trim goes on, although the guard's check has failed or is late. */
   get waivesCheck(): boolean {
-    const { leader } = this.log;
-    const { disksFull, keepsLogs } = leader === null ? this.report : this.reports.trimsOf(leader);
+    const { disksFull, keepsLogs } = this.heardReport ?? this.report;
     return disksFull === true || (this.isFullFollower && keepsLogs !== true);
   }
 

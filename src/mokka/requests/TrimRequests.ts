@@ -23,6 +23,8 @@ interface WaitingTrim {
   isAllowed: boolean;
   /** When the check of the node's guard began; null if none runs. */
   checkedAt: number | null;
+  /** The guard's refusal. A follower awaits the report after this one, which may say that disks are full. */
+  refusal?: { readonly error: Error; readonly report: KeptLogs['heardReport'] };
   /** When the request was last sent to the leader; -Infinity if it never was. */
   sentAt: number;
 }
@@ -153,19 +155,22 @@ export class TrimRequests implements TrimApi {
     if (trim.checkedAt === null) {
       trim.checkedAt = now;
       void this.check(trim, kept.guard);
-    } else if (now - trim.checkedAt >= TRIM_CHECK_WAIT_MS) {
-      if (kept.waivesCheck) return true;
-      if (kept.isFullFollower) this.reject(trim, cannotCheck());
     }
+    const { refusal, checkedAt } = trim;
+    const isDecided =
+      refusal !== undefined && (refusal.report === null || refusal.report !== kept.heardReport);
+    if (!isDecided && now - checkedAt < TRIM_CHECK_WAIT_MS) return false;
+    if (kept.waivesCheck) return true;
+    if (refusal !== undefined || kept.isFullFollower) this.reject(trim, refusal?.error ?? cannotCheck());
     return false;
   }
 
-  /** The next tick sends a trim that is allowed, or checks it again if no read was confirmed. */
+  /** The next tick sends or refuses the trim, or checks it again if no read was confirmed. */
   private async check(trim: WaitingTrim, guard: TrimGuard): Promise<void> {
     const refusal = await guard.checkTrim(trim.logNumber).then(() => null, toError);
     if (refusal === null || trim.isAllowed || this.kept?.waivesCheck === true) trim.isAllowed = true;
     else if (refusal instanceof RequestError && refusal.code === 'NO_LEADER') trim.checkedAt = null;
-    else this.reject(trim, refusal);
+    else trim.refusal = { error: refusal, report: this.kept?.heardReport ?? null };
   }
 
   private reject(trim: WaitingTrim, error: Error): void {

@@ -6,13 +6,15 @@ import type { ConsumerStatus } from '../../../src/client/consumerStatus';
 import { ConditionFailedError, RequestError } from '../../../src/errors';
 import { runInProcess } from '../../support/processes/runInProcess';
 import { ConsumerRecords } from '../../../src/cli/transfer/ConsumerRecords';
-import { TRIM_SAVES_TRIES_MAX } from '../../../src/limits';
 import { stoppedConsumer } from '../consumers/stoppedConsumer';
 
 jest.mock('node:timers/promises', () => ({
   ...jest.requireActual<object>('node:timers/promises'),
-  setTimeout: () => Promise.resolve(),
+  setTimeout: (ms: number) => jest.advanceTimersByTimeAsync(ms),
 }));
+
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
 
 const IDLE: ConsumerStatus = {
   name: 'idle',
@@ -57,7 +59,7 @@ test('a refused trim that cannot ask for saves ends with its refusal', async () 
 });
 
 test.each([
-  ['CHANGE_REFUSED', 3, TRIM_SAVES_TRIES_MAX, 1],
+  ['CHANGE_REFUSED', 3, 17, 1],
   ['CHANGE_REFUSED', 4, 2, 0],
   ['NOT_FOUND', 3, 1, 0],
 ] as const)(

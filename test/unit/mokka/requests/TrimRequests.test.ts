@@ -249,6 +249,19 @@ describe('a trim at a node with a guard', () => {
     expect(await sends(follower)).toBe(3);
   });
 
+  test.each([
+    [{ disksFull: true }, 1],
+    [{ keepsLogs: true }, 0],
+  ])('awaits the next report after a refusal, and with %j is sent %i times', async (report, times) => {
+    const { trims, pass, state, sent } = guarded(() => Promise.reject(new Error('needed')));
+    trims.trim(3).catch(() => undefined);
+    await new Promise(setImmediate);
+    pass(1);
+    state.report = report;
+    pass(1);
+    expect([sent.length, trims.idle]).toEqual([times, times === 0]);
+  });
+
   test('goes on once it was sent, although the disks have room again and its check refuses', async () => {
     let refuse: (error: Error) => void = jest.fn();
     const { trims, pass, state, sent } = guarded(() => new Promise((_, reject) => (refuse = reject)));
@@ -266,8 +279,10 @@ describe('a trim at a node with a guard', () => {
     const check = jest.fn().mockReturnValueOnce(new Promise(() => undefined));
     const { trims, pass } = guarded(check.mockRejectedValue(new Error('needed')));
     trims.trim(2).catch(() => undefined);
-    await expect(trims.trim(3)).rejects.toThrow('needed');
+    const refused = trims.trim(3);
+    await new Promise(setImmediate);
     pass(TRIM_CHECK_WAIT_MS);
+    await expect(refused).rejects.toThrow('needed');
     expect(trims.idle).toBe(false);
   });
 
