@@ -90,16 +90,28 @@ describe('the tutorial on three real processes', () => {
     ]);
   });
 
-  test('the examples of the README store an event, a pair, a transaction, and a log under a lock', async () => {
+  test('the examples of the README, run twice, store their logs and mail no order again', async () => {
     const { index } = await cluster.converged();
     const token = readFileSync(join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim();
     // With --eval there is no file name, so the first word stands for it.
     const program = ['--input-type=module', '--eval', readmeProgram(cluster.startPort), 'try.mjs', token];
-    const run = await runToEnd([process.execPath, ...program], { cwd: REPOSITORY });
-    expect(run).toMatchObject({ status: 0, stderr: '' });
-    expect(run.stdout).toBe(`order/16 coffee\n{ key: 'tea', value: 5, index: ${index + 2} }\n`);
-    const keys = 'order/16 stock/tea stock/tea order/17 locks/billing invoice/17 locks/billing'.split(' ');
-    for (const [at, key] of keys.entries())
-      expect((await cluster.node(1).getLog(index + 1 + at)).log.key).toBe(key);
+    const run = () => runToEnd([process.execPath, ...program], { cwd: REPOSITORY });
+
+    const first = await run();
+    expect(first).toMatchObject({ status: 0, stderr: '' });
+    expect(first.stdout).toMatch(
+      /^order\/16 coffee\nmail for order\/16\n\{ key: 'tea', value: 5, index: \d+ \}\n$/,
+    );
+    const { index: last } = await cluster.converged();
+    const keys: string[] = [];
+    for (let at = index + 1; at <= last; at++) keys.push((await cluster.node(1).getLog(at)).log.key);
+    expect(keys.filter((key) => !key.startsWith('_mokka/')).join(' ')).toBe(
+      'order/16 stock/tea stock/tea order/17 locks/billing invoice/17 locks/billing',
+    );
+
+    // The second run appends another order/16. The first appended order/17 after its mailer had stopped.
+    const second = await run();
+    expect(second).toMatchObject({ status: 0, stderr: '' });
+    expect(second.stdout.match(/(?<=^mail for ).*/gm)?.sort()).toEqual(['order/16', 'order/17']);
   });
 });

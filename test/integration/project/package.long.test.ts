@@ -227,8 +227,8 @@ test('the examples of the README run as one program, against the installed comma
   await cluster.ended;
 
   expect(run).toMatchObject({ status: 0, stderr: '' });
-  expect(run.stdout).toContain("{ key: 'tea', value: 5, index: 3 }");
-  expect(run.stdout.match(/(?<=^stored ).*/gm)?.join(' ')).toBe(
+  expect(run.stdout).toContain("mail for order/16\n{ key: 'tea', value: 5, index: ");
+  expect(run.stdout.match(/(?<=^stored )(?!_mokka\/).*/gm)?.join(' ')).toBe(
     'super order/16 stock/tea stock/tea order/17 locks/billing invoice/17 locks/billing',
   );
 });
