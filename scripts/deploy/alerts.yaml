@@ -1,4 +1,4 @@
-# Alerts for Prometheus: name this file under rule_files. docs/metrics.md explains them.
+# Alerts for Prometheus: name this file under rule_files.
 # The rules that use `up` expect the job's name to be mokka. Adjust the limits for space, lag and slow disks.
 groups:
   - name: mokka
