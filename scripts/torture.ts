@@ -1,4 +1,10 @@
-/** `npm run torture -- --seconds 120 --seed S`: real nodes under kill -9, pauses, cut links and bad disks. */
+/**
+ * `npm run torture -- --seconds 120 --seed S`: real nodes under kill -9, pauses, cut links and bad disks.
+ * With `--application`, a shop's programs run on them, through crashes, deploys and upgrades.
+ */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { tortureApplication } from '../test/torture/application/tortureApplication';
 import { torture } from '../test/torture/torture';
 import { runTrial } from './trial';
 
@@ -15,5 +21,13 @@ runTrial({
       `${found.leaderChanges} changes of leader, longest without a commit ` +
       `${Math.round(found.longestWithoutCommitMs)} ms, slowest answer ${Math.round(found.slowestAnswerMs)} ms`;
     return { fault, folder, counts: faults, words };
+  },
+  mode: {
+    option: '--application',
+    run: ({ amount, ...options }) => {
+      // These nodes and programs do not start by an npm script, which would compile the package.
+      execFileSync(process.execPath, [join(__dirname, 'build')], { stdio: 'inherit' });
+      return tortureApplication({ seconds: amount, ...options });
+    },
   },
 });

@@ -39,7 +39,9 @@ export interface Trial {
   readonly least: number;
   readonly most: number;
   readonly usual: number;
-  run(options: TrialOptions): Promise<TrialResult>;
+  readonly run: (options: TrialOptions) => Promise<TrialResult>;
+  /** Another run, and the option that chooses it. */
+  readonly mode?: { readonly option: `--${string}`; readonly run: Trial['run'] };
 }
 
 /** Runs a trial as a program: status 0 only if nothing was wrong, 1 if something was, 2 for wrong options. */
@@ -54,11 +56,13 @@ export function runTrial(trial: Trial): void {
 }
 
 async function statusOf(trial: Trial): Promise<number> {
-  const { name, unit, least, most, usual } = trial;
-  const usage = `usage: npm run ${name} -- --${unit} N --seed N (whole numbers, ${unit} from ${least} to ${most})`;
-  const { values } = parseArgs({
+  const { name, unit, least, most, usual, mode } = trial;
+  const modeUsage = mode === undefined ? '' : `[${mode.option}] `;
+  const usage = `usage: npm run ${name} -- ${modeUsage}--${unit} N --seed N (whole numbers, ${unit} from ${least} to ${most})`;
+  const { values }: { values: Record<string, string | boolean | undefined> } = parseArgs({
     options: {
       help: { type: 'boolean' },
+      ...(mode === undefined ? {} : { [mode.option.slice(2)]: { type: 'boolean' } }),
       [unit]: { type: 'string', default: String(usual) },
       seed: { type: 'string', default: String(Math.floor(Math.random() * 2 ** 31)) },
     },
@@ -73,17 +77,20 @@ async function statusOf(trial: Trial): Promise<number> {
     console.error(usage);
     return 2;
   }
-  return passed(trial, amount, seed);
+  const options = `--${unit} ${amount} --seed ${seed}`;
+  if (mode === undefined || values[mode.option.slice(2)] !== true)
+    return passed(trial, amount, seed, options);
+  return passed({ ...trial, run: mode.run }, amount, seed, `${mode.option} ${options}`);
 }
 
-async function passed(trial: Trial, amount: number, seed: number): Promise<number> {
+async function passed(trial: Trial, amount: number, seed: number, options: string): Promise<number> {
   const { name, unit } = trial;
   const progress = new ProgressLine();
   const print = (line: string): void => {
     progress.clear();
     console.log(line);
   };
-  print(`${name} --${unit} ${amount} --seed ${seed}`);
+  print(`${name} ${options}`);
   const started = performance.now();
   const seconds = (): string => ((performance.now() - started) / 1000).toFixed(1);
   const stop = new AbortController();
@@ -103,7 +110,7 @@ async function passed(trial: Trial, amount: number, seed: number): Promise<numbe
   }
   print(`FAULT: ${fault}`);
   const kept = folder == null ? '' : `kept in ${folder}; `;
-  print(`${kept}again: npm run ${name} -- --${unit} ${amount} --seed ${seed}`);
+  print(`${kept}again: npm run ${name} -- ${options}`);
   print('0 passed, 1 failed');
   return 1;
 }
