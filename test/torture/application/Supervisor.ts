@@ -10,6 +10,9 @@ import type { Samples, Usage } from './growth';
 /** Node.js's arguments for a process that reports its usage. */
 export const MEASURED = ['--expose-gc', ...BY_SWC, '-r', join(__dirname, 'preloads', 'reportUsage.ts')];
 
+/** The lines of stderr that are shown for an unasked exit: enough for an error with its stack. */
+const LAST_LINES = 15;
+
 /** Owns the processes of a run and their files. The first failure ends all waits, and prevents new processes. */
 export class Supervisor {
   private readonly names = new Map<ChildProcess, string>();
@@ -38,8 +41,9 @@ export class Supervisor {
     child.stderr?.on('data', (text: Buffer) => appendFileSync(join(this.folder, `${name}.log`), text));
     child.once('close', (status, signal) => {
       this.names.delete(child);
-      if (!this.askedToEnd.has(child))
-        this.fail(new Error(`${name} exited unasked, with ${String(signal ?? status)}`));
+      if (this.askedToEnd.has(child)) return;
+      const lastLines = this.linesOf(`${name}.log`).slice(-LAST_LINES).join('\n');
+      this.fail(new Error(`${name} exited unasked, with ${String(signal ?? status)}:\n${lastLines}`));
     });
     return started;
   }

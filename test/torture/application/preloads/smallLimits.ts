@@ -9,11 +9,16 @@ type Limits = Record<string, unknown>;
 
 const load = createRequire(process.argv[1] ?? '') as (path: string) => Limits;
 
-function lower(limits: Limits, name: string, value: number): void {
+function set(limits: Limits, name: string, value: number): void {
   assert(name in limits, `this release has no limit ${name}`);
   limits[name] = value;
 }
 
-lower(load('./limits/trims'), 'RETAIN_POLL_MS', 1000);
-lower(load('./limits/log'), 'REMEMBERED_PUSHES_MAX', 2048);
-lower(load('./storage/StoreLimits')['STORE_LIMITS'] as Limits, 'SEGMENT_BYTES', 256 * 1024);
+set(load('./limits/trims'), 'RETAIN_POLL_MS', 1000);
+set(load('./limits/log'), 'REMEMBERED_PUSHES_MAX', 2048);
+set(load('./storage/StoreLimits')['STORE_LIMITS'] as Limits, 'SEGMENT_BYTES', 256 * 1024);
+
+// A leader of 0.6.0 can end with DATA_DAMAGED when a wiped member requests receipts, if a trim has left more
+// than RECEIPTS_MAX entries. So that release keeps the real limit, which its retention here never reaches.
+if (load('../package.json')['version'] === '0.6.0')
+  set(load('./storage/StoreLimits'), 'RECEIPTS_MAX', 131_072);
