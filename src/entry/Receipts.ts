@@ -1,7 +1,7 @@
 import { buildEntry, entryHash, entryPushId, type Entry } from './Entry';
 import { readSession, writeSession, type PushId } from './payload';
 import { HASH_BYTES, NUMBER_BYTES, type PushedEntry } from './LogPoint';
-import { MalformedEntryError } from '../errors';
+import { invariant, MalformedEntryError } from '../errors';
 
 /**
  * The data that are kept of a trimmed entry. With them the leader recognises a retry of the push that made
@@ -68,6 +68,8 @@ export class Receipts {
   /** Joins consecutive ranges of receipts into one. */
   static join(runs: readonly [Receipts, ...Receipts[]]): Receipts {
     const [first, ...rest] = runs;
+    for (const [at, run] of rest.entries())
+      invariant(runs[at]?.last === run.first - 1, () => `a gap before the receipt of ${run.first}`);
     return new Receipts(
       Buffer.concat([first.bytes, ...rest.map(({ bytes }) => bytes.subarray(HEADER_BYTES))]),
     );

@@ -136,4 +136,8 @@ export const STORE_LIMITS = {
   SEGMENT_WRITE_BYTES,
 };
 
-export type StoreLimits = Readonly<typeof STORE_LIMITS> & { readonly UNSYNCED_BYTES_MAX?: number };
+export type StoreLimits = Readonly<typeof STORE_LIMITS> & {
+  readonly UNSYNCED_BYTES_MAX?: number;
+  readonly RECEIPTS_MAX?: number;
+  readonly RECEIPT_STEP_BYTES?: number;
+};

@@ -504,10 +504,8 @@ export class LocalLog {
     this.store.trimTo(floor);
     this.counts.trims++;
     this.recent.trimTo(floor.index);
-    // Without receipts, the pushes of trimmed entries can no longer be recognised. The pushes of the other
-    // entries are read back in steps.
-    if (this.store.receipts === undefined)
-      this.pushes.restart(this.lastIndex + 1, firstRemembered(this.store));
+    // A push can be recognised only by its entry or its receipt.
+    this.pushes.removeBelow(firstRemembered(this.store));
   }
 
   /**

@@ -138,6 +138,12 @@ export class RememberedPushes {
     this.generationOf(this.numberAt(index)).number = NONE;
   }
 
+  /** Removes the pushes below an index of the log. {@link addOlder} will not reach them either. */
+  removeBelow(index: number): void {
+    while (this.first < index) this.forget(this.first++);
+    this.oldest = index;
+  }
+
   /** Removes the pushes from an index on. */
   truncateFrom(from: number): void {
     while (this.next > from && this.next > this.first) this.forget(--this.next);

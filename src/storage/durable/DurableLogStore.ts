@@ -137,8 +137,13 @@ export class DurableLogStore implements LogStore {
       hasRoomFor: (bytes) => storeRoom.of(this.takenBytes + bytes) === 'some',
     });
     this.pairs = { checkpoint: this.checkpoint, keepRoom: (bytes) => storeRoom.keep(bytes) };
-    this.receipts = KeptReceipts.open(new ReceiptFiles(disk), parts.segments, this.entries, this, (bytes) =>
-      storeRoom.takesReceipts(this.takenBytes, bytes),
+    this.receipts = KeptReceipts.open(
+      new ReceiptFiles(disk),
+      parts.segments,
+      this.entries,
+      this,
+      (bytes) => storeRoom.takesReceipts(this.takenBytes, bytes),
+      limits,
     );
   }
 

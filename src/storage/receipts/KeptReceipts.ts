@@ -4,7 +4,7 @@ import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
 import { errorOf } from '../../system/systemErrors';
 import type { StoredReceipts } from '../LogStore';
 import type { Segments } from '../segments/Segments';
-import { RECEIPT_PACE, RECEIPT_STEP_BYTES, RECEIPTS_MAX } from '../StoreLimits';
+import { RECEIPT_PACE, RECEIPT_STEP_BYTES, RECEIPTS_MAX, type StoreLimits } from '../StoreLimits';
 import { isDiskFull } from '../storeErrors';
 import type { ReceiptFiles } from './ReceiptFiles';
 
@@ -17,7 +17,7 @@ interface HeldEntries {
 /** The Raft log to which the receipts belong. */
 interface ReceiptedLog {
   readonly floor: LogPoint;
-  readonly last: LogPoint | null;
+  readonly commitIndex: number;
 }
 
 /**
@@ -51,6 +51,7 @@ export class KeptReceipts implements StoredReceipts {
     private readonly entries: HeldEntries,
     private readonly log: ReceiptedLog,
     private readonly hasRoomFor: (bytes: number) => boolean,
+    private readonly limits: StoreLimits,
   ) {}
 
   /** @throws StartError DATA_DAMAGED */
@@ -60,8 +61,9 @@ export class KeptReceipts implements StoredReceipts {
     entries: HeldEntries,
     log: ReceiptedLog,
     hasRoomFor: (bytes: number) => boolean,
+    limits: StoreLimits,
   ): KeptReceipts {
-    const kept = new KeptReceipts(files, segments, entries, log, hasRoomFor);
+    const kept = new KeptReceipts(files, segments, entries, log, hasRoomFor, limits);
     kept.written = lastOf(files.readAll(), segments.firstIndex - 1);
     return kept;
   }
@@ -83,11 +85,11 @@ export class KeptReceipts implements StoredReceipts {
     return to <= written.last ? first : Receipts.join([first, this.ofHeld(written.last + 1, to)]);
   }
 
-  prepare(floor: LogPoint, maxBytes = RECEIPT_STEP_BYTES): boolean {
+  prepare(floor: LogPoint, maxBytes = this.limits.RECEIPT_STEP_BYTES ?? RECEIPT_STEP_BYTES): boolean {
     this.preparing = null;
     const last = this.segments.lastBelow(floor.index);
-    const wanted = Math.max(this.firstKnown, (this.log.last?.index ?? 0) - RECEIPTS_MAX + 1);
-    const next = Math.max(wanted, (this.collected.at(-1)?.last ?? this.written?.last ?? 0) + 1);
+    this.dropOutdated();
+    const next = Math.max(this.firstKnown, this.firstNeeded, this.lastMade + 1);
     if (next > last) return true;
     this.collected.push(this.ofHeld(next, last, maxBytes));
     if (this.collected.at(-1)?.last !== last) this.preparing = floor;
@@ -111,7 +113,7 @@ export class KeptReceipts implements StoredReceipts {
    */
   save(done: (error: Error | null) => void): void {
     const batch = this.takeCollected();
-    if (batch === null) done(null);
+    if (batch === null) done(errorOf(() => this.files.removeBelow(this.first)));
     else this.write(batch, done);
   }
 
@@ -157,6 +159,24 @@ export class KeptReceipts implements StoredReceipts {
   private get firstKnown(): number {
     const { firstIndex } = this.segments;
     return this.written?.first ?? (firstIndex === 1 ? 1 : firstIndex + 1);
+  }
+
+  /**
+   * The entry before the last RECEIPTS_MAX committed ones, whose first receipt needs its hash. Uncommitted
+   * entries do not count: when they are truncated, the node remembers older pushes again.
+   */
+  private get firstNeeded(): number {
+    return this.log.commitIndex - (this.limits.RECEIPTS_MAX ?? RECEIPTS_MAX);
+  }
+
+  /** The index of the last receipt that is written or collected; 0 if there is none. */
+  private get lastMade(): number {
+    return (this.collected.at(-1) ?? this.written)?.last ?? 0;
+  }
+
+  /** Drops all receipts if none is needed any more. The next ones would otherwise follow them after a gap. */
+  private dropOutdated(): void {
+    if (this.lastMade + 1 < this.firstNeeded) this.replace(null);
   }
 
   private takeCollected(): Receipts | null {
@@ -206,7 +226,7 @@ export class KeptReceipts implements StoredReceipts {
   /** Prepends to `batch` those earlier receipts that precede it without a gap and are still needed. */
   private lastWith(earlier: Receipts | null, batch: Receipts): Receipts {
     const all = following(earlier, batch);
-    return all.slice(Math.min((this.log.last?.index ?? 0) - RECEIPTS_MAX + 1, batch.first), batch.last);
+    return all.slice(Math.min(this.firstNeeded, batch.first), batch.last);
   }
 
   private ofHeld(from: number, to: number, maxBytes = Infinity): Receipts {

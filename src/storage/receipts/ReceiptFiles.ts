@@ -107,6 +107,15 @@ export class ReceiptFiles {
     this.removeBelow(oldest);
   }
 
+  /** Removes the files whose entries are all below `oldest`. */
+  removeBelow(oldest: number): void {
+    for (const [first, last] of this.ranges) {
+      if (last >= oldest) continue;
+      this.disk.remove(nameOf(first));
+      this.dropRange(first);
+    }
+  }
+
   /** Stops: writes in progress are abandoned. */
   close(): void {
     this.closed = true;
@@ -126,14 +135,6 @@ export class ReceiptFiles {
       file.close();
       this.disk.remove(name);
       throw error;
-    }
-  }
-
-  private removeBelow(oldest: number): void {
-    for (const [first, last] of this.ranges) {
-      if (last >= oldest) continue;
-      this.disk.remove(nameOf(first));
-      this.dropRange(first);
     }
   }
 

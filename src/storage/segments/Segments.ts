@@ -379,7 +379,7 @@ export class Segments {
    * wrote the receipts of their entries. {@link trimTo} trims them again.
    */
   private readTrimmed(names: readonly string[]): void {
-    const oldest = this.extent.index - RECEIPTS_MAX;
+    const oldest = this.extent.index - (this.limits.RECEIPTS_MAX ?? RECEIPTS_MAX);
     let next = this.firstIndex;
     for (const name of [...names].reverse()) {
       const segment = next > oldest ? this.readIfWhole(name) : null;

@@ -47,6 +47,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'skip-marker-name': 2,
   'skip-journal-sync': 2,
   'trim-forgets-pushes': 28,
+  'receipts-with-gap': 100_296,
   'list-skips-neighbour': 21,
   'position-skips-log': 42,
   'history-hides-floor': 68,

@@ -152,6 +152,9 @@ const LISTS_PER_MILLE = 500;
 const SEQUENCES_PER_MILLE = 300;
 const SEQUENCES_FROM_SEED = 20_000;
 
+/** The stores of lower seeds keep all receipts. */
+const RECEIPT_LIMITS_FROM_SEED = 100_000;
+
 /** So many schedules in a thousand have the store that users run; the others are faster. */
 const DURABLE_PER_MILLE = 500;
 
@@ -250,6 +253,7 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
       spares,
       ...timing,
       ...retention,
+      store: withReceiptLimits(retention.store, seed, limits),
       logBytesMax,
       rolls,
       pairs: hasPairs(seed),
@@ -415,6 +419,20 @@ function storeOf(random: Random): StoreLimits | null {
     SEGMENT_WRITE_BYTES: random.pick([1, 300, 2000, Infinity]),
     CLOSING_PACE: random.pick([1, 3]),
     UNSYNCED_BYTES_MAX: random.pick([300, 3000, UNSYNCED_BYTES_MAX]),
+  };
+}
+
+/** As for users, a store keeps no more receipts than its node remembers pushes, and collects them in steps. */
+function withReceiptLimits(
+  store: StoreLimits | null,
+  seed: number,
+  limits: Partial<LogLimits>,
+): StoreLimits | null {
+  if (store === null || seed < RECEIPT_LIMITS_FROM_SEED) return store;
+  return {
+    ...store,
+    RECEIPTS_MAX: limits.REMEMBERED_PUSHES_MAX ?? REMEMBERED_PUSHES_MAX,
+    RECEIPT_STEP_BYTES: new Random(seed, 'receipts').pick([300, 2000, Infinity]),
   };
 }
 

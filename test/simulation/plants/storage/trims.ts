@@ -51,3 +51,11 @@ export const beginsWithoutReceipts: Plant = {
     log.beginAt = (floor, entries) => beginAt(floor, entries);
   },
 };
+
+export const receiptsWithGap: Plant = {
+  name: 'receipts-with-gap',
+  story: 'A store keeps its old receipts when it trims entries that are too old to need any.',
+  onStore({ receipts }) {
+    receipts['dropOutdated'] = () => undefined;
+  },
+};

@@ -11,6 +11,7 @@ import { ExpiryChecks } from './ExpiryChecks';
 import { MemberChecks } from './MemberChecks';
 import { PairChecks } from './PairChecks';
 import { RetentionChecks } from './RetentionChecks';
+import { receiptFault } from './receiptFault';
 import { runFault } from './runFault';
 import type { Trace } from './Trace';
 
@@ -130,7 +131,8 @@ export class SafetyChecks {
     if (this.committed.length > before && seen.state !== '') this.countedFirst(process);
     this.members.check(process, commitBefore);
     this.pairs.check(process);
-    const fault = disk.level < TRANSACTIONS_LEVEL ? null : runFault(process);
+    const fault =
+      receiptFault(process, this.committed) ?? (disk.level < TRANSACTIONS_LEVEL ? null : runFault(process));
     if (fault !== null) this.fail(fault);
     this.traceState(process, seen);
   }

@@ -126,6 +126,20 @@ describe('a trim', () => {
     expect(log.hasTrim(Infinity)).toBe(false);
   });
 
+  test('removes the pushes of which the store has no receipts, and does not read them back', () => {
+    const store = votingStore();
+    const log = filled(8, 8, store);
+    log.stageTrim(1, 0, 4);
+    log.save(9);
+    log.commitTo(9);
+    const { receipts } = store;
+    jest.spyOn(store, 'receipts', 'get').mockReturnValue({ ...receipts, first: 3 });
+    log.trim(Infinity);
+    expect([2, 3].map((nonce) => log.pushes.find({ session: SESSION, nonce }))).toEqual([undefined, 3]);
+    expect(log.pushes.wouldKnow({ session: SESSION, nonce: 2 }, 1)).toBe(false);
+    expect(log.readBack.remembersAll).toBe(true);
+  });
+
   test('that is not committed removes nothing', () => {
     const log = filled(8, 8);
     expect(log.stageTrim(1, 0, 4)).not.toBeNull();
