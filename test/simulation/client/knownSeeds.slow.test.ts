@@ -20,6 +20,7 @@ test.each([
   ['in a distant cluster, a consumer with a short deadline still makes its last save', 10000000468],
   ['the length of an outage does not delay the next failover', 100001000020],
   ['in a distant cluster, a reset causes no warning about the last save', 100001000088],
+  ['in a distant cluster, a last save that an operator delays too long loses no event', 100004000298],
 ])('%s', async (_, seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
 });

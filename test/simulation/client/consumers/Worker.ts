@@ -131,9 +131,21 @@ export class Worker {
     if (text.includes('was reset')) lingerAfterHold(this.program, this.ttlMs);
     const [, trimmed] = /its event (\d+) was trimmed/.exec(text) ?? [];
     if (trimmed !== undefined) this.checks.keyStopped(this.instance, Number(trimmed));
-    else if (world.profile.faults !== 'none' || /did not stop within|are trimmed|was reset/.test(text))
+    else if (
+      world.profile.faults !== 'none' ||
+      /did not stop within|are trimmed|was reset/.test(text) ||
+      (text.includes('the last save') && this.isDelayedByOperator)
+    )
       this.instance.troubled();
     else process.violated(`No end: without a fault, the consumer reports ${text}`);
+  }
+
+  /** An operator's request refuses a save in flight. A slow cluster may lack the time for a second try. */
+  private get isDelayedByOperator(): boolean {
+    const { logs, times } = this.program.world;
+    const { isSlow, hasOperator } = this.checks.plan;
+    const requestedAt = logs.all[logs.lastOf(RECORDS.control) - 1]?.at ?? -Infinity;
+    return isSlow && hasOperator && times.now - requestedAt < STOP_OVERRUN_MS;
   }
 
   private async end(consumer: Consumer, done: Promise<void>): Promise<void> {
