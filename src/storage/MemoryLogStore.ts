@@ -8,6 +8,7 @@ import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
 import type { HardState, LogPart, LogStore, PairSupport, Room, StoredReceipts, OnDurable } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
+import { RECEIPTS_MAX } from './StoreLimits';
 import {
   checkAppend,
   checkBegin,
@@ -182,11 +183,8 @@ export class MemoryLogStore implements LogStore {
     const trimmed = Receipts.of(this.entries.splice(0, this.slotOf(floor.index + 1)), entryHash(before));
     const { receipts = null } = this.state;
     this.empties.trimTo(floor);
-    this.state = {
-      ...this.state,
-      floor,
-      receipts: receipts === null ? trimmed : Receipts.join([receipts, trimmed]),
-    };
+    const all = receipts === null ? trimmed : Receipts.join([receipts, trimmed]);
+    this.state = { ...this.state, floor, receipts: all.slice(floor.index - RECEIPTS_MAX + 1, floor.index) };
   }
 
   beginAt(floor: LogPoint, entries: readonly Entry[], receipts: Receipts | null = null): void {

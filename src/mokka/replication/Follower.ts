@@ -243,6 +243,7 @@ export class Follower {
     this.markRejoining();
     if (!this.log.beginAt(floor, entries, this.fetched.upTo(floor)))
       throw new ProtocolError(`the hashes of entries from ${floor.index + 1} on do not follow`);
+    this.fetched = new FetchedReceipts();
     this.options.onCommit();
   }
 
@@ -262,7 +263,7 @@ export class Follower {
   private receiveReceipts(leader: string, receipts: Receipts | null): void {
     const { wantedFloor } = this;
     if (wantedFloor === null) return;
-    this.fetched.add(receipts);
+    this.fetched.add(receipts, wantedFloor);
     if (this.lacksReceipts(leader, wantedFloor)) return;
     this.wantedFloor = null;
     // This answer makes the leader send its append again at once.
@@ -447,7 +448,8 @@ export class Divergence {
 class FetchedReceipts {
   /** Ranges of receipts, without a gap between them. */
   private runs: Receipts[] = [];
-  private hasEnded = false;
+  /** The index of the floor for which the leader has no more receipts. It may have some for a later floor. */
+  private endedAt = 0;
 
   /**
    * Returns the index from which on receipts must be requested next, so that the last `window` entries up to
@@ -455,14 +457,14 @@ class FetchedReceipts {
    */
   wantedFrom(floor: LogPoint, window: number): number | null {
     const last = this.runs.at(-1)?.last ?? 0;
-    if (this.hasEnded || last >= floor.index) return null;
+    if (this.endedAt === floor.index || last >= floor.index) return null;
     return Math.max(last, floor.index - window) + 1;
   }
 
   /** Adds the leader's answer. null: the leader has no receipts from the requested index on. */
-  add(receipts: Receipts | null): void {
+  add(receipts: Receipts | null, floor: LogPoint): void {
     const held = this.runs.at(-1);
-    if (receipts === null) this.hasEnded = true;
+    if (receipts === null) this.endedAt = floor.index;
     else if (held === undefined || receipts.first > held.last + 1) this.runs = [receipts];
     else if (receipts.first === held.last + 1 && receipts.previousHash.equals(held.lastHash))
       this.runs.push(receipts);

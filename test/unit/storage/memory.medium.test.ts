@@ -1,7 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toLogEntry } from '../../../src/entry/Entry';
+import { GENESIS_HASH } from '../../../src/entry/LogPoint';
+import { RECEIPT_BYTES, Receipts } from '../../../src/entry/Receipts';
 import { MemoryLogStore, type EarlierSnapshot } from '../../../src/storage/MemoryLogStore';
+import { RECEIPTS_MAX } from '../../../src/storage/StoreLimits';
 import { LoneNode } from '../mokka/LoneNode';
 import { asVoter, append, make } from './calls';
 import { buildLog, logs } from '../../support/storage/logFixture';
@@ -76,4 +79,17 @@ describe('a snapshot of 0.1.0', () => {
     const store = MemoryLogStore.from({ hardState, membership: 'none', commitIndex: 0, entries: [] });
     expect([store.last, store.floor.index, store.identity]).toEqual([null, 0, null]);
   });
+});
+
+test('a trim drops the receipts beyond the limit', () => {
+  const store = new MemoryLogStore();
+  make(store, asVoter);
+  const bytes = Buffer.from(Receipts.of(buildLog(logs(1)), GENESIS_HASH).bytes);
+  const full = Receipts.decode(Buffer.concat([bytes, Buffer.alloc((RECEIPTS_MAX - 1) * RECEIPT_BYTES)]));
+  const floor = { index: RECEIPTS_MAX, term: 1, logNumber: RECEIPTS_MAX, bytes: full.lastHash };
+  const entries = buildLog(logs(3), floor);
+  store.beginAt(floor, entries, full);
+  store.append([], RECEIPTS_MAX + 3);
+  store.trimTo(entries[1] ?? floor);
+  expect(store.receipts.first).toBe(3);
 });

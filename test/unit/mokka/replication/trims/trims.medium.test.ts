@@ -295,3 +295,33 @@ test('a member whose log begins at the floor recognises the retry of a push that
   expect(stored.map(({ index }) => index)).toEqual([3]);
   expect([retried.refused, retried.committed.map(({ index }) => index)]).toEqual([[], [3]]);
 });
+
+test.each([true, false])(
+  'a member that got no receipts for one floor requests those of the next; it began there: %s',
+  (begins) => {
+    const bus = busWith(0);
+    bus.knowReceipts = true;
+    const trimWithoutC = (nonces: number[]): void => {
+      bus.isolate('c');
+      for (const nonce of nonces) bus.propose('a', nonce);
+      bus.settle('a');
+      trim(bus, bus.log('a').localLog.commitIndex);
+      bus.cut.clear();
+      bus.leader('a').lost('c');
+      bus.leader('a').heard('c', run(1), (bus.now += 10_000));
+      for (let round = 0; round < 3; round++) bus.settle('a');
+    };
+    jest.spyOn(bus.log('a').localLog.pushEntries, 'receiptsFrom').mockImplementationOnce(() => {
+      if (!begins) bus.cut.add('c>a');
+      return null;
+    });
+    trimWithoutC([1, 2]);
+    expect(floors(bus)).toEqual([3, 3, begins ? 3 : 0]);
+    trimWithoutC([3, 4]);
+    expect(floors(bus)).toEqual([6, 6, 6]);
+    bus.elect('c', 2);
+    const retried = bus.propose('c', 3);
+    bus.settle('c');
+    expect(retried.committed.map(({ index }) => index)).toEqual([5]);
+  },
+);
