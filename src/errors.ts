@@ -78,14 +78,14 @@ export class TransactionRefusedError extends ConditionFailedError implements Unm
 }
 
 /**
- * UNKNOWN_OUTCOME of a put or delete: its `ifIndex` failed, but another try is in flight. That try may still
- * be stored, and a retry cannot find out whether it will be.
+ * UNKNOWN_OUTCOME of a write that was refused while another try is in flight. That try may still be stored,
+ * and a retry cannot find out whether it will be.
  */
-export class PairInDoubtError extends RequestError {
-  /** @param lastIndex index of the pair when the condition was checked, 0 when there was none */
+export class RefusedInDoubtError extends RequestError {
+  /** @param lastIndex for a pair's `ifIndex`: the index of the pair at the check, 0 when there was none */
   constructor(
-    readonly lastIndex: number,
     message: string,
+    readonly lastIndex?: number,
   ) {
     super('UNKNOWN_OUTCOME', message);
   }
@@ -165,6 +165,8 @@ export interface ErrorFields extends Partial<UnmetCondition> {
   readonly lastIndex?: number;
   /** With TRIMMED: index of the last trimmed log. The log begins after it. */
   readonly floor?: number;
+  /** With UNKNOWN_OUTCOME: this try was refused, but an earlier one may still be stored. */
+  readonly refused?: boolean;
   /** With FORBIDDEN: the token may use only the keys that begin with one of these prefixes. */
   readonly prefixes?: readonly string[];
   /** With FORBIDDEN, for a log that was read by its index: that index. */
@@ -186,8 +188,9 @@ export function errorFields(error: Error): ErrorFields {
     const { lastIndex, condition, key, final } = error;
     return { lastIndex, condition, key, final };
   }
-  if (error instanceof ConditionFailedError || error instanceof PairInDoubtError)
-    return { lastIndex: error.lastIndex };
+  if (error instanceof RefusedInDoubtError)
+    return error.lastIndex === undefined ? { refused: true } : { refused: true, lastIndex: error.lastIndex };
+  if (error instanceof ConditionFailedError) return { lastIndex: error.lastIndex };
   return error instanceof TrimmedError ? { floor: error.floor } : {};
 }
 

@@ -148,7 +148,8 @@ export class NodeClient {
     if (floor !== undefined) throw new TrimmedError(floor, message);
     if (lastIndex !== undefined && condition !== undefined)
       throw new TransactionRefusedError({ condition, key, final }, lastIndex, message);
-    if (lastIndex !== undefined) throw new ConditionFailedError(lastIndex, message);
+    if (code === 'CONDITION_FAILED' && lastIndex !== undefined)
+      throw new ConditionFailedError(lastIndex, message);
     throw new RequestError(code as RequestError['code'], message);
   }
 

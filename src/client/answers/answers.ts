@@ -155,12 +155,13 @@ export function isTemporary({ code }: RequestError): boolean {
 }
 
 /**
- * Whether a node's error says that `ifIndex` has failed while another try is in flight. A retry could not
- * find out whether that try will be stored.
+ * Whether a node's error says that a write was refused while another try is in flight. A retry could not
+ * find out whether that try will be stored, and would hold back all later writes.
  */
 export function staysInDoubt(content: object | null): boolean {
-  const { code, lastIndex } = (content ?? {}) as Record<string, unknown>;
-  return code === 'UNKNOWN_OUTCOME' && whole(lastIndex);
+  const { code, refused, lastIndex } = (content ?? {}) as Record<string, unknown>;
+  // For earlier releases: they report this only for a pair, by `lastIndex`.
+  return code === 'UNKNOWN_OUTCOME' && (refused === true || whole(lastIndex));
 }
 
 /** The error for a node that did not answer, or whose answer is not one of a node. */

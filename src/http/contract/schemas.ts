@@ -14,6 +14,13 @@ const index = z.int().min(1).describe('a log’s index: 1, 2, 3, … without gap
 
 const prefixes = z.array(z.string()).optional();
 
+const refused = z
+  .boolean()
+  .optional()
+  .describe(
+    'with UNKNOWN_OUTCOME: this try was refused, but an earlier one may still be stored; a retry will not tell',
+  );
+
 const unknownFields = z
   .array(z.string())
   .optional()
@@ -246,6 +253,7 @@ export function lineSchemaOf(command: 'add_log' | 'transaction', result: z.ZodTy
           lastIndex: z.int().optional().describe('with CONDITION_FAILED'),
           floor: z.int().optional().describe('with TRIMMED'),
           prefixes: prefixes.describe('with FORBIDDEN'),
+          refused,
           unknownFields,
           ...(command === 'transaction' && UNMET_CONDITION),
         }),
@@ -369,6 +377,7 @@ export const problemSchema = z
     ),
     index: z.int().optional().describe('with FORBIDDEN for a log that was read by its index: that index'),
     createdAt: z.int().optional().describe('with FORBIDDEN for such a log: its time, ms since 1970'),
+    refused,
     unknownFields,
     ...UNMET_CONDITION,
   })

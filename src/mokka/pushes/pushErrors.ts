@@ -1,4 +1,4 @@
-import { ConditionFailedError, PairInDoubtError, RequestError, TrimmedError } from '../../errors';
+import { ConditionFailedError, RefusedInDoubtError, RequestError, TrimmedError } from '../../errors';
 import { MiB } from '../../limits/bytes';
 import { PAIR_BYTES_MAX, PAIRS_MAX } from '../../limits/pairs';
 import type { RefusedAnswer } from '../messages/LogMessage';
@@ -166,8 +166,7 @@ function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): Request
 function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   const log = ofKey ? 'log of this key' : 'log';
   const found = lastLogNumber === 0 ? `there was no ${log}` : `the last ${log} was ${lastLogNumber}`;
-  return new RequestError(
-    'UNKNOWN_OUTCOME',
+  return new RefusedInDoubtError(
     `${found} when a try was refused, but another try may still be stored after log ${wanted}: check with get_log before you try again`,
   );
 }
@@ -188,9 +187,9 @@ function pairDiffers(condition: PairCondition, present: number, hasOtherTry: boo
       : 'to overwrite that pair, get it, and try again with its index';
   const isFinal = wanted !== null && wanted > 0 && present > wanted;
   return hasOtherTry && !isFinal
-    ? new PairInDoubtError(
-        present,
+    ? new RefusedInDoubtError(
         `${what}; an earlier try may still be stored if that changes: get the pair before you try again`,
+        present,
       )
     : new ConditionFailedError(present, `${what}; nothing was stored: ${advice}`);
 }
@@ -210,8 +209,7 @@ export function otherConditionFailed(): RequestError {
 function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
   const what = `the condition cannot be checked: the log was trimmed up to ${floor}, and this key has no later log`;
   return mayBeStored
-    ? new RequestError(
-        'UNKNOWN_OUTCOME',
+    ? new RefusedInDoubtError(
         `${what}; an earlier try may still be in flight: check the log before you try again`,
       )
     : new TrimmedError(
@@ -230,8 +228,7 @@ export function storeFull(mayBeStored: boolean, atPairLimit = false): RequestErr
     : 'the disks of the cluster have no space for more logs (info says how to make room)';
   const advice = atPairLimit ? 'delete pairs' : 'make room';
   return mayBeStored
-    ? new RequestError(
-        'UNKNOWN_OUTCOME',
+    ? new RefusedInDoubtError(
         `${what}; an earlier try may still be in flight: check the log before you try again`,
       )
     : new RequestError('STORE_FULL', `${what}; nothing was stored: ${advice}, and try again`);

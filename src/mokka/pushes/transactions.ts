@@ -6,7 +6,7 @@ import {
   TRANSACTION_LOGS_MAX,
 } from '../../client/sharedLimits';
 import { encodePayload, keyBytes, payloadBytes, payloadPairBytes, type PushId } from '../../entry/payload';
-import { RequestError, TransactionRefusedError } from '../../errors';
+import { RefusedInDoubtError, RequestError, TransactionRefusedError } from '../../errors';
 import type { UnmetAt } from '../log/ConditionSearch';
 import {
   isEntryNumber,
@@ -102,8 +102,7 @@ export function conditionUnmet(
   // This error names no key, since it also reaches a call with the same push id, whose token may have other
   // prefixes.
   if (!final && hasOtherTry)
-    return new RequestError(
-      'UNKNOWN_OUTCOME',
+    return new RefusedInDoubtError(
       `condition ${position} failed: ${found}; an earlier try may still be stored when the log has grown: check the log before you try again`,
     );
   const message = `condition ${position} (key ${JSON.stringify(key)}) failed: ${found}; nothing was stored: read again, and send a new transaction`;

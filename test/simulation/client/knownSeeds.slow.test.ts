@@ -7,6 +7,7 @@ test.each([
   ['on slow disks, a third node that wins a probe does not get the batch at once', 203093347],
   ['a long poll leaves a silent node although a proxy has refused an earlier one', 912321563],
   ['an open request whose end is overdue after a pause is closed a second later', 912321174],
+  ['an append that is refused while in doubt does not hold back later ones', 870406062],
   ['puts and watches keep their rules through single faults', 11],
   ['puts and watches keep their rules in a storm', 14],
   ['on slow disks, the write that raises the level goes to no third node', 77],

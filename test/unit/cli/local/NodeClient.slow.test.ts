@@ -46,6 +46,14 @@ test.each([0, 41])('CONDITION_FAILED is thrown with the last index %d', async (l
   client.close();
 });
 
+test('UNKNOWN_OUTCOME with a last index does not become CONDITION_FAILED', async () => {
+  const error = { code: 'UNKNOWN_OUTCOME', message: 'in doubt', lastIndex: 4 };
+  answer = (socket) => socket.write(`${JSON.stringify({ command: 'kv', ok: false, error })}\n`);
+  const client = await NodeClient.connect(directory);
+  await expect(client.request('kv put key value')).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+  client.close();
+});
+
 test('a request succeeds although the machine was suspended during the probe of its node', async () => {
   let first: Socket | undefined;
   const done = `${JSON.stringify({ command: 'add_log', ok: true, result: 1 })}\n`;
