@@ -1,13 +1,13 @@
 /** Checks the outcome of a run against what the application relies on. */
 import { FIRST_STOCK, ITEMS, SESSIONS, SOLD, STOCK, UNBILLED, type Order } from './programs/model';
 
-/** What one member has at the end. */
+/** The state of one member at the end. */
 export interface MemberState {
   readonly lastHash: string;
   readonly pairs: ReadonlyMap<string, string>;
 }
 
-/** What the whole log has had, trimmed or not. `pairs` is the result of its puts and deletes. */
+/** The content of the whole log, trimmed or not. `pairs` is the result of its puts and deletes. */
 export interface ObservedLog extends MemberState {
   readonly orders: readonly Omit<Order, 'note'>[];
   /** The id of the order of each invoice. */

@@ -1,4 +1,4 @@
-/** What happens to nodes and programs. Each fault resolves when its process runs again. */
+/** The faults of nodes and programs. Each fault resolves when its process runs again. */
 import { rmSync } from 'node:fs';
 import type { Application } from './Application';
 import { LOCK_TTL_MS } from './programs/model';

@@ -15,7 +15,7 @@ const GROWTH_MAX = {
 type Figure = keyof typeof GROWTH_MAX;
 const FIGURES = Object.keys(GROWTH_MAX) as Figure[];
 
-/** What a process uses at one moment. */
+/** The memory, descriptors and disk of a process at one moment. */
 export type Usage = Readonly<Record<Figure, number>>;
 
 /** The samples of each process, by its name, the earliest first. */
