@@ -22,6 +22,7 @@ test.each([
   ['the length of an outage does not delay the next failover', 100001000020],
   ['in a distant cluster, a reset causes no warning about the last save', 100001000088],
   ['in a distant cluster, a last save that an operator delays too long loses no event', 100004000298],
+  ['in a distant cluster, a scan for stopped keys ends although each page has one log', 100006000338],
 ])('%s', async (_, seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
 });

@@ -11,6 +11,9 @@ import { Worker } from './Worker';
 /** After the faults, some event succeeds within this time, ms. It outlasts a lock, and three hanging calls. */
 const STALL_MS = 40_000;
 
+/** The time to read one page in a slow cluster, ms. */
+const SLOW_PAGE_MS = 1000;
+
 /** The moments at which an instance ends. By chance few ends would hit one of them. */
 const MOMENTS = ['any', 'commit', 'commit', 'first save', 'save', 'read by key'] as const;
 
@@ -61,7 +64,10 @@ export class Workers {
   haveHandled(index: number): boolean {
     const { checks, world } = this;
     const [first] = checks.unfinished;
-    if (world.times.since(Math.max(this.endsAt, checks.succeededAt)) > STALL_MS)
+    // After a skip, one scan may read the whole log in the plan's tiny pages, and find no event.
+    const { isSlow, hasOperator, pageLogs } = checks.plan;
+    const scanMs = isSlow && hasOperator ? (SLOW_PAGE_MS * index) / pageLogs : 0;
+    if (world.times.since(Math.max(this.endsAt, checks.succeededAt)) > STALL_MS + scanMs)
       world.cluster.violated(
         first === undefined
           ? `Handled: it never resolves for ${index}`
