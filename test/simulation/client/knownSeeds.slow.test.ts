@@ -23,6 +23,7 @@ test.each([
   ['in a distant cluster, a reset causes no warning about the last save', 100001000088],
   ['in a distant cluster, a last save that an operator delays too long loses no event', 100004000298],
   ['in a distant cluster, a scan for stopped keys ends although each page has one log', 100006000338],
+  ['an event that always fails is skipped although a pause has delayed its timeout', 100684357525],
 ])('%s', async (_, seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
 });

@@ -28,7 +28,9 @@ export function handlerOf(
       if (ms > 0 && waitsFirst) await process.sleep(ms);
       if (usesTx) await write(program, checks, run, tx);
       if (ms > 0 && !waitsFirst) await process.sleep(ms);
-      if (fails && !hangs) throw new Error('of the handler');
+      // After a pause of its process, a hanging handler may wake before its timeout.
+      const mustThrow = hangs ? !signal.aborted && checks.alwaysFails(event.index) : fails;
+      if (mustThrow) throw new Error('of the handler');
       if (!signal.aborted) checks.returns(run, usesTx);
     } finally {
       instance.ends(run);
