@@ -48,7 +48,7 @@ test.each([0, 41])('CONDITION_FAILED is thrown with the last index %d', async (l
 
 test('UNKNOWN_OUTCOME with a last index does not become CONDITION_FAILED', async () => {
   const error = { code: 'UNKNOWN_OUTCOME', message: 'in doubt', lastIndex: 4 };
-  answer = (socket) => socket.write(`${JSON.stringify({ command: 'kv', ok: false, error })}\n`);
+  answer = (socket) => socket.end(`${JSON.stringify({ command: 'kv', ok: false, error })}\n`);
   const client = await NodeClient.connect(directory);
   await expect(client.request('kv put key value')).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
   client.close();

@@ -238,3 +238,12 @@ test('an idempotency key with a fresh since counts as new only once the whole wi
   for (const index of [9, 8, 7, 6]) pushes.addOlder(index, null);
   expect(knows(0)).toBe(true);
 });
+
+test('a removed push is not found, even if an earlier search has found it', () => {
+  const pushes = new RememberedPushes(80);
+  const ids = [1, 2, 3].map((nonce) => ({ session: '000000000000000a', nonce }));
+  for (const id of ids) pushes.add(id.nonce, id);
+  expect(ids.map((id) => pushes.find(id))).toEqual([1, 2, 3]);
+  pushes.removeBelow(3);
+  expect(ids.map((id) => pushes.find(id))).toEqual([undefined, undefined, 3]);
+});

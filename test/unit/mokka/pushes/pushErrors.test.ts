@@ -1,5 +1,5 @@
 import { staysInDoubt } from '../../../../src/client/answers/answers';
-import { errorFields, type RequestError } from '../../../../src/errors';
+import { errorFields, RefusedInDoubtError, type RequestError } from '../../../../src/errors';
 import { conditionError, neverAnswered, storeFull } from '../../../../src/mokka/pushes/pushErrors';
 import { conditionUnmet } from '../../../../src/mokka/pushes/transactions';
 
@@ -38,4 +38,12 @@ test('a put in doubt that is refused for ifIndex keeps its lastIndex, for earlie
 
 test('a write without an answer is retried', () => {
   expect(staysInDoubt(asJson(neverAnswered()))).toBe(false);
+});
+
+test('a put in doubt whose pair does not exist keeps the lastIndex 0', () => {
+  expect(errorFields(new RefusedInDoubtError('in doubt', 0))).toEqual({ refused: true, lastIndex: 0 });
+});
+
+test('a write in doubt whose error has refused: false is retried', () => {
+  expect(staysInDoubt({ code: 'UNKNOWN_OUTCOME', refused: false })).toBe(false);
 });

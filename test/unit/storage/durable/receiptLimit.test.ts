@@ -68,6 +68,35 @@ test('receipts keep their indexes when commits overtake the preparation of a tri
   expectReceipts();
 });
 
+test.each([31, 32])('a trim that was prepared at 30 entries and ends at %i leaves no gap', (last) => {
+  appendTo(30);
+  store.receipts.prepare(at(29), 1);
+  appendTo(last);
+  trimTo(29);
+  expectReceipts();
+});
+
+test('frequent trims keep no receipts beyond the limit', () => {
+  for (let last = 6; last <= 60; last += 6) {
+    appendTo(last);
+    trimTo(last - 1);
+  }
+  expect(store.receipts.first).toBe(60 - RECEIPTS_MAX);
+});
+
+test('a store fails when a trim cannot remove a file of outdated receipts', () => {
+  appendTo(14);
+  trimTo(10);
+  appendTo(60);
+  const remove = disk.remove.bind(disk);
+  jest.spyOn(disk, 'remove').mockImplementation((name) => {
+    if (name.startsWith('receipts/')) throw new Error('EIO: i/o error');
+    remove(name);
+  });
+  trimTo(30);
+  expect(() => appendTo(61)).toThrow('EIO');
+});
+
 test('uncommitted entries displace no receipts', () => {
   appendTo(40, 30);
   trimTo(29);

@@ -345,6 +345,7 @@ test('receipts are read as they were written, whole and in pieces', () => {
   expect(other.previousHash).toEqual(one.lastHash);
   expect(Receipts.join([one, other]).bytes).toEqual(all.bytes);
   expect(() => Receipts.join([one, all.slice(19, 99)])).toThrow('a gap');
+  expect(() => Receipts.join([one, all.slice(17, 99)])).toThrow('the receipt of 17');
   expect([all.at(0), all.at(41)]).toEqual([null, null]);
   for (const cut of [0, 10, 38, all.bytes.length - 1])
     expect(() => Receipts.decode(all.bytes.subarray(0, cut))).toThrow('receipts');

@@ -25,6 +25,18 @@ function trim(bus: LogBus, index: number): void {
   for (const name of NAMES) carryOut(bus, name);
 }
 
+/** Appends and trims while c is isolated, and then reconnects it. */
+function trimWithoutC(bus: LogBus, nonces: number[]): void {
+  bus.isolate('c');
+  for (const nonce of nonces) bus.propose('a', nonce);
+  bus.settle('a');
+  trim(bus, bus.log('a').localLog.commitIndex);
+  bus.cut.clear();
+  bus.leader('a').lost('c');
+  bus.leader('a').heard('c', run(1), (bus.now += 10_000));
+  for (let round = 0; round < 3; round++) bus.settle('a');
+}
+
 function carryOut(bus: LogBus, name: string): void {
   const { localLog } = bus.log(name);
   localLog.trim(localLog.commitIndex);
@@ -301,23 +313,13 @@ test.each([true, false])(
   (begins) => {
     const bus = busWith(0);
     bus.knowReceipts = true;
-    const trimWithoutC = (nonces: number[]): void => {
-      bus.isolate('c');
-      for (const nonce of nonces) bus.propose('a', nonce);
-      bus.settle('a');
-      trim(bus, bus.log('a').localLog.commitIndex);
-      bus.cut.clear();
-      bus.leader('a').lost('c');
-      bus.leader('a').heard('c', run(1), (bus.now += 10_000));
-      for (let round = 0; round < 3; round++) bus.settle('a');
-    };
     jest.spyOn(bus.log('a').localLog.pushEntries, 'receiptsFrom').mockImplementationOnce(() => {
       if (!begins) bus.cut.add('c>a');
       return null;
     });
-    trimWithoutC([1, 2]);
+    trimWithoutC(bus, [1, 2]);
     expect(floors(bus)).toEqual([3, 3, begins ? 3 : 0]);
-    trimWithoutC([3, 4]);
+    trimWithoutC(bus, [3, 4]);
     expect(floors(bus)).toEqual([6, 6, 6]);
     bus.elect('c', 2);
     const retried = bus.propose('c', 3);
@@ -325,3 +327,12 @@ test.each([true, false])(
     expect(retried.committed.map(({ index }) => index)).toEqual([5]);
   },
 );
+
+test('a member that has begun at a floor drops its fetched receipts, and requests all for the next floor', () => {
+  const bus = busWith(0);
+  bus.knowReceipts = true;
+  trimWithoutC(bus, [1, 2]);
+  const receiptsFrom = jest.spyOn(bus.log('a').localLog.pushEntries, 'receiptsFrom');
+  trimWithoutC(bus, [3, 4]);
+  expect(receiptsFrom).toHaveBeenNthCalledWith(1, 1);
+});
