@@ -80,7 +80,10 @@ export const NDJSON: StreamFormat = {
  * a slow reader, the text of one page waits in memory.
  */
 export class FollowStream {
+  /** Releases the memory that is reserved for the next page. */
   private release: Release | null = null;
+  /** For each page that the socket has not written yet, the function that releases its memory. */
+  private readonly unwritten = new Set<Release>();
   /** Length, in bytes, of a page's text for which there was no memory; otherwise 0. */
   private wanted = 0;
   private wroteAt = performance.now();
@@ -125,6 +128,10 @@ export class FollowStream {
     const comments = setInterval(() => void this.comment(), FOLLOW_COMMENT_MS);
     this.keepAlive = this.context.keepAlives.start(this.exchange, this.keepAliveDue);
     this.exchange.onProbe = () => this.probeClient();
+    // When a connection closes, Node.js may drop the callbacks of its last writes.
+    this.exchange.holdUntilClosed(() => {
+      for (const release of this.unwritten) release();
+    });
     try {
       while (!signal.aborted) {
         await this.follow();
@@ -242,8 +249,16 @@ export class FollowStream {
       return false;
     }
     if (this.exchange.gone) release();
-    else this.write((text.bytes ??= text.json.toBytes()), release);
+    else this.writePage((text.bytes ??= text.json.toBytes()), release);
     return true;
+  }
+
+  private writePage(bytes: Buffer, release: Release): void {
+    this.unwritten.add(release);
+    this.write(bytes, () => {
+      this.unwritten.delete(release);
+      release();
+    });
   }
 
   private write(text: string | Buffer, written?: () => void): void {

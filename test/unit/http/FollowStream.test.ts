@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import { EventEmitter, once } from 'node:events';
-import type { AddressInfo } from 'node:net';
+import { connect, type AddressInfo } from 'node:net';
 import { FOLLOW_COMMENT_MS, FOLLOW_SKIPPED_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
 import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
@@ -41,6 +41,28 @@ test('a log waits for memory, is sent once, and then releases the memory', async
   while (bytes.tryTake(MAX) === null) await new Promise(setImmediate);
   server.close();
   server.closeAllConnections();
+});
+
+test('a page that is sent while its connection closes releases its memory', async () => {
+  const node = new FakeHttpNode();
+  node.add('key', 'v'.repeat(2 * HTTP_BYTES_OWN));
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const reader = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  reader
+    .on('error', () => undefined)
+    .resume()
+    .write('GET / HTTP/1.1\r\nHost: node\r\n\r\n');
+  const [incoming, outgoing] = await once(server, 'request');
+  const readBytes = new MemoryBudget(MAX);
+  jest.spyOn(readBytes, 'tryTake').mockImplementationOnce((bytes) => {
+    incoming.socket.destroy();
+    return readBytes.tryTake(bytes);
+  });
+  const exchange = new HttpExchange(incoming, outgoing, {}, {}, node);
+  await new FollowStream(exchange, { node, keepAlives: new KeepAlives(node), readBytes }, NDJSON).run(1);
+  server.close();
+  expect(readBytes.tryTake(MAX)).not.toBeNull();
 });
 
 test.each([

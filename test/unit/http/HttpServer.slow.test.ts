@@ -2,6 +2,7 @@ import { connect, type Socket, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { createServer, request } from 'node:https';
 import {
+  HTTP_BYTES_MAX,
   HTTP_CHANGES_MAX,
   HTTP_KEEP_OPEN_CHANGES_MAX,
   HTTP_PIPELINED_MAX,
@@ -16,6 +17,7 @@ import { RequestTurns } from '../../../src/http/RequestTurns';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { inBatches } from '../../support/inBatches';
+import { until } from '../../support/until';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 describe('the slots for requests', () => {
@@ -222,6 +224,20 @@ describe('the slots for requests', () => {
     while ((await opened.post('no JSON')).status === 503);
     await expectAllStored(await takeSlots(HTTP_CHANGES_MAX));
     expect(opened.node.pushes).toHaveLength(2 * HTTP_CHANGES_MAX);
+  });
+
+  test('a client that disconnects releases the memory of its pipelined streams', async () => {
+    const streams = 13;
+    opened.node.add('key', 'v'.repeat(HTTP_BYTES_MAX / streams));
+    const follow =
+      'GET /v1/log?from=1&follow=ndjson HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer token-of-admin\r\n\r\n';
+    const waits = jest.spyOn(MemoryBudget.prototype, 'takeWhile');
+    // The first stream gets no log, and the pages of the others wait behind it.
+    const socket = send(follow.replace('from=1', 'from=2') + follow.repeat(streams));
+    await until(60_000, 'a stream waits for memory', () => waits.mock.calls[0]);
+    waits.mockRestore();
+    socket.resetAndDestroy();
+    expect((await opened.fetch('/v1/log/1')).status).toBe(200);
   });
 
   test('a body that its client breaks off releases its slot, and is not reported as a fault', async () => {
