@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { HTTP_HALF_CLOSED_PROBE_MS, HTTP_PIPELINED_MAX } from '../limits/http';
+import { HTTP_HALF_CLOSED_PROBE_MS, HTTP_HALF_CLOSED_PROBE_MS_MAX, HTTP_PIPELINED_MAX } from '../limits/http';
 import type { HttpExchange } from './answers/HttpExchange';
 
 /** How a connection is used. */
@@ -106,7 +106,7 @@ function watchReader(socket: Socket, { unanswered }: Use): void {
   let pause = HTTP_HALF_CLOSED_PROBE_MS;
   const probe = (): void => {
     unanswered[0]?.probeClient();
-    pause *= 2;
+    pause = Math.min(2 * pause, HTTP_HALF_CLOSED_PROBE_MS_MAX);
     timer = setTimeout(probe, pause);
   };
   let timer = setTimeout(probe, pause);

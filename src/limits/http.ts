@@ -200,6 +200,12 @@ export const HTTP_LINGER_MS = 2000;
 export const HTTP_HALF_CLOSED_PROBE_MS = 500;
 
 /**
+ * The longest pause between those tests, ms. Without a limit, the pause would overflow a timer after 50 days.
+ * It exceeds HTTP_IDLE_MS, so that the tests keep no idle connection open.
+ */
+export const HTTP_HALF_CLOSED_PROBE_MS_MAX = 2 * HTTP_IDLE_MS;
+
+/**
  * How long, in ms, the headers of a request may take to arrive, counted from its first byte or from
  * connecting.
  */
