@@ -105,8 +105,8 @@ async function verifyDirectory(
  */
 function sourcesIn(archives: readonly string[], store: DurableLogStore | null): ArchivedSegment[] {
   const files = archives.flatMap((archive) => filesOfCluster(archive, store));
-  if (files.length > 0 && store !== null) files.push(...waitingFiles(store));
-  return files.map((file) => new ArchivedSegment(file));
+  const waiting = files.length > 0 && store !== null ? waitingFiles(store) : [];
+  return [...files, ...waiting].map((file) => new ArchivedSegment(file));
 }
 
 function waitingFiles({ place, firstHeld }: DurableLogStore): ArchivedFile[] {
@@ -119,14 +119,15 @@ async function walk(
   store: DurableLogStore | null,
   onProgress: (progress: VerifyProgress) => void,
 ): Promise<VerifiedStore> {
-  const archivedTo = Math.max(0, ...archived.map(({ last }) => last));
+  // Archives may have more files than a call of Math.max can have arguments.
+  const archivedTo = archived.reduce((highest, { last }) => Math.max(highest, last), 0);
   const firstHeld = archived.length === 0 ? (store?.floor.index ?? 0) + 1 : store?.firstHeld;
   const sources = [...archived];
   if (store !== null && firstHeld !== undefined) sources.push(new StoreSource(store, firstHeld));
-  const begin = Math.min(...sources.map(({ first }) => first)) - 1;
+  const begin = sources.reduce((lowest, { first }) => Math.min(lowest, first), Infinity) - 1;
   const start =
     [GENESIS, ...(store === null ? [] : [store.floor])].find(({ index }) => index === begin) ?? null;
-  const end = Math.max(...sources.map(({ last }) => last));
+  const end = sources.reduce((highest, { last }) => Math.max(highest, last), 0);
   let floor: VerifiedStore['floor'] | null = start;
   let last: LogPoint | null = start;
   let [bytes, stepBytes, lastLog] = [0, 0, 0];

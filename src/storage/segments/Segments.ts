@@ -233,12 +233,12 @@ export class Segments {
    */
   syncLater(done: (error: Error | null) => void): void {
     const extent = this.writtenExtent();
-    const files = [...this.unsynced].map(({ name }) => this.fileOf(name));
+    const segments = [...this.unsynced];
     const { namesChanged } = this;
     this.unsynced.clear();
     this.unsyncedSum = 0;
     this.namesChanged = false;
-    let left = files.length + (namesChanged ? 1 : 0);
+    let left = segments.length + (namesChanged ? 1 : 0);
     const ended = (error: Error | null): void => {
       left--;
       if (left < 0) return;
@@ -250,7 +250,8 @@ export class Segments {
         done(null);
       }
     };
-    for (const file of files) file.syncLater(ended);
+    // Each sync begins before the next file is opened, since that may close an earlier file.
+    for (const { name } of segments) this.fileOf(name).syncLater(ended);
     if (namesChanged) this.disk.syncNamesLater(SEGMENTS_FOLDER, ended);
   }
 
@@ -481,8 +482,10 @@ export class Segments {
   }
 
   private markTrimmed(segments: readonly Segment[]): void {
-    for (const { bytes } of segments) this.sum -= bytes;
-    this.trimmed.add(...segments.map(({ name }) => pathOf(name)));
+    for (const { name, bytes } of segments) {
+      this.sum -= bytes;
+      this.trimmed.add(pathOf(name));
+    }
   }
 
   private closeFile(name: string): void {

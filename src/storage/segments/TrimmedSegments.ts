@@ -55,8 +55,8 @@ export class TrimmedSegments {
     return (this.removing || this.names.length > 0) && this.problem === null;
   }
 
-  add(...names: readonly string[]): void {
-    this.names.push(...names);
+  add(name: string): void {
+    this.names.push(name);
   }
 
   /** Takes a trimmed file that was found at a start. Without an archive it is removed at once. */
