@@ -67,10 +67,13 @@ export async function exportPages(
       });
     };
     const { from, page: first } = await firstPage(read, range);
-    if (selection.from === undefined && from > 1)
-      output.note(`the logs up to ${from - 1} are trimmed: the export has only later logs`);
+    const isWhole = (selection.from ?? selection.to) === undefined;
+    if (selection.from === undefined && from > 1) {
+      const content = isWhole ? 'the later logs, and any pairs that were put before' : 'only later logs';
+      output.note(`the logs up to ${from - 1} are trimmed: the export has ${content}`);
+    }
     let { upToDate } = first;
-    if (from > 1 && (selection.from ?? selection.to) === undefined) {
+    if (from > 1 && isWhole) {
       const needed = await exportPairs(readPairs, { ...info, identity, floor: from - 1 }, (puts) => {
         outcome = 'the export is incomplete: it has only some pairs';
         return output.write(puts);

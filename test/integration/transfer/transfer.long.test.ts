@@ -119,7 +119,7 @@ test('with keys of their own the nodes are found, a token is asked for, and stdi
   const rest = await run(['export', ...token]).ended;
   expect([rest.status, rest.stderr, logsIn(rest.stdout).length]).toEqual([
     0,
-    'the logs up to 4998 are trimmed: the export has only later logs\n',
+    'the logs up to 4998 are trimmed: the export has the later logs, and any pairs that were put before\n',
     2,
   ]);
   expect(await run(['export', '--from', '1', ...token]).ended).toMatchObject({ status: 15, stdout: '' });

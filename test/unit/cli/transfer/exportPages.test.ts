@@ -118,12 +118,18 @@ test('an export reads one page ahead of a slow output', async () => {
   expect(pages).toEqual([2, 3, 4, 4]);
 });
 
-test('an export of a trimmed log begins after the floor, and says so', async () => {
-  expect(await exported(Object.assign(new ChangingLog(35), { floor: 30 }))).toEqual({
-    indexes: range(31, 35),
-    notes: ['the logs up to 30 are trimmed: the export has only later logs'],
-  });
-});
+test.each([
+  [{}, 'the later logs, and any pairs that were put before'],
+  [{ to: 35 }, 'only later logs'],
+])(
+  'an export of %j in a trimmed log begins after the floor, and says that it has %s',
+  async (selection, content) => {
+    expect(await exported(Object.assign(new ChangingLog(35), { floor: 30 }), selection)).toEqual({
+      indexes: range(31, 35),
+      notes: [`the logs up to 30 are trimmed: the export has ${content}`],
+    });
+  },
+);
 
 test.each([{ from: 30 }, { to: 30 }])('an export of %j in trimmed logs is TRIMMED', async (selection) => {
   await expect(exported(Object.assign(new ChangingLog(35), { floor: 30 }), selection)).rejects.toMatchObject({
