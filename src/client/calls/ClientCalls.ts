@@ -123,13 +123,20 @@ export class ClientCalls {
     if (this.nodeEnd?.failsFollow === true && reason === this.nodeEnd.error) throw this.nodeEnd.error;
   }
 
-  /** Aborts `stop` when the caller's signal is aborted, or the client is closed. */
+  /**
+   * Aborts `stop` when the caller's signal is aborted, or the client is closed. That also removes both
+   * listeners, because a paused `follow` may never be resumed to remove them.
+   */
   link(stop: AbortController, signal: AbortSignal | undefined): Cancel {
+    const unlink = (): void => cancels.forEach((cancel) => cancel());
     const cancels = [signal, this.closing.signal].map((each) => {
       if (each?.aborted === true) stop.abort(each.reason);
-      return onAbort(each, () => stop.abort(each?.reason));
+      return onAbort(each, () => {
+        unlink();
+        stop.abort(each?.reason);
+      });
     });
-    return () => cancels.forEach((cancel) => cancel());
+    return unlink;
   }
 
   /** Runs a read. Meanwhile `stop` is aborted if the caller's signal is, or if the client is closed. */

@@ -47,6 +47,14 @@ test.each([999, 1000, 2500])(
   },
 );
 
+test('a paused follow leaves no listener on its signal when the client is closed', async () => {
+  add(1);
+  const { signal } = new AbortController();
+  await log.follow({ signal }).next();
+  await log.close();
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+});
+
 test('a scan has no listener between two logs, and yields no more logs of its page after an abort', async () => {
   add(3);
   const stop = new AbortController();
