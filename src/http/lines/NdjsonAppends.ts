@@ -434,6 +434,8 @@ export class NdjsonAppends {
 
   private idle(): void {
     const { incoming, outgoing } = this.exchange;
+    // Without traffic, a socket times out only once.
+    incoming.socket.setTimeout(HTTP_IDLE_MS);
     if (outgoing.writableLength > 0) {
       if (this.refusesRest || incoming.readableEnded) outgoing.destroy();
       this.refusesRest = true;

@@ -13,6 +13,7 @@ import {
   HTTP_BODY_BYTES_MAX,
   HTTP_BYTES_OWN,
   HTTP_DETAIL_LENGTH_MAX,
+  HTTP_IDLE_MS,
   HTTP_UNREAD_STEP_BYTES,
   NDJSON_LINE_BYTES_OWN,
   NDJSON_WINDOW_BYTES_MAX,
@@ -182,6 +183,20 @@ describe('a client that sends all before it reads', () => {
     expect(await read(answer)).toHaveLength(count);
     await until(isWhole);
   });
+
+  test('loses its connection and its memory if it goes silent before the end of its body', async () => {
+    const count = linesOf(0.9 * UNREAD_MAX);
+    const { lines, answer } = await begun();
+    for (const stream of [lines, answer]) stream.on('error', () => undefined);
+    lines.write(LINE.repeat(count));
+    await until(() => node.stored.length === count && answering.writableLength > 0);
+    const { socket } = answering.req;
+    const setTimeout = socket.setTimeout.bind(socket);
+    socket.setTimeout = () => setTimeout(200);
+    socket.setTimeout(HTTP_IDLE_MS);
+    await once(answering, 'close');
+    await until(isWhole);
+  }, 60_000);
 
   test('gets BUSY for the remaining lines when that budget is full and the connection times out', async () => {
     const count = linesOf(2 * UNREAD_MAX);
