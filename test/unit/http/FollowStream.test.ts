@@ -1,4 +1,4 @@
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { EventEmitter, once } from 'node:events';
 import { connect, type AddressInfo } from 'node:net';
 import { FOLLOW_COMMENT_MS, FOLLOW_SKIPPED_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
@@ -53,7 +53,7 @@ test('a page that is sent while its connection closes releases its memory', asyn
     .on('error', () => undefined)
     .resume()
     .write('GET / HTTP/1.1\r\nHost: node\r\n\r\n');
-  const [incoming, outgoing] = await once(server, 'request');
+  const [incoming, outgoing] = (await once(server, 'request')) as [IncomingMessage, ServerResponse];
   const readBytes = new MemoryBudget(MAX);
   jest.spyOn(readBytes, 'tryTake').mockImplementationOnce((bytes) => {
     incoming.socket.destroy();
