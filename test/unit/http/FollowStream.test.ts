@@ -162,6 +162,7 @@ describe('a stream of one key', () => {
       incoming: { headers: {} },
       outgoing,
       signal: ending.signal,
+      holdUntilClosed: () => undefined,
       throwIfRefused: () => undefined,
       sinceHeader: () => ({}),
     } as unknown as HttpExchange;
