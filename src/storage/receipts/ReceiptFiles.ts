@@ -21,7 +21,7 @@ const UNFINISHED_NAME = /^\d{20}\.new$/;
 export class ReceiptFiles {
   /** The last index in each file, by its first index. */
   private readonly ranges = new Map<number, number>();
-  /** The number of receipts in all files. */
+  /** The number of receipts in all files, including those that `write` is syncing. */
   private count = 0;
   /**
    * The files that `write` is syncing, by their first index. A later write with the same index replaces such
@@ -62,8 +62,11 @@ export class ReceiptFiles {
       done(toError(error));
       return;
     }
+    const count = receipts.last - receipts.first + 1;
+    this.count += count;
     this.syncing.set(receipts.first, file);
     file.syncLater((error) => {
+      this.count -= count;
       file.close();
       if (this.closed) return;
       if (this.syncing.get(receipts.first) !== file) {

@@ -129,11 +129,12 @@ export class StoreRoom {
   }
 
   /**
-   * Whether the store may write receipts of this size. With pairs, space for a whole segment must remain,
-   * because the next segment to be trimmed may hold only pairs, which must be copied.
+   * Whether the store may write receipts of this size. They must fit beside the trimmed files, which are
+   * removed only after that write. With pairs, space for a whole segment must remain, because the next
+   * segment to be trimmed may hold only pairs, which must be copied.
    */
   takesReceipts(takenBytes: number, bytes: number): boolean {
-    if (this.of(takenBytes) === 'none') return false;
+    if (this.of(takenBytes) === 'none' || bytes > this.spaceOf(takenBytes).freeBytes) return false;
     return this.copyMargin === 0 || takenBytes + bytes + this.limits.SEGMENT_BYTES < this.usersEnd;
   }
 

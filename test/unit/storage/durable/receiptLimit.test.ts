@@ -60,6 +60,15 @@ test('a trim far behind the end removes the receipts of an earlier trim, and the
   expect(disk.names('receipts')).toEqual([]);
 });
 
+test('receipts count as used space while their file is still being synced', () => {
+  appendTo(14);
+  store.trimTo(at(10));
+  const { bytes, isWriting } = store.receipts;
+  disk.endLater();
+  expect(store.receipts.bytes).toBeGreaterThan(0);
+  expect([isWriting, bytes]).toEqual([true, store.receipts.bytes]);
+});
+
 test('receipts keep their indexes when commits overtake the preparation of a trim', () => {
   appendTo(30);
   expect(store.receipts.prepare(at(29))).toBe(false);

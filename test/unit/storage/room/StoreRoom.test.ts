@@ -75,6 +75,12 @@ test('on a disk, logs, deletes and receipts all leave the room for copies', () =
   expect(seenWith(20 * MiB).takesReceipts(TAKEN, 8 * MiB)).toBe(true);
 });
 
+test('receipts leave space for the journal while trimmed files are still on the disk', () => {
+  const room = seenWith(20 * MiB);
+  room.trimmed(40 * MiB);
+  expect([17, 18].map((bytes) => room.takesReceipts(TAKEN - 40 * MiB, bytes * MiB))).toEqual([true, false]);
+});
+
 test('the smaller of free disk space and storeBytesMax limits the room', () => {
   const room = seenWith(10 * GiB, 200 * MiB);
   expect(room.of(200 * MiB - 1)).toBe('some');
