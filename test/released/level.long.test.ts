@@ -43,6 +43,8 @@ test('the first use of a new feature ends the way back to release 0.2.0', async 
     // An upgraded node leads now, and stays the leader.
     const leader = await cluster.leader();
     cluster.start(2, {}, RELEASED.node);
+    // Only a member that the leader reaches prevents the use. This log proves that it does.
+    await leader.addLog('after', 'the restart');
     await cluster.converged();
     await useUntil('outdated');
     expect(formats()).toEqual([6, 6, 6]);
@@ -58,7 +60,7 @@ test('the first use of a new feature ends the way back to release 0.2.0', async 
     await until(SERVES_WITHIN_MS, 'the old release is refused by its protocol version', () =>
       Promise.resolve(refused.lastWords.includes('protocol version') ? true : undefined),
     );
-    expect((await refused.info()).committedIndex).toBeLessThan(2);
+    expect((await refused.info()).committedIndex).toBeLessThan(3);
     await refused.kill();
 
     const [back = leader] = cluster.running.filter((node) => node !== leader);
@@ -69,7 +71,7 @@ test('the first use of a new feature ends the way back to release 0.2.0', async 
     expect(old.lastWords).toContain('is of format 7, and this version knows format 6');
 
     for (const upgraded of [index, 2]) cluster.start(upgraded, env, WITH_FEATURE);
-    expect((await cluster.converged()).index).toBe(2);
+    expect((await cluster.converged()).index).toBe(3);
     expect(formats()).toEqual([7, 7, 7]);
   } finally {
     await cluster.end();
