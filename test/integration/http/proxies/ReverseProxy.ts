@@ -54,7 +54,7 @@ const SETUPS = {
   Traefik: (listen, node) => ({
     command: [
       ...['traefik', `--entrypoints.web.address=${listen}`, `--providers.file.filename=${FILE_NAME}`],
-      ...['--global.checknewversion=false', '--global.sendanonymoususage=false'],
+      ...['--global.checknewversion=false', '--global.sendanonymoususage=false', '--log.level=DEBUG'],
     ],
     file: JSON.stringify({
       http: {
@@ -109,6 +109,11 @@ export class ReverseProxy {
       (await fetch(`http://127.0.0.1:${port}/livez`).catch(() => null))?.ok === true || undefined;
     await until(SERVES_WITHIN_MS, `${name} serves`, serves, () => program.printed);
     return new ReverseProxy(port, program, folder);
+  }
+
+  /** How many answers a proxy in Go has cut off by itself, according to its log (docs/consensus.md, proxies 4). */
+  get cutAnswers(): number {
+    return this.program.printed.match(/read tcp \S+ use of closed network connection/g)?.length ?? 0;
   }
 
   async stop(): Promise<void> {

@@ -14,7 +14,7 @@ const HANGS_AFTER_MS = 240_000;
 let http: HttpCluster;
 let nodePort: number;
 let sendings = 0;
-const started: { stop(): unknown }[] = [];
+const started: { stop(): unknown; cutAnswers?: number }[] = [];
 beforeAll(async () => {
   http = await HttpCluster.calm();
   nodePort = http.portOf((await http.cluster.leader()).options.index);
@@ -33,6 +33,10 @@ async function wayOf(...parts: (ProxyName | number)[]): Promise<number> {
   return port;
 }
 
+/** Whether a sender without retries got half an answer, and a proxy reports that it was the cause. */
+const wasCutByProxy = (failure: string): boolean =>
+  /^Error: aborted$|curl: \(18\)/.test(failure) && started.some(({ cutAnswers = 0 }) => cutAnswers > 0);
+
 /** Sends logs of a new key. Returns `exact`, or what went wrong. */
 async function outcomeOf(send: Sender, port: number, count: number, bytes = 1000): Promise<string> {
   const key = `sending-${++sendings}`;
@@ -46,7 +50,7 @@ async function outcomeOf(send: Sender, port: number, count: number, bytes = 1000
     key,
   }))
     if (log.value.value !== logs[stored++]?.value) wrong++;
-  return failure === '' && stored === count && wrong === 0
+  return (failure === '' || wasCutByProxy(failure)) && stored === count && wrong === 0
     ? 'exact'
     : `${stored} of ${count} stored, ${wrong} wrong ${failure.slice(0, 500)}`;
 }
