@@ -1,3 +1,4 @@
+/** The rules of this project's structure, and the general rules that need no types. .oxlintrc.json has the others. */
 import { readdirSync } from 'node:fs';
 import { posix, sep } from 'node:path';
 import eslint from '@eslint/js';
@@ -14,6 +15,8 @@ const impureGlobals = [
   'process',
   'performance',
 ];
+
+const impureModules = '^(node:)?(axon|mokka|net|tls|https?|fs|timers|perf_hooks|readline)(/promises)?$';
 
 /** What the page uses of a browser. */
 const browserGlobals = [
@@ -105,14 +108,8 @@ const PLAIN_SCRIPTS = [
 export default tseslint.config(
   { ignores: ['dist/', 'coverage/', 'data/', 'node_modules/'] },
   eslint.configs.recommended,
-  tseslint.configs.strictTypeChecked,
+  tseslint.configs.strict,
   {
-    languageOptions: {
-      parserOptions: {
-        projectService: { allowDefaultProject: PLAIN_SCRIPTS },
-        tsconfigRootDir: import.meta.dirname,
-      },
-    },
     rules: {
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: true, skipComments: true }],
       'max-lines': ['error', { max: 700, skipBlankLines: true, skipComments: true }],
@@ -121,19 +118,18 @@ export default tseslint.config(
         'error',
         { name: 'readline', message: "Use 'node:readline': npm has a package of that name." },
       ],
-      '@typescript-eslint/restrict-template-expressions': [
-        'error',
-        { allowNumber: true, allowBoolean: true },
-      ],
-      '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
     },
   },
   {
     files: ['src/**/*.ts'],
     plugins: { 'import-x': importX },
-    settings: { 'import-x/resolver-next': [createNodeResolver({ extensions: ['.ts', '.d.ts', '.js'] })] },
+    settings: {
+      'import-x/resolver-next': [createNodeResolver({ extensions: ['.ts', '.d.ts', '.js'] })],
+      // Without this, no-cycle reads only JavaScript files, and so finds nothing.
+      'import-x/extensions': ['.ts'],
+    },
     rules: {
-      'import-x/no-cycle': 'error',
+      'import-x/no-cycle': ['error', { ignoreExternal: true }],
       'import-x/no-restricted-paths': ['error', { zones: [...upward, clientAlone] }],
     },
   },
@@ -178,16 +174,11 @@ export default tseslint.config(
       ],
       'no-restricted-imports': [
         'error',
-        'net',
-        'node:net',
-        'fs',
-        'node:fs',
-        'axon',
-        'timers',
-        'node:timers',
-        'perf_hooks',
-        'node:perf_hooks',
-        'mokka',
+        {
+          patterns: [
+            { regex: impureModules, message: 'The core is given a store, a way to send, and the time.' },
+          ],
+        },
       ],
     },
   },
@@ -211,15 +202,13 @@ export default tseslint.config(
     },
   },
   {
-    // What a browser runs as it is: it is in no TypeScript project that eslint knows; `npm run typecheck` checks its types.
+    // A browser runs these files as they are. `npm run typecheck` checks their types.
     files: ['src/http/page/*.js'],
-    extends: [tseslint.configs.disableTypeChecked],
     rules: { 'max-lines': ['error', { max: 400 }] },
     languageOptions: { globals: Object.fromEntries(browserGlobals.map((name) => [name, 'readonly'])) },
   },
   {
     files: PLAIN_SCRIPTS,
-    extends: [tseslint.configs.disableTypeChecked],
     rules: { '@typescript-eslint/no-require-imports': 'off' },
     languageOptions: {
       globals: Object.fromEntries(

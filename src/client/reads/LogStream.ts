@@ -259,7 +259,7 @@ export class LogStream {
    * Parses a line, and advances the position. Returns the line's log; null if the line only has a position.
    */
   private entryOf(line: string, node: string): LogEntry | null {
-    const content = parse(line) as StreamLine | null;
+    const content: StreamLine | null = parse(line);
     const reported = reportedError(content?.error ?? null, 'message');
     if (reported !== null) throw isTemporary(reported) ? new Fault(reported, false) : reported;
     const entry = content?.index === undefined ? null : (content as LogEntry);

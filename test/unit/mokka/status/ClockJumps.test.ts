@@ -134,7 +134,11 @@ test('a new member whose clock is late begins no pause', () => {
 
 test('a node reports its clock once each time it is set', () => {
   const node = watcherOf(3);
-  const reads = [-1, -1, 0, 0, -1].map((days) => (node.trusts(days), node.jumps.tick(), node.reads));
+  const reads = [-1, -1, 0, 0, -1].map((days) => {
+    node.trusts(days);
+    node.jumps.tick();
+    return node.reads;
+  });
   expect(reads).toEqual([0, 0, 1, 1, 2]);
 });
 
