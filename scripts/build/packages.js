@@ -1,5 +1,15 @@
 /** Installs the packages of a clone, so that `npm start` or `npm test` can be the first command in it. */
-const { accessSync, constants, existsSync, lstatSync, renameSync, rmSync } = require('node:fs');
+const {
+  accessSync,
+  constants,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+} = require('node:fs');
 const { basename, dirname, join, resolve } = require('node:path');
 const { dependencies } = require('../../package.json');
 const { withInstallLock } = require('./installLock');
@@ -12,6 +22,12 @@ const IS_INSTALLED = basename(dirname(ROOT)) === 'node_modules';
 
 /** `prepare` is a step of an installation. But up to npm 11, npx also runs it in a clone, before the command. */
 const IS_BEFORE_NPX = process.env.npm_lifecycle_event === 'prepare' && process.env.npm_command === 'exec';
+
+/** The development packages that `npm test` uses. */
+const OF_SHORT_TESTS = [
+  ...['jest', 'jest-environment-node', '@jest/test-sequencer', '@swc/core', '@swc/jest'],
+  ...['typescript', 'ts-node', 'fast-check', 'yaml'],
+];
 
 /** npm writes this file last. So an installation without it was interrupted. */
 const NPM_RECORD = 'node_modules/.package-lock.json';
@@ -33,7 +49,7 @@ const OUTPUT_LINES_MAX = 12;
 
 /**
  * Returns when the packages of a node and these others are installed. Ends the process if they cannot be.
- * With `only`, a clone without packages gets no more than these, which is a tenth of all.
+ * With `only`, the clone gets no further development packages, which are most of an installation.
  */
 function requirePackages(others, { only = false } = {}) {
   const needed = [...Object.keys(dependencies), ...others];
@@ -106,18 +122,50 @@ function installAll(env) {
 
 /** Returns npm's errors. The packages are installed in another folder, and then moved into the clone. */
 function installOnly(names, env) {
-  if (has('node_modules')) return installAll(env);
+  const isAdding = has('node_modules');
+  if (isAdding && !matchesLockFile()) return installAll(env);
   const folder = join(ROOT, 'dist', '.packages');
   try {
     const { status, errors } = installSubset(ROOT, names, folder, env);
-    if (status === 0) renameSync(join(folder, 'node_modules'), join(ROOT, 'node_modules'));
+    if (status === 0 && isAdding) addPackagesOf(folder);
+    else if (status === 0) renameSync(join(folder, 'node_modules'), join(ROOT, 'node_modules'));
     return errors;
   } catch {
     // dist may be on another file system, and Windows moves no folder that a virus scanner reads.
+    if (isAdding && !has(NPM_RECORD)) renameSync(join(ROOT, EARLIER_RECORD), join(ROOT, NPM_RECORD));
     return installAll(env);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** Whether the clone has a finished installation with the versions of today's lock file. */
+function matchesLockFile() {
+  const packagesIn = (name) => JSON.parse(readFileSync(join(ROOT, name), 'utf8')).packages;
+  try {
+    const locked = packagesIn('package-lock.json');
+    return Object.entries(packagesIn(NPM_RECORD)).every(
+      ([path, { version }]) => locked[path]?.version === version,
+    );
+  } catch {
+    return false;
+  }
+}
+
+/** Moves the packages and commands that the clone lacks. The others stay, since nodes may run from them. */
+function addPackagesOf(folder) {
+  const addMissing = (parent) => {
+    mkdirSync(join(ROOT, parent), { recursive: true });
+    for (const name of readdirSync(join(folder, parent))) {
+      const path = `${parent}/${name}`;
+      if (name === '.bin' || name.startsWith('@')) addMissing(path);
+      else if (path !== NPM_RECORD && !has(path)) renameSync(join(folder, path), join(ROOT, path));
+    }
+  };
+  renameSync(join(ROOT, NPM_RECORD), join(ROOT, EARLIER_RECORD));
+  addMissing('node_modules');
+  renameSync(join(folder, NPM_RECORD), join(ROOT, NPM_RECORD));
+  rmSync(join(ROOT, EARLIER_RECORD));
 }
 
 function has(name) {
@@ -138,4 +186,4 @@ function fail(message) {
   process.exit(2);
 }
 
-module.exports = { IS_BEFORE_NPX, IS_INSTALLED, ROOT, manifestOf, requirePackages };
+module.exports = { IS_BEFORE_NPX, IS_INSTALLED, OF_SHORT_TESTS, ROOT, manifestOf, requirePackages };

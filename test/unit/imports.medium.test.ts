@@ -30,3 +30,20 @@ test.each(['src', 'scripts'])('no import in %s runs in a circle, not even one of
   expect(checked.size).toBeGreaterThan(50);
   expect(circles).toEqual([]);
 });
+
+test('the short tests import no development package that npm test leaves out', () => {
+  const { OF_SHORT_TESTS } = jest.requireActual<{ OF_SHORT_TESTS: string[] }>('../../scripts/build/packages');
+  const { devDependencies } = jest.requireActual<{ devDependencies: object }>('../../package.json');
+  const files = new Set(
+    namesBelow(join(REPOSITORY, 'test'))
+      .filter((name) => /(?<!\.(medium|slow|long|wine))\.test\.ts$/.test(name))
+      .map((name) => join(REPOSITORY, 'test', name)),
+  );
+  for (const file of files) for (const imported of importsOf(file)) files.add(imported);
+  const packages = [...files]
+    .flatMap((file) => preProcessFile(readFileSync(file, 'utf8')).importedFiles)
+    .map(({ fileName }) => /^(@[^/]+\/)?[^/]+/.exec(fileName)?.[0] ?? '')
+    .filter((name) => name in devDependencies);
+  expect(packages).toContain('fast-check');
+  expect(packages.filter((name) => !OF_SHORT_TESTS.includes(name))).toEqual([]);
+});

@@ -86,7 +86,7 @@ function compiledIn(folder: string): Map<string, string> {
 
 const GEN_KEYS = ['run', '--silent', 'gen-keys', '--', '--nodes', '1'];
 
-test('three terminals at once, after an install that was killed, install once and commit a log, and npm test adds the rest', async () => {
+test('three terminals at once, after an install that was killed, install once and commit a log, and later scripts add what they need', async () => {
   npmDoes(`exec '${NPM}' "$@"`);
   const killed = new StartedProgram([NPM, ...GEN_KEYS], { cwd: clone, env, detached: true });
   await until(
@@ -131,18 +131,37 @@ test('three terminals at once, after an install that was killed, install once an
   }
   // npm reports the node's own status, so the signal has reached the node.
   for (const node of nodes) expect(await node.ended).toMatchObject({ status: 0 });
-  const later = () => ['node_modules/jest', 'dist/index.d.ts'].map((name) => existsSync(join(clone, name)));
-  expect(later()).toEqual([false, false]);
+  const later = () =>
+    ['node_modules/jest', 'node_modules/eslint', 'dist/index.d.ts'].map((name) =>
+      existsSync(join(clone, name)),
+    );
+  expect(later()).toEqual([false, false, false]);
   const unchecked = compiledIn(clone);
 
   expect(run(NPM, ['test', '--silent', '--', '--version'], clone)).toMatchObject({
     status: 0,
     stderr: INSTALLING,
   });
-  expect(later()).toEqual([true, true]);
+  expect(later()).toEqual([true, false, false]);
+  expect(run(process.execPath, ['scripts/build/install.js'], clone)).toMatchObject({
+    status: 0,
+    stderr: INSTALLING,
+  });
+  expect(later()).toEqual([true, true, true]);
   expect(compiledIn(clone)).toEqual(unchecked);
-  expect(calls()).toEqual(['config', 'ci', 'config', 'ci', 'install']);
+  expect(calls()).toEqual(['config', 'ci', 'config', 'ci', 'config', 'ci', 'install']);
   expect(readdirSync(join(clone, 'dist')).filter((name) => /^\.(installing|packages)/.test(name))).toEqual(
+    [],
+  );
+});
+
+test('npm test passes in a new clone, without the other development packages and without declarations', async () => {
+  const tracked = execFileSync('git', ['ls-files', '-z'], { cwd: REPOSITORY, encoding: 'utf8' });
+  for (const name of tracked.split('\0').slice(0, -1)) cpSync(join(REPOSITORY, name), join(clone, name));
+  const { status, stderr } = await new StartedProgram([NPM, 'test'], { cwd: clone, env, detached: true })
+    .ended;
+  expect([status, stderr.match(/^FAIL .*/gm)]).toEqual([0, null]);
+  expect(['node_modules/eslint', 'dist/index.d.ts'].filter((name) => existsSync(join(clone, name)))).toEqual(
     [],
   );
 });
@@ -210,6 +229,7 @@ test('prepare, which is a step of an installation, starts no other', () => {
 test.each([
   ['npm run build', ['scripts/build']],
   ['npm start', ['scripts/build/start.js']],
+  ['npm test', ['scripts/build/test.js']],
   ['npm’s scripts from the source', ['scripts/build/install.js']],
   ['mokka-cluster', [...MOKKA_CLUSTER, 'node']],
 ])('%s reports an old Node.js in one line', (_who, program) => {
@@ -237,6 +257,7 @@ test.each([
   ['scripts/build/index.js', 'ES5'],
   ['scripts/build/install.js', 'ES5'],
   ['scripts/build/start.js', 'ES5'],
+  ['scripts/build/test.js', 'ES5'],
   ['scripts/build/mokkaCluster.js', 'ES5'],
   ['scripts/build/checkNode.js', 'ES5'],
   ['dist/bin/mokkaCluster.js', 'ES2015'],

@@ -135,8 +135,27 @@ describe('the installation of a missing package', () => {
       expect(readFileSync(join(clone, RECORD), 'utf8')).toContain('"https://example.com/b/-/b-1.0.0.tgz"');
     });
 
-    test('only adds to a finished node_modules', () => {
-      write(RECORD, '');
+    const withVersion = (version: string) =>
+      JSON.stringify({ packages: { 'node_modules/@a/old': { version } } });
+
+    test('moves only the missing packages and commands into a finished node_modules', () => {
+      for (const name of [RECORD, 'package-lock.json']) write(name, withVersion('1'));
+      const old = ['node_modules/@a/old/index.js', 'node_modules/.bin/old'];
+      const all = [...old, 'node_modules/@a/new/index.js', 'node_modules/.bin/new', PACKAGE, RECORD];
+      for (const name of old) write(name, 'old');
+      write(
+        'bin/npm',
+        `#!/bin/sh\nfor name in ${all.join(' ')}; do mkdir -p $(dirname $name); printf new >$name; done`,
+      );
+      expect(sh(START).status).toBe(0);
+      expect(all.map((name) => readFileSync(join(clone, name), 'utf8')).join(' ')).toBe(
+        'old old new new new new',
+      );
+    });
+
+    test('lets npm add to a node_modules of another lock file', () => {
+      write(RECORD, withVersion('1'));
+      write('package-lock.json', withVersion('2'));
       write('bin/npm', `#!/bin/sh\necho $1 >>'${clone}/calls'; ${UNPACK} ${RECORD}`);
       expect([sh(START).status, readFileSync(join(clone, 'calls'), 'utf8')]).toEqual([0, 'install\n']);
     });
