@@ -50,7 +50,7 @@ export class NestedWrites {
     const cancels = this.watchedKeys.map((key) => this.writes.listen(key, written));
     this.endWatch = () => {
       for (const cancel of cancels) cancel();
-      if (storage !== null && --tracedCount === 0) storage.disable();
+      if (storage !== null && --tracedCount === 0) turnOff(storage);
     };
     if (storage === null) call();
     else {
@@ -86,9 +86,21 @@ export class NestedWrites {
   }
 }
 
-/** Returns null in a browser, and before Node.js 20.16. */
+/** Returns null in a browser, before Node.js 20.16, and where a runtime has only a stub that throws. */
 function sharedStorage(): AsyncLocalStorage<NestedWrites> | null {
-  const hooks = runtime().getBuiltinModule?.('node:async_hooks') as
-    typeof import('node:async_hooks') | undefined;
-  return hooks === undefined ? null : (shared ??= new hooks.AsyncLocalStorage());
+  try {
+    const hooks = runtime().getBuiltinModule?.('node:async_hooks') as
+      typeof import('node:async_hooks') | undefined;
+    return hooks === undefined ? null : (shared ??= new hooks.AsyncLocalStorage());
+  } catch {
+    return null;
+  }
+}
+
+function turnOff(storage: AsyncLocalStorage<NestedWrites>): void {
+  try {
+    storage.disable();
+  } catch {
+    // workerd throws here. A storage that stays on changes no result.
+  }
 }

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { runToEnd } from '../../support/processes/StartedProgram';
+import { servedNode } from '../../support/embedded/servedNode';
 import { fake, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, respond } from '../../support/fakes/FakeNode';
 import { unless } from '../../support/processes/disturbances';
@@ -32,15 +33,23 @@ writeFileSync(join(folder, 'worker.capnp'), WORKER);
 writeFileSync(join(folder, 'main.mjs'), `import program from './program.mjs'; await program.test();`);
 afterEach(stopFakes);
 
+/** Bundles a program with the client, runs it, and returns its output. */
+async function outputOf(command: string[], contents: string): Promise<string> {
+  const outfile = join(folder, 'program.mjs');
+  buildSync({ stdin: { contents, resolveDir: REPOSITORY }, bundle: true, format: 'esm', outfile });
+  const env = { PATH: process.env['PATH'], HOME: folder, DENO_NO_UPDATE_CHECK: '1' };
+  const { stdout, stderr } = await runToEnd(command, { cwd: folder, env });
+  return stdout + stderr;
+}
+
 for (const { name, command } of RUNTIMES) {
   const isInstalled = spawnSync(command[0] ?? '', ['--version']).status === 0;
-  unless(isInstalled ? null : `${name} is not installed`)(
-    `in ${name}, an append whose node dies before it answers ends with UNKNOWN_OUTCOME`,
-    async () => {
-      const node = await fake((_, answer, body) =>
-        body.includes('lost') ? node.stop() : respond(answer, 201, entry(1)),
-      );
-      const contents = `import { connect } from './dist/client';
+  const inRuntime = unless(isInstalled ? null : `${name} is not installed`);
+  inRuntime(`in ${name}, an append whose node dies before it answers ends with UNKNOWN_OUTCOME`, async () => {
+    const node = await fake((_, answer, body) =>
+      body.includes('lost') ? node.stop() : respond(answer, 201, entry(1)),
+    );
+    const contents = `import { connect } from './dist/client';
         export default { async test() {
           const log = connect({ endpoints: '${node.url}', token: 'secret' });
           // Some runtimes repeat a request only if its connection was used before.
@@ -49,11 +58,26 @@ for (const { name, command } of RUNTIMES) {
           const { code } = await log.append('key', 'lost', { deadline: 3000 }).catch((error) => error);
           console.log('result: ' + index + ' ' + code);
         } };`;
-      const outfile = join(folder, 'program.mjs');
-      buildSync({ stdin: { contents, resolveDir: REPOSITORY }, bundle: true, format: 'esm', outfile });
-      const env = { PATH: process.env['PATH'], HOME: folder, DENO_NO_UPDATE_CHECK: '1' };
-      const { stdout, stderr } = await runToEnd(command, { cwd: folder, env });
-      expect(stdout + stderr).toContain('result: 1 UNKNOWN_OUTCOME');
+    expect(await outputOf(command, contents)).toContain('result: 1 UNKNOWN_OUTCOME');
+  });
+
+  inRuntime(
+    `in ${name}, a transaction is stored after so many conflicts that its writes are traced`,
+    async () => {
+      const node = await servedNode();
+      const contents = `import { connect } from './dist/client';
+      export default { async test() {
+        const log = connect({ endpoints: '${node.url}', token: '${node.token}' });
+        let runs = 0;
+        const { logs } = await log.transaction(async (tx) => {
+          await tx.kv().get('key');
+          if (++runs < 8) await log.kv().put('key', '');
+          tx.append('done', '');
+        });
+        console.log('result: ' + runs + ' ' + logs[0].log.key);
+        await log.close();
+      } };`;
+      expect(await outputOf(command, contents).finally(() => node.stop())).toContain('result: 8 done');
     },
   );
 }

@@ -57,3 +57,10 @@ test('the tracing of two attempts stays on until both have ended', () => {
   );
   expect(counts).toEqual([0, Number(hasStorage)]);
 });
+
+test('an attempt ends although its runtime cannot turn the tracing off', () => {
+  jest.spyOn(AsyncLocalStorage.prototype, 'disable').mockImplementation(() => {
+    throw new Error('not implemented');
+  });
+  expect(endWithConflict(traced(NOTHING))).toBeNull();
+});
