@@ -207,6 +207,12 @@ export const CLIENT_CONFLICT_PAUSE_ATTEMPTS = 16;
 export const CLIENT_CONFLICT_PAUSE_MS_MAX = 1_000;
 
 /**
+ * After this many conflicts in a row without writes, a transaction trusts the pairs that it has read ahead.
+ * Otherwise a function that only gets could fail for ever beside a writer. These conflicts cause no pause.
+ */
+export const CLIENT_READ_CONFLICTS = 3;
+
+/**
  * How long, in ms, a retried transaction may hold up others of its client that had a conflict on the same
  * key. Without a limit, a function that hangs would block them all.
  */
@@ -229,10 +235,16 @@ export const CLIENT_CONTENDED_KEYS_MAX = 1_024;
 export const CLIENT_CONTENDED_MS = 5_000;
 
 /**
- * The first attempts that wait for a turn on one key. Further ones read at once, since they may only want to
- * read. Those that write have a conflict, and queue as retries.
+ * The attempts that wait for a turn on one key, not counting retries. In a longer queue, many waits would
+ * time out together. Further attempts read at once, and those that write then queue as retries.
  */
 export const CLIENT_TURN_WAITERS_MAX = 64;
+
+/**
+ * A run is discarded for a turn only within this first fraction of the deadline. The rest must cover a run
+ * that is as long, the wait and the commit.
+ */
+export const CLIENT_DISCARD_SHARE_OF_DEADLINE = 1 / 3;
 
 /** An attempt waits for its turn for at most this fraction of its time. The rest is for its own work. */
 export const CLIENT_TURN_SHARE_OF_DEADLINE = 0.1;

@@ -4,6 +4,7 @@ import { ConditionFailedError, TrimmedError } from '../clientErrors';
 import type { HeldLock } from '../locks/HeldLock';
 import { TRANSACTIONS } from '../LogClient';
 import type { Lock, Pair } from '../pairContract';
+import { WRITER_PLAN } from '../transactions/ReadPlan';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import { otherOption, theConsumer, unusableRecord } from './consumerErrors';
 import { READ_DEADLINE_MS } from './consumerLimits';
@@ -134,7 +135,13 @@ export class ConsumerStore {
       write(attempt);
     };
     const limit = { deadline, endsAt: performance.now() + deadline, signal };
-    const { logs } = await log[TRANSACTIONS].runWith((attempt) => attempt, work, limit, this.holding);
+    const { logs } = await log[TRANSACTIONS].runWith(
+      (attempt) => attempt,
+      work,
+      limit,
+      this.holding,
+      WRITER_PLAN,
+    );
     return logs.at(-1)?.index ?? 0;
   }
 

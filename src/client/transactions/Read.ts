@@ -22,6 +22,8 @@ export interface Read<Found> {
   readonly from: number;
   /** Set if no node was asked. The result may then be older than the transaction's call. */
   readonly isAssumed?: true;
+  /** Set if it was read before the function asked. It then misses the writes that came in between. */
+  readonly isAhead?: true;
 }
 
 export type PairRead = Read<NodePair | null>;

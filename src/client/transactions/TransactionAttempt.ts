@@ -8,6 +8,7 @@ import type { TimeLimit, WaitingCall } from '../WaitingCalls';
 import { NOTHING } from '../waits';
 import type { NestedWrites } from './NestedWrites';
 import type { Condition, Conditions, Read } from './Read';
+import { checksReadAhead, type ReadPlan } from './ReadPlan';
 import { RepeatedReads } from './RepeatedReads';
 import type { Latest, TransactionReads } from './TransactionReads';
 import { TransactionSize } from './TransactionSize';
@@ -24,6 +25,8 @@ export class TransactionAttempt implements WaitingCall {
   readonly endsAt: number;
   readonly signal: AbortSignal | undefined;
   hasEnded = false;
+  /** Whether the attempt ends with an error if its reads are current. Only this class sets it. */
+  hasThrown = false;
   readonly writes: LogContent[] = [];
   /** Each call of `get` and `latest` passes through this. */
   readonly repeats = new RepeatedReads(this);
@@ -71,9 +74,9 @@ export class TransactionAttempt implements WaitingCall {
     return this.conditionsOf([...this.required, ...this.reads]);
   }
 
-  /** The conditions to check if nothing is written. Reads of one state need none. */
-  get conditionsToCheck(): Conditions {
-    return this.hasReadOneState ? this.conditionsOf(this.required) : this.conditions;
+  /** Whether the function has returned with writes, and no conflict is known. */
+  get wantsCommit(): boolean {
+    return !this.hasThrown && this.writes.length > 0 && this.conflict === null;
   }
 
   /** The keys of the pairs that were read from a node. */
@@ -103,16 +106,24 @@ export class TransactionAttempt implements WaitingCall {
   }
 
   get mayBeMixed(): boolean {
-    return !this.hasEnded && !this.hasReadOneState;
+    return !this.hasEnded && this.unprovenReads.length > 0;
   }
 
   /**
-   * Whether nodes gave the results of all reads, and there is one index at which all were valid. They then
-   * show a state that existed during the call.
+   * The reads that a node must confirm, so that all show one state that existed during the call. Those are
+   * the reads that were made before the newest result was written. After an assumed pair, they are all reads.
    */
-  private get hasReadOneState(): boolean {
-    const first = Math.min(...this.reads.map(({ asOf }) => asOf.index));
-    return this.reads.every(({ from, isAssumed = false }) => from <= first && !isAssumed);
+  private get unprovenReads(): Read<unknown>[] {
+    const { reads } = this;
+    if (reads.some(({ isAssumed }) => isAssumed)) return reads;
+    const newest = Math.max(...reads.map(({ from }) => from));
+    return reads.filter(({ asOf }) => asOf.index < newest);
+  }
+
+  /** The conditions to check if nothing is written. Reads of one state need none. */
+  conditionsToCheck(plan: ReadPlan): Conditions {
+    const ahead = checksReadAhead(plan, this.hasThrown) ? this.reads.filter(({ isAhead }) => isAhead) : [];
+    return this.conditionsOf([...new Set([...this.required, ...this.unprovenReads, ...ahead])]);
   }
 
   /**
@@ -195,15 +206,12 @@ export class TransactionAttempt implements WaitingCall {
    */
   judge<Result>(ending: Ending<Result>): Ending<Result> {
     if (performance.now() >= this.endsAt) throw this.lateError();
+    this.hasThrown = 'thrown' in ending || this.size.exceeded !== null;
     if ('thrown' in ending) return ending;
     const { turn } = this.source;
     // Reads that would have shared an answer end apart in a turn. So only a run without a turn is refused.
     if (this.repeats.openCalls > 0 && turn !== null)
-      this.conflict = new TransactionRefusedError(
-        { condition: 0, key: turn.key, final: true },
-        0,
-        'a read was open',
-      );
+      this.conflict = unsentConflict(turn.key, 'a read was open');
     else if (this.repeats.openCalls > 0)
       throw new RequestError(
         'BAD_COMMAND',
@@ -265,6 +273,11 @@ export class TransactionAttempt implements WaitingCall {
     const cause = `the function of the transaction did not end within ${this.deadline} ms`;
     return new RequestError('BUSY', this.nested?.explain(cause) ?? `${cause}; nothing was stored`);
   }
+}
+
+/** The conflict of an attempt that the client discards without a request. */
+export function unsentConflict(key: string, cause: string): TransactionRefusedError {
+  return new TransactionRefusedError({ condition: 0, key, final: true }, 0, cause);
 }
 
 function unchanged<Value>(value: Value): Value {

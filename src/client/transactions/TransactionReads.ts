@@ -4,12 +4,14 @@ import { explainTransactionRefusal, withoutTransactions } from '../answers/expla
 import { keyPathOf, wholeNumberIn } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError, TrimmedError } from '../clientErrors';
+import { CLIENT_DISCARD_SHARE_OF_DEADLINE } from '../clientLimits';
 import type { LogEntry } from '../contract';
 import type { GetQueue } from '../pairs/GetQueue';
 import type { TimeLimit } from '../WaitingCalls';
 import { ENDED, NOTHING } from '../waits';
 import type { ContendedKeys } from './ContendedKeys';
 import { pairRead, type Conditions, type PairRead, type Read } from './Read';
+import type { ReadPlan } from './ReadPlan';
 import { Turn } from './Turn';
 
 /** The last log of a key; null if it has none. A TrimmedError: the key has no log after the floor. */
@@ -17,18 +19,12 @@ export type Latest = LogEntry | TrimmedError | null;
 
 const CHECK = { path: '/v1/read', method: 'POST', headers: { 'content-type': 'application/json' } } as const;
 
-/** Decides how an attempt reads. It comes from the transaction's call, and from the attempt before. */
-export interface ReadPlan {
+/** The transaction of an attempt. */
+export interface Reader {
   readonly contended: ContendedKeys;
   /** When the transaction was called, monotonic ms. */
   readonly calledAt: number;
-  /**
-   * The keys that the function will probably get. They are read in one request, so that they show one state
-   * however busy they are.
-   */
-  readonly expectedKeys: readonly string[];
-  /** The keys that the function will probably change. Only these are worth a turn. null: a first attempt. */
-  readonly changedKeys: readonly string[] | null;
+  readonly plan: ReadPlan;
 }
 
 /** The requests by which one attempt reads. They share its transaction's deadline and signal. */
@@ -39,28 +35,40 @@ export class TransactionReads {
   end = NOTHING;
   /** The attempt's turn, which only this class sets. With two, attempts could wait for each other. */
   turn: Turn | null = null;
+  /** The busy key that the attempt has read without waiting for its turn. Only this class sets it. */
+  keyOutOfTurn: string | null = null;
 
   constructor(
     private readonly calls: ClientCalls,
     private readonly gets: GetQueue,
     private readonly limit: TimeLimit,
-    private readonly plan: ReadPlan | null = null,
+    private readonly reader: Reader | null = null,
   ) {}
+
+  /** Whether the deadline leaves the time to discard this run for another. */
+  get mayDiscard(): boolean {
+    const calledAt = this.reader?.calledAt ?? 0;
+    return performance.now() - calledAt < CLIENT_DISCARD_SHARE_OF_DEADLINE * (this.limit.endsAt - calledAt);
+  }
 
   pair(key: string): Promise<PairRead> {
     const send = (): Promise<PairRead> => this.read(key, this.limit);
     const inTurn = this.inTurn(key, send, (turn) => turn.pair(send));
     if (inTurn !== null) return inTurn;
-    const expectedKeys = this.plan?.expectedKeys ?? [];
+    const expectedKeys = this.reader?.plan.expectedKeys ?? [];
+    const isAhead = this.together !== null;
     if (expectedKeys.length > 1 && expectedKeys.includes(key))
       this.together ??= this.readTogether(expectedKeys);
     const read = this.together?.get(key);
     if (read === undefined) return send();
-    return read.catch((thrown: unknown) => {
-      if (thrown !== ENDED) throw thrown;
-      // The function has ended without awaiting this get, and may not handle a rejection.
-      return send();
-    });
+    return read.then(
+      (pair) => (isAhead ? { ...pair, isAhead } : pair),
+      (thrown: unknown) => {
+        if (thrown !== ENDED) throw thrown;
+        // The function has ended without awaiting this get, and may not handle a rejection.
+        return send();
+      },
+    );
   }
 
   latest(key: string): Promise<Read<Latest>> {
@@ -83,21 +91,26 @@ export class TransactionReads {
   }
 
   /**
-   * Reads a contended key; null for other keys. The attempt takes its turn on the first such key. The others
-   * wait for that turn too, or their results would be out of date by then.
+   * Reads a contended key in a turn; null if the key is to be read at once. The attempt takes its turn on the
+   * first such key. The others wait for that turn too, or their results would be out of date by then.
    */
   private inTurn<Result>(
     key: string,
     send: () => Promise<Result>,
     readFirst: (turn: Turn) => Promise<Result>,
   ): Promise<Result> | null {
-    if (this.plan === null) return null;
-    const { contended, calledAt, changedKeys } = this.plan;
+    if (this.reader === null || this.keyOutOfTurn !== null) return null;
+    const { contended, calledAt, plan } = this.reader;
+    const { changedKeys, waitsForTurn } = plan;
     const turns = contended.turnsOf(key);
     if (turns === null || changedKeys?.includes(key) === false) return null;
     if (this.turn !== null) return this.turn.begun.then(send);
     const isRetry = changedKeys !== null;
-    if (turns.isFull && !isRetry) return null;
+    const avoidsWait = !waitsForTurn && turns.holder !== null && this.mayDiscard;
+    if (avoidsWait || (turns.isFull && !isRetry)) {
+      this.keyOutOfTurn = key;
+      return null;
+    }
     this.turn = new Turn(key, turns, { calledAt, endsAt: this.limit.endsAt, isRetry });
     return readFirst(this.turn);
   }

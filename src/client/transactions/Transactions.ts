@@ -7,6 +7,7 @@ import {
   CLIENT_CONFLICT_PAUSE_ATTEMPTS,
   CLIENT_LAST_SHARE_OF_DEADLINE,
   CLIENT_LOOP_END_MS,
+  CLIENT_READ_CONFLICTS,
   CLIENT_RETRY_SLOT_MS_MAX,
 } from '../clientLimits';
 import { heldLockOf, lockLost, type HeldLock } from '../locks/HeldLock';
@@ -16,9 +17,10 @@ import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
 import { isPromise, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
 import { ContendedKeys } from './ContendedKeys';
 import { NestedWrites } from './NestedWrites';
+import { FIRST_PLAN, planAfterConflict, WRITER_PLAN, type ReadPlan } from './ReadPlan';
 import { RetryQueues } from './RetryQueues';
-import { TransactionReads, type ReadPlan } from './TransactionReads';
-import { TransactionAttempt, type Ending } from './TransactionAttempt';
+import { TransactionReads, type Reader } from './TransactionReads';
+import { TransactionAttempt, unsentConflict, type Ending } from './TransactionAttempt';
 import { txOf } from './txOf';
 
 type Work<Result, Tx = Transaction> = (tx: Tx) => Result | PromiseLike<Result>;
@@ -47,7 +49,7 @@ export class Transactions {
 
   /** Implements {@link LogClient.transaction}. */
   run<Result>(work: Work<Result>, limit: TimeLimit, holding: unknown): Promise<TransactionResult<Result>> {
-    return this.runWith(txOf, work, limit, holding);
+    return this.runWith(txOf, work, limit, holding, FIRST_PLAN);
   }
 
   /** Makes attempts until one has no conflict. @param viewOf makes the function's argument for an attempt */
@@ -56,21 +58,23 @@ export class Transactions {
     work: Work<Result, Tx>,
     limit: TimeLimit,
     holding: unknown,
+    firstPlan: ReadPlan,
   ): Promise<TransactionResult<Result>> {
     if (typeof work !== 'function')
       throw wrongType('transaction takes a function, as in transaction(async (tx) => { … })', work);
     const lock = holding === undefined ? null : heldLockOf(holding);
     const calledAt = performance.now();
     let freeSlot = NOTHING;
-    let plan: ReadPlan = { contended: this.contended, calledAt, expectedKeys: [], changedKeys: null };
+    let plan = firstPlan;
     let nested: NestedWrites | null = null;
     for (let attempts = 1; ; attempts++) {
       const begunAt = performance.now();
-      const reads = new TransactionReads(this.calls, this.gets, limit, plan);
+      const reader = { contended: this.contended, calledAt, plan };
+      const reads = new TransactionReads(this.calls, this.gets, limit, reader);
       const attempt: TransactionAttempt = new TransactionAttempt(reads, limit, lock, nested);
       let outcome: Outcome<Result>;
       try {
-        outcome = await this.attemptOnce(() => work(viewOf(attempt)), attempt, calledAt);
+        outcome = await this.attemptOnce(() => work(viewOf(attempt)), attempt, reader);
       } catch (thrown) {
         throw atCaller(thrown, limit.signal, attempt.firstKey);
       } finally {
@@ -79,17 +83,22 @@ export class Transactions {
       }
       if ('thrown' in outcome) throw outcome.thrown;
       if (!(outcome instanceof TransactionRefusedError)) return outcome;
+      if (!plan.waitsForTurn && attempt.wantsCommit && reads.keyOutOfTurn !== null && reads.mayDiscard) {
+        plan = WRITER_PLAN;
+        continue;
+      }
       nested ??= new NestedWrites(this.calls.ownWrites);
       nested.conflicted(attempt.readKeys);
-      const wasCommit = attempt.writes.length > 0 && attempt.conflict === null;
-      plan = planAfter(attempt, wasCommit, plan);
+      const isFirstConflict = plan.changedKeys === null;
+      plan = planAfterConflict(plan, attempt);
       const hasTurns =
         plan.changedKeys?.includes(outcome.key) === true && this.contended.conflicted(outcome.key);
-      // A first conflict needs no pause if the next attempt avoids its cause: by reading the keys together,
-      // or by taking a turn.
-      const isAvoided = attempts === 1 && (!wasCommit || (hasTurns && reads.turn === null));
-      const pauseMs = isAvoided ? 0 : pauseAfter(attempt, begunAt);
-      const slot = await this.retrySlot(outcome.key, pauseMs, limit);
+      // A first conflict needs no pause if the next attempt avoids its cause by taking a turn.
+      const isAvoided = isFirstConflict && hasTurns && reads.turn === null;
+      // A function without writes refuses no other commit, so it need not wait behind their retries.
+      const isReader = !attempt.wantsCommit && plan.readConflicts <= CLIENT_READ_CONFLICTS;
+      if (isReader && performance.now() < lastAttemptAt(limit)) continue;
+      const slot = await this.retrySlot(outcome.key, isAvoided ? 0 : pauseAfter(attempt, begunAt), limit);
       if (slot === null)
         throw limit.signal?.aborted === true
           ? limit.signal.reason
@@ -105,7 +114,7 @@ export class Transactions {
   private attemptOnce<Result>(
     work: () => Result | PromiseLike<Result>,
     attempt: TransactionAttempt,
-    calledAt: number,
+    reader: Reader,
   ): Promise<Outcome<Result>> {
     return new Promise((resolve, reject) => {
       const { gone } = this.calls;
@@ -130,7 +139,7 @@ export class Transactions {
         refuse(withLock(reason, lock));
       };
       const ended = (ending: Ending<Result>): void => {
-        if (end()) this.finish(attempt, ending, calledAt).then(resolve, reject);
+        if (end()) this.finish(attempt, ending, reader).then(resolve, reject);
       };
       attempt.onConflict = () => {
         cancelTimer = onTimeout(CLIENT_LOOP_END_MS, () => ended({ thrown: attempt.conflict }));
@@ -144,13 +153,16 @@ export class Transactions {
   private async finish<Result>(
     attempt: TransactionAttempt,
     given: Ending<Result>,
-    calledAt: number,
+    { calledAt, plan }: Reader,
   ): Promise<Outcome<Result>> {
     const { lock, writes, source } = attempt;
     lock?.signal.throwIfAborted();
     const ending = attempt.conflict === null ? attempt.judge(given) : given;
     if (attempt.conflict !== null) return attempt.conflict;
     const isCommit = 'result' in ending && writes.length > 0;
+    // This commit would be refused, or would have that of the turn's holder refused.
+    if (isCommit && source.keyOutOfTurn !== null && source.mayDiscard)
+      return unsentConflict(source.keyOutOfTurn, 'the key was read out of turn');
     source.turn?.functionEnded(isCommit ? attempt.changedKeys : []);
     try {
       if (isCommit) {
@@ -161,7 +173,7 @@ export class Transactions {
         source.turn?.committed(logs, conditions.identity);
         return { result: ending.result, logs };
       }
-      const checked = attempt.conditionsToCheck;
+      const checked = attempt.conditionsToCheck(plan);
       if (checked.conditions.length > 0) await source.check(checked);
     } catch (thrown) {
       if (!(thrown instanceof TransactionRefusedError && (thrown.final || !isCommit)))
@@ -178,9 +190,8 @@ export class Transactions {
    * slot; null if its deadline is too near, or its signal is aborted.
    */
   private async retrySlot(key: string, pauseMs: number, limit: TimeLimit): Promise<Cancel | null> {
-    const { deadline, endsAt, signal } = limit;
-    const lastAt =
-      endsAt - Math.min(CLIENT_LAST_SHARE_OF_DEADLINE * msOf(deadline), CLIENT_RETRY_SLOT_MS_MAX);
+    const { signal } = limit;
+    const lastAt = lastAttemptAt(limit);
     const leftMs = lastAt - performance.now();
     if (pauseMs > 0) await wait(Math.max(0, Math.min(pauseMs, leftMs)), signal, this.calls.gone);
     if (pauseMs >= leftMs) return null;
@@ -217,12 +228,9 @@ function whenEnded<Result>(
   }
 }
 
-/** How the next attempt reads, after this one had a conflict. */
-function planAfter(attempt: TransactionAttempt, wasCommit: boolean, plan: ReadPlan): ReadPlan {
-  // A function may succeed only because it reads a busy key last, just before its commit. Reading ahead
-  // would starve it, so every second attempt of a function that writes does without.
-  const expectedKeys = wasCommit && plan.expectedKeys.length > 0 ? [] : attempt.pairKeys;
-  return { ...plan, expectedKeys, changedKeys: wasCommit ? attempt.changedKeys : [] };
+/** The last time at which a transaction may begin another attempt, monotonic ms. */
+function lastAttemptAt({ deadline, endsAt }: TimeLimit): number {
+  return endsAt - Math.min(CLIENT_LAST_SHARE_OF_DEADLINE * msOf(deadline), CLIENT_RETRY_SLOT_MS_MAX);
 }
 
 /** The pause, in ms, after an attempt that had a conflict. Its wait for a turn does not count. */

@@ -278,12 +278,21 @@ describe('a contended key', () => {
     ['a delete', (tx) => tx.kv().delete('a')],
   ])('gives the next in turn what a get returns after %s, without a read', async (_, write) => {
     const turns = new KeyTurns();
+    jest.spyOn(turns, 'turnMs', 'get').mockReturnValue(60_000);
     jest.spyOn(ContendedKeys.prototype, 'turnsOf').mockReturnValue(turns);
     const check = jest.spyOn(TransactionReads.prototype, 'check');
     const [, { result }] = await Promise.all([
       log.transaction((tx) => get(tx, 'a').then(() => write(tx))),
-      log.transaction((tx) => (runs++, tx.kv().get('a')), { deadline: 600_000 }),
+      log.transaction(
+        async (tx) => {
+          const pair = await tx.kv().get('a');
+          // This write makes the second run wait for its turn.
+          if (++runs === 1) write(tx);
+          return pair;
+        },
+        { deadline: 600_000 },
+      ),
     ]);
-    expect([result, runs, check.mock.calls.length]).toEqual([await log.kv().get('a'), 1, 1]);
+    expect([result, runs, check.mock.calls.length]).toEqual([await log.kv().get('a'), 2, 1]);
   });
 });

@@ -10,6 +10,8 @@ import {
 import { ContendedKeys } from '../../../src/client/transactions/ContendedKeys';
 import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
 import type { Transactions } from '../../../src/client/transactions/Transactions';
+import { WRITER_PLAN } from '../../../src/client/transactions/ReadPlan';
+import { txOf } from '../../../src/client/transactions/txOf';
 import { NOTHING, wait } from '../../../src/client/waits';
 import { IDENTITY, TransactionStore } from './TransactionStore';
 
@@ -17,12 +19,15 @@ type Work = (tx: Transaction, run: number) => unknown;
 
 let store: TransactionStore;
 let client: Transactions;
+/** Whether a first run waits for its turn, as that of a consumer's handler does. Most tests here need that. */
+let isKnownWriter: boolean;
 beforeEach(async () => {
   jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
   // A pause then takes eight times as long as its attempt.
   jest.spyOn(Math, 'random').mockReturnValue(0.5);
   store = new TransactionStore();
   client = store.connect();
+  isKnownWriter = true;
   await contend('a');
 });
 afterEach(() => {
@@ -34,9 +39,12 @@ afterEach(() => {
 async function call(work: Work, deadline = 60_000, signal?: AbortSignal) {
   const calledAt = performance.now();
   let runs = 0;
-  const { result } = await client
-    .run((tx) => work(tx, ++runs), { deadline, endsAt: calledAt + deadline, signal }, undefined)
-    .catch((error: unknown) => ({ result: error }));
+  const limit = { deadline, endsAt: calledAt + deadline, signal };
+  const counted = (tx: Transaction) => work(tx, ++runs);
+  const running = isKnownWriter
+    ? client.runWith(txOf, counted, limit, undefined, WRITER_PLAN)
+    : client.run(counted, limit, undefined);
+  const { result } = await running.catch((error: unknown) => ({ result: error }));
   return { result, runs, ms: performance.now() - calledAt };
 }
 
@@ -132,6 +140,119 @@ describe('transactions on one key', () => {
         tx.append('b', '');
       });
       expect([runs, await hasTurns('b')]).toEqual([[2], isMissing]);
+    },
+  );
+});
+
+describe('the first run of a transaction', () => {
+  beforeEach(() => (isKnownWriter = false));
+
+  /** Calls a function while the writers of the key commit one after the other. */
+  async function besideWriters(work: Work, { writers = 14, deadline = 60_000 } = {}) {
+    const { results, runs, ms } = await together(
+      wait(35).then(() => call(work, deadline)),
+      ...times(writers, add),
+    );
+    return { result: results[0], runs: runs[0], ms: ms[0] };
+  }
+
+  test('takes a free turn, and else is discarded unsent, which costs the key no round trip', async () => {
+    expect(await together(add, add, add)).toEqual({ results: [0, 1, 2], runs: [1, 2, 2], ms: [20, 30, 40] });
+    expect(store.requests.filter((request) => request === 'commit')).toHaveLength(3);
+  });
+
+  test.each<[string, Work, number]>([
+    ['gets the busy key', read, 10],
+    ['gets it and throws', (tx) => get(tx).then(() => Promise.reject(new Error('no'))), 10],
+    ['reads its last log', (tx) => tx.latest('a'), 10],
+    ['gets it with another key', (tx) => Promise.all([get(tx), get(tx, 'b')]), 10],
+    ['gets it after a quiet key', (tx) => get(tx, 'b').then(() => get(tx)), 30],
+    ['reads its last log after a quiet key', (tx) => get(tx, 'b').then(() => tx.latest('a')), 30],
+  ])('is the only one, and waits for no writer, if it %s', async (_, work, ms) => {
+    expect(await besideWriters(work)).toMatchObject({ runs: 1, ms });
+  });
+
+  test('of a reader is repeated at once after a conflict, although many writers retry', async () => {
+    const work: Work = (tx) => get(tx).then(() => get(tx, 'missing'));
+    expect(await besideWriters(work, { writers: 2 * CLIENT_TURN_WAITERS_MAX })).toMatchObject({
+      runs: 2,
+      ms: 40,
+    });
+  });
+
+  test('is followed by one in a turn, if it reads the busy key and writes only another', async () => {
+    const work: Work = async (tx) => tx.append('seen', String(await get(tx)));
+    expect(await besideWriters(work)).toMatchObject({ runs: 2, ms: 160 - 35 });
+  });
+
+  test('takes no turn on a second key, after it has read one out of turn', async () => {
+    await contend('b');
+    const both: Work = (tx) => Promise.all([get(tx), get(tx, 'b')]);
+    expect((await together(add, both, adding('b'))).runs).toEqual([1, 1, 1]);
+  });
+
+  test('is discarded without a queue for the work before the read', async () => {
+    const { ms } = await together(...times<Work>(4, (tx, run) => wait(100).then(() => add(tx, run))));
+    expect(ms).toEqual([120, 230, 240, 250]);
+  });
+
+  test('waits for its turn if the deadline has no time for a second run', async () => {
+    const work: Work = (tx, run) => wait(600).then(() => add(tx, run));
+    expect(await together(call(work, 1_000), call(work, 1_000))).toMatchObject({
+      results: [0, 1],
+      runs: [1, 1],
+    });
+  });
+
+  test('is sent out of turn if the deadline has no time for a second run', async () => {
+    const work = adding('a', () => wait(600));
+    expect(await together(call(read), call(work, 1_000))).toMatchObject({ results: [0, 0], runs: [1, 1] });
+  });
+});
+
+describe('a function that has another service put a pair, and then gets it', () => {
+  beforeEach(() => (isKnownWriter = false));
+
+  /** Each run has its own quote. The cart changes during the first run. */
+  function ordering(onOldQuote: () => unknown, onQuote: Work): Work {
+    return async (tx, run) => {
+      await get(tx, 'cart');
+      store.put('quote', String(run));
+      if (run === 1) store.put('cart', '1');
+      if ((await get(tx, 'quote')) !== run) return onOldQuote();
+      onQuote(tx, run);
+      return 'ordered';
+    };
+  }
+  const fail = () => Promise.reject(new Error('old quote'));
+  const order: Work = (tx) => tx.append('orders', '');
+
+  test.each<[string, Work]>([
+    ['throws after a refused commit', ordering(fail, order)],
+    ['returns after a refused commit', ordering(() => 'old quote', order)],
+    ['throws, and never writes', ordering(fail, NOTHING)],
+  ])('runs again without reading ahead, if it got the old pair and %s', async (_, work) => {
+    expect(await together(work)).toMatchObject({ results: ['ordered'], runs: [3] });
+  });
+
+  test.each([
+    ['returns', false, 2],
+    ['throws', false, 4],
+    ['returns', true, 5],
+    ['throws', true, 5],
+  ])(
+    '%s one state although both keys always change (a write at first: %s), in run %i',
+    async (how, writes, runs) => {
+      const ended = await together(async (tx, run) => {
+        const cart = await get(tx, 'cart');
+        for (const key of ['cart', 'quote']) store.put(key, String(run));
+        const state = `${cart} ${await get(tx, 'quote')}`;
+        if (writes && run === 1) return order(tx, run);
+        if (how === 'throws') throw new Error(state);
+        return state;
+      });
+      const state = `${runs - 1} ${runs - 1}`;
+      expect(ended).toMatchObject({ results: [how === 'throws' ? new Error(state) : state], runs: [runs] });
     },
   );
 });
@@ -287,7 +408,7 @@ describe('a transaction that waits for its turn', () => {
     const { runs, ms } = await together(...times(1 + CLIENT_TURN_WAITERS_MAX, add), read, slow(1));
     expect([runs.slice(-3), ms.slice(-2)]).toEqual([
       [1, 1, 2],
-      [10, 40],
+      [10, 30],
     ]);
   });
 
