@@ -4,12 +4,15 @@
  * that it does not understand.
  */
 import { randomInt } from 'node:crypto';
+import { createRequire } from 'node:module';
 import { parseArgs } from 'node:util';
 import { describeProgress, ProgressLine } from '../src/cli/process/ProgressLine';
 import { toError } from '../src/errors';
 import { MEMBERS_MAX } from '../src/limits';
 import { runClientSchedule } from '../test/simulation/client/ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from '../test/simulation/client/plants';
+import { rewriteSeeds } from '../test/simulation/plants/caught/rewriteSeeds';
+import { CLIENT_SEARCHES, NODE_SEARCHES } from '../test/simulation/plants/caught/searches';
 import { plants } from '../test/simulation/plants/plants';
 import { seedWithPairs } from '../test/simulation/simulator/pairs/pairPlan';
 import { seedWithExpiry } from '../test/simulation/simulator/expiry/expiryPlan';
@@ -43,7 +46,10 @@ Runs clusters in a simulated world, with faults, and checks that nothing committ
   --transactions  the same for transactions
   --expiry        the same for pairs with a TTL
   --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink, --pairs, --transactions, --expiry or --only.
-                  Its bugs for --plant are ${CLIENT_PLANT_NAMES}`;
+                  Its bugs for --plant are ${CLIENT_PLANT_NAMES}
+  --rewrite-seeds finds a seed that catches each planted bug, and saves it in test/simulation/plants/caught/firstSeeds.json.
+                  With --client it takes only the client's bugs, and with --plant only one.
+                  The search begins at the saved seed. With --plant, --seed gives another beginning.`;
 
 const DEFAULT_SCHEDULES = 100;
 const SEED_MAX = 2 ** 48;
@@ -80,11 +86,32 @@ interface Outcome extends Pick<ScheduleResult, 'failure' | 'trace'> {
 }
 
 async function main(): Promise<void> {
-  const options = readOptions();
-  if (options === null) {
-    console.log(USAGE);
-    return;
-  }
+  const values = readArguments();
+  if (values.help === true) console.log(USAGE);
+  else if (values['rewrite-seeds'] === true) await rewriteChosenSeeds(values);
+  else await runSchedules(readOptions(values));
+}
+
+async function rewriteChosenSeeds(values: Arguments): Promise<void> {
+  const { client, plant, seed } = values;
+  const other = Object.keys(values).find(
+    (name) => !['rewrite-seeds', 'client', 'plant', 'seed'].includes(name),
+  );
+  if (other !== undefined) throw new Error(`--rewrite-seeds takes no --${other}`);
+  if (seed !== undefined && plant === undefined)
+    throw new Error('--rewrite-seeds takes --seed only with --plant');
+  const all = client === true ? CLIENT_SEARCHES : [...NODE_SEARCHES, ...CLIENT_SEARCHES];
+  const chosen = all.filter(({ name }) => plant === undefined || name === plant);
+  if (chosen.length === 0)
+    throw new Error(`there is no planted bug '${plant?.slice(0, 40) ?? ''}'; --help lists them`);
+  const from = readNumber('--seed', seed, 0, SEED_MAX);
+  // Scenarios use jest's global `expect`.
+  const { expect } = createRequire(require.resolve('jest'))('expect') as { expect: unknown };
+  Object.assign(globalThis, { expect });
+  if (!(await rewriteSeeds(chosen, { from, print: console.log }))) process.exitCode = 1;
+}
+
+async function runSchedules(options: Options): Promise<void> {
   const { size, plant } = options;
   let { seed } = options;
   console.log(
@@ -177,7 +204,7 @@ function describe(failure: ScheduleResult['failure']): string {
   return failure ?? 'it passed this time: the simulator is not deterministic, which is a bug';
 }
 
-function readOptions(): Options | null {
+function readArguments() {
   const { values } = parseArgs({
     options: {
       schedules: { type: 'string' },
@@ -192,10 +219,16 @@ function readOptions(): Options | null {
       transactions: { type: 'boolean' },
       expiry: { type: 'boolean' },
       client: { type: 'boolean' },
+      'rewrite-seeds': { type: 'boolean' },
       help: { type: 'boolean' },
     },
   });
-  if (values.help === true) return null;
+  return values;
+}
+
+type Arguments = ReturnType<typeof readArguments>;
+
+function readOptions(values: Arguments): Options {
   const { schedules, seed, seconds, plant, only, client = false } = values;
   const size = readNumber('--size', values.size, 1, MEMBERS_MAX);
   const { shrink, pairs, transactions, expiry } = values;

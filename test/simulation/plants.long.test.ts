@@ -1,5 +1,11 @@
 import { casesOfShare } from '../support/share';
-import { expectCaught } from './plants/expectCaught';
-import { plants } from './plants/plants';
+import { firstSeedOf } from './plants/caught/savedSeeds';
+import { NODE_SEARCHES } from './plants/caught/searches';
 
-test.each(casesOfShare([...plants.values()]))('$name is caught: $story', expectCaught);
+// plants/caught shows that each seed fails with its bug. That proves nothing if it fails without the bug too.
+test.each(casesOfShare(NODE_SEARCHES))(
+  'the seed that catches $name passes without that bug',
+  async (search) => {
+    expect(await search.failureWithoutBug(firstSeedOf(search))).toBeNull();
+  },
+);

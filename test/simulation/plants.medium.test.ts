@@ -1,13 +1,10 @@
-import { expectCaught, fails } from './plants/expectCaught';
+import { section } from '../support/pages';
+import { CLIENT_PLANTS } from './client/plants';
+import { searchInNodes } from './plants/caught/searches';
 import { plantField, plantInLeaders } from './plants/inside';
 import { plants } from './plants/plants';
 import { playStory } from './scenarios/stories/stories';
 import { UnfitPlantError, type Plant } from './simulator/Plant';
-
-/** Each twentieth bug. plants.long.test.ts tries all. */
-const TRIED = [...plants.values()].filter((_, number) => number % 20 === 0);
-
-test.each(TRIED)('$name is caught: $story', expectCaught);
 
 test('the replacement with a wiped member fails if the leader counts that member', async () => {
   const played = playStory('wiped-during-replacement', 1, plants.get('wiped-member-allows-change'));
@@ -18,8 +15,17 @@ test('a plant that no longer fits the code fails, and does not count as caught',
   const story = 'It plants its bug where there is nothing.';
   const onStart = (mokka: object): void => plantField(mokka, 'noSuchField', 1, 2);
   const atStart: Plant = { name: 'unfit', story, onStart };
-  await expect(fails(1, undefined, atStart)).rejects.toThrow(UnfitPlantError);
+  await expect(searchInNodes(atStart).catches(1)).rejects.toThrow(UnfitPlantError);
   const inLeaders: Plant = { name: 'unfit', story, onStart: (mokka) => plantInLeaders(mokka, onStart) };
-  await expect(fails(1, undefined, inLeaders)).rejects.toThrow(UnfitPlantError);
-  await expect(fails(1, 'wiped-voter', inLeaders)).rejects.toThrow(UnfitPlantError);
+  await expect(searchInNodes(inLeaders).catches(1)).rejects.toThrow(UnfitPlantError);
+  await expect(searchInNodes({ ...inLeaders, scenario: 'wiped-voter' }).catches(1)).rejects.toThrow(
+    UnfitPlantError,
+  );
+});
+
+test('docs/developing.md names the rules of the planted bugs, and each of its rules has one', () => {
+  const [, names = ''] =
+    /these rules: (.*)/.exec(section('docs/developing.md', 'The client in the simulator')) ?? [];
+  const listed = [...names.matchAll(/`(.+?)`/g)].map(([, rule]) => rule);
+  expect(listed).toEqual([...new Set(CLIENT_PLANTS.map(({ rule }) => rule))]);
 });
