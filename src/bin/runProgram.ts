@@ -36,17 +36,14 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
       shell,
     );
   } catch (thrown) {
-    const { PartialFailure, programFailure } = await import('../cli/shell/programFailure');
+    const { programFailure } = await import('../cli/shell/programFailure');
     const { status, ...error } = programFailure(thrown);
     if (json) return print({ status, lines: [stdoutJson({ command: name, ok: false, error })] }, shell);
     const line = escapeControls(`${error.code}: ${error.message}`);
     if (listed !== undefined) return print({ status, warnings: [line] }, shell);
     // A command's error looks as it does at a prompt. Paths and addresses stay on one line.
     const { style } = shell;
-    const text =
-      error.code === 'NODE_UNREACHABLE'
-        ? paint(line, 'red', style)
-        : renderError(error, style, !(thrown instanceof PartialFailure));
+    const text = error.code === 'NODE_UNREACHABLE' ? paint(line, 'red', style) : renderError(error, style);
     return print({ status, warnings: [text] }, shell);
   }
 }

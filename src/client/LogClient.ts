@@ -76,7 +76,10 @@ const TRIM = {
   path: '/v1/trim',
   method: 'POST',
   headers: { 'content-type': 'application/json' },
-  doubt: 'an earlier try may have trimmed the log, or may still do so: it is safe to try again',
+  doubt: {
+    outcome: 'an earlier try may have trimmed the log, or may still do so',
+    advice: 'it is safe to try again',
+  },
   finalCode: 'STORE_FULL',
 } as const;
 

@@ -1,5 +1,6 @@
-import { RequestError } from './clientErrors';
+import { ForbiddenKeyError, RequestError } from './clientErrors';
 import { CLIENT_SHOWN_KEY_LENGTH_MAX } from './clientLimits';
+import { joinParts, partsOf, withParts } from './errorParts';
 
 /**
  * Returns a copy of a call's error that names the key, and whose stack has the functions that await the call.
@@ -11,7 +12,11 @@ import { CLIENT_SHOWN_KEY_LENGTH_MAX } from './clientLimits';
 export function atCaller(thrown: unknown, signal: AbortSignal | undefined, key?: unknown): unknown {
   if (!(thrown instanceof RequestError) || thrown === signal?.reason || thrown.code === 'LOCK_LOST')
     return thrown;
-  const copy = new Error(typeof key === 'string' ? withKey(thrown.message, key) : thrown.message);
+  const parts = typeof key === 'string' ? { ...partsOf(thrown), key } : partsOf(thrown);
+  const copy = withParts(
+    parts,
+    () => new Error(typeof key === 'string' ? withKey(thrown, key) : thrown.message),
+  );
   Object.setPrototypeOf(copy, Object.getPrototypeOf(thrown) as object);
   for (const [name, field] of Object.entries(Object.getOwnPropertyDescriptors(thrown)))
     if (!Object.hasOwn(copy, name)) Object.defineProperty(copy, name, field);
@@ -21,14 +26,14 @@ export function atCaller(thrown: unknown, signal: AbortSignal | undefined, key?:
 
 /** Rethrows an error without the key that {@link atCaller} has added. */
 export function throwWithoutKey(thrown: unknown): never {
-  if (thrown instanceof RequestError)
-    thrown.message = thrown.message.replace(/ \(key "(?:[^"\\]|\\.)*"…?\)$/, '');
+  if (thrown instanceof RequestError) thrown.message = joinParts(partsOf(thrown));
   throw thrown;
 }
 
-function withKey(message: string, key: string): string {
-  // Of a transaction's many keys, the message may already name the one at fault.
-  if (message.includes(JSON.stringify(key)) || message.includes('the key "')) return message;
+function withKey(error: RequestError, key: string): string {
+  const { message } = error;
+  // Of a transaction's many keys, a node names the forbidden one.
+  if (error instanceof ForbiddenKeyError || message.includes(JSON.stringify(key))) return message;
   const rest = key.length > CLIENT_SHOWN_KEY_LENGTH_MAX ? '…' : '';
   return `${message} (key ${JSON.stringify(key.slice(0, CLIENT_SHOWN_KEY_LENGTH_MAX))}${rest})`;
 }

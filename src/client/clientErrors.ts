@@ -187,14 +187,6 @@ export class AppendManyError extends RequestError {
   }
 }
 
-/**
- * Removes "nothing was stored" from the message of one log's error. It would be wrong in a message about many
- * logs.
- */
-export function withoutOutcome(message: string): string {
-  return message.replace(/(?:[;:]|, and) nothing was (?:stored(?: or read)?|sent)/g, '');
-}
-
 /** One try failed, and another may succeed. */
 export class Fault extends Error {
   override readonly name = 'Fault';

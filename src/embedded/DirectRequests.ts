@@ -1,6 +1,7 @@
 import type { NodeAnswer } from '../client/answers/answers';
 import { RequestError } from '../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../client/clientLimits';
+import { partsOf, requestError } from '../client/errorParts';
 import type { Deadline } from '../client/nodes/Deadline';
 import { Endpoints } from '../client/nodes/Endpoints';
 import type { Work } from '../client/nodes/Failover';
@@ -60,9 +61,11 @@ class OwnEndpoint extends Endpoints {
   override explain(error: RequestError): RequestError {
     const { code, cause } = error;
     if (!OF_WAITING.includes(code)) return error;
-    const message = error.message.replace(`${ADDRESS}: `, '').replace(ADDRESS, 'this node');
-    const { problem } = this;
-    return new RequestError(code, problem === null ? message : `${message}. ${problem}`, { cause });
+    return requestError(
+      code,
+      { ...partsOf(error), address: undefined, problem: this.problem ?? undefined },
+      { cause },
+    );
   }
 
   private get problem(): string | null {

@@ -92,9 +92,13 @@ class Connection {
     } catch (thrown) {
       if (!(thrown instanceof NodeUnreachableError)) throw thrown;
       if (writes && thrown.sent)
-        throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may be committed`, {
-          cause: thrown,
-        });
+        throw new RequestError(
+          'UNKNOWN_OUTCOME',
+          `${thrown.message}; it may be committed: look for it before you try again`,
+          {
+            cause: thrown,
+          },
+        );
       const reason = !thrown.sent && this.life.isRunning() ? notStarted(this.startMsMax) : NOT_RUNNING;
       throw new RequestError('NODE_UNREACHABLE', reason, { cause: thrown });
     }

@@ -23,7 +23,10 @@ import { PagedLogs } from './PagedLogs';
 import { ShellRequests, type RemoteCluster } from './ShellRequests';
 import { TransactionsOverHttp } from './TransactionsOverHttp';
 
-const CHANGE_IN_DOUBT = 'the members may have changed: it is safe to run the command again';
+const CHANGE_IN_DOUBT = {
+  outcome: 'the members may have changed',
+  advice: 'it is safe to run the command again',
+};
 
 /**
  * A cluster over HTTP, as the node of one command. Its calls fail over to any address, and reject with the

@@ -26,7 +26,10 @@ const NO_LINES: RequestContent = {
   body: '',
 };
 
-const IN_DOUBT = 'an earlier try of the transaction may be stored: look for its logs before you try again';
+const IN_DOUBT = {
+  outcome: 'an earlier try of the transaction may be stored',
+  advice: 'look for its logs before you try again',
+};
 
 const logsSchema = z.object({ logs: z.array(entrySchema) });
 

@@ -33,12 +33,10 @@ export type Color = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 
 const COLOR_CODES: Record<Color, number> = { bold: 1, dim: 2, red: 31, green: 32, yellow: 33, cyan: 36 };
 
-/** Advice after an error, in addition to its message. */
+/** Where to learn more after an error. Only its message knows the outcome, and whether to try again. */
 const HINTS: Readonly<Partial<Record<string, string>>> = {
   BAD_COMMAND: 'help lists the commands',
-  NO_LEADER: 'nothing was stored: try again; info says which nodes are missing',
-  BUSY: 'nothing was stored: try again when other requests have finished',
-  UNKNOWN_OUTCOME: 'it may have been stored: look for it before you try again',
+  NO_LEADER: 'info says which nodes are missing',
   INTERNAL: 'the node’s log on stderr has the details',
 };
 
@@ -216,12 +214,9 @@ function renderErrorHelp({ code, status, happened, advice }: ErrorHelp, style: S
   return `${paint(title, 'bold', style)}\n${wrap(`${happened}: ${advice}`, style.columns, '  ')}`;
 }
 
-/**
- * Formats an error, with a hint for its code. A hint may say whether anything was stored. So `hasHint` is
- * false for an error whose message says that itself.
- */
-export function renderError(error: { code: string; message: string }, style: Style, hasHint = true): string {
-  const hint = hasHint ? HINTS[error.code] : undefined;
+/** Formats an error, with a hint for its code. */
+export function renderError(error: { code: string; message: string }, style: Style): string {
+  const hint = HINTS[error.code];
   const first = wrap(escapeControls(`${error.code}: ${error.message}`), style.columns);
   const lines = [paint(first, 'red', style)];
   if (hint !== undefined) lines.push(paint(wrap(hint, style.columns, '  '), 'dim', style));

@@ -3,7 +3,7 @@
  */
 import type { NodeInfo, Pair, PairPage } from '../../api';
 import { hasFeature } from '../../client/answers/nodeFeatures';
-import { withoutOutcome } from '../../client/clientErrors';
+import { describeOneOfMany } from '../../client/answers/answers';
 import { NOTHING, onAbort, onTimeout } from '../../client/waits';
 import { ConditionFailedError, RequestError, toError } from '../../errors';
 import { DELETE_LAST_ANSWERS_MS } from '../../limits';
@@ -204,9 +204,7 @@ export class PrefixDeletion {
       deleted + uncertain === 0
         ? 'nothing was deleted'
         : `${grouped(deleted)} of ${pairsInWords(counted)} deleted${perhaps}: the same command counts and deletes the rest`;
-    // Removes the warning that a single write may be committed, since this whole command can be repeated.
-    const cause = withoutOutcome(error.message).replace(/; it may or may not be committed.*/, '');
-    const message = `${cause}; ${outcome}`;
+    const message = `${describeOneOfMany(error)}; ${outcome}`;
     return new PartialFailure(error, message, { counted, deleted, uncertain });
   }
 }

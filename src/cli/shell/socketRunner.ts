@@ -23,7 +23,10 @@ export function socketRunner(directory: string): CommandRunner {
         return await shared.request(line);
       } catch (thrown) {
         if (command.effect === 'write' && thrown instanceof NodeUnreachableError && thrown.sent)
-          throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may or may not be committed`);
+          throw new RequestError(
+            'UNKNOWN_OUTCOME',
+            `${thrown.message}; it may or may not be committed: look for it before you try again`,
+          );
         // For earlier releases: a node of 0.6.0 does not know --force, and trims past consumers without it.
         const isRefused = thrown instanceof RequestError && thrown.code === 'BAD_ARGUMENT';
         if (isRefused && command === trim && (given as TrimWords).force)

@@ -1,4 +1,4 @@
-import { withoutOutcome } from '../../client/clientErrors';
+import { describeOneOfMany } from '../../client/answers/answers';
 import { FileError, ForbiddenKeyError, RequestError, toError, TrimmedError } from '../../errors';
 
 /**
@@ -7,7 +7,7 @@ import { FileError, ForbiddenKeyError, RequestError, toError, TrimmedError } fro
  */
 export function withEnding(thrown: unknown, ending: string): Error {
   const error = toError(thrown);
-  const message = `${withoutOutcome(error.message)}; ${ending}`;
+  const message = `${describeOneOfMany(error)}; ${ending}`;
   if (error instanceof FileError) return new FileError(error.code, message, { cause: error });
   if (error instanceof TrimmedError) return new TrimmedError(error.floor, message);
   if (error instanceof ForbiddenKeyError) return new ForbiddenKeyError(error.prefixes, message);

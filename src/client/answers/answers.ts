@@ -9,6 +9,7 @@ import {
   UnknownFieldsError,
 } from '../clientErrors';
 import { CLIENT_RETRY_AFTER_MS_MAX } from '../clientLimits';
+import { joinParts, partsOf, requestError } from '../errorParts';
 import { isPrefixes } from './answerShapes';
 import { whole, type Shape } from './shapes';
 
@@ -155,6 +156,16 @@ export function isTemporary({ code }: RequestError): boolean {
 }
 
 /**
+ * Describes the error of one request, for a message about many. That message has its own outcome. The advice
+ * of a temporary error is left out too: to "try again" could repeat the requests that have succeeded.
+ */
+export function describeOneOfMany(error: Error): string {
+  const parts = partsOf(error);
+  const advisesRetry = error instanceof RequestError && isTemporary(error);
+  return joinParts({ ...parts, outcome: undefined, advice: advisesRetry ? undefined : parts.advice });
+}
+
+/**
  * Whether a node's error says that a write was refused while another try is in flight. A retry could not
  * find out whether that try will be stored, and would hold back all later writes.
  */
@@ -166,7 +177,7 @@ export function staysInDoubt(content: object | null): boolean {
 
 /** The error for a node that did not answer, or whose answer is not one of a node. */
 export function unreachable(url: string, reason: string, cause?: unknown): RequestError {
-  return new RequestError('NODE_UNREACHABLE', `${url}: ${reason}`, { cause });
+  return requestError('NODE_UNREACHABLE', { address: url, cause: reason }, { cause });
 }
 
 /** A JSON object, null for anything else. */
@@ -191,11 +202,16 @@ export function sinceIn(answer: NodeAnswer): string {
   // A node's response to an empty body is empty, so this is another server. It got nothing that it could have
   // stored.
   if (answer.text.trim() !== '') throw new Fault(noAnswer(answer).error, false);
-  const error = new RequestError(
-    'NO_LEADER',
-    `${answer.url} has not joined its cluster yet; nothing was stored`,
+  throw notJoined(answer.url, 'nothing was stored');
+}
+
+/** The fault for a node that does not know its cluster's identity. */
+export function notJoined(address: string, outcome?: string): Fault {
+  const cause = 'this node has not joined its cluster yet';
+  return new Fault(
+    requestError('NO_LEADER', { address, cause, outcome, advice: 'try again when the cluster has a leader' }),
+    false,
   );
-  throw new Fault(error, false);
 }
 
 /** The cluster's identity at the start of a `since`; null if there is none. */

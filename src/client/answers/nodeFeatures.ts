@@ -1,5 +1,6 @@
 /** The features that nodes of earlier releases lack: how to recognise their refusal, and what to report. */
 import { RequestError, UnknownFieldsError, type RequestErrorCode } from '../clientErrors';
+import { requestError } from '../errorParts';
 
 // A node refuses an unknown HTTP path, command or option with these words, and without a field that names it.
 const PATH = '/openapi.json';
@@ -80,11 +81,12 @@ export function lacksFeature(thrown: unknown, name: FeatureName): boolean {
 /** The error for a node that lacks a feature. `cause` is the node's own refusal, if it has sent one. */
 export function missingFeature(name: FeatureName, cause?: unknown): RequestError {
   const { release, code, lack, advice } = FEATURES[name];
-  const outcome = code === WRITE.code ? '; nothing was stored' : '';
-  const rest = unknownPartsOf(cause).includes(PATH)
-    ? `, or the endpoint has a wrong path${outcome}: check it, and ${advice}`
-    : `${outcome}: ${advice}`;
-  return new RequestError(code, `the node runs a release before ${release}, ${lack}${rest}`, { cause });
+  const outcome = code === WRITE.code ? 'nothing was stored' : undefined;
+  const oldNode = `the node runs a release before ${release}, ${lack}`;
+  const parts = unknownPartsOf(cause).includes(PATH)
+    ? { cause: `${oldNode}, or the endpoint has a wrong path`, outcome, advice: `check it, and ${advice}` }
+    : { cause: oldNode, outcome, advice };
+  return requestError(code, parts, { cause });
 }
 
 /**

@@ -2,6 +2,7 @@ import { unreachable } from '../answers/answers';
 import { explainPairRefusal, explainTransactionRefusal } from '../answers/explainRefusals';
 import { Fault, RequestError } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
+import { requestError } from '../errorParts';
 import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { Endpoints } from '../nodes/Endpoints';
 import { WaitingCalls } from '../WaitingCalls';
@@ -11,7 +12,10 @@ import { isFinal, LinesRefused, type Outcome } from './appendRequests';
 import type { AppendSender } from './AppendSender';
 import { lengthOf } from './BatchLength';
 
-const DOUBT = 'an earlier try may have been stored, or may still be: look for it in the log';
+const DOUBT = {
+  outcome: 'an earlier try may have been stored, or may still be',
+  advice: 'look for it in the log',
+};
 
 /** One request, and the appends that wait for it. */
 interface Batch {
@@ -202,7 +206,10 @@ export class AppendQueue {
     const error =
       lastError ?? (current && this.isCurrent(append) ? unreachable(current.node, 'no answer came') : null);
     if (error === null && !append.isInDoubt)
-      return new RequestError('BUSY', `earlier appends did not end within ${deadline} ms; nothing was sent`);
+      return requestError('BUSY', {
+        cause: `earlier appends did not end within ${deadline} ms`,
+        outcome: 'nothing was sent',
+      });
     const last = error ?? new RequestError('BUSY', 'earlier appends did not end');
     return finalError(last, this.mayBeStored(append) ? DOUBT : undefined, deadline);
   }

@@ -1,5 +1,6 @@
+import { describeOneOfMany } from '../answers/answers';
 import { atCaller } from '../atCaller';
-import { AppendManyError, RequestError, withoutOutcome, type RequestErrorCode } from '../clientErrors';
+import { AppendManyError, RequestError, type RequestErrorCode } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from '../clientLimits';
 import type { Appended, LogEntry, NewLog } from '../contract';
 import { describeCause } from '../transports/Transport';
@@ -141,10 +142,11 @@ export class ManyAppends {
     // A later log can only be stored if the failed one is. So if that log is definitely not stored, no log is
     // uncertain.
     const uncertain = code === 'UNKNOWN_OUTCOME' ? inDoubt : code === 'INTERNAL' ? Math.max(1, inDoubt) : 0;
-    const message = `${storedInWords(this.count, uncertain)}: ${withoutOutcome(describeCause(cause))}`;
-    this.reject(
-      new AppendManyError(code, message, { stored: this.count, uncertain, last: this.last }, cause, taken),
-    );
+    const stored = this.count;
+    const why = cause instanceof RequestError ? describeOneOfMany(cause) : describeCause(cause);
+    const advice = stored + uncertain === 0 ? '' : '; a repeat of the whole call can store logs twice';
+    const message = `${storedInWords(stored, uncertain)}: ${why}${advice}`;
+    this.reject(new AppendManyError(code, message, { stored, uncertain, last: this.last }, cause, taken));
   }
 
   private async drained(): Promise<void> {

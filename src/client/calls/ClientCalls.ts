@@ -19,6 +19,7 @@ import { randomSession } from '../arguments/sessions';
 import { badArgument, RequestError } from '../clientErrors';
 import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';
 import type { AppendOptions, LogEntry, RequestOptions } from '../contract';
+import { requestError } from '../errorParts';
 import { Deadline } from '../nodes/Deadline';
 import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
 import type { PutOptions } from '../pairContract';
@@ -398,12 +399,17 @@ function logIn(answer: NodeAnswer): LogEntry | null {
 }
 
 function endNotFound(ms: number): RequestError {
-  return new RequestError(
-    'BUSY',
-    `this write has waited ${Math.round(ms)} ms for a reader or consumer with from: 'end' to find the end of the log; nothing was sent: check the endpoints, and that a majority of the nodes runs`,
-  );
+  return requestError('BUSY', {
+    cause: `this write has waited ${Math.round(ms)} ms for a reader or consumer with from: 'end' to find the end of the log`,
+    outcome: 'nothing was sent',
+    advice: 'check the endpoints, and that a majority of the nodes runs',
+  });
 }
 
 function closedError(outcome: string): RequestError {
-  return new RequestError('BAD_COMMAND', `the client is closed; ${outcome}: connect makes a new one`);
+  return requestError('BAD_COMMAND', {
+    cause: 'the client is closed',
+    outcome,
+    advice: 'connect makes a new one',
+  });
 }

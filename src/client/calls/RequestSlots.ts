@@ -1,5 +1,6 @@
-import { RequestError } from '../clientErrors';
+import type { RequestError } from '../clientErrors';
 import { CLIENT_WAITING_MAX } from '../clientLimits';
+import { requestError } from '../errorParts';
 import { onAbort, onTimeout } from '../waits';
 
 /** Limits the number of requests in flight. The others wait: first come, first served. */
@@ -70,16 +71,17 @@ export class RequestSlots {
 
 /** The error of a call whose deadline has passed while all slots were taken. */
 export function noTurnWithin(ms: number): RequestError {
-  return new RequestError(
-    'BUSY',
-    `no request in flight finished within ${Math.round(ms)} ms; nothing was sent`,
-  );
+  return requestError('BUSY', {
+    cause: `no request in flight finished within ${Math.round(ms)} ms`,
+    outcome: 'nothing was sent',
+  });
 }
 
 /** The error of a call beyond CLIENT_WAITING_MAX. */
 export function tooManyWait(): RequestError {
-  return new RequestError(
-    'BUSY',
-    `${CLIENT_WAITING_MAX} calls are already queued; nothing was sent: await earlier calls first, or use appendMany`,
-  );
+  return requestError('BUSY', {
+    cause: `${CLIENT_WAITING_MAX} calls are already queued`,
+    outcome: 'nothing was sent',
+    advice: 'await earlier calls first, or use appendMany',
+  });
 }

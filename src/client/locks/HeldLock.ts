@@ -1,8 +1,10 @@
+import { describeOneOfMany } from '../answers/answers';
 import { wrongType } from '../arguments/checkArguments';
 import { markLock } from '../arguments/misplacedLocks';
-import { RequestError } from '../clientErrors';
+import type { RequestError } from '../clientErrors';
 import { CLIENT_LOCK_CHECK_MS, CLIENT_LOCK_LIVE_SHARE } from '../clientLimits';
 import { DISPOSE } from '../dispose';
+import { requestError } from '../errorParts';
 import type { Lock } from '../pairContract';
 import { NOTHING } from '../waits';
 import type { Moment } from './Moment';
@@ -134,7 +136,7 @@ export class HeldLock {
         ? 'let the work end at its signal, and await no close() or stop() in it'
         : undefined;
     this.aborting.abort(
-      lockLost(this.key, `${ENDS[end]}${cause ? ` (${cause.message})` : ''}`, cause, advice),
+      lockLost(this.key, `${ENDS[end]}${cause ? ` (${describeOneOfMany(cause)})` : ''}`, cause, advice),
     );
     this.afterEnd = this.onEnd(this);
   }
@@ -154,8 +156,11 @@ export function lockLost(
   cause: Error | null,
   advice = 'end its work, or hold it anew to go on',
 ): RequestError {
-  const message = `the lock ${JSON.stringify(key)} ${what}: ${advice}`;
-  return new RequestError('LOCK_LOST', message, cause === null ? undefined : { cause });
+  return requestError(
+    'LOCK_LOST',
+    { cause: `the lock ${JSON.stringify(key)} ${what}`, advice },
+    cause === null ? undefined : { cause },
+  );
 }
 
 /**

@@ -11,6 +11,7 @@ import {
   CLIENT_LOST_MS,
   CLIENT_STREAM_LOG_GROWTH_MAX,
 } from '../clientLimits';
+import { requestError } from '../errorParts';
 import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { HoldOptions } from '../pairContract';
 import type { GetQueue } from '../pairs/GetQueue';
@@ -137,7 +138,10 @@ export class Hold {
     const { found, asOf } = await new TransactionReads(calls, gets, this.limit).pair(this.put.key);
     const { identity, index, since } = asOf;
     if (identity === null)
-      throw new RequestError('NO_LEADER', 'the node has not named its cluster yet; nothing was stored');
+      throw requestError('NO_LEADER', {
+        cause: 'the node has not named its cluster yet',
+        outcome: 'nothing was stored',
+      });
     const freeAfter = (last: number): Claim => ({
       condition: { key: this.put.key, ifNoLogAfter: last },
       identity,
@@ -275,7 +279,9 @@ export class Hold {
   private lateError(): RequestError {
     const { endpoints } = this.parts.calls.requests;
     const doubt =
-      this.step === 'putting' ? 'the pair may have been put: it is not renewed, and expires' : undefined;
+      this.step === 'putting'
+        ? { outcome: 'the pair may have been put', advice: 'it is not renewed, and expires' }
+        : undefined;
     const silence = unreachable(endpoints.current, 'no answer came');
     return this.failure ?? endpoints.explain(finalError(silence, doubt, this.limit.deadline));
   }

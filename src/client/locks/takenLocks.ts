@@ -1,5 +1,6 @@
 /** The messages about a lock whose key has a pair. */
 import { ConditionFailedError } from '../clientErrors';
+import { withParts } from '../errorParts';
 
 /** The pair that makes a `hold` wait. */
 export interface BlockingPair {
@@ -14,9 +15,13 @@ const OWN_KEYS = 'give locks other keys than your data, as under "locks/", or de
 export function notFree(key: string, { index, ttlMs }: BlockingPair, waitMs: number): ConditionFailedError {
   const [why, advice] =
     ttlMs === undefined ? [`: ${NO_TTL}`, OWN_KEYS] : ['', 'wait longer, or try again later'];
-  return new ConditionFailedError(
-    index,
-    `the lock ${JSON.stringify(key)} was not free within ${waitMs} ms${why}; nothing was stored: ${advice}`,
+  return withParts(
+    {
+      cause: `the lock ${JSON.stringify(key)} was not free within ${waitMs} ms${why}`,
+      outcome: 'nothing was stored',
+      advice,
+    },
+    (message) => new ConditionFailedError(index, message),
   );
 }
 

@@ -2,12 +2,13 @@ import { msOf } from '../arguments/checkArguments';
 import { atCaller } from '../atCaller';
 import { Fault, RequestError } from '../clientErrors';
 import { CLIENT_PAUSE_MS, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
+import { partsOf, requestError, type Doubt } from '../errorParts';
 import { timeToWake, wait } from '../waits';
 
 /** The time that one call has left, and the pauses between its tries. */
 export class Deadline {
   private faults = 0;
-  private doubtText: string | undefined;
+  private firstDoubt: Doubt | undefined;
   private endsAt: number;
   private hasWoken = false;
 
@@ -46,10 +47,10 @@ export class Deadline {
   /**
    * Records that a try may have taken effect, or may yet.
    *
-   * @param text says so in the final error; undefined: the call changes nothing
+   * @param words say so in the final error; undefined: the call changes nothing
    */
-  doubt(text: string | undefined): void {
-    this.doubtText ??= text;
+  doubt(words: Doubt | undefined): void {
+    this.firstDoubt ??= words;
   }
 
   /**
@@ -58,18 +59,18 @@ export class Deadline {
    * @throws the signal's reason, any other error, and the Fault's error at the deadline. An error becomes
    * UNKNOWN_OUTCOME if an earlier try may have taken effect.
    */
-  async pause(thrown: unknown, msMin: number, doubtText?: string): Promise<void> {
+  async pause(thrown: unknown, msMin: number, doubt?: Doubt): Promise<void> {
     this.signal?.throwIfAborted();
     if (!(thrown instanceof Fault))
       throw thrown instanceof RequestError
-        ? atCaller(finalError(thrown, this.doubtText), this.signal)
+        ? atCaller(finalError(thrown, this.firstDoubt), this.signal)
         : thrown;
-    if (thrown.mayBeDone) this.doubt(doubtText);
+    if (thrown.mayBeDone) this.doubt(doubt);
     const [pauseMs, left] = [msMin + pauseAfter(this.faults++), this.left];
     await wait(Math.min(pauseMs, left), this.signal, this.gone);
     this.signal?.throwIfAborted();
-    if (this.gone?.reason instanceof RequestError) throw finalError(this.gone.reason, this.doubtText);
-    if (pauseMs >= left) throw finalError(thrown.error, this.doubtText, this.ms);
+    if (this.gone?.reason instanceof RequestError) throw finalError(this.gone.reason, this.firstDoubt);
+    if (pauseMs >= left) throw finalError(thrown.error, this.firstDoubt, this.ms);
   }
 }
 
@@ -84,16 +85,16 @@ export function pauseAfter(faults: number, msMax = CLIENT_PAUSE_MS_MAX): number 
 /**
  * The final error of a call: UNKNOWN_OUTCOME if an earlier try may have succeeded, else the last error.
  *
- * @param doubt the text which says that an earlier try may have succeeded; undefined if none can have
+ * @param doubt the words which say that an earlier try may have succeeded; undefined if none can have
  * @param triedMs the deadline, if it has ended the call
  */
-export function finalError(error: RequestError, doubt: string | undefined, triedMs?: number): RequestError {
+export function finalError(error: RequestError, doubt: Doubt | undefined, triedMs?: number): RequestError {
   if (doubt === undefined && triedMs === undefined) return error;
-  const message = triedMs === undefined ? error.message : `${error.message} (tried for ${triedMs} ms)`;
+  const parts = partsOf(error);
+  const cause = triedMs === undefined ? parts.cause : `${parts.cause} (tried for ${triedMs} ms)`;
+  // The outcome and advice of the last try do not hold for the call, if an earlier try is in doubt.
   const isKnown = doubt === undefined || error.code === 'UNKNOWN_OUTCOME';
-  return new RequestError(
-    doubt === undefined ? error.code : 'UNKNOWN_OUTCOME',
-    isKnown ? message : `${message}; but ${doubt}`,
-    { cause: error },
-  );
+  return isKnown
+    ? requestError(error.code, { ...parts, cause }, { cause: error })
+    : requestError('UNKNOWN_OUTCOME', { ...parts, cause, ...doubt }, { cause: error });
 }

@@ -1,6 +1,7 @@
 import { answerOf, keepOpenMsOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
 import { RequestError, type RequestErrorCode } from '../clientErrors';
 import { CLIENT_LOST_MS, CLIENT_PROBE_MS } from '../clientLimits';
+import type { Doubt } from '../errorParts';
 import { HttpRequest } from '../transports/HttpRequest';
 import type { OutgoingRequest, Transport } from '../transports/Transport';
 import { AnswerTimes } from './AnswerTimes';
@@ -33,7 +34,7 @@ export interface RequestContent {
    * Only for requests that change the log: the text of the error when an earlier try without an answer may
    * have succeeded, or may yet.
    */
-  readonly doubt?: string;
+  readonly doubt?: Doubt;
   /**
    * The code of an error that reports the outcome of all tries together. That error is never turned into
    * UNKNOWN_OUTCOME.

@@ -3,6 +3,7 @@ import {
   contentOf,
   identityIn,
   isTemporary,
+  notJoined,
   parse,
   refusalOf,
   reportedError,
@@ -226,8 +227,7 @@ export class LogStream {
   private async checkCluster(identity: string | null, node: string): Promise<void> {
     const before = this.identity;
     if (identity === before) return;
-    if (identity === null)
-      throw new Fault(new RequestError('NO_LEADER', `${node} has not joined its cluster yet`), false);
+    if (identity === null) throw notJoined(node);
     const isOther = before !== null && (this.isNamed || (this.next > 1 && !(await this.isLastThere())));
     if (isOther)
       throw new RequestError(

@@ -2,6 +2,7 @@ import type { LogContent } from '../appends/appendRequests';
 import { keyPathOf } from '../arguments/checkArguments';
 import { ConditionFailedError, RequestError, TransactionRefusedError, TrimmedError } from '../clientErrors';
 import type { LogEntry } from '../contract';
+import { requestError } from '../errorParts';
 import type { HeldLock } from '../locks/HeldLock';
 import type { Pair } from '../pairContract';
 import type { TimeLimit, WaitingCall } from '../WaitingCalls';
@@ -132,10 +133,11 @@ export class TransactionAttempt implements WaitingCall {
    */
   checkOpen(): void {
     if (this.hasEnded && !this.repeats.isStoppedLoop)
-      throw new RequestError(
-        'BAD_COMMAND',
-        'this tx is used after its function has ended; nothing was read or added: await all its work inside the function',
-      );
+      throw requestError('BAD_COMMAND', {
+        cause: 'this tx is used after its function has ended',
+        outcome: 'nothing was read or added',
+        advice: 'await all its work inside the function',
+      });
   }
 
   /** Checks the reads while the function runs. Any failure but a conflict is left to the attempt's end. */
@@ -213,10 +215,11 @@ export class TransactionAttempt implements WaitingCall {
     if (this.repeats.openCalls > 0 && turn !== null)
       this.conflict = unsentConflict(turn.key, 'a read was open');
     else if (this.repeats.openCalls > 0)
-      throw new RequestError(
-        'BAD_COMMAND',
-        'the function of the transaction has ended while a read was open; nothing was stored: await each get and latest',
-      );
+      throw requestError('BAD_COMMAND', {
+        cause: 'the function of the transaction has ended while a read was open',
+        outcome: 'nothing was stored',
+        advice: 'await each get and latest',
+      });
     return this.size.exceeded === null ? ending : { thrown: this.size.exceeded };
   }
 
@@ -263,10 +266,10 @@ export class TransactionAttempt implements WaitingCall {
 
   private checkIdentity(identity: string | null): void {
     if (identity === null || identity === (this.identity ??= identity)) return;
-    throw new RequestError(
-      'POSITION_FOREIGN',
-      `the earlier reads of the transaction came from the cluster ${this.identity}, and this one from ${identity}: its data were restored from a backup, or removed; nothing was stored`,
-    );
+    throw requestError('POSITION_FOREIGN', {
+      cause: `the earlier reads of the transaction came from the cluster ${this.identity}, and this one from ${identity}: its data were restored from a backup, or removed`,
+      outcome: 'nothing was stored',
+    });
   }
 
   private lateError(): RequestError {

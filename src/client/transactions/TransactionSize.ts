@@ -1,6 +1,7 @@
 import type { LogContent } from '../appends/appendRequests';
 import { checkKey } from '../arguments/checkArguments';
 import { badArgument, RequestError } from '../clientErrors';
+import { requestError } from '../errorParts';
 import {
   KEY_BYTES_MAX,
   TRANSACTION_BYTES_MAX,
@@ -52,10 +53,11 @@ export class TransactionSize {
   }
 
   private exceed(allowed: string): never {
-    throw (this.exceeded ??= new RequestError(
-      'TOO_LARGE',
-      `a transaction may ${allowed} at most; nothing was stored: split it into several`,
-    ));
+    throw (this.exceeded ??= requestError('TOO_LARGE', {
+      cause: `a transaction may ${allowed} at most`,
+      outcome: 'nothing was stored',
+      advice: 'split it into several',
+    }));
   }
 }
 

@@ -44,7 +44,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
     'a retry must send the same key and value as the first try; only a new log needs a new Idempotency-Key or nonce',
   ],
   INTERNAL: [500, 'Internal error', 'report it, with the log of the node'],
-  NO_LEADER: [503, 'There is no leader; nothing was stored', 'try again, here or at another node'],
+  NO_LEADER: [503, 'There is no leader; nothing was stored or read', 'try again, here or at another node'],
   CHANGE_REFUSED: [
     409,
     'This change of members or pairs, transaction or trim is not possible now; nothing was changed',
@@ -52,7 +52,11 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   ],
   // Only the client makes this error.
   LOCK_LOST: [409, 'The lock is no longer held', 'hold it again'],
-  BUSY: [503, 'The node has too many requests; nothing was stored', 'try again, here or at another node'],
+  BUSY: [
+    503,
+    'The node has too many requests; nothing was stored or read',
+    'try again, here or at another node',
+  ],
   NODE_UNREACHABLE: [503, 'This node has stopped, or is about to', 'try again at another node'],
   HISTORIES_DIFFER: [
     503,

@@ -29,10 +29,7 @@ export function neverSent(hasLeader: boolean): RequestError {
       'BUSY',
       'the leader could not process this add in time; nothing was stored: try again, with fewer at once',
     );
-  return new RequestError(
-    'NO_LEADER',
-    'no leader could be reached in time; nothing was committed, try again',
-  );
+  return new RequestError('NO_LEADER', 'no leader could be reached in time; nothing was stored: try again');
 }
 
 /** The push was sent, but not answered before its deadline. */

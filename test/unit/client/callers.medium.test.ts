@@ -102,7 +102,7 @@ test('a misspelt option of keepHolding is named', async () => {
 });
 
 test('an error that names one key of a transaction gets no other', async () => {
-  const log = await refused(403, 'FORBIDDEN', { detail: 'the key "b" is not allowed' });
+  const log = await refused(403, 'FORBIDDEN', { detail: 'the key "b" is not allowed', prefixes: ['a'] });
   const error = await errorOf(log.transaction((tx) => ['a', 'b'].forEach((key) => tx.append(key, ''))));
   expect(error.message.match(/"."/g)).toEqual(['"b"']);
 });

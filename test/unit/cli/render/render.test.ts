@@ -154,9 +154,7 @@ test.each([WIDE, NARROW])('help has every command and fits its terminal', (style
 
 test('an error has its code, its message, and what to do', () => {
   const text = renderError(new RequestError('NO_LEADER', 'no leader for 10 s'), WIDE);
-  expect(text).toBe(
-    'NO_LEADER: no leader for 10 s\n  nothing was stored: try again; info says which nodes are missing',
-  );
+  expect(text).toBe('NO_LEADER: no leader for 10 s\n  info says which nodes are missing');
 });
 
 test('localTime, escapeControls, hostAndPort and wrap format their samples', () => {

@@ -124,7 +124,7 @@ describe('TerminalPrompt', () => {
   test('an error says what to do', async () => {
     terminal.node.failure = noLeader();
     expect(await terminal.type('add_log a 1\r')).toContain(
-      'NO_LEADER: no leader was found: try again\n  nothing',
+      'NO_LEADER: no leader was found: try again\n  info says',
     );
   });
 

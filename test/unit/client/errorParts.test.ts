@@ -1,0 +1,86 @@
+import { renderError } from '../../../src/cli/render/render';
+import { withEnding } from '../../../src/cli/transfer/transferErrors';
+import { describeOneOfMany, reportedError } from '../../../src/client/answers/answers';
+import { atCaller, throwWithoutKey } from '../../../src/client/atCaller';
+import { RequestError } from '../../../src/client/clientErrors';
+import { partsOf, requestError } from '../../../src/client/errorParts';
+import { finalError } from '../../../src/client/nodes/Deadline';
+import * as pushErrors from '../../../src/mokka/pushes/pushErrors';
+
+/** An error as the client has it, after a node has sent its code and sentence. */
+const received = ({ code, message }: { code: string; message: string }) =>
+  reportedError({ code, message }, 'message') as RequestError;
+
+const DOUBT = { outcome: 'it may be there', advice: 'look' };
+
+test.each([
+  ['late; nothing was committed, try again', 'late', 'nothing was committed', 'try again'],
+  ['stopped; nothing was done: use another', 'stopped', 'nothing was done', 'use another'],
+  ['a: b is bad, and nothing was stored: c: d', 'a: b is bad', 'nothing was stored', 'c: d'],
+  ['they differ; nothing was stored or read', 'they differ', 'nothing was stored or read', undefined],
+  [
+    'key "a\\"; nothing was sent: b"; nothing was stored',
+    'key "a\\"; nothing was sent: b"',
+    'nothing was stored',
+    undefined,
+  ],
+  ['the value is bad: mend it', 'the value is bad: mend it', undefined, undefined],
+])('a node’s sentence %j is split into its parts', (message, cause, outcome, advice) => {
+  expect(partsOf(new RequestError('BUSY', message))).toEqual({ cause, outcome, advice });
+});
+
+describe('the refusal of one write', () => {
+  const { conditionError, refusalError } = pushErrors;
+  // The others take at most one parameter, which says whether another try may be stored.
+  const simple = Object.values(pushErrors).filter((make) => make.length < 2 && make !== refusalError) as ((
+    isInDoubt: boolean,
+  ) => RequestError)[];
+  const refusal = { refused: 'CONDITION_FAILED', lastLogNumber: 1 };
+  const errors = [true, false].flatMap((isInDoubt) => [
+    ...simple.map((make) => make(isInDoubt)),
+    ...['ifLast', 'ifIndex'].flatMap(
+      (kind) =>
+        conditionError({ condition: { kind, logNumber: 2 } } as never, refusal as never, isInDoubt) ?? [],
+    ),
+  ]);
+  const byMessage = new Map(
+    [...errors, refusalError('STALE_NONCE')].map((error) => [error.message, received(error)]),
+  );
+
+  test.each([...byMessage])('claims no outcome in a message about many: %s', (_, error) => {
+    for (const each of [error, finalError(error, undefined, 5), finalError(error, DOUBT, 5)])
+      expect(describeOneOfMany(each)).not.toMatch(/stored|committed|nothing|\bmay\b|outcome/);
+  });
+
+  test('keeps its advice there only if a retry alone cannot help', () => {
+    const described = [pushErrors.neverSent(false), pushErrors.storeFull(false)].map(
+      (error) => withEnding(finalError(received(error), undefined, 5), '10 logs are stored').message,
+    );
+    expect(described).toEqual([
+      'no leader could be reached in time (tried for 5 ms); 10 logs are stored',
+      expect.stringMatching(/: make room, and try again; 10 logs are stored$/),
+    ]);
+  });
+
+  test('loses its outcome and advice, if an earlier try may be stored', () => {
+    expect(finalError(received(pushErrors.neverSent(false)), DOUBT)).toMatchObject({
+      code: 'UNKNOWN_OUTCOME',
+      message: 'no leader could be reached in time; it may be there: look',
+    });
+  });
+});
+
+test('an error keeps its parts beside its key, and has no further field', () => {
+  const parts = { cause: 'late (key "other")', outcome: 'it is lost', advice: 'see: here' };
+  const error = atCaller(requestError('BUSY', parts), undefined, 'a') as RequestError;
+  expect(error.message).toBe('late (key "other"); it is lost: see: here (key "a")');
+  expect([partsOf(error), Object.keys(error).sort()]).toEqual([{ ...parts, key: 'a' }, ['code', 'name']]);
+  expect(() => throwWithoutKey(error)).toThrow(/see: here$/);
+});
+
+test.each(['NO_LEADER', 'BUSY', 'UNKNOWN_OUTCOME'])(
+  'the prompt adds no outcome to %s, which a read such as get_log can get too',
+  (code) => {
+    expect(renderError({ code, message: 'late' }, { color: false, columns: 80 })).not.toMatch(/stored|again/);
+  },
+);
