@@ -199,7 +199,7 @@ export function controlIn(settings: Settings, { value }: Pair): Control {
 /** Parses the progress that was read together with this control pair. @throws RequestError BAD_ARGUMENT */
 export function progressIn(settings: Settings, control: Pair, saved: Pair | null): Progress {
   const record = controlIn(settings, control);
-  const progress = saved === null ? 'missing' : parseProgress(saved.value, record);
+  const progress = saved === null ? 'missing' : parseProgress(saved, record);
   if (typeof progress === 'string') throw unusableRecord(settings, `progress is ${progress}`);
   return progress;
 }

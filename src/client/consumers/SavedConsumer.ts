@@ -16,7 +16,7 @@ import {
 } from './records';
 import { shortened } from './shortened';
 
-type RecordPair = Pick<Pair, 'key' | 'value'>;
+type RecordPair = Pick<Pair, 'key' | 'value' | 'index'>;
 
 /** A consumer as of its last save, with the later requests of operators. Only this class sets its fields. */
 export class SavedConsumer {
@@ -50,7 +50,7 @@ export class SavedConsumer {
   /** Yields the consumers of some pairs, which come in the order of their keys. */
   static async *allOf(pairs: AsyncIterable<RecordPair>): AsyncGenerator<SavedConsumer, void, undefined> {
     let consumer: SavedConsumer | null = null;
-    for await (const { key, value } of pairs) {
+    for await (const { key, value, index } of pairs) {
       const record = parseRecordKey(key);
       // A name's keys begin with control, and end with progress. Without a control pair it is no consumer.
       if (record?.kind === 'control') {
@@ -59,7 +59,7 @@ export class SavedConsumer {
       } else if (consumer === null || record?.name !== consumer.name) continue;
       else if (record.kind === 'failing') consumer.takeFailure(record.index, value);
       else if (record.kind === 'lock') consumer.takeLock(value);
-      else if (record.kind === 'progress') consumer.takeProgress(value);
+      else if (record.kind === 'progress') consumer.takeProgress(value, index);
     }
     if (consumer !== null) yield consumer;
   }
@@ -104,8 +104,8 @@ export class SavedConsumer {
       typeof lock === 'string' ? `(the record is ${lock})` : shortened(lock.instance, ERROR_LENGTH_MAX);
   }
 
-  private takeProgress(value: string): void {
-    const progress = this.control && parseProgress(value, this.control);
+  private takeProgress(value: string, index: number): void {
+    const progress = this.control && parseProgress({ value, index }, this.control);
     if (typeof progress === 'string') this.fault = `progress is ${progress}`;
     else if (progress !== null) [this.progress, this.fault] = [progress, null];
     // This also protects a consumer that was reset between the reads of its two records.

@@ -5,6 +5,7 @@
 import { parse } from '../answers/answers';
 import { listOf, objectOf, optional, text, whole, type Shape } from '../answers/shapes';
 import type { LogEntry } from '../contract';
+import type { Pair } from '../pairContract';
 import { KEY_BYTES_MAX } from '../sharedLimits';
 import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX, RECORD_NUMBER_MAX, RECORD_PARTS_MAX } from './consumerLimits';
 
@@ -152,11 +153,16 @@ export function parseRecord<Fields>(
 }
 
 /** Parses the progress of a control record, and moves it past `skippedTo`. Or says why it cannot be used. */
-export function parseProgress(value: string, { generation, skippedTo = 0 }: Control): Progress | string {
+export function parseProgress(
+  { value, index }: Pick<Pair, 'value' | 'index'>,
+  { generation, skippedTo = 0 }: Control,
+): Progress | string {
   const progress = parseRecord(value, isProgress);
   if (typeof progress === 'string') return progress;
   if (progress.generation !== generation) return 'of another generation';
   const { next, behind, marksFrom, needed } = progress;
+  // A save comes after each log that it has passed. A copy in a shorter log would skip the events up to `next`.
+  if (next > index) return 'ahead of its own index, as if imported from another cluster';
   const first = skippedTo + 1;
   return { generation, next: Math.max(next, first), behind, marksFrom, needed: Math.max(needed, first) };
 }

@@ -47,6 +47,7 @@ function saved(name: string, keyPrefix: string, next: number, firsts: number[] =
   const consumer = new SavedConsumer(name, formatRecord(control));
   consumer['takeProgress'](
     formatRecord({ generation: 'g', next, behind, marksFrom: 1, needed: Math.min(next, ...firsts) }),
+    next,
   );
   return consumer;
 }

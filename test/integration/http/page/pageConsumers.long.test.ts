@@ -2,6 +2,7 @@ import type { Browser, Page } from 'playwright-core';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../../scripts/transcripts/chromium';
 import { connect, consume, type LogClient, removeConsumer } from '../../../../src/client';
 import { HttpCluster } from '../../../support/cluster/HttpCluster';
+import { stoppedConsumer } from '../../../unit/consumers/stoppedConsumer';
 import { faintOf, overflowing } from './looks';
 import { NARROW, openPage, polled, WIDE } from './openPage';
 
@@ -30,6 +31,7 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
     await addStopped('search');
     await log.append('item/1', 'added');
     await log.kv().put('_mokka/consumers/broken#control', '{');
+    await log.appendMany(stoppedConsumer('copied', 100_000));
   });
   afterAll(async () => {
     await Promise.all([log.close(), browser.close()]);
@@ -68,6 +70,7 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
     await says('consumer-rows', new RegExp(`mailerorder/.+:${process.pid}2\\d+ (s|min)1`));
     await says('consumer-rows', /searchitem\/nobody1\d+ (s|min)0/);
     await page.locator('.problems', { hasText: /^broken .*malformed/ }).waitFor();
+    await page.locator('.problems', { hasText: /^copied .*imported.*reset copied/ }).waitFor();
     await says('failing-rows', /^#1order\/1\d+.*mailbox unavailable$/);
     await choose('search');
     await says('failing-note', /^No event is failing.*item\/1/);

@@ -13,11 +13,16 @@ const upTo = (length: number) => Array.from({ length }, (_, at) => at + 1);
 const failing = (count: number) => Object.fromEntries(upTo(count).map((at) => [`failing/${at}`, FAILURE]));
 
 /** A consumer with these records, whose keys are behind at these indexes. */
-async function saved(firsts: number[], records: Record<string, object> = {}): Promise<SavedConsumer> {
+async function saved(
+  firsts: number[],
+  records: Record<string, object> = {},
+  index = 20_000,
+): Promise<SavedConsumer> {
   const progress = { next: 20_000, behind: Object.fromEntries(firsts.entries()), marksFrom: 1, needed: 1 };
   const pairs = Object.entries({ control: CONTROL, ...records, progress }).map(([kind, fields]) => ({
     key: recordPrefixOf('c') + kind,
     value: JSON.stringify({ version: 1, generation: 'g', ...fields }),
+    index,
   }));
   return (await SavedConsumer.allOf(Readable.from(pairs)).next()).value as SavedConsumer;
 }
@@ -69,6 +74,14 @@ test.each([
   ['all', { fault: 'control is malformed', needed: 1 }],
 ])('a consumer whose skippedTo is %j has %j', async (skippedTo, fields) => {
   expect(await saved([], { control: { ...CONTROL, skippedTo } })).toMatchObject(fields);
+});
+
+test.each([
+  [19_999, 'progress is ahead of its own index, as if imported from another cluster'],
+  [20_000, null],
+  [20_001, null],
+])('a progress with next 20000 at index %i has the fault %j, and holds trims back', async (index, fault) => {
+  expect(await saved([], {}, index)).toMatchObject({ fault, needed: 1 });
 });
 
 test('a key under another prefix of the same length is no record', () => {

@@ -1,4 +1,4 @@
-import { consume, LogClient, skipTrimmedEvents } from '../../../../src/client';
+import { consume, LogClient, resetConsumer, skipTrimmedEvents } from '../../../../src/client';
 import { TrimmedError } from '../../../../src/client/clientErrors';
 import { LogStream } from '../../../../src/client/reads/LogStream';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
@@ -18,6 +18,19 @@ describe('a new consumer', () => {
     await node.append('a3');
     expect([first.runs, (await node.start({ from: 'end' })).runs]).toEqual([['a2'], ['a3']]);
   });
+
+  test.each(['end', new Date('2100-01-01')] as const)(
+    'from %j, and then reset to there, has a progress that its successors accept',
+    async (from) => {
+      await (await node.start({ from })).crash();
+      await node.append('a1');
+      const second = await node.start();
+      await second.stop();
+      await awaited(resetConsumer(node.log, 'c', { from }));
+      await node.append('a2');
+      expect([second.runs, (await node.start()).runs]).toEqual([['a1'], ['a2']]);
+    },
+  );
 
   test('from the end gets the append that its client makes right after the call', async () => {
     await node.append('a1');
@@ -192,6 +205,7 @@ describe('an instance is refused', () => {
     [{ progress: { behind: { x: 'y' } } }, 'malformed'],
     [{ progress: { behind: { x: 1 } } }, 'wrong about log 1'],
     [{ progress: { generation: 'other' } }, 'of another generation'],
+    [{ progress: { next: 1000 } }, 'ahead of its own index'],
   ])('with the records %j', async (records, fault) => {
     await node.append('a1');
     await (await node.start()).stop();
