@@ -97,9 +97,14 @@ export class SampleCluster {
   }
 
   /** Imports a compressed export. */
-  import(name: string): Promise<void> {
+  async import(name: string, program?: readonly string[]): Promise<void> {
+    await this.shell(['import', gunzipped(name, this.version)], program);
+  }
+
+  /** Runs a command of `mokka-cluster` over HTTP, and returns its stdout. It must succeed. */
+  shell(words: readonly string[], program?: readonly string[]): Promise<string> {
     const env = { ...process.env, MOKKA_URL: this.urlOf(0), MOKKA_TOKEN: this.token };
-    return run(['import', gunzipped(name, this.version)], env);
+    return run(words, env, program);
   }
 
   clientOf(node: number, token = this.token): LogClient {
@@ -158,7 +163,12 @@ export class SampleCluster {
   }
 }
 
-async function run(words: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
-  const ended = await runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env });
+async function run(
+  words: readonly string[],
+  env: NodeJS.ProcessEnv,
+  program: readonly string[] = MOKKA_CLUSTER,
+): Promise<string> {
+  const ended = await runToEnd([process.execPath, ...program, ...words], { env });
   expect(ended).toMatchObject({ status: 0 });
+  return ended.stdout;
 }

@@ -8,6 +8,31 @@ export const RENAMED: ReadonlyMap<string, string> = new Map([
   ['Told', 'OnDurable'],
 ]);
 
+const NODE_TRIM_OF_060 = '.trim: (index: number) => Promise<Trimmed>';
+const NODE_TRIM =
+  '.trim: (index: number, options?: { readonly force?: boolean | undefined; } & Record<never, never>) => Promise<Trimmed>';
+const CLIENT_TRIM =
+  '.trim: { (index: number, options?: RequestOptions | TrimOptions): Promise<Trimmed>; (index: number, options?: TrimOptions): Promise<Trimmed>; }';
+
+/**
+ * Members whose types differ between 0.6.0 and 0.7.0, each with the type that serves programs of both. typedPrograms.ts has
+ * those programs. Unlike an exception, such a member is held to its new type.
+ */
+export const RETYPED: readonly (readonly [released: string, today: string])[] = [
+  [NODE_TRIM_OF_060, NODE_TRIM],
+  [NODE_TRIM_OF_060, ".trim: (index: number, options?: Parameters<TrimApi['trim']>[1]) => Promise<Trimmed>"],
+  [
+    '.trim: (index: number, options?: { readonly force?: boolean | undefined; }) => Promise<Trimmed>',
+    NODE_TRIM,
+  ],
+  ['.trim: (index: number, options?: RequestOptions) => Promise<Trimmed>', CLIENT_TRIM],
+  ['.trim: (index: number, options?: RequestOptions | TrimOptions) => Promise<Trimmed>', CLIENT_TRIM],
+  [
+    ".refusedTransactions?: Pick<AddCounts, 'codes' | 'refusedWith'>",
+    '.refusedTransactions?: { readonly codes: RequestErrorCode[]; refusedWith(code: RequestErrorCode): number; }',
+  ],
+];
+
 /** Listed as optional, and read as before (src/index.ts). library.long.test.ts compiles such reads. */
 const MAY_BE_LEFT_OUT = ['NodeInfo.floor', 'TCPMokkaSettings.members'];
 
@@ -68,4 +93,5 @@ export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
   '0.4.0': [APPEND_MANY],
   '0.5.0': WRITES,
   '0.6.0': [],
+  '0.7.0': [],
 };

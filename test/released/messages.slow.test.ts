@@ -434,6 +434,11 @@ test.each([
   { release: '0.6.0', version: 9, path: 'codec' },
   { release: '0.6.0', version: 10, path: 'codec' },
   { release: '0.6.0', version: 11, path: 'codec' },
+  { release: '0.7.0', version: 7, path: 'codec' },
+  { release: '0.7.0', version: 8, path: 'codec' },
+  { release: '0.7.0', version: 9, path: 'codec' },
+  { release: '0.7.0', version: 10, path: 'codec' },
+  { release: '0.7.0', version: 11, path: 'codec' },
 ] as const)(
   'release $release itself writes and reads the same bytes in version $version, and refuses the same messages',
   ({ release, version, path }) => {

@@ -28,6 +28,7 @@ const NEW_IN_030: Exceptions = { since: '0.3.0' };
 const NEW_IN_040: Exceptions = { since: '0.4.0' };
 const NEW_IN_050: Exceptions = { since: '0.5.0' };
 const NEW_IN_060: Exceptions = { since: '0.6.0' };
+const NEW_IN_070: Exceptions = { since: '0.7.0' };
 const BROKEN_IN_040: Exceptions = { brokenIn: '0.4.0' };
 
 /** An argument that only plain JavaScript can pass. */
@@ -326,6 +327,53 @@ export const CALLS: readonly [
     },
     NEW_IN_060,
   ],
+  [
+    'keepHolding',
+    async ({ client, log }) => {
+      const locks = log.kv('locks/');
+      let held: Client.Pair | null = null;
+      await client.keepHolding(
+        locks,
+        'job',
+        'a',
+        { ttlMs: 300_000 },
+        async () => (held = await locks.get('job')),
+      );
+      return [held, await locks.get('job')];
+    },
+    NEW_IN_070,
+  ],
+  // The number of a consumer's saves varies, and so do all later indexes. So this row is the last.
+  [
+    'a consumer, its operations, and a trim past it',
+    async ({ client, log }) => {
+      const { index } = await log.append('mail/1', '{"to":"ann"}');
+      const results: unknown[] = [];
+      const mailer = client.consume(
+        log,
+        'mailer',
+        { keyPrefix: 'mail/', codec: JSON },
+        (event, { attempt }) => {
+          results.push(event, attempt);
+        },
+      );
+      await mailer.handled(index);
+      await mailer.stop();
+      return [
+        results,
+        await client.resetConsumer(log, 'mailer', { from: index }),
+        await client.retryConsumer(log, 'mailer'),
+        await client.skipFailingEvents(log, 'mailer'),
+        await client.skipEvent(log, 'mailer', index),
+        await Promise.allSettled([log.trim(index)]),
+        await log.trim(index, { force: true }),
+        await client.skipTrimmedEvents(log, 'mailer'),
+        await client.removeConsumer(log, 'mailer'),
+        await client.listConsumers(log),
+      ];
+    },
+    NEW_IN_070,
+  ],
 ];
 
 /** Lines for `sh`, with the variables of the node. `mokka` is the command. $URL and $TOKEN are for the node's HTTP. */
@@ -383,4 +431,16 @@ export const LINES: readonly [line: string, exceptions?: Exceptions][] = [
   ['mokka kv delete --prefix ui/ --yes --json', NEW_IN_060],
   ['mokka token create --scope read --name b --prefix ui/ | wc -c && mokka token list', NEW_IN_060],
   ['mokka backup transactions.backup && mokka verify transactions.backup', NEW_IN_060],
+  ['mokka consumers', NEW_IN_070],
+  [
+    `mokka kv put '_mokka/consumers/c#control' '{"version":1,"generation":"g","keyPrefix":"7","order":"key"}'`,
+    NEW_IN_070,
+  ],
+  ['MOKKA_TOKEN=$TOKEN mokka consumers reset c --from 4 --yes --json', NEW_IN_070],
+  ['MOKKA_TOKEN=$TOKEN mokka consumers skip c 5 --json', NEW_IN_070],
+  ['MOKKA_TOKEN=$TOKEN mokka consumers retry c --json', NEW_IN_070],
+  ['mokka trim 4 --yes', NEW_IN_070],
+  ['mokka trim 4 --yes --force', NEW_IN_070],
+  ['MOKKA_TOKEN=$TOKEN mokka consumers skip c --trimmed --yes --json', NEW_IN_070],
+  ['MOKKA_TOKEN=$TOKEN mokka consumers remove c --yes --json', NEW_IN_070],
 ];

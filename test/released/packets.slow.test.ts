@@ -13,6 +13,7 @@ import { keysOf } from './samples';
 const RELEASED = unpackRelease('0.3.0');
 const [RELEASE_040, RELEASE_050] = [unpackRelease('0.4.0'), unpackRelease('0.5.0')];
 const RELEASE_060 = unpackRelease('0.6.0');
+const RELEASE_070 = unpackRelease('0.7.0');
 const [SENDER, PEER] = [keysOf(0, '0.3.0'), keysOf(1, '0.3.0')];
 const ADDRESS = `tcp://127.0.0.1:2000/${SENDER.publicKey}`;
 const PEER_ADDRESS = `tcp://127.0.0.1:2001/${PEER.publicKey}`;
@@ -63,6 +64,13 @@ const PACKETS_OF_050: typeof PACKETS = [
 
 /** With the field that 0.6.0 added. */
 const PACKETS_OF_060: typeof PACKETS = [...PACKETS_OF_050, ['HEARTBEAT', 10, '"round":9,"keepsNoRuns":true']];
+
+/** With the fields that 0.7.0 added. */
+const PACKETS_OF_070: typeof PACKETS = [
+  ...PACKETS_OF_060,
+  ['HEARTBEAT', 10, '"round":9,"loadsPairs":true,"keepsLogs":true'],
+  ['HEARTBEAT', 10, '"round":9,"disksFull":true'],
+];
 
 function packetText(type: number, fields: string, level: number): string {
   const sender = '"lastTerm":0,"lastPosition":0,"votes":true,"writeMs":0,"version":"0.3.0"';
@@ -131,6 +139,7 @@ describe.each([
   ...[0, 1].map((level) => ({ release: RELEASE_040, packets: PACKETS, level })),
   ...[0, 1, 2].map((level) => ({ release: RELEASE_050, packets: PACKETS_OF_050, level })),
   ...[0, 1, 2, 3].map((level) => ({ release: RELEASE_060, packets: PACKETS_OF_060, level })),
+  ...[0, 1, 2, 3].map((level) => ({ release: RELEASE_070, packets: PACKETS_OF_070, level })),
 ])('release $release.version at level $level', ({ release, packets, level }) => {
   test.each(packets)('its %s is read whole today, and it reads today’s', async (name, type, fields) => {
     const text = await sentBy(release, type, fields, level);
@@ -140,7 +149,7 @@ describe.each([
   });
 });
 
-describe.each([RELEASED, RELEASE_040, RELEASE_050, RELEASE_060, TODAY])(
+describe.each([RELEASED, RELEASE_040, RELEASE_050, RELEASE_060, RELEASE_070, TODAY])(
   'the hello of $version',
   (release) => {
     test.each([

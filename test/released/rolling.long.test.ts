@@ -19,6 +19,7 @@ const HIGHER_LEVELS: Readonly<Record<string, readonly number[]>> = {
   '0.3.0': [1],
   '0.5.0': [2],
   '0.6.0': [3],
+  '0.7.0': [3],
 };
 
 const UPGRADES = unpackReleases().flatMap((released) =>

@@ -18,6 +18,7 @@ const COMMITS = {
   '0.4.0': 'b875637',
   '0.5.0': 'd0b2951',
   '0.6.0': '73b580f',
+  '0.7.0': 'f5084df',
 } as const;
 
 export type Version = keyof typeof COMMITS;

@@ -17,6 +17,8 @@ export const NEVER_MS = 300_000;
 interface Behaviour {
   readonly options?: Pick<ConsumeOptions, 'ttlMs' | 'retryMs' | 'timeoutMs' | 'concurrency'>;
   readonly token?: string;
+  /** The path of a release's client; by default today's. */
+  readonly module?: string;
   /** The event with this value always fails. */
   readonly failsAt?: number;
   /** The first attempt of the event with this value never ends. */

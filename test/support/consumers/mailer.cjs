@@ -1,9 +1,9 @@
 /** A user's program with one consumer. Its argument is JSON, which `Behaviour` in Mailers.ts describes. */
 const { appendFileSync, readFileSync, writeSync } = require('node:fs');
 const { setTimeout: delay } = require('node:timers/promises');
-const { connect, consume } = require('../../../dist/client');
 
 const { client, name, options, files, ...behaviour } = JSON.parse(process.argv[2]);
+const { connect, consume } = require(behaviour.module ?? '../../../dist/client');
 const GATE_POLL_MS = 50;
 const log = connect(client);
 let calls = 0;

@@ -1,0 +1,256 @@
+/** All data of release 0.7.0, with today's nodes, client and command line. */
+import { readFileSync } from 'node:fs';
+import {
+  consume,
+  listConsumers,
+  resetConsumer,
+  skipTrimmedEvents,
+  type ConsumeOptions,
+  type LogClient,
+} from '../../src/client';
+import { all } from '../support/all';
+import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { until } from '../support/until';
+import { Comparison } from './Comparison';
+import { contentOf } from './httpAnswers';
+import { unpackRelease } from './Release';
+import { expectWhole, hashed, SampleCluster, type SamplePair } from './SampleCluster';
+import { foundersOf, gunzipped, readJson, unpack } from './samples';
+
+const VERSION = '0.7.0';
+
+/** As `verify` of 0.7.0 prints them, for each node and for the backup. */
+const ENTRIES = { entries: 219, head: '401a571bd7343d9fb60f40bfbcd9049fca29bcbcc53a40c13a0127fe20f6d963' };
+
+interface SampleConsumer {
+  readonly name: string;
+  readonly options: Pick<ConsumeOptions, 'keyPrefix' | 'order'>;
+  /** Its handler adds each event's index to the list in the pair `seen/NAME/KEY`. */
+  readonly usesTx?: boolean;
+  /** It has the token for `billing/`, and a `source`. */
+  readonly isConfined?: boolean;
+  /** The index that it was reset to. */
+  readonly from?: number;
+  /** Until the command `consumers` has run with `mend`, it ends with this code, or this key is stopped. */
+  readonly refusal?: string;
+  readonly stoppedKey?: string;
+  readonly mend?: readonly string[];
+  readonly remaining: readonly number[];
+  readonly failedAttempts: Readonly<Record<number, number>>;
+}
+
+interface SampleEvent {
+  readonly index: number;
+  readonly key: string;
+  readonly value: string;
+  readonly id: string;
+}
+
+const { confined, floor, lastLog } = readJson('manifest.json', VERSION) as {
+  confined: string;
+  floor: number;
+  lastLog: number;
+};
+const CONSUMERS = readJson('consumers.json', VERSION) as SampleConsumer[];
+const EVENTS = readJson('events.json', VERSION) as SampleEvent[];
+const EXCHANGES = readJson('http.json', VERSION) as { method: string; path: string; answer: object }[];
+
+let nodes: SampleCluster;
+let log: LogClient;
+
+function readCompressed(name: string): unknown {
+  return JSON.parse(readFileSync(gunzipped(name, VERSION), 'utf8'));
+}
+
+/** Gives the tests of a block one cluster. */
+function useCluster(start: () => Promise<void>, keys?: ReturnType<typeof foundersOf>): void {
+  beforeAll(async () => {
+    nodes = await SampleCluster.create(VERSION, keys);
+    log = nodes.clientOf(0);
+    await start();
+  });
+  afterAll(async () => {
+    await log.close();
+    await nodes.cluster.end();
+  });
+}
+
+function startInstance({ name, options, usesTx = false, isConfined = false }: SampleConsumer) {
+  const calls: (SampleEvent & { attempt: number })[] = [];
+  const errors: unknown[] = [];
+  const consumer = consume(
+    isConfined ? nodes.clientOf(0, confined) : log,
+    name,
+    // A lock that a busy machine loses would repeat events.
+    { ...options, source: log, ttlMs: 300_000, onError: (error) => errors.push(error) },
+    async ({ index, key, value, id }, { tx, attempt }) => {
+      calls.push({ index, key, value, id, attempt });
+      if (!usesTx) return;
+      const seen = tx.kv<number[]>(`seen/${name}/`, JSON);
+      seen.put(key, [...((await seen.get(key))?.value ?? []), index]);
+    },
+  );
+  return { consumer, calls, errors };
+}
+
+async function expectRefusal(sample: SampleConsumer, refusal: object): Promise<void> {
+  const { consumer, calls } = startInstance(sample);
+  const outcomes = [consumer.handled(lastLog), consumer.done];
+  await Promise.all(outcomes.map((outcome) => expect(outcome).rejects.toMatchObject(refusal)));
+  expect(calls).toEqual([]);
+}
+
+/** Keeps the order within each key. */
+function byKey<Item extends { readonly key: string }>(items: readonly Item[]): Item[] {
+  return items.toSorted((one, other) => one.key.localeCompare(other.key));
+}
+
+async function startKilled(): Promise<void> {
+  const { cluster } = nodes;
+  unpack('killed.tar.gz', cluster.dataDirectory, VERSION);
+  for (const node of cluster.members.keys()) await expectWhole(cluster.directoryOf(node), ENTRIES);
+  await nodes.start();
+}
+
+async function startRestored(): Promise<void> {
+  await nodes.restore('consumers.backup', ENTRIES);
+  await nodes.start();
+}
+
+describe.each([
+  { data: 'the killed nodes', start: startKilled, keys: foundersOf(VERSION) },
+  { data: 'the restored backup', start: startRestored, keys: undefined },
+])('with $data of 0.7.0', ({ start, keys }) => {
+  useCluster(start, keys);
+
+  test('each node has the logs and pairs, and the lock of the killed instance expires', async () => {
+    const lock = '_mokka/consumers/marks#lock';
+    const { logs } = await log.entries({ from: lastLog + 1, wait: SERVES_WITHIN_MS });
+    expect(logs).toMatchObject([{ log: { key: lock }, expired: true }]);
+    const pairs = (readCompressed('pairs.json') as SamplePair[]).filter(({ key }) => key !== lock);
+    for (const node of nodes.cluster.members.keys()) {
+      expect(await all(nodes.clientOf(node).scan({ from: floor + 1, to: lastLog }))).toEqual(
+        readCompressed('logs.json'),
+      );
+      expect(await nodes.pairsAt(node)).toEqual(pairs.map(hashed));
+    }
+  });
+
+  test('the lists of consumers, a refused trim and the metrics are compatible with the released ones', async () => {
+    await until(SERVES_WITHIN_MS, 'the waiting events are counted', async () => {
+      const { consumers } = await listConsumers(log);
+      return consumers.every(({ fault, waiting }) => fault !== null || waiting !== null) || undefined;
+    });
+    const comparison = new Comparison(lastLog);
+    for (const { answer, ...request } of EXCHANGES) {
+      const now = await nodes.send(0, request);
+      comparison.compare(request.path, answer, { status: now.status, json: contentOf(now) });
+    }
+    // Ages grow, the sentences of problems may change, and the lock of `marks` has expired.
+    const varying = /\.ageMs:|\.problems\[|\[marks\]\.(instance|problems)/;
+    expect(comparison.differences.filter((line) => !varying.test(line))).toEqual([]);
+
+    const { body } = await nodes.send(0, { method: 'GET', path: '/metrics' });
+    expect((readJson('metrics.json', VERSION) as string[]).filter((line) => !body.includes(line))).toEqual(
+      [],
+    );
+  });
+
+  test.each(CONSUMERS)('the consumer $name handles its remaining events once, in order', async (sample) => {
+    const { name, options, refusal, stoppedKey, mend = [], remaining, failedAttempts, from = 1 } = sample;
+    const expected = EVENTS.filter(({ index }) => remaining.includes(index)).map((event) => ({
+      ...event,
+      attempt: (failedAttempts[event.index] ?? 0) + 1,
+    }));
+    if (refusal !== undefined) {
+      await expectRefusal(sample, { code: refusal });
+      await nodes.shell(['consumers', ...mend, '--yes']);
+    }
+    const { consumer, calls, errors } = startInstance(sample);
+    if (stoppedKey !== undefined) {
+      const others = expected.filter(({ key }) => key !== stoppedKey);
+      await until(
+        SERVES_WITHIN_MS,
+        'one key stops, and the others are done',
+        () => (errors.length > 0 && calls.length >= others.length) || undefined,
+      );
+      expect(byKey(calls)).toEqual(byKey(others));
+      await nodes.shell(['consumers', ...mend, '--yes']);
+    }
+    await consumer.handled(lastLog);
+    await consumer.stop();
+
+    expect(errors).toMatchObject(stoppedKey === undefined ? [] : [{ code: 'TRIMMED' }]);
+    expect(calls).toHaveLength(remaining.length);
+    if (options.order === 'log') expect(calls).toEqual(expected);
+    else expect(byKey(calls)).toEqual(byKey(expected));
+    expect((await listConsumers(log, { name })).consumers).toMatchObject([{ failing: [], problems: [] }]);
+    if (sample.usesTx !== true) return;
+    const lists = await all(log.kv<number[]>(`seen/${name}/`, JSON).list());
+    const own = EVENTS.filter(({ key, index }) => key.startsWith('order/') && index >= from);
+    expect(byKey(lists).flatMap(({ value }) => value)).toEqual(byKey(own).map(({ index }) => index));
+  });
+});
+
+/** Handles all events of an imported log. They have new indexes and ids. */
+async function expectAllEvents(sample: SampleConsumer): Promise<void> {
+  const { consumer, calls } = startInstance(sample);
+  await consumer.handled((await log.info()).committedIndex);
+  await consumer.stop();
+  const own = EVENTS.filter(({ key }) => key.startsWith(sample.options.keyPrefix ?? ''));
+  expect(byKey(calls)).toMatchObject(byKey(own).map(({ key, value }) => ({ key, value })));
+}
+
+describe('after today’s import of the export of 0.7.0', () => {
+  useCluster(async () => {
+    await nodes.start();
+    await nodes.import('export.ndjson');
+  });
+
+  test.each(CONSUMERS.filter(({ name }) => name !== 'removed'))(
+    'the consumer $name refuses to start, and handles all events after a reset',
+    async (sample) => {
+      const message: unknown = expect.stringContaining('progress is missing');
+      await expectRefusal(sample, { code: 'BAD_ARGUMENT', message });
+      await resetConsumer(log, sample.name, { from: 1 });
+      await expectAllEvents(sample);
+    },
+  );
+
+  test.each(CONSUMERS.filter(({ name }) => name === 'removed'))(
+    'the consumer $name begins anew',
+    expectAllEvents,
+  );
+});
+
+describe('after the import of 0.6.0 has copied the progress from the export of 0.7.0', () => {
+  useCluster(async () => {
+    await nodes.start();
+    await nodes.import('export.ndjson', unpackRelease('0.6.0').mokkaCluster);
+    // The log grows past each copied progress.
+    await log.appendMany(Array.from({ length: lastLog }, () => ({ key: 'other', value: '' })));
+  });
+
+  test.each([
+    ['up to date', 'reset', ['--from', '1']],
+    ['behind', 'remove', []],
+    ['loss accepted', 'reset', ['--from', '1']],
+  ])(
+    'the consumer %s is refused and listed, and handles all events after consumers %s',
+    async (name, action, words) => {
+      const sample = CONSUMERS.find((each) => each.name === name);
+      if (sample === undefined) throw new Error(`the samples have no consumer ${name}`);
+      const advice = /progress is ahead of its own index.*consumers reset/;
+      const message: unknown = expect.stringMatching(advice);
+      expect((await listConsumers(log, { name })).consumers).toMatchObject([
+        { waiting: null, problems: [message] },
+      ]);
+      expect((await nodes.shell(['consumers', name])).replace(/\s+/g, ' ')).toMatch(advice);
+      await expectRefusal(sample, { code: 'BAD_ARGUMENT', message });
+      await expect(skipTrimmedEvents(log, name)).rejects.toMatchObject({ code: 'CHANGE_REFUSED', message });
+
+      await nodes.shell(['consumers', action, name, ...words, '--yes']);
+      await expectAllEvents(sample);
+    },
+  );
+});

@@ -1,0 +1,60 @@
+/** During a deploy, instances of one consumer with the clients of 0.7.0 and of today take over from each other. */
+import { listConsumers } from '../../src/client';
+import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { HttpCluster } from '../support/cluster/HttpCluster';
+import { KEYS, Mailers, NEVER_MS } from '../support/consumers/Mailers';
+import { until } from '../support/until';
+import { TODAY, unpackRelease } from './Release';
+
+const RELEASED = unpackRelease('0.7.0');
+const ORDERS = [
+  { first: RELEASED, second: TODAY },
+  { first: TODAY, second: RELEASED },
+];
+
+describe.each([RELEASED, TODAY])('at nodes of $version', ({ node }) => {
+  let http: HttpCluster;
+  beforeAll(async () => {
+    http = await HttpCluster.calm({}, node);
+  });
+  afterAll(() => http.cluster.end());
+
+  test.each(ORDERS)(
+    'after the stop of an instance of $first.version, one of $second.version repeats no event, and retries the failing one',
+    async ({ first, second }) => {
+      const name = `stopped-${first.version}`;
+      const mailers = new Mailers(http, name);
+      const options = { ttlMs: NEVER_MS, retryMs: NEVER_MS };
+      await mailers.append(5 * KEYS);
+      const working = await mailers.start({ module: first.client, options, failsAt: 7 });
+      await mailers.sent(5 * (KEYS - 1));
+      await until(
+        SERVES_WITHIN_MS,
+        'the failure is saved',
+        async () => (await listConsumers(mailers.log, { name })).consumers[0]?.failing?.[0],
+      );
+      const waiting = await mailers.start({ module: second.client, options });
+      await mailers.stop([working]);
+      await mailers.append(KEYS);
+      await mailers.expectMailedOnce();
+      expect(mailers.mails.find(({ value }) => value === 7)).toMatchObject({
+        pid: waiting.child.pid,
+        attempt: 2,
+      });
+    },
+  );
+
+  test.each(ORDERS)(
+    'after kill -9 of an instance of $first.version, one of $second.version stores each write once',
+    async ({ first, second }) => {
+      const mailers = new Mailers(http, `killed-${first.version}`);
+      const behaviour = { usesTx: true, options: { ttlMs: 2000 } };
+      await mailers.append(200);
+      const gets = { signal: 'SIGKILL', atCall: 100 } as const;
+      const { ended } = await mailers.start({ ...behaviour, module: first.client, failsAt: 7, gets });
+      expect(await ended).toMatchObject({ signal: 'SIGKILL' });
+      await mailers.start({ ...behaviour, module: second.client });
+      await mailers.expectStoredOnce();
+    },
+  );
+});
