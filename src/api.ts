@@ -514,7 +514,12 @@ export interface TrimApi {
    * BUSY, NODE_UNREACHABLE, CHANGE_REFUSED (a consumer needs some of these logs, and `force` is not set). It
    * may be trimmed: UNKNOWN_OUTCOME.
    */
-  trim(index: number, options?: { readonly force?: boolean | undefined }): Promise<Trimmed>;
+  trim(
+    index: number,
+    // For earlier releases: a program may pass or declare a second argument of its own, as `map` does.
+    // TypeScript refuses that for a type whose fields are all optional. The empty record turns this check off.
+    options?: { readonly force?: boolean | undefined } & Record<never, never>,
+  ): Promise<Trimmed>;
 }
 
 /** @internal Selects consumers. */

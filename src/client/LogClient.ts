@@ -256,6 +256,9 @@ export class LogClient {
    * of these logs, unless `force` is true; STORE_FULL when the copies of pairs do not fit; the signal's
    * reason. After the last two, some logs may be trimmed.
    */
+  trim(index: number, options?: RequestOptions | TrimOptions): Promise<Trimmed>;
+  // For earlier releases: `Parameters` reads the last signature, and a program's interface cannot extend a union.
+  trim(index: number, options?: TrimOptions): Promise<Trimmed>;
   async trim(index: number, options: RequestOptions | TrimOptions = {}): Promise<Trimmed> {
     this[CALLS].check('trim', options);
     if (typeof index !== 'number') throw wrongType('the index of a trim must be a number', index);

@@ -19,8 +19,8 @@ const CASE = /^(library \S+ (?:inner )?\w+ \| )(.+)$/;
 /** A required member of an interface, a public one of a class, or a static one. */
 const REQUIRED_MEMBER = /^(library \S+ (?:inner )?\w+#?\.)[^\s?:]+: /;
 
-/** Programs write the functions in these types, and those that have an alias. */
-const CALLBACK = /^library \S+ (?:inner )?\w+(?:(?:Settings|Options|Listener)\.| \| \()/;
+/** One overload of a constructor. */
+const CONSTRUCTOR = /^(library \S+ new \w+[<(])/;
 
 /** Lines of another kind are held as they are. */
 const KINDS: readonly Kind[] = [
@@ -62,7 +62,6 @@ export function isHeld(
     released: definitionsIn(released, face, today),
     today: definitionsIn(released, today),
     mayGrow,
-    isCallback: CALLBACK.test(released),
   };
   return KINDS.some(({ pattern, holds }) => {
     const [, name, what = ''] = pattern.exec(released) ?? [];
@@ -87,17 +86,19 @@ export function asksForMore(line: string, released: readonly string[]): boolean 
 
 /**
  * Whether a line of today gives a released type a required member, or a released union another case. Then a program's own
- * implementation, or its switch over all cases, no longer compiles.
+ * implementation, or its switch over all cases, no longer compiles. Another overload of a constructor counts too.
  *
  * @param today all lines of today, for the types that a case names
  */
 export function growsType(line: string, released: readonly string[], today: readonly string[] = []): boolean {
-  const [, owner] = CASE.exec(line) ?? REQUIRED_MEMBER.exec(line) ?? [];
+  const [, owner] = CASE.exec(line) ?? CONSTRUCTOR.exec(line) ?? REQUIRED_MEMBER.exec(line) ?? [];
   if (owner === undefined || released.includes(line)) return false;
   const parts = released.filter((before) => before.startsWith(owner));
   const otherTypes = today.filter((each) => !each.startsWith(owner));
   const isKnown = (before: string) =>
-    CASE.test(line) ? isHeld(before, [line, ...otherTypes], released, false) : isSameThing(before, line);
+    REQUIRED_MEMBER.test(line)
+      ? isSameThing(before, line)
+      : isHeld(before, [line, ...otherTypes], released, false);
   return parts.length > 0 && !parts.some(isKnown);
 }
 

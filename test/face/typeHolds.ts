@@ -6,15 +6,16 @@ export type Definitions = (name: string) => string | undefined;
 export interface TypeRules {
   readonly released: Definitions;
   readonly today: Definitions;
-  /** Whether an object may gain a required member, and an enumeration a value. Releases up to 0.6.0 did that. */
+  /**
+   * Whether an object may gain a required member, an enumeration a value, a function an optional parameter, and a parameter
+   * another type. Releases up to 0.6.0 did that.
+   */
   readonly mayGrow: boolean;
-  /** Whether the program writes the functions in this type. Then their parameters must not gain a case. */
-  readonly isCallback: boolean;
 }
 
 /**
  * Whether a program that was written for one type works with another. These may differ: the names of parameters, the order of a union,
- * new optional parameters and members, and more types for a parameter. A type may also be named on one side, and written out on the other.
+ * and new optional members. A type may also be named on one side, and written out on the other.
  */
 export function typeHolds(released: string, today: string, rules: TypeRules): boolean {
   return new TypeComparison(rules).typeHolds(parse(released), parse(today));
@@ -61,24 +62,37 @@ class TypeComparison {
   }
 
   private functionHolds(released: ts.SignatureDeclaration, today: ts.SignatureDeclaration): boolean {
+    const parametersHold = this.rules.mayGrow
+      ? this.acceptsAsMuch(released, today)
+      : this.hasSameParameters(released, today);
+    return parametersHold && this.typeHolds(released.type, today.type);
+  }
+
+  /** A program that overrides a method, passes it on, or derives a type from it depends on its exact parameters. */
+  private hasSameParameters(released: ts.SignatureDeclaration, today: ts.SignatureDeclaration): boolean {
+    return (
+      formOf(released) === formOf(today) &&
+      released.parameters.every(({ type }, at) => this.typeHolds(type, today.parameters[at]?.type))
+    );
+  }
+
+  private acceptsAsMuch(released: ts.SignatureDeclaration, today: ts.SignatureDeclaration): boolean {
     const parameters = today.parameters.map((parameter, at) => {
       const before = released.parameters[at];
       if (before === undefined) return mayBeLeftOut(parameter);
       return (
-        (mayBeLeftOut(parameter) || !mayBeLeftOut(before)) && this.parameterHolds(before.type, parameter.type)
+        (mayBeLeftOut(parameter) || !mayBeLeftOut(before)) && this.keepsCases(before.type, parameter.type)
       );
     });
-    return (
-      released.parameters.length <= today.parameters.length &&
-      parameters.every(Boolean) &&
-      this.typeHolds(released.type, today.type)
-    );
+    return released.parameters.length <= today.parameters.length && parameters.every(Boolean);
   }
 
-  private parameterHolds(released: ts.TypeNode | undefined, today: ts.TypeNode | undefined): boolean {
-    const { isCallback, mayGrow } = this.rules;
-    const inner = new TypeComparison({ ...this.rules, isCallback: !isCallback });
-    return isCallback && !mayGrow ? inner.typeHolds(released, today) : inner.keepsCases(released, today);
+  /** The order counts, because a call takes the first overload that fits, and `Parameters` the last one. */
+  private keepsOverloads(released: ts.TypeLiteralNode, today: ts.TypeLiteralNode): boolean {
+    return released.members.filter(ts.isFunctionLike).every((member) => {
+      const now = overloadsOf(member, today)[overloadsOf(member, released).indexOf(member)];
+      return now !== undefined && this.memberHolds(member, now);
+    });
   }
 
   private objectHolds(released: ts.Node, today: ts.Node): boolean {
@@ -88,7 +102,7 @@ class TypeComparison {
     );
     return (
       released.members.every((member) => today.members.some((now) => this.memberHolds(member, now))) &&
-      (this.rules.mayGrow || added.every(isOptional))
+      (this.rules.mayGrow || (added.every(isOptional) && this.keepsOverloads(released, today)))
     );
   }
 
@@ -126,6 +140,18 @@ function casesOf(type: ts.TypeNode | undefined, definitions: Definitions): ts.Ty
 function typeOf(member: ts.PropertySignature): ts.TypeNode | undefined {
   const { type } = member;
   return type && isOptional(member) ? parse(`(${type.getText()}) | undefined | never`) : type;
+}
+
+/** A signature without the names and types of its parameters. */
+function formOf({ typeParameters, parameters }: ts.SignatureDeclaration): string {
+  return JSON.stringify([
+    typeParameters?.map((each) => each.getText()),
+    parameters.map(({ questionToken, dotDotDotToken }) => (questionToken ?? dotDotDotToken)?.getText()),
+  ]);
+}
+
+function overloadsOf({ name }: ts.TypeElement, { members }: ts.TypeLiteralNode): ts.TypeElement[] {
+  return members.filter((member) => member.name?.getText() === name?.getText());
 }
 
 function isText(type: ts.TypeNode): boolean {

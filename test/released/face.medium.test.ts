@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { asksForMore, growsType, isHeld } from '../face/lineHolds';
+import { parameterMutants } from '../face/parameterMutants';
 import { BY_TS_NODE } from '../support/processes/programs';
 import { runToEnd } from '../support/processes/StartedProgram';
 import { REPOSITORY } from '../support/repository';
-import { EXCEPTIONS, RENAMED } from './faceExceptions';
+import { EXCEPTIONS, RENAMED, RETYPED } from './faceExceptions';
 import { sample, VERSIONS, type Version } from './samples';
 
 /**
@@ -50,7 +51,8 @@ function exported(line: string): string {
 
 /** The ways in which a released line may read today. */
 function spellingsOf(line: string): string[] {
-  return [...new Set([line, renamed(line), exported(line)])];
+  const retyped = RETYPED.map(([before, now]) => line.replace(before, now));
+  return [...new Set([line, renamed(line), exported(line), ...retyped])];
 }
 
 test.each(['inner OnDurable | null', 'HardState.added: number'])(
@@ -78,6 +80,13 @@ test.each(VERSIONS)(
     expect(new Set(broken.map(nameOf))).toEqual(new Set(EXCEPTIONS[version]));
   },
 );
+
+test('no function, method or constructor of 0.7.0 is held if its parameters change in number or type', () => {
+  const released = faceOf('0.7.0').filter((line) => line.startsWith('library '));
+  const mutants = released.flatMap((line) => parameterMutants(line).map((mutant) => ({ line, mutant })));
+  expect(mutants.length).toBeGreaterThan(1000);
+  expect(mutants.filter(({ line, mutant }) => isHeld(line, [mutant], [], false))).toEqual([]);
+});
 
 test('the declarations add no protected member and no LogApi member to those released', () => {
   const released = new Set(VERSIONS.flatMap(faceOf).map(nameOf));

@@ -4,6 +4,7 @@ import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import { HASH_BYTES } from '../../entry/LogPoint';
 import type { LogStore } from '../../storage/LogStore';
 import { CATCH_UP_SHOWN_ENTRIES, MEMBER_REPORT_MS } from '../../limits';
+import type { RequestErrorCode } from '../../errors';
 import type { AddCounts } from '../pushes/AddCounts';
 import type { Clock } from '../context';
 import type { Strangers } from '../election/Joining';
@@ -51,7 +52,11 @@ export interface NodeVitals extends NodeStatus {
   /** The deletes of expired pairs that this node has appended as a leader. */
   readonly expiries?: number;
   /** The transactions with writes that have ended with an error at this node. */
-  readonly refusedTransactions?: Pick<AddCounts, 'codes' | 'refusedWith'>;
+  readonly refusedTransactions?: {
+    // Written out, because a program's declarations cannot name the class AddCounts.
+    readonly codes: RequestErrorCode[];
+    refusedWith(code: RequestErrorCode): number;
+  };
 }
 
 /** Whether a peer is linked, and if not, why not. */
