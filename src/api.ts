@@ -517,7 +517,7 @@ export interface TrimApi {
   trim(
     index: number,
     // For earlier releases: a program may pass or declare a second argument of its own, as `map` does.
-    // TypeScript refuses that for a type whose fields are all optional. The empty record turns this check off.
+    // TypeScript refuses that for a type whose fields are all optional. The empty record prevents this.
     options?: { readonly force?: boolean | undefined } & Record<never, never>,
   ): Promise<Trimmed>;
 }

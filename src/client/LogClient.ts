@@ -257,7 +257,8 @@ export class LogClient {
    * reason. After the last two, some logs may be trimmed.
    */
   trim(index: number, options?: RequestOptions | TrimOptions): Promise<Trimmed>;
-  // For earlier releases: `Parameters` reads the last signature, and a program's interface cannot extend a union.
+  // For earlier releases: `Parameters` reads the last signature, and an interface cannot extend a union.
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- one signature would have that union
   trim(index: number, options?: TrimOptions): Promise<Trimmed>;
   async trim(index: number, options: RequestOptions | TrimOptions = {}): Promise<Trimmed> {
     this[CALLS].check('trim', options);

@@ -161,7 +161,7 @@ export function parseProgress(
   if (typeof progress === 'string') return progress;
   if (progress.generation !== generation) return 'of another generation';
   const { next, behind, marksFrom, needed } = progress;
-  // A save comes after each log that it has passed. A copy in a shorter log would skip the events up to `next`.
+  // A save comes after each log that it has passed. A copy in a shorter log would skip events.
   if (next > index) return 'ahead of its own index, as if imported from another cluster';
   const first = skippedTo + 1;
   return { generation, next: Math.max(next, first), behind, marksFrom, needed: Math.max(needed, first) };

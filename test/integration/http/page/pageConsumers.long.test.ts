@@ -2,7 +2,6 @@ import type { Browser, Page } from 'playwright-core';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../../scripts/transcripts/chromium';
 import { connect, consume, type LogClient, removeConsumer } from '../../../../src/client';
 import { HttpCluster } from '../../../support/cluster/HttpCluster';
-import { stoppedConsumer } from '../../../unit/consumers/stoppedConsumer';
 import { faintOf, overflowing } from './looks';
 import { NARROW, openPage, polled, WIDE } from './openPage';
 
@@ -31,7 +30,9 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
     await addStopped('search');
     await log.append('item/1', 'added');
     await log.kv().put('_mokka/consumers/broken#control', '{');
-    await log.appendMany(stoppedConsumer('copied', 100_000));
+    await addStopped('copied');
+    const copied = log.kv<object>('_mokka/consumers/copied#', JSON);
+    await copied.put('progress', { ...(await copied.get('progress'))?.value, next: 100_000 });
   });
   afterAll(async () => {
     await Promise.all([log.close(), browser.close()]);
