@@ -1,7 +1,7 @@
 /**
  * The end of `.ci/run`: the slowest files, the stages, skipped tests, each failure, and `N passed, N failed`. A log that is cut keeps these.
  *
- * Usage: report.js --title=TEXT --stages=FILE [--no-skips=RESULTS]... RESULTS...
+ * Usage: report.js --title=TEXT --stages=FILE [--no-skips=RESULTS]... [--passed-before=COUNT]... RESULTS...
  * RESULTS is a file of jest's. The file of stages has a line for each: its exit status, its seconds, and its name.
  */
 const { readFileSync } = require('node:fs');
@@ -18,13 +18,14 @@ const { values, positionals: runs } = parseArgs({
     title: { type: 'string' },
     stages: { type: 'string' },
     'no-skips': { type: 'string', multiple: true, default: [] },
+    'passed-before': { type: 'string', multiple: true, default: [] },
   },
 });
 
 const failures = [];
 const files = [];
 const filesWithSkips = new Set();
-let passed = 0;
+let passed = values['passed-before'].reduce((sum, count) => sum + Number(count), 0);
 
 function readResults(run) {
   try {

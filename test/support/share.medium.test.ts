@@ -1,4 +1,4 @@
-import { dirname, join } from 'node:path';
+import { join, relative } from 'node:path';
 import { REPOSITORY } from './repository';
 import { ALL_CASES } from './runs';
 import { casesOfShare, newSeeds, releasesOfShare, type Share } from './share';
@@ -39,13 +39,12 @@ describe('the files of the shares', () => {
     expect(sorted(FILES.toReversed())).toEqual(sorted(FILES));
   });
 
-  test('divide the long files of each folder evenly', () => {
-    const long = FILES.filter((file) => file.endsWith('.long.test.ts') && !IN_EVERY_SHARE.includes(file));
-    const shares = sharesOf(FILES).map((share) => share.filter((file) => long.includes(file)));
-    for (const folder of new Set(long.map(dirname))) {
-      const counts = shares.map((share) => share.filter((file) => dirname(file) === folder).length);
-      expect([folder, Math.max(...counts) - Math.min(...counts) <= 1]).toEqual([folder, true]);
-    }
+  test('have the same recorded seconds, within a twentieth', () => {
+    const recorded = jest.requireActual<Record<string, number>>('./jest/seconds.json');
+    const secondsOf = (file: string) => recorded[relative(REPOSITORY, file)] ?? 0;
+    const long = FILES.filter((file) => file.endsWith('.long.test.ts') && secondsOf(file) > 0);
+    const sums = sharesOf(long).map((share) => share.reduce((sum, file) => sum + secondsOf(file), 0));
+    expect(Math.max(...sums)).toBeLessThanOrEqual(1.05 * Math.min(...sums));
   });
 
   test('always have the new seeds and planted bugs of both simulators, released data, and a browser', () => {

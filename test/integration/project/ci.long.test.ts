@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isAlive } from '../../support/processes/linuxProcesses';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
@@ -20,7 +20,7 @@ const LONG = ['a/one', 'a/b/two', 'ab/one', ...SHARES.map((share) => `added/${sh
   (name) => `test/${name}.long.test.ts`,
 );
 const LONG_ON_OLDEST_NODE = 'test/integration/http/client.long.test.ts';
-const FILES_OF_SHARES = [SLOW, ...LONG, LONG_ON_OLDEST_NODE];
+const FILES_OF_SHARES = [...LONG, LONG_ON_OLDEST_NODE];
 
 /** Fails for the function or environment in MISSING. An environment gets this Node.js, with its name in NODE_OF. */
 const PROGRAMS = `PROGRAMS=$PWD/programs
@@ -40,6 +40,8 @@ const ENVIRONMENTS = ['node-20.0', 'node-24', 'macos', 'wine'];
 /** A CI_SEED that chooses this share and this environment, both counted from 0. */
 const seedOf = (share: number, environment: number) =>
   (ENVIRONMENTS.length + environment) * SHARES.length + share;
+
+const SECONDS = 'test/support/jest/seconds.json';
 
 const WITHIN_MS = 120_000;
 
@@ -89,11 +91,13 @@ beforeEach(() => {
   symlinkSync(join(REPOSITORY, 'node_modules'), join(clone, 'node_modules'));
   writePackage('true');
   write('.ci/programs.sh', PROGRAMS);
-  write('scripts/build/install.js', '');
+  rmSync(join(clone, '.ci/passed'), { force: true });
+  for (const name of ['scripts/build/install.js', 'scripts/build/test.js', 'src/a.ts']) write(name, '');
+  for (const name of ['package-lock.json', SECONDS]) write(name, '{}');
   write('test/portability/likeMacos.sh', '[ -t 1 ] && echo as on macOS && exec node_modules/.bin/jest "$@"');
   const note = (name: string) => `'${name}' + (process.env.NODE_OF ? ' in ' + process.env.NODE_OF : '') +
     (process.env.MOKKA_ALL_CASES ? ' with all cases' : '') + '\\n'`;
-  for (const name of [SHORT, MEDIUM, WINE, ...FILES_OF_SHARES])
+  for (const name of [SHORT, MEDIUM, SLOW, WINE, ...FILES_OF_SHARES])
     write(name, `test('passes', () => require('fs').appendFileSync('ran', ${note(name)}));`);
 });
 
@@ -107,7 +111,7 @@ async function run(words: readonly string[], env: NodeJS.ProcessEnv = {}) {
   return { status, stdout, stderr, ran, last: stdout.trimEnd().split('\n').at(-1) };
 }
 
-test('the commits of all shares run each file, each with npm test, the medium files, and the environment that its log names', async () => {
+test('the commits of all shares run each file, each with npm test, the medium and slow files, and the environment that its log names', async () => {
   const environments = SHARES.flatMap(() => ENVIRONMENTS).slice(0, SHARES.length);
   const ran: string[] = [];
   writePlants('test/simulation/plants.long.test.ts');
@@ -122,7 +126,7 @@ test('the commits of all shares run each file, each with npm test, the medium fi
   expect(ran.sort()).toEqual(
     [
       ...FILES_OF_SHARES,
-      ...environments.flatMap((_, at) => [SHORT, MEDIUM, `plants ${at + 1} of ${seedOf(at, at)}`]),
+      ...environments.flatMap((_, at) => [SHORT, MEDIUM, SLOW, `plants ${at + 1} of ${seedOf(at, at)}`]),
       // The other runs have no file in their share of the environment.
       ...[
         `${LONG_ON_OLDEST_NODE} in node-20.0`,
@@ -142,7 +146,7 @@ test('all runs each file with all cases, the short, medium and slow ones in thre
       `${MEDIUM} in ${name}`,
       `${SLOW} in ${name}`,
     ]),
-    ...[SHORT, MEDIUM, ...FILES_OF_SHARES].map((name) => `${name} with all cases`),
+    ...[SHORT, MEDIUM, SLOW, ...FILES_OF_SHARES].map((name) => `${name} with all cases`),
   ].sort();
   const ended = await run(['all']);
   expect(ended).toMatchObject({ status: 0, ran, last: `${ran.length} passed, 0 failed` });
@@ -178,11 +182,36 @@ test('a run in which no test passes fails', async () => {
   expect(await run(['test/ab'])).toMatchObject({ status: 1, last: '0 passed, 1 failed' });
 });
 
-test('a lint error fails the run of a commit, also after its tests have passed', async () => {
-  writePackage('until [ -f test-results-share.json ]; do sleep 0.1; done; sleep 2; exit 3');
-  const { status, stdout } = await run([], { MISSING: 'node-20.0' });
-  expect(status).toBe(1);
-  expect(stdout).toMatch(/^FAILED with status 3: lint\n\d+ passed, 1 failed\n$/m);
+test('a lint error ends the run of a commit before any test', async () => {
+  writePackage('exit 3');
+  const { status, stdout, ran } = await run([]);
+  expect([status, ran]).toEqual([1, []]);
+  expect(stdout).toMatch(/^FAILED with status 3: lint\n0 passed, 1 failed\n$/m);
+});
+
+test('all continues with the parts that have not passed, and begins anew after a change of src', async () => {
+  write('.ci/run', readFileSync(join(clone, '.ci/run'), 'utf8').replace(/^PARTS=.*/m, 'PARTS=(basics wine)'));
+  const passing = readFileSync(join(clone, WINE), 'utf8');
+  const basics = [MEDIUM, SHORT];
+  const wine = [`${WINE} in wine`];
+  write(WINE, "test.skip('needs a program', () => {}); test('passes', () => {});");
+  expect(await run(['all'])).toMatchObject({ status: 1, ran: basics });
+  write(WINE, passing);
+  expect(await run(['all'])).toMatchObject({ status: 0, ran: wine, last: '3 passed, 0 failed' });
+  expect(await run(['all'])).toMatchObject({ status: 0, ran: [], last: '3 passed, 0 failed' });
+  // A part that is named runs again, and its failure ends its record.
+  expect(await run(['all', 'wine'], { MISSING: 'wine' })).toMatchObject({ status: 1, ran: wine });
+  expect(await run(['all'])).toMatchObject({ status: 0, ran: wine });
+  write('src/a.ts', 'changed');
+  expect(await run(['all'])).toMatchObject({ status: 0, ran: [...basics, ...wine] });
+});
+
+test('the record of seconds takes the slow and long files of the last run, and drops removed files', async () => {
+  write(SECONDS, JSON.stringify({ 'test/removed.long.test.ts': 7, [LONG_ON_OLDEST_NODE]: 7 }));
+  await run(['test/a']);
+  await runToEnd([process.execPath, '.ci/recordSeconds.js'], { cwd: clone });
+  const recorded = JSON.parse(readFileSync(join(clone, SECONDS), 'utf8')) as object;
+  expect(Object.keys(recorded)).toEqual([SLOW, ...LONG.slice(0, 2), LONG_ON_OLDEST_NODE].sort());
 });
 
 test.each([
@@ -198,12 +227,13 @@ test.each([
 });
 
 test('a skipped test fails a share of all and Wine, and is only named in the run of a folder', async () => {
-  for (const name of ['test/a/one.long.test.ts', WINE])
+  // Every share has the first file.
+  for (const name of ['test/simulation/plants.long.test.ts', WINE])
     write(name, "test.skip('needs a program', () => {});");
   const all = await run(['all', 'share-1', 'wine']);
   expect([all.status, all.stdout.match(/needs a program\nwas skipped\n/g)?.length]).toEqual([1, 2]);
   const { status, stdout } = await run(['test/a']);
-  expect([status, stdout]).toEqual([0, expect.stringContaining('SKIPPED tests in test/a/one.long.test.ts')]);
+  expect([status, stdout]).toEqual([0, expect.stringContaining('SKIPPED tests in test/a/one.wine.test.ts')]);
 });
 
 test('SIGTERM to a run alone ends its jest', async () => {

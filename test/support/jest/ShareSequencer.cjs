@@ -1,10 +1,15 @@
-/** Which files `jest --shard=2/8` runs, and the order of files in any run. jest's own shards can omit whole folders. */
+/** Which files `jest --shard=2/8` runs, and the order of files in any run. jest's own shards count files, not their time. */
 const { relative } = require('node:path');
 const { default: Sequencer } = require('@jest/test-sequencer');
+/** The seconds of the slow and long files. `node .ci/recordSeconds.js` writes them. */
+const RECORDED = require('./seconds.json');
+
+/** The usual seconds of a file of each kind, for one that is not recorded. */
+const USUAL = { unit: 1, short: 3, medium: 4, slow: 20, long: 60 };
 
 /** Each share has these files. */
 const IN_EVERY_SHARE = [
-  // Each share gives them other planted bugs and other seeds: see ../share.ts.
+  // Each share gives them other seeds: see ../share.ts.
   'test/simulation/plants.long.test.ts',
   'test/simulation/schedules.long.test.ts',
   'test/simulation/client/plants.long.test.ts',
@@ -18,33 +23,34 @@ const nameOf = ({ path, context }) => relative(context.config.rootDir, path);
 
 const isInEveryShare = (test) => IN_EVERY_SHARE.includes(nameOf(test));
 
-/** The long files come first, and the short ones last. Within a kind, the files of a folder follow each other. */
-function sortKeyOf(test) {
-  const kind = ['.long.', '.slow.', '.medium.', '.'].findIndex((mark) =>
-    test.path.endsWith(`${mark}test.ts`),
-  );
-  return `${kind} ${nameOf(test).replace(/\/(?=[^/]*$)/, ' ')}`;
+function secondsOf(test) {
+  const name = nameOf(test);
+  const kind =
+    /\.(medium|slow|long)\.test\.ts$/.exec(name)?.[1] ?? (name.startsWith('test/unit/') ? 'unit' : 'short');
+  return RECORDED[name] ?? USUAL[kind];
 }
 
-/** A clean checkout has no times of files, and a slow file that starts last runs alone. */
-function rankOf(test) {
-  if (isInEveryShare(test)) return 0;
-  return /^test\/unit\/.*(?<!\.slow|\.medium)\.test\.ts$/.test(nameOf(test)) ? 2 : 1;
+/** A slow file that starts last would run alone. Names decide a tie, so that each run has the same shares. */
+function slowestFirst(tests) {
+  return [...tests].sort(
+    (one, other) => secondsOf(other) - secondsOf(one) || (nameOf(one) < nameOf(other) ? -1 : 1),
+  );
 }
 
 module.exports = class ShareSequencer extends Sequencer {
-  /** The shares take the files in turn. So each gets its part of every kind and of every folder. */
+  /** Each file goes to the share that has the fewest seconds so far. */
   shard(tests, { shardIndex, shardCount }) {
-    const divided = tests
-      .filter((test) => !isInEveryShare(test))
-      .sort((one, other) => (sortKeyOf(one) < sortKeyOf(other) ? -1 : 1));
-    return [
-      ...tests.filter(isInEveryShare),
-      ...divided.filter((_, at) => at % shardCount === shardIndex - 1),
-    ];
+    const seconds = Array(shardCount).fill(0);
+    const own = tests.filter(isInEveryShare);
+    for (const test of slowestFirst(tests.filter((each) => !isInEveryShare(each)))) {
+      const shortest = seconds.indexOf(Math.min(...seconds));
+      seconds[shortest] += secondsOf(test);
+      if (shortest === shardIndex - 1) own.push(test);
+    }
+    return own;
   }
 
   sort(tests) {
-    return super.sort(tests).sort((one, other) => rankOf(one) - rankOf(other));
+    return slowestFirst(tests);
   }
 };
