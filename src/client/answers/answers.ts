@@ -162,7 +162,9 @@ export function isTemporary({ code }: RequestError): boolean {
 export function describeOneOfMany(error: Error): string {
   const parts = partsOf(error);
   const advisesRetry = error instanceof RequestError && isTemporary(error);
-  return joinParts({ ...parts, outcome: undefined, advice: advisesRetry ? undefined : parts.advice });
+  const advice = advisesRetry ? undefined : parts.advice;
+  // The message goes on after a problem's last sentence.
+  return joinParts({ ...parts, outcome: undefined, advice, problem: parts.problem?.replace(/\.$/, '') });
 }
 
 /**

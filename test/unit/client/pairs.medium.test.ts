@@ -103,6 +103,7 @@ test.each([{ ifLast: 0 }, { kv: 'put', ifIndex: 1 } as const])(
     const log = { key: 'second fails', value: 'v' };
     const { message } = await errorOf(node.log.appendMany([log, { ...log, ...condition }]));
     expect(message).toMatch(/^the first log is stored, and no later one is: .*try again/);
+    expect(message).toContain('a repeat of the whole call can store logs twice');
     expect(message).not.toContain('nothing was stored');
   },
 );
