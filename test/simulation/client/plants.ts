@@ -10,8 +10,10 @@ import { NodeSearch } from '../../../src/client/nodes/NodeSearch';
 import { GetQueue } from '../../../src/client/pairs/GetQueue';
 import { PairWatch } from '../../../src/client/pairs/PairWatch';
 import { LogStream } from '../../../src/client/reads/LogStream';
+import { WRITER_PLAN } from '../../../src/client/transactions/ReadPlan';
 import { TransactionAttempt } from '../../../src/client/transactions/TransactionAttempt';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
+import { Transactions } from '../../../src/client/transactions/Transactions';
 import { HttpRequest } from '../../../src/client/transports/HttpRequest';
 import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { FilterIndex } from '../../../src/mokka/requests/FilterIndex';
@@ -37,7 +39,8 @@ export type { ClientPlant };
  * - Nothing left: soon after the last call, there is no listener, timer or open request; without `close`, a second later.
  * - Pairs: a read of pairs is never stale. A watch never goes back, and at each mark has the pairs of that index.
  * - Transactions: one attempt at most is stored, under its own name, and its reads are current then. Results and watches show only
- *   states that existed. A function that loops on another state is stopped.
+ *   states that existed. A function that loops on another state is stopped. A first run waits for no turn. An error of the
+ *   first three runs comes from no pair that was old at its get.
  * - Holding: a write under a lock is stored only while the pair is that lock's, and its function runs once.
  * - One holder: no two signals of a lock are live at once, unless a program is paused.
  * - Lock is live: a pair exists while its signal is live, with the same exception. `hold` returns no aborted lock.
@@ -259,6 +262,24 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
         const { found, condition, asOf, from } = await pair(key);
         return { found, condition, asOf, from };
       }),
+  },
+  {
+    name: 'read-ahead-unchecked',
+    story: 'A function throws, and the pairs that were read ahead for it are not checked.',
+    rule: 'Transactions',
+    plant: () =>
+      wrap(TransactionAttempt.prototype, 'conditionsToCheck', (conditionsToCheck, _, plan) =>
+        conditionsToCheck({ ...plan, readConflicts: Infinity }),
+      ),
+  },
+  {
+    name: 'reader-waits-for-turn',
+    story: 'The first run of a function waits behind the writers of a busy key.',
+    rule: 'Transactions',
+    plant: () =>
+      wrap(Transactions.prototype, 'runWith', (runWith, _, viewOf, work, limit, holding) =>
+        runWith(viewOf, work, limit, holding, WRITER_PLAN),
+      ),
   },
   {
     name: 'loop-unchecked',

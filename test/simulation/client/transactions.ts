@@ -1,6 +1,7 @@
 /** The activities that run transactions. They share their keys with the other writers. */
 import { TrimmedError, type Transaction } from '../../../src/client';
 import { CLIENT_LOOP_READS } from '../../../src/client/clientLimits';
+import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import type { Run } from './checks/TransactionChecks';
 import { KEYS as PAIR_KEYS, PREFIX, write } from './pairs';
@@ -47,6 +48,28 @@ export async function takeTurns(program: Program): Promise<void> {
   };
   await Promise.all(Array.from({ length: random.between(2, 4) }, caller));
   if (!program.roundSignal.aborted) await callDuringCommit(program);
+  if (!program.roundSignal.aborted) await getAfterWrite(program);
+}
+
+/** A function gets a pair, has two pairs changed, gets the second, and throws. Its second run reads ahead. */
+async function getAfterWrite(program: Program): Promise<void> {
+  const { client, roundSignal, world } = program;
+  const runs = world.transactions.newCall();
+  const ownError = new Error('of the function');
+  let writing: Promise<unknown> = Promise.resolve();
+  const work = async (tx: Transaction): Promise<never> => {
+    const run: Run = { reads: [], gets: new Map(), tags: [] };
+    runs.push(run);
+    await readPair(program, tx, run, '3');
+    if (runs.length <= 2 && !roundSignal.aborted)
+      await (writing = Promise.all([write(program, '3'), write(program, '4')]));
+    await readPair(program, tx, run, '4');
+    throw ownError;
+  };
+  // The other activities check the errors and times of transactions.
+  const ending = await client.transaction(work, { signal: roundSignal }).catch((thrown: unknown) => thrown);
+  if (ending === ownError) world.transactions.threw(runs);
+  await writing;
 }
 
 /**
@@ -80,12 +103,12 @@ function transact(program: Program, only?: string, onReturn?: () => void): Promi
   const kind = profile.faults !== 'none' && random.perMille(100) ? 'foreign' : random.pick(KINDS);
   const ownError = new Error('of the function');
   const work = async (tx: Transaction): Promise<Run> => {
-    const run: Run = { reads: [], tags: [] };
+    const run: Run = { reads: [], gets: new Map(), tags: [] };
     runs.push(run);
     if (kind === 'foreign') run.reads.push(() => false);
     if (kind === 'foreign') await readLatest(program, tx, RESTORED_KEY);
     else if (only === undefined) await readSome(program, tx, run);
-    else run.reads.push(await readPair(program, tx, only));
+    else run.reads.push(await readPair(program, tx, run, only));
     if (kind !== 'foreign' && from % 2 === 0 && !transactions.isOfOneState(run, from))
       await loop(program, tx);
     if (kind === 'throws') throw ownError;
@@ -103,7 +126,9 @@ function transact(program: Program, only?: string, onReturn?: () => void): Promi
   return program.call(`a transaction that ${kind}`, options, expected, async () => {
     program.openAppends++;
     try {
-      const { result, logs: entries } = await program.client.transaction(work, options);
+      const { result, logs: entries } = await withoutWaitForTurn(program, () =>
+        program.client.transaction(work, options),
+      );
       if (entries.length === 0) transactions.answered(result, from);
       for (const { kv, log, index } of entries) if (kv !== 'delete') appends.stored(log.value.value, index);
     } catch (thrown) {
@@ -111,10 +136,24 @@ function transact(program: Program, only?: string, onReturn?: () => void): Promi
       for (const tag of run?.tags ?? []) appends.failed(tag, thrown);
       if (thrown !== ownError || run === undefined) throw thrown;
       transactions.answered(run, from);
+      transactions.threw(runs);
     } finally {
       program.openAppends--;
     }
   });
+}
+
+/** Calls a transaction. Its first reads begin within that call, and must queue behind no other attempt. */
+function withoutWaitForTurn<Result>({ world }: Program, call: () => Result): Result {
+  const undo = wrap(KeyTurns.prototype, 'join', (join, turns, waiter) => {
+    if (turns.holder !== null) world.transactions.violated('a first run waits for its turn');
+    join(waiter);
+  });
+  try {
+    return call();
+  } finally {
+    undo();
+  }
 }
 
 /** Reads on and on, as a correct function may on a state that never existed. The client must stop that. */
@@ -131,15 +170,23 @@ async function readSome(program: Program, tx: Transaction, run: Run): Promise<vo
   const { random } = program;
   const readOne = (): Promise<Run['reads'][number]> =>
     random.perMille(750)
-      ? readPair(program, tx, random.pick(PAIR_KEYS))
+      ? readPair(program, tx, run, random.pick(PAIR_KEYS))
       : readLatest(program, tx, random.pick([...KEYS, QUIET_KEY]));
   for (let steps = random.between(0, 3); steps > 0; steps--)
     run.reads.push(...(await Promise.all(Array.from({ length: random.between(1, 2) }, readOne))));
 }
 
-async function readPair({ world }: Program, tx: Transaction, key: string): Promise<Run['reads'][number]> {
+async function readPair(
+  { world }: Program,
+  tx: Transaction,
+  { gets }: Run,
+  key: string,
+): Promise<Run['reads'][number]> {
+  const askedAfter = world.logs.last;
   const pair = await tx.kv(PREFIX).get(key);
-  return (index) => world.logs.pairsAt(index).get(PREFIX + key) === pair?.index;
+  const isTrue = (index: number): boolean => world.logs.pairsAt(index).get(PREFIX + key) === pair?.index;
+  if (!gets.has(key)) gets.set(key, { askedAfter, isTrue });
+  return isTrue;
 }
 
 async function readLatest({ world }: Program, tx: Transaction, key: string): Promise<Run['reads'][number]> {

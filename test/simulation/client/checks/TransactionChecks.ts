@@ -1,3 +1,4 @@
+import { CLIENT_READ_CONFLICTS } from '../../../../src/client/clientLimits';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
 import { TAGS, type CommittedLogs } from './CommittedLogs';
 
@@ -5,6 +6,8 @@ import { TAGS, type CommittedLogs } from './CommittedLogs';
 export interface Run {
   /** For each read: whether it has the true result after the log with an index. */
   readonly reads: ((index: number) => boolean)[];
+  /** For each pair: the last log when the function first asked for it, and the result. */
+  readonly gets: Map<string, { readonly askedAfter: number; readonly isTrue: (index: number) => boolean }>;
   /** Those of its puts and appends. Its first write has one. */
   readonly tags: string[];
 }
@@ -30,6 +33,16 @@ export class TransactionChecks {
   /** A run without writes has given its caller a result or an error. @param from the last log before the call */
   answered(run: Run, from: number): void {
     if (!this.isOfOneState(run, from)) this.violated(`a result is of no state since log ${from}`);
+  }
+
+  /** The last run has given its caller its own error. Unless there were many, no get may have missed a write from before that get. */
+  threw(runs: readonly Run[]): void {
+    if (runs.length > CLIENT_READ_CONFLICTS) return;
+    for (const [key, { askedAfter, isTrue }] of runs.at(-1)?.gets ?? [])
+      if (!this.logs.hasHad(askedAfter, isTrue))
+        this.violated(
+          `an error comes from a pair of ${key} that was old at its get, after log ${askedAfter}`,
+        );
   }
 
   isOfOneState({ reads }: Run, from: number): boolean {
