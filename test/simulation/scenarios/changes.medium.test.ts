@@ -36,6 +36,35 @@ describe('members that change', () => {
       { spares: 2 },
     ));
 
+  test('a first put commits although the only follower is removed before it reports the new level', () =>
+    story(
+      1,
+      (scenario) => {
+        scenario.push(A);
+        add(scenario, A, B);
+        scenario.wait(500);
+        const { disk } = scenario.cluster.machine(B);
+        scenario.cluster.operators.ask(A, { type: 'remove', node: B });
+        let hasConfirmed = false;
+        scenario.until(
+          'the follower is leaving',
+          () => disk.memberRegister?.members.at(B)?.role === 'leaving',
+        );
+        scenario.intercept((from, _to, words) => {
+          hasConfirmed ||= from === B && words.startsWith('HEARD');
+          return null;
+        });
+        scenario.until('the follower confirms that', () => hasConfirmed);
+        // That confirmation is its last packet.
+        scenario.freeze(B);
+        const put = scenario.beginPut(A, 'a');
+        scenario.until('the follower is removed', () => votersOn(scenario, A) === String(A));
+        scenario.expectAnswered(put);
+        expect(put.index).toBe(2);
+      },
+      { spares: 1 },
+    ));
+
   test('a lone leader stays in office when it promotes a second member', () =>
     story(
       1,

@@ -39,6 +39,18 @@ describe('at the deadline', () => {
     },
   );
 
+  test.each([
+    [410, 'TRIMMED'],
+    [409, 'POSITION_FOREIGN'],
+    [409, 'STALE_NONCE'],
+  ])('a hold whose last put gets %d %s does not fail with that code', async (status, code) => {
+    cluster.fate = ({ kind }) => (kind === 'commit' ? { status, code } : 0);
+    const outcome = outcomeOf(log, 0);
+    await pass(4000);
+    expect(cluster.of('commit').length).toBeGreaterThan(0);
+    expect(await outcome).toBe('NODE_UNREACHABLE');
+  });
+
   test('one of three overlapping holds gets a free lock, and the others find it taken', async () => {
     const all = Promise.all([0, 0, 10].map((deadline) => outcomeOf(log, deadline)));
     await pass(100);

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { CLIENT_LATE_MS, CLIENT_LOST_MS } from '../../../src/client/clientLimits';
 import { AnswerTimes } from '../../../src/client/nodes/AnswerTimes';
 import { Failover } from '../../../src/client/nodes/Failover';
 import { NodeSearch } from '../../../src/client/nodes/NodeSearch';
@@ -51,4 +52,18 @@ test.each([
   void new Failover(nodes as never, search, busy as never, work).run(requestTo('node 0'));
   await jest.advanceTimersByTimeAsync(5000);
   expect([attempt.mock.calls.length, work.times.lateMs]).toEqual([2, lateMs]);
+});
+
+test('a second node that passes a probe gets a late request at once, and a third only after a wait', async () => {
+  const attempt = jest.fn(() => new Promise(() => undefined));
+  const find = (): Promise<string> => Promise.resolve(`node ${attempt.mock.calls.length}`);
+  const work = { times: new AnswerTimes(), length: 0, attempt };
+  const failover = new Failover(endpoints as never, { find } as never, { leftMs: () => 0 } as never, work);
+  void failover.run(requestTo('node 0'));
+  await jest.advanceTimersByTimeAsync(CLIENT_LATE_MS + 10);
+  expect(attempt).toHaveBeenCalledTimes(2);
+  await jest.advanceTimersByTimeAsync(CLIENT_LATE_MS + CLIENT_LOST_MS);
+  expect(attempt).toHaveBeenCalledTimes(2);
+  await jest.advanceTimersByTimeAsync(2 * CLIENT_LATE_MS);
+  expect(attempt).toHaveBeenCalledTimes(3);
 });

@@ -6,7 +6,7 @@ import {
 } from '../../../src/limits';
 import type { Retain } from '../../../src/api';
 import { LOG_LIMITS } from '../../../src/mokka/context';
-import { Retention } from '../../../src/mokka/Retention';
+import { Retention, TRIM_ENTRY_BYTES } from '../../../src/mokka/Retention';
 import type { LogPart } from '../../../src/storage/LogStore';
 import { LogBus } from './replication/LogBus';
 import { votersOf } from './replication/votersOf';
@@ -104,6 +104,17 @@ test('retain.bytes trims the oldest files at once when the store nears its limit
   const kept = new Retained({ logs: 200 });
   kept.store.excess = 2500;
   expect(kept.look()).toBe(0);
+});
+
+test.each([
+  ['stays if it has only a trim’s entry beside them', TRIM_ENTRY_BYTES, 0],
+  ['is trimmed if it has logs too', TRIM_ENTRY_BYTES + 100, 10],
+])('a small file with pairs %s', (_, otherBytes, floor) => {
+  const pairBytes = 200;
+  const retained = new Retained({ logs: 1 });
+  retained.parts = [{ last: 10, bytes: pairBytes + otherBytes }];
+  jest.spyOn(retained.bus.log('a').pairs.index, 'heldBytes').mockReturnValue(pairBytes);
+  expect(retained.look()).toBe(floor);
 });
 
 test('with several retain settings, each one can cause a trim', () => {

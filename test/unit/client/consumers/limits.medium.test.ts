@@ -66,6 +66,30 @@ describe('a stop', () => {
     expect([instance.errors, await saves()]).toEqual([[], 1]);
   });
 
+  test('during a slow save stores the last progress before the failures', async () => {
+    const instance = await node.start({ retryMs: 60_000 }, ({ key }) => (key === 'a' ? fail() : sleep(500)));
+    const saved: string[] = [];
+    instance.onSave = (commit, logs) => {
+      saved.push(...logs.flatMap(({ key }) => /progress|failing/.exec(key)?.[0] ?? []));
+      return sleep(1000).then(commit);
+    };
+    await node.append('a1 b1');
+    await pass(700);
+    await instance.stop(0);
+    expect(saved).toEqual(['progress', 'progress', 'failing']);
+  });
+
+  test('warns of no repeated events if only the save of the failures hangs', async () => {
+    const instance = await node.start({ retryMs: 60_000 }, fail);
+    const hang = jest.fn(never);
+    instance.onSave = (commit, logs) =>
+      logs.some(({ key }) => key.includes('failing')) ? hang() : sleep(500).then(commit);
+    await node.append('a1');
+    await pass(300);
+    await instance.stop(0);
+    expect([hang.mock.calls.length, instance.errors]).toEqual([1, ['down']]);
+  });
+
   test('during the pause of a failing event clears its timer', async () => {
     const [set, clear] = [jest.spyOn(globalThis, 'setTimeout'), jest.spyOn(globalThis, 'clearTimeout')];
     await node.append('a1');
