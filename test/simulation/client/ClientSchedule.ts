@@ -155,7 +155,7 @@ function someFaults(seed: number, random: Random): readonly Fault[] {
   return usesLocks(seed) ? random.pick([FAULTS, LOCK_FAULTS]) : FAULTS;
 }
 
-class ClientSchedule implements World {
+export class ClientSchedule implements World {
   readonly logs: CommittedLogs;
   readonly appends: AppendChecks;
   readonly transactions: TransactionChecks;

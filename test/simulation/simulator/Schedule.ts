@@ -67,7 +67,7 @@ export function runSchedule(options: ScheduleOptions): Promise<ScheduleResult> {
   return inMacrotask(() => new Schedule(options).run());
 }
 
-class Schedule {
+export class Schedule {
   private readonly plan: SchedulePlan;
   private readonly trace: Trace;
   private readonly cluster: SimulatedCluster;
@@ -262,14 +262,8 @@ class Schedule {
       cluster.machine(node).disk.membership === 'voter' && cluster.machine(node).file !== null;
     const voters = random.shuffle(cluster.nodes.filter(isVoter));
     const others = random.shuffle(cluster.nodes.filter((node) => !isVoter(node)));
-    const { newest, active, overtaken } = cluster.electorates;
-    const next = cluster.electorates.nextWith(null);
-    // Whichever register these nodes find the newest, they are a majority by it, and by the one that a leader may write next.
-    const areEnough = (nodes: readonly number[]): boolean =>
-      [newest, cluster.electorates.newestOn(nodes), ...next, ...active, ...overtaken].every(
-        (electorate) => electorate.voters.filter((node) => nodes.includes(node)).length >= electorate.quorum,
-      );
-    const quorum = voters.findIndex((_, last) => areEnough(voters.slice(0, last + 1))) + 1;
+    const quorum =
+      voters.findIndex((_, last) => cluster.electorates.areEnough(voters.slice(0, last + 1))) + 1;
     // A cluster that has not formed needs all its members.
     if (quorum === 0) return;
     const core = [...voters.slice(0, quorum), ...others.slice(0, random.below(others.length + 1))];

@@ -122,6 +122,17 @@ export class Electorates {
     });
   }
 
+  /** Whether these nodes are a majority by each register that they may find the newest, or that a leader may write next. */
+  areEnough(nodes: readonly number[]): boolean {
+    return [
+      this.newest,
+      this.newestOn(nodes),
+      ...this.nextWith(null),
+      ...this.active,
+      ...this.overtaken,
+    ].every(({ voters, quorum }) => voters.filter((node) => nodes.includes(node)).length >= quorum);
+  }
+
   /** Whether a register could elect a leader, without a node too. */
   canElect({ voters, quorum, version }: Electorate, without: number | null): boolean {
     const able = voters.filter((node) => {

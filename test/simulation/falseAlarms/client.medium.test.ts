@@ -1,0 +1,102 @@
+/** The exceptions in the client's rules. Each must excuse its own case, and no other. */
+import type { ConsumedEvent, EventHandler } from '../../../src/client';
+import { lastSaveLate } from '../../../src/client/consumers/consumerErrors';
+import { STOP_OVERRUN_MS } from '../../../src/client/consumers/consumerLimits';
+import type { Settings } from '../../../src/client/consumers/settings';
+import { NOTHING, onTimeout } from '../../../src/client/waits';
+import { ConsumerChecks, type Run } from '../client/checks/ConsumerChecks';
+import { InstanceChecks } from '../client/checks/InstanceChecks';
+import { MS } from '../client/ClientProcess';
+import { ClientSchedule } from '../client/ClientSchedule';
+import { handlerOf } from '../client/consumers/handler';
+import { consumerPlanOf, NAME, RECORDS, type ConsumerPlan } from '../client/consumers/plan';
+import { Worker } from '../client/consumers/Worker';
+import { Workers } from '../client/consumers/Workers';
+import { OPERATOR_SEEDS, profileOf } from '../client/profiles';
+import { Program } from '../client/Program';
+import { Trace } from '../simulator/checks/Trace';
+import { QUIET_CLUSTER, SimulatedCluster } from '../simulator/SimulatedCluster';
+import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
+import { inMacrotask } from '../simulator/world/microtasks';
+
+const PLAN: ConsumerPlan = { ...consumerPlanOf(OPERATOR_SEEDS), isSlow: true, pageLogs: 1, withTx: 0 };
+
+/** Plays with one program, without faults or running nodes. Returns the rules that the checks report. */
+function brokenRules(play: (program: Program) => void): Promise<string[]> {
+  return inMacrotask(() => {
+    const cluster = new SimulatedCluster({ ...QUIET_CLUSTER, seed: 1, size: 3 }, new Trace(false));
+    const rules: string[] = [];
+    cluster.violated = (message) => void rules.push(message.replace(/^P: /, '').replace(/: .*/, ''));
+    inSimulatedWorld(cluster, { realArithmetic: false }, () => {
+      play(new Program('P', new ClientSchedule(cluster, { ...profileOf(0), faults: 'none' })));
+    });
+    return rules;
+  });
+}
+
+test.each([
+  ['may stay for a moment if it has passed during a pause', 100, []],
+  ['is reported if it outlasts that moment', 5000, ['Nothing left']],
+])('a time limit after the last call %s', async (_, limitMs, rules) => {
+  const checked = jest.fn();
+  const broken = await brokenRules((program) => {
+    const { process } = program;
+    process.handle(() => {
+      onTimeout(limitMs, NOTHING);
+      void program.checkNothingLeft().then(checked);
+    });
+    process.cluster.runUntil(50 * MS);
+    process.isPaused = true;
+    process.cluster.runUntil(3000 * MS);
+    process.resume();
+    process.cluster.runUntil(10_000 * MS);
+  });
+  expect(checked).toHaveBeenCalled();
+  expect(broken).toEqual(rules);
+});
+
+test.each([
+  ['is excused soon after an operator’s request in a slow cluster', true, 1000, []],
+  ['is reported long after that request', true, STOP_OVERRUN_MS, ['No end']],
+  ['is reported in a quick cluster', false, 1000, ['No end']],
+])('a late last save %s', async (_, isSlow, afterMs, rules) => {
+  const broken = await brokenRules((program) => {
+    const { world } = program;
+    const request = { index: 1, key: RECORDS.control, tag: '', kv: 'put', runEnd: 1, at: 0 } as const;
+    jest.spyOn(world.logs, 'all', 'get').mockReturnValue([request]);
+    world.cluster.runUntil(afterMs * MS);
+    const worker = new Worker(program, new ConsumerChecks(world, { ...PLAN, isSlow }), NOTHING);
+    worker['reported'](String(lastSaveLate({ name: NAME } as Settings)));
+  });
+  expect(broken).toEqual(rules);
+});
+
+test.each([
+  ['is excused while a slow cluster may scan 100 pages', {}, []],
+  ['is reported if the log fits on one page', { pageLogs: 500 }, ['Handled']],
+  ['is reported in a quick cluster', { isSlow: false }, ['Handled']],
+])('a minute without a handled event %s', async (_, plan, rules) => {
+  const broken = await brokenRules(({ world }) => {
+    world.cluster.runUntil(60_000 * MS);
+    new Workers(world, { ...PLAN, ...plan }, NOTHING).haveHandled(100);
+  });
+  expect(broken).toEqual(rules);
+});
+
+test('a handler that must always fail throws when it wakes before its timeout', async () => {
+  const failed = jest.fn();
+  await brokenRules((program) => {
+    const { world, process, random } = program;
+    const checks = new ConsumerChecks(world, PLAN);
+    jest.spyOn(checks, 'alwaysFails').mockReturnValue(true);
+    jest.spyOn(checks, 'begins').mockReturnValue({ event: { runs: [] } } as unknown as Run);
+    // The handler then hangs. Its signal never aborts, as if a pause had delayed the timeout.
+    jest.spyOn(random, 'perMille').mockReturnValue(true);
+    const context = { signal: new AbortController().signal, attempt: 1 } as Parameters<EventHandler>[1];
+    const event = { index: 1, value: '<1>' } as ConsumedEvent;
+    const handler = handlerOf(program, checks, new InstanceChecks(program, 1), 300);
+    process.handle(() => void Promise.resolve(handler(event, context)).catch(failed));
+    world.cluster.runUntil(1000 * MS);
+  });
+  expect(failed).toHaveBeenCalledWith(new Error('of the handler'));
+});
