@@ -52,6 +52,45 @@ export const HISTORY_LINES_MAX = 1000;
 /** Characters of the longest line that the prompt keeps in its history. */
 export const HISTORY_LINE_LENGTH_MAX = 4096;
 
+/**
+ * A terminal shows at most this many characters of the line being typed. readline measures them several
+ * times for each key.
+ */
+export const LINE_SHOWN_LENGTH_MAX = 2000;
+
+/** A line of this many characters is shown whole even in a tiny terminal. Shortening it would save nothing. */
+export const LINE_SHOWN_LENGTH_MIN = 80;
+
+/** Characters that the prompt keeps for undo. readline alone would keep 2048 copies of the longest line. */
+export const UNDO_LENGTH_MAX = 8 * MiB;
+
+/**
+ * Characters of a terminal's input that may wait for the prompt. Then the terminal is not read, so Ctrl-C
+ * waits too. A longer paste is taken in parts of this length, which the longest line fits into.
+ */
+export const INPUT_WAITING_LENGTH_MAX = LINE_BYTES_MAX;
+
+/**
+ * A chunk of input with this many bytes begins a paste that the terminal has not marked. Nobody types so
+ * fast, and systems split a paste into larger chunks.
+ */
+export const PASTE_CHUNK_BYTES_MIN = 512;
+
+/** A paste that the terminal has not marked ends at a pause of this many ms. A person hardly notices it. */
+export const PASTE_PAUSE_MS = 50;
+
+/** A marked paste ends at a pause of this many ms. Otherwise a lost end mark would block the prompt. */
+export const PASTE_BRACKETED_PAUSE_MS = 1000;
+
+/** How long the prompt waits for the rest of a key's escape sequence, ms: as long as readline does. */
+export const ESCAPE_PAUSE_MS = 500;
+
+/**
+ * This many pasted lines after a write decide whether they continue its value. Each is compared with the
+ * names of all commands, which would take seconds for a long value.
+ */
+export const PASTE_LINES_COMPARED_MAX = 8;
+
 /** Recent keys that completion offers. */
 export const RECENT_KEYS_MAX = 100;
 

@@ -71,7 +71,8 @@ export function clusterTarget(
     prepare: (command, given, text) => () => {
       if (isPromptCommand(command)) return command.run({ commands }, given);
       command.checkBeforeSending?.(given);
-      return inUse().send(`${command.name} ${text}`, command.effect);
+      const exactLine = text.includes('\n') ? command.exactLine?.(given) : undefined;
+      return inUse().send(exactLine ?? `${command.name} ${text}`, command.effect);
     },
     info: async () => (await inUse().send('info', 'inspect')) as NodeInfo,
     list: async (from, count) => (await inUse().send(`list ${from} ${count}`, 'read')) as LogList,
@@ -95,7 +96,7 @@ function lostMajority(control: ClusterControl): string {
 }
 
 function parseNode(text: string, size: number): number {
-  const digits = text.replace(/^ +| +$/g, '');
-  if (/^\d$/.test(digits) && Number(digits) < size) return Number(digits);
+  const digit = /^ *(\d) *$/.exec(text)?.[1];
+  if (digit !== undefined && Number(digit) < size) return Number(digit);
   throw new RequestError('BAD_ARGUMENT', `this command needs the number of a node, 0 to ${size - 1}`);
 }

@@ -91,6 +91,8 @@ export interface Command<Arguments = unknown, Result = unknown> {
    * @throws RequestError
    */
   checkBeforeSending?(given: Arguments): void;
+  /** A single line with exactly these arguments. A prompt sends it for a pasted value of several lines. */
+  exactLine?(given: Arguments): string;
   /** Runs the command. Resolves with the `result` of the JSON answer. */
   run(context: CommandContext, given: Arguments): Promise<Result>;
   /**

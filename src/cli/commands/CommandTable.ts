@@ -17,7 +17,7 @@ import { isPairCommand, KV } from './pairWords';
 import { exactTail, tail } from './tailCommands';
 import { transaction } from './transactionCommand';
 import { trim } from './trimCommand';
-import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
+import { exactAddLine, parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import {
   clusterAdvice,
   nearestName,
@@ -37,6 +37,7 @@ const addLog: Command<AddWords, LogEntry> = {
     'It returns when the log is on the disks of a majority. Put a KEY with spaces in double quotes. VALUE is stored as typed, including any quotes.',
   effect: 'write',
   parse: parseAddLine,
+  exactLine: exactAddLine,
   // The node picks the nonce, since it knows the nonces of all its inputs.
   run: ({ node }, { key, value, condition }) => node.logApi.push(key, { value }, condition),
   json: entryJson,
@@ -218,7 +219,7 @@ export const COMMANDS: readonly Command[] = [
 ];
 
 /** Commands for programs. Every input accepts them, and no list shows them. */
-const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands, exactTail];
+export const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands, exactTail];
 
 /** Recognises commands in the rest of a line. */
 export const JOINED = new JoinedCommands([...COMMANDS, ...FOR_PROGRAMS].map(({ name }) => name));

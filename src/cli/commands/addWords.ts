@@ -130,15 +130,14 @@ function plainKey(text: string, start: number): { key: string; end: number } {
 }
 
 function quotedKey(text: string, start: number, usage: string): { key: string; end: number } {
-  let key = '';
   for (let at = start + 1; at < text.length; at++) {
     const character = text[at] ?? '';
-    if (character === QUOTE) return { key, end: at + 1 };
+    if (character === QUOTE)
+      return { key: text.slice(start + 1, at).replace(/\\(["\\])/g, '$1'), end: at + 1 };
     if (character === '\\') at++;
     const taken = text[at] ?? '';
     if (character === '\\' && taken !== QUOTE && taken !== '\\')
       throw new RequestError('BAD_ARGUMENT', 'in a quoted key, a backslash may only come before " or \\');
-    key += taken;
   }
   throw new RequestError(
     'BAD_ARGUMENT',

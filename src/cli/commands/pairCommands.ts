@@ -10,7 +10,7 @@ import { renderPairs } from '../render/renderTables';
 import { toBase64 } from './addWords';
 import type { Command, CommandNode } from './Command';
 import { entryJson } from './entryJson';
-import { parsePairLine, type PairWords } from './pairWords';
+import { exactPairLine, parsePairLine, type PairWords } from './pairWords';
 
 const KEYS =
   'Put a KEY with spaces, or with -- at its start, in double quotes. With --base64, keys and values are given in base64.';
@@ -24,6 +24,7 @@ export const kvPut: Command<PairWords, LogEntry> = {
   details: `VALUE is the rest of the line, including any quotes; kv put --empty KEY stores an empty one. With --ttl TIME before KEY, the pair expires after a time such as ${DURATION_FORMS}. ${CONDITION} ${KEYS}`,
   effect: 'write',
   parse: (text) => parsePairLine('kv put', text),
+  exactLine: (words) => exactPairLine('kv put', words),
   run: ({ node }, words) => write(node, 'put', words),
   json: entryJson,
   render: renderEntry,

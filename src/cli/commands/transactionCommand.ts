@@ -6,6 +6,7 @@ import type { Command } from './Command';
 import { listJson } from './entryJson';
 import {
   checkTransaction,
+  exactTransactionLine,
   parseTransactionLine,
   TRANSACTION,
   type TransactionWords,
@@ -18,6 +19,7 @@ const SHARED = {
   details:
     'JSON is {"logs": [{"key": "a", "value": "1", "kv": "put"}], "conditions": [{"key": "a", "ifIndex": 17}]}. Leave out "kv" for a plain log. A put with "ttlMs": 30000 expires. The condition "ifNoLogAfter": 17 requires that the key has no log after this index. Without logs, the conditions are only checked.',
   parse: parseTransactionLine,
+  exactLine: (given: TransactionWords) => exactTransactionLine(given.transaction, given.options),
   checkBeforeSending: (given: TransactionWords) => checkTransaction(given.transaction),
 };
 

@@ -3,7 +3,6 @@
  * such as signs, leading zeros and exponents.
  */
 export function wholeNumber(text: string): number | null {
-  const digits = text.replace(/^ +| +$/g, '');
-  const number = /^[1-9][0-9]{0,15}$/.test(digits) ? Number(digits) : NaN;
+  const number = /^ *[1-9][0-9]{0,15} *$/.test(text) ? Number(text) : NaN;
   return Number.isSafeInteger(number) ? number : null;
 }

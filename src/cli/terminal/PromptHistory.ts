@@ -33,9 +33,9 @@ export class PromptHistory {
     return lines.reverse();
   }
 
-  /** Adds a line. Lines over HISTORY_LINE_LENGTH_MAX are not kept. */
+  /** Adds a line. Lines over HISTORY_LINE_LENGTH_MAX are not kept, nor are values of several lines. */
   add(line: string): void {
-    if (line.length > HISTORY_LINE_LENGTH_MAX) return;
+    if (line.length > HISTORY_LINE_LENGTH_MAX || line.includes('\n')) return;
     this.attempt(() => {
       appendFileSync(this.file, `${line}\n`, { mode: MODE });
     });

@@ -3,7 +3,7 @@ import { Writable } from 'node:stream';
 import { terminalWidth } from '../render/render';
 
 /** The output of a terminal, such as process.stdout. */
-export type TerminalOutput = Writable & { readonly columns?: number };
+export type TerminalOutput = Writable & { readonly columns?: number; readonly rows?: number };
 
 /** The cursor's position in the text that was written last. */
 export interface CursorPosition {
@@ -16,8 +16,7 @@ export interface CursorPosition {
 /**
  * A terminal with a status line below everything else. The line is erased before each write, and drawn again
  * below the new text. This happens at the end of the same turn of the event loop, since readline writes a
- * line in several parts. The terminal's mode is not changed, so a killed process leaves only this line
- * behind.
+ * line in several parts. No scrolling region is set, because a killed process would leave it behind.
  */
 export class StatusTerminal extends Writable {
   private readonly onResize = (): void => this.resize();
@@ -38,6 +37,11 @@ export class StatusTerminal extends Writable {
   /** The terminal's width in characters. */
   get columns(): number {
     return terminalWidth(this.terminal);
+  }
+
+  /** The terminal's height, if it reports one. */
+  get rows(): number | undefined {
+    return this.terminal.rows;
   }
 
   /**

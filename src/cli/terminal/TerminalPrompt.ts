@@ -1,7 +1,7 @@
-import { clearScreenDown, createInterface, moveCursor, type Interface } from 'node:readline';
-import type { Readable, Writable } from 'node:stream';
+import type { Writable } from 'node:stream';
 import type { NodeInfo } from '../../api';
 import { LINE_BYTES_MAX } from '../../limits';
+import { IS_WINDOWS } from '../../system/platform';
 import { waitAtMost } from '../../system/waitAtMost';
 import { RequestError, toError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
@@ -17,10 +17,15 @@ import type { PromptHistory } from './PromptHistory';
 import { paint, renderError, SHORTENED, wrap, type Style } from '../render/render';
 import { renderLogs } from '../render/renderTables';
 import { WaitingWrites } from '../commands/WaitingWrites';
-import { interceptKeys, repairPaste, rowsAboveCursor, rowsBelowCursor, type Key } from './readlineInternals';
-import { StatusTerminal, type CursorPosition, type TerminalOutput } from './StatusTerminal';
+import { PromptTurns } from '../answers/CommandLoad';
+import { COMMANDS } from '../commands/CommandTable';
+import { LineEditor } from './LineEditor';
+import { PastedCommands, valueIn, valueWarning } from './multilineValues';
+import { StatusTerminal, type TerminalOutput } from './StatusTerminal';
+import { TerminalInput, type Input, type TextInput } from './TerminalInput';
+import { TerminalMode, type RawInput } from './TerminalMode';
 
-const PROMPT = 'enter command > ';
+const CTRL_Z = '\x1a';
 
 /** How often the terminal checks which node leads, ms. */
 const LEADER_POLL_MS = 250;
@@ -33,7 +38,7 @@ const TAKE_BACK_MS = 50;
 
 /** The streams, settings and callbacks of a {@link TerminalPrompt}. */
 export interface TerminalEnvironment {
-  readonly input: Readable & { setRawMode?(raw: boolean): unknown };
+  readonly input: RawInput;
   readonly output: TerminalOutput;
   readonly history: PromptHistory;
   /** Whether to use colours. */
@@ -71,15 +76,22 @@ export class TerminalPrompt implements Prompt {
   readonly ended: Promise<PromptEnd>;
   private readonly environment: TerminalEnvironment;
   private readonly terminal: StatusTerminal;
-  private readonly interface: Interface;
+  private readonly mode: TerminalMode;
+  private readonly input: TerminalInput;
+  private readonly editor: LineEditor;
+  private readonly pasted: PastedCommands;
+  private readonly turns: PromptTurns;
+  private isPumpScheduled = false;
   private readonly target: CommandTarget;
   private readonly writes: WaitingWrites;
   private readonly queue: CommandQueue;
   private readonly keys = new RecentKeys();
-  /** Typed lines that the queue cannot take yet, as after pasting many lines. */
+  /** Entered lines that the queue cannot take yet. No more input is taken meanwhile. */
   private readonly lines: InputLine[] = [];
   /** The last line, if it was not run because of a warning. If the user enters it again, it is run. */
   private warnedLine: string | null = null;
+  /** Whether a pasted command follows the line that is being entered. */
+  private isBeforeCommand = false;
   private readonly leaderTimer: NodeJS.Timeout;
   private resolveEnded: (end: PromptEnd) => void = () => undefined;
   private leader: string | null = null;
@@ -89,6 +101,8 @@ export class TerminalPrompt implements Prompt {
     this.ended = new Promise((resolve) => (this.resolveEnded = resolve));
     this.environment = environment;
     this.target = target;
+    this.turns = target.load?.turns ?? new PromptTurns();
+    this.pasted = new PastedCommands(target.commands ?? COMMANDS);
     this.writes = new WaitingWrites(target.info, (text) => this.notify(text));
     const prepare: CommandTarget['prepare'] = (command, given, text) => {
       const run = target.prepare(command, given, text);
@@ -98,26 +112,34 @@ export class TerminalPrompt implements Prompt {
       { ...target, prepare },
       {
         deliver: (answer) => this.show(answer),
+        mayDeliver: () => this.claimTime(),
         progress: () => this.pump(),
         unexpected: environment.unexpected,
       },
     );
-    this.terminal = new StatusTerminal(environment.output, () => this.cursorPosition());
+    this.terminal = new StatusTerminal(environment.output, () => this.editor.cursorPosition);
     const history = environment.history.load();
     for (const line of [...history].reverse()) this.keys.note(line);
-    this.interface = createInterface({
-      input: environment.input,
-      output: this.terminal,
-      terminal: true,
-      prompt: PROMPT,
+    const isDumb = process.env['TERM'] === 'dumb';
+    this.editor = new LineEditor(this.terminal, {
       history,
-      removeHistoryDuplicates: true,
-      completer: (line: string) => complete(line, this.keys, target.commands),
+      completer: (line) => complete(line, this.keys, target.commands),
+      isDumb,
+      onLine: (line) => this.onLine(line),
+      onSuspend: () => this.suspend(),
+      onClose: () => this.onClose(),
     });
-    interceptKeys(this.interface, (key) => this.endsFollowing(key));
-    this.listen();
+    this.input = new TerminalInput(environment.input, {
+      onInput: () => this.pump(),
+      onInterrupt: (hasDropped) => this.interrupt(hasDropped),
+    });
+    // The terminal has disappeared.
+    environment.output.on('error', () => this.editor.close());
+    // A console of Windows may not pass the marks of a paste on.
+    this.mode = new TerminalMode(environment.input, environment.output, !isDumb && !IS_WINDOWS);
+    this.mode.enter();
     this.leaderTimer = setInterval(() => void this.pollLeader(), LEADER_POLL_MS).unref();
-    this.interface.prompt();
+    this.editor.draw();
   }
 
   async stop(deadline: number): Promise<void> {
@@ -136,44 +158,59 @@ export class TerminalPrompt implements Prompt {
 
   /** Writes lines above the line being typed. `stream` is stdout or stderr, which are the same terminal. */
   writeAbove(stream: Writable, text: string): void {
-    if (!this.open) {
-      stream.write(`${text}\n`);
-      return;
-    }
-    this.eraseLine();
-    // readline moves up by this number of rows before it draws the line. The new text must be above them.
-    stream.write(`${text}\n${'\n'.repeat(rowsAboveCursor(this.interface))}`);
-    this.interface.prompt(true);
+    if (this.open) this.editor.writeAbove(stream, text);
+    else stream.write(`${text}\n`);
   }
 
   private write(text: string): void {
     this.writeAbove(this.terminal, text);
   }
 
-  private listen(): void {
-    const { input, history } = this.environment;
-    this.interface.on('line', (line) => {
-      this.keys.note(line);
-      if (line.trim() !== '') history.add(line);
-      const warning = line === this.warnedLine ? null : keyWarning(line);
-      this.warnedLine = warning === null ? null : line;
-      if (warning === null) this.lines.push(checkLength(line));
-      else this.notify(escapeControls(warning));
-      this.interface.prompt();
-      this.pump();
-    });
-    this.interface.on('SIGINT', () => this.interrupt());
-    this.interface.on('SIGTSTP', () => this.suspend());
-    this.interface.on('close', () => this.onClose());
-    input.prependListener('keypress', (_text, key?: Key) => repairPaste(this.interface, key));
-    input.on('keypress', (_text, key?: Key) => {
-      const isCtrlC = key?.name === 'c' && key.ctrl === true;
-      if (this.state.is === 'interrupted' && !isCtrlC) this.enter({ is: 'typing' });
-    });
-    // The terminal has disappeared. readline also emits the error of its input itself.
-    input.on('error', () => undefined);
-    this.interface.on('error', () => this.interface.close());
-    this.environment.output.on('error', () => this.interface.close());
+  private onInput(input: Input): void {
+    // Ctrl-Z suspends the job, and new logs continue when the job does.
+    const endsFollowing = this.state.is === 'following' && !('key' in input && input.key === CTRL_Z);
+    if (endsFollowing || this.state.is === 'interrupted') this.enter({ is: 'typing' });
+    // The key that stops the new logs is not typed. A marked paste is no key.
+    if ('key' in input) {
+      if (!endsFollowing) this.editor.press(input.key);
+    } else if (endsFollowing && !input.isBracketed)
+      this.input.putBack({ ...input, text: input.text.replace(/^./su, '') });
+    else if (input.text.includes('\n')) this.typeFirstCommand(input);
+    else this.type(input);
+  }
+
+  /** Types text without a line end. */
+  private type({ text, isBracketed }: TextInput): void {
+    // A typed Tab can arrive together with the letters before it. In a value, there is nothing to complete.
+    const completes =
+      !isBracketed && text.endsWith('\t') && valueIn(this.editor.beforeCursor + text) === null;
+    this.editor.insert(completes ? text.slice(0, -1) : text);
+    if (completes) this.editor.press('\t');
+  }
+
+  /** Types a text up to the end of its first command, and enters that. The rest remains as input. */
+  private typeFirstCommand(input: TextInput): void {
+    const end = this.pasted.firstEnd(this.editor.beforeCursor, input);
+    this.editor.insert(input.text.slice(0, end));
+    if (end === input.text.length) return;
+    const rest = input.text.slice(end + 1);
+    this.input.putBack({ ...input, text: rest });
+    this.isBeforeCommand = !this.editor.isEmpty && this.pasted.beginsWithCommand(rest);
+    this.editor.press('\n');
+    this.isBeforeCommand = false;
+  }
+
+  private onLine(line: string): void {
+    const checked = checkLength(line);
+    this.keys.note(line);
+    if (line.trim() !== '') this.environment.history.add(line);
+    const mayWarn = typeof checked === 'string' && line !== this.warnedLine;
+    const warning = mayWarn ? (valueWarning(line, this.isBeforeCommand) ?? keyWarning(line)) : null;
+    // People often press Enter after a paste that has ended its own line.
+    if (line !== '') this.warnedLine = warning === null ? null : line;
+    if (warning === null) this.lines.push(checked);
+    else this.notify(escapeControls(warning));
+    this.editor.draw();
   }
 
   /** Whether a line can be typed. */
@@ -186,17 +223,41 @@ export class TerminalPrompt implements Prompt {
     this.state = state;
   }
 
+  /** Shows answers, and takes input while the queue accepts its lines. */
   private pump(): void {
     this.queue.advance();
+    this.offerLines();
+    while (this.open && this.lines.length === 0 && this.input.hasInput && this.claimTime()) {
+      const input = this.input.take();
+      if (input !== undefined) this.onInput(input);
+      this.offerLines();
+    }
+    if (this.open && this.input.hasEnded) this.editor.close();
+    if (this.queue.exited && this.state.is !== 'stopped') this.takeNoMore();
+    if (this.state.is === 'stopped' && this.queue.idle) this.resolveEnded('exit');
+  }
+
+  private offerLines(): void {
     while (this.state.is !== 'stopped' && this.queue.hasCapacity) {
       const line = this.lines.shift();
       if (line === undefined) break;
       this.queue.offer(line);
     }
-    if (this.queue.exited && this.state.is !== 'stopped') this.takeNoMore();
-    if (this.state.is === 'stopped' && this.queue.idle) this.resolveEnded('exit');
-    if (this.open && this.lines.length > 0) this.interface.pause();
-    else if (this.open) this.interface.resume();
+  }
+
+  /**
+   * Returns true if the prompt may still work in this turn of the event loop. Otherwise it schedules `pump`
+   * for a later turn. So a paste of many lines does not delay the node's heartbeats.
+   */
+  private claimTime(): boolean {
+    if (!this.turns.over) return true;
+    if (this.isPumpScheduled) return false;
+    this.isPumpScheduled = true;
+    this.turns.soon(() => {
+      this.isPumpScheduled = false;
+      this.pump();
+    });
+    return false;
   }
 
   private show(answer: CommandAnswer): void {
@@ -220,7 +281,8 @@ export class TerminalPrompt implements Prompt {
    * line, or lines are waiting.
    */
   private async follow({ from, key }: { from: number; key: string | undefined }): Promise<void> {
-    if (!this.open || !this.queue.idle || this.lines.length > 0 || this.interface.line !== '') return;
+    const hasMore = this.lines.length > 0 || this.input.hasInput || !this.editor.isEmpty;
+    if (!this.open || !this.queue.idle || hasMore) return;
     const following: State = { is: 'following', end: new AbortController() };
     this.enter(following);
     this.notify('new logs appear here as they arrive; press any key to stop');
@@ -233,18 +295,17 @@ export class TerminalPrompt implements Prompt {
     if (this.state === following) this.enter({ is: 'typing' });
   }
 
-  /**
-   * Stops showing new logs at a key press. Returns true if it did, and the key is then not typed. Ctrl-Z is
-   * an exception: it suspends the job, and the logs continue when the job does.
-   */
-  private endsFollowing(key: Key | undefined): boolean {
-    const isCtrlZ = key?.name === 'z' && key.ctrl === true;
-    if (this.state.is !== 'following' || isCtrlZ) return false;
-    this.enter({ is: 'typing' });
-    return true;
-  }
-
-  private interrupt(): void {
+  private interrupt(hasDropped: boolean): void {
+    if (this.state.is === 'following') {
+      this.enter({ is: 'typing' });
+      return;
+    }
+    if (hasDropped) {
+      this.enter({ is: 'typing' });
+      this.lines.length = 0;
+      this.editor.clear();
+      this.notify('the rest of the input was dropped');
+    }
     // A Ctrl-C that ends the wait for unanswered writes does nothing else.
     if (this.writes.interrupt()) return;
     if (this.state.is === 'interrupted') {
@@ -252,8 +313,7 @@ export class TerminalPrompt implements Prompt {
       return;
     }
     this.enter({ is: 'interrupted' });
-    this.interface.write(null, { ctrl: true, name: 'e' });
-    this.interface.write(null, { ctrl: true, name: 'u' });
+    this.editor.clear();
     this.notify('Ctrl-C again, Ctrl-D or exit stops the node');
   }
 
@@ -262,16 +322,16 @@ export class TerminalPrompt implements Prompt {
    * for npm, so it would not notice, and the user could type nothing.
    */
   private suspend(): void {
-    const { input, stopJob = stopProcessGroup } = this.environment;
-    this.eraseLine();
-    input.setRawMode?.(false);
+    const { stopJob = stopProcessGroup } = this.environment;
+    this.editor.erase();
+    this.mode.leave();
     stopJob();
     // Runs when the job continues. It runs at once if SIGTSTP suspended nothing, because no shell controls
     // jobs here.
     setTimeout(() => {
       if (!this.open) return;
-      input.setRawMode?.(true);
-      this.interface.prompt(true);
+      this.mode.enter();
+      this.editor.draw();
     }, TAKE_BACK_MS);
   }
 
@@ -282,9 +342,11 @@ export class TerminalPrompt implements Prompt {
   private onClose(): void {
     if (this.open) this.enter({ is: 'closing' });
     clearInterval(this.leaderTimer);
+    this.input.close();
+    this.mode.leave();
     this.terminal.hideStatus();
     // Removes an empty prompt. A line being typed stays visible.
-    if (this.interface.line === '') this.eraseLine();
+    if (this.editor.isEmpty) this.editor.erase();
     else this.terminal.write('\n');
     if (this.state.is === 'closing') this.lines.push('exit');
     this.pump();
@@ -293,20 +355,8 @@ export class TerminalPrompt implements Prompt {
   private takeNoMore(): void {
     this.enter({ is: 'stopped' });
     this.lines.length = 0;
-    this.interface.close();
+    this.editor.close();
     this.pump();
-  }
-
-  /** Removes the line being typed from the screen. The cursor is then at the line's beginning. */
-  private eraseLine(): void {
-    const { rows, cols } = this.interface.getCursorPos();
-    moveCursor(this.terminal, -cols, -rows);
-    clearScreenDown(this.terminal);
-  }
-
-  /** The cursor's position in the prompt and the line being typed. */
-  private cursorPosition(): CursorPosition {
-    return { rowsBelow: rowsBelowCursor(this.interface), column: this.interface.getCursorPos().cols };
   }
 
   private async pollLeader(): Promise<void> {

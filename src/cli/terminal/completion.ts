@@ -1,4 +1,4 @@
-import { RECENT_KEYS_MAX } from '../../limits';
+import { HISTORY_LINE_LENGTH_MAX, KEY_BYTES_MAX, RECENT_KEYS_MAX } from '../../limits';
 import type { Command } from '../commands/Command';
 import { COMMANDS, shownCommands, splitLine } from '../commands/CommandTable';
 
@@ -14,10 +14,10 @@ export class RecentKeys {
 
   /** Adds a line's key, if it has one. */
   note(line: string): void {
-    const split = splitLine(line);
+    const split = splitLine(line.slice(0, HISTORY_LINE_LENGTH_MAX));
     const isPut = split?.name === 'kv put' && !/^ *--/.test(split.text);
     const key = split?.name === 'add_log' || isPut ? TYPED_KEY.exec(split.text)?.[1] : undefined;
-    if (key === undefined) return;
+    if (key === undefined || key.length > KEY_BYTES_MAX) return;
     this.keys.delete(key);
     this.keys.add(key);
     for (const oldest of this.keys) {
@@ -38,6 +38,7 @@ export function complete(
   keys: RecentKeys,
   commands: readonly Command[] = COMMANDS,
 ): [string[], string] {
+  if (line.length > HISTORY_LINE_LENGTH_MAX) return [[], line];
   const word = line.trimStart();
   if (/^(?:kv )?[^ ]*$/.test(word))
     return [

@@ -1,75 +1,124 @@
 /**
- * All used parts of node:readline that are not documented. Tested with Node.js 20.20, 22.23, 24.21 and 26.10.
- * If a member is missing, the feature that needs it is skipped, and the prompt works without it.
+ * All used parts of node:readline that are not documented. Tested with Node.js 20, 24 and 26. If a member is
+ * missing, the feature that needs it is skipped, and the prompt works without it.
  */
 import type { Interface } from 'node:readline';
-
-/** A key press, as node:readline reports it. */
-export interface Key {
-  readonly name?: string;
-  readonly ctrl?: boolean;
-}
+import { UNDO_LENGTH_MAX } from '../../limits';
+import type { EditedLine } from './shownLine';
 
 interface Internals {
-  /** Handles a key press. */
-  _ttyWrite?: (text: string | undefined, key?: Key) => void;
   /** Inserts text at the cursor. */
   _insertString?: (text: string) => void;
-  /** false while several keys arrive together, as when text is pasted. */
-  isCompletionEnabled?: boolean;
+  /** Draws the prompt and the line again. */
+  _refreshLine?: () => void;
+  _moveCursor?: (by: number) => void;
+  _wordLeft?: () => void;
+  _deleteWordLeft?: () => void;
   /** The number of rows between the beginning of the line and the cursor, when the line was last drawn. */
   prevRows?: number;
 }
 
 /**
- * Passes each key to `intercept` before readline handles it, as node:repl does. If `intercept` returns true,
- * readline does not get the key. U+2028 and U+2029 are inserted like any character, since some versions would
- * end the line at them (docs/consensus.md, readline 2).
+ * Lets readline edit a line of any length. readline measures and draws its whole line at most keys. For a
+ * long value, that blocks a node until its peers elect another leader. So readline edits the whole line, but
+ * measures and draws only the result of `show`.
  */
-export function interceptKeys(readline: Interface, intercept: (key: Key | undefined) => boolean): void {
-  const internals: Internals = readline as Interface & Internals;
-  const take = internals._ttyWrite?.bind(readline);
-  const insert = internals._insertString?.bind(readline);
-  if (take === undefined || insert === undefined) return;
-  internals._ttyWrite = (text, key) => {
-    if (intercept(key)) return;
-    if (text === '\u2028' || text === '\u2029') insert(text);
-    else take(text, key);
-  };
+export class ReadlineInternals {
+  private readonly readline: Interface & Internals;
+  private readonly insertString: Internals['_insertString'];
+  /** Whether readline has the shown line in place of the real one. */
+  private hasShownLine = false;
+
+  constructor(
+    readline: Interface,
+    private readonly show: (edited: EditedLine) => EditedLine,
+  ) {
+    this.readline = readline;
+    this.insertString = this.readline._insertString?.bind(readline);
+    const refresh = this.readline._refreshLine?.bind(readline);
+    const move = this.readline._moveCursor?.bind(readline);
+    const cursorPosition = readline.getCursorPos.bind(readline);
+    if (refresh === undefined || move === undefined) return;
+    this.readline.getCursorPos = () => this.withShownLine(cursorPosition);
+    this.readline._refreshLine = () => this.withShownLine(refresh);
+    this.readline._insertString = (text) => this.insert(text);
+    this.readline._moveCursor = (by) => {
+      const before = show(readline).line;
+      move(by);
+      if (show(readline).line !== before) readline.prompt(true);
+    };
+    // readline would reverse the whole line to find a word's start.
+    this.readline._wordLeft = () => this.readline._moveCursor?.(wordStart(readline) - readline.cursor);
+    this.readline._deleteWordLeft = () => this.edit(replaced(readline, wordStart(readline), ''));
+  }
+
+  /** The number of rows that readline moves up before it draws the line again. */
+  get rowsAboveCursor(): number {
+    return this.readline.prevRows ?? 0;
+  }
+
+  /** The number of rows of the line being typed that are below the cursor. */
+  get rowsBelowCursor(): number {
+    return this.withShownLine(() => {
+      const { rows } = this.readline.getCursorPos();
+      // readline only returns the row of the cursor, so the cursor is moved to the end for a moment.
+      this.setLine({ line: this.readline.line, cursor: this.readline.line.length });
+      return this.readline.getCursorPos().rows - rows;
+    });
+  }
+
+  /**
+   * Inserts text at the cursor. Unlike readline's `write`, it never ends the line at U+2028 or U+2029
+   * (docs/consensus.md, readline 2).
+   */
+  insert(text: string): void {
+    const edited = replaced(this.readline, this.readline.cursor, text);
+    if (this.insertString !== undefined && this.show(edited).line === edited.line) this.insertString(text);
+    else this.edit(edited);
+  }
+
+  /** Replaces the line, and draws nothing. */
+  setLine({ line, cursor }: EditedLine): void {
+    Object.assign(this.readline, { line, cursor });
+  }
+
+  /** Drops the oldest steps of undo, until the rest fits into UNDO_LENGTH_MAX. */
+  limitUndo(): void {
+    const key = Object.getOwnPropertySymbols(this.readline).find((each) => each.description === '_undoStack');
+    const steps: unknown = key === undefined ? undefined : Reflect.get(this.readline, key);
+    const kept = Math.ceil(UNDO_LENGTH_MAX / this.readline.line.length);
+    if (Array.isArray(steps) && steps.length > kept) steps.splice(0, steps.length - kept);
+  }
+
+  private edit(edited: EditedLine): void {
+    // An empty insertion saves the present line for undo.
+    this.insertString?.('');
+    this.setLine(edited);
+    this.readline.prompt(true);
+  }
+
+  private withShownLine<Result>(action: () => Result): Result {
+    if (this.hasShownLine) return action();
+    const { line, cursor } = this.readline;
+    this.setLine(this.show({ line, cursor }));
+    this.hasShownLine = true;
+    try {
+      return action();
+    } finally {
+      this.hasShownLine = false;
+      this.setLine({ line, cursor });
+    }
+  }
 }
 
-/**
- * Corrects how readline handles pasted text. Call this for each key, before readline handles it.
- *
- * When several keys arrive together, readline treats all but the last as pasted text. This has two faults.
- * First, pasted characters go to the end of the line, not to the cursor: with the cursor between "a" and "c",
- * a pasted "b" comes after the "c". Second, readline does not notice that the line fills more rows, and draws
- * it too low the next time. So keys within the line are treated as typed ones, and the rows are counted
- * again.
- */
-export function repairPaste(readline: Interface, key: Key | undefined): void {
-  const internals: Internals & Interface = readline;
-  const withinLine = readline.cursor < readline.line.length;
-  // A typed tab completes the word, but a pasted one is a character.
-  if (withinLine && key?.name !== 'tab') internals.isCompletionEnabled = true;
-  const { rows, cols } = readline.getCursorPos();
-  if (internals.isCompletionEnabled !== true || internals.prevRows === rows) return;
-  // At column 0 the row above has just been filled, and the terminal's cursor is still in it.
-  internals.prevRows = cols === 0 ? rows - 1 : rows;
+/** The line with `text` in place of the part between `start` and the cursor. */
+function replaced({ line, cursor }: EditedLine, start: number, text: string): EditedLine {
+  return { line: line.slice(0, start) + text + line.slice(cursor), cursor: start + text.length };
 }
 
-/** The number of rows that readline moves up before it draws the line again. */
-export function rowsAboveCursor(readline: Interface): number {
-  return (readline as Interface & Internals).prevRows ?? 0;
-}
-
-/** The number of rows of the line being typed that are below the cursor. */
-export function rowsBelowCursor(readline: Interface): number {
-  const { cursor, line } = readline;
-  const { rows } = readline.getCursorPos();
-  // readline only returns the row of the cursor, so the cursor is moved to the end of the line for a moment.
-  Object.assign(readline, { cursor: line.length });
-  const lastRow = readline.getCursorPos().rows;
-  Object.assign(readline, { cursor });
-  return lastRow - rows;
+/** Where the word before the cursor begins. As in readline, a run of punctuation is a word too. */
+function wordStart({ line, cursor }: EditedLine): number {
+  const wordBefore = /(?<=((?:\w+|[^\w\s]+)?\s*))/y;
+  wordBefore.lastIndex = cursor;
+  return cursor - (wordBefore.exec(line)?.[1]?.length ?? 0);
 }

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { endTmux, processesBelow } from '../../../scripts/transcripts/processes';
@@ -37,6 +37,14 @@ export class PromptTerminal {
   type(line: string): void {
     this.press('-l', line);
     this.press('Enter');
+  }
+
+  /** Pastes a text. `isBracketed`: whether the terminal marks it, if the program has requested that. */
+  paste(text: string, isBracketed: boolean): void {
+    const file = join(this.#directory, 'paste');
+    writeFileSync(file, text);
+    this.#tmux('load-buffer', file);
+    this.#tmux('paste-buffer', ...(isBracketed ? ['-p'] : []));
   }
 
   /** Presses keys, by tmux's names. */

@@ -4,6 +4,8 @@ import { PassThrough } from 'node:stream';
 export class Screen extends PassThrough {
   /** All that was written. */
   written = '';
+  /** Whether bracketed paste is on. */
+  marksPastes = false;
   #rows: (string | undefined)[][] = [[]];
   #row = 0;
   #column = 0;
@@ -33,7 +35,7 @@ export class Screen extends PassThrough {
 
   #take(text: string): void {
     this.written += text;
-    const tokens = new RegExp(String.raw`${'\x1b'}\[([0-9;]*)([A-Za-z])|([^])`, 'gu');
+    const tokens = new RegExp(String.raw`${'\x1b'}\[([?0-9;]*)([A-Za-z])|([^])`, 'gu');
     for (const [, given = '', command, character = ''] of text.matchAll(tokens))
       if (command === undefined) this.#put(character);
       else this.#do(command, given);
@@ -66,6 +68,7 @@ export class Screen extends PassThrough {
     else if (command === 'C') this.#go(this.#row, column + count);
     else if (command === 'D') this.#go(this.#row, column - count);
     else if (command === 'G') this.#go(this.#row, count - 1);
+    else if (given === '?2004') this.marksPastes = command === 'h';
     else if (command === 'K' && given === '2') this.#rows[this.#row] = [];
     else if (command === 'J' && Number(given) === 0) {
       this.#current.length = Math.min(this.#current.length, this.#column);

@@ -116,7 +116,11 @@ describe('TerminalPrompt', () => {
 
   test('lines that are pasted together are all answered, in order', async () => {
     const lines = Array.from({ length: 300 }, (_, at) => `add_log k${at} v\r`).join('');
-    const text = await terminal.type(`${lines}get_log 300\r`);
+    terminal.input.write(`${lines}get_log 300\r`);
+    const text = await until(
+      () => terminal.type(''),
+      (all) => all.match(/^hash/gm)?.length === 301,
+    );
     const keys = [...text.matchAll(/^key +(\S+)$/gm)].map(([, key]) => key);
     expect(keys).toEqual([...Array.from({ length: 300 }, (_, at) => `k${at}`), 'k299']);
   });

@@ -1,0 +1,216 @@
+import type { Readable } from 'node:stream';
+import { StringDecoder } from 'node:string_decoder';
+import { Deque } from '../../collections/Deque';
+import {
+  ESCAPE_PAUSE_MS,
+  INPUT_WAITING_LENGTH_MAX,
+  PASTE_BRACKETED_PAUSE_MS,
+  PASTE_CHUNK_BYTES_MIN,
+  PASTE_PAUSE_MS,
+} from '../../limits';
+
+/** Typed or pasted text. Its lines end with LF. */
+export interface TextInput {
+  readonly text: string;
+  /** Whether the terminal has marked it as a paste, and the paste ends with it. */
+  readonly isBracketed: boolean;
+}
+
+/** Text, or the control character or escape sequence of one key. */
+export type Input = TextInput | { readonly key: string };
+
+/** The callbacks of a {@link TerminalInput}. */
+interface Listeners {
+  /** Called when there may be input to take, and at the end of the input. */
+  readonly onInput: () => void;
+  /** Called at Ctrl-C. `hasDropped`: whether input was waiting, which is now dropped. */
+  readonly onInterrupt: (hasDropped: boolean) => void;
+}
+
+const ESC = '\x1b';
+const CTRL_C = '\x03';
+const PASTE_START = `${ESC}[200~`;
+const PASTE_END = `${ESC}[201~`;
+
+/** What follows ESC in the sequence of a key, before the last character. */
+const SEQUENCE_MIDDLE = String.raw`\[\[?[\d;]{0,32}|O\d?`;
+const SEQUENCE = `${ESC}(?:${ESC}?(?:${SEQUENCE_MIDDLE})[ -~]|[^${ESC}${CTRL_C}[O])`;
+const CONTROL = String.raw`[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]`;
+/** Splits input into texts and keys. The marks of a paste come first, so no ESC before them can hide them. */
+const KEY = new RegExp(String.raw`(${ESC}(?=${ESC}\[20[01]~)|${SEQUENCE}|${CONTROL})`, 'u');
+const UNFINISHED_SEQUENCE = new RegExp(`${ESC}(?:${SEQUENCE_MIDDLE})?$`);
+/** A colour in pasted output. It is no key, and readline would ignore it. */
+const COLOR = new RegExp(String.raw`^${ESC}\[[\d;]*m$`);
+
+/**
+ * Reads a terminal, and splits its input into keys and texts. A paste becomes one text, although it arrives
+ * in chunks. Most terminals mark its start and end ("bracketed paste"). With the others, it begins with a
+ * large chunk and ends at a pause.
+ *
+ * Ctrl-C does not wait behind other input. It drops all input that has not been taken.
+ */
+export class TerminalInput {
+  private readonly decoder = new StringDecoder('utf8');
+  private readonly onData = (chunk: Buffer): void => this.read(chunk);
+  private waiting = new Deque<Input>();
+  private waitingLength = 0;
+  /** The rest of a text that was taken in part. It comes before `waiting`. */
+  private rest: TextInput | null = null;
+  /** Text that later chunks may continue. */
+  private text = '';
+  /** The beginning of an escape sequence at the end of the last chunk. */
+  private unfinished = '';
+  private endedWithCr = false;
+  /** The paste that is arriving. 'cancelled' is a bracketed one after Ctrl-C. */
+  private paste: 'none' | 'plain' | 'bracketed' | 'cancelled' = 'none';
+  private pauseTimer: NodeJS.Timeout | undefined;
+  private state: 'open' | 'ended' | 'closed' = 'open';
+
+  constructor(
+    private readonly stream: Readable,
+    private readonly listeners: Listeners,
+  ) {
+    stream.on('data', this.onData);
+    // An error means that the terminal has disappeared.
+    stream.on('end', () => this.end()).on('error', () => this.end());
+    stream.resume();
+  }
+
+  /** Whether {@link take} would return input. */
+  get hasInput(): boolean {
+    return this.rest !== null || this.waiting.length > 0;
+  }
+
+  /** Whether the input has ended, and all of it is taken. */
+  get hasEnded(): boolean {
+    return this.state === 'ended' && !this.hasInput;
+  }
+
+  /** Removes and returns the oldest input. */
+  take(): Input | undefined {
+    const { rest } = this;
+    this.rest = null;
+    if (rest !== null) return rest;
+    const input = this.waiting.shift();
+    if (input !== undefined) this.count(-lengthOf(input));
+    return input;
+  }
+
+  /** Returns the unused end of the text that was taken last. */
+  putBack(rest: TextInput): void {
+    if (rest.text !== '') this.rest = rest;
+  }
+
+  /** Stops reading for good. */
+  close(): void {
+    this.state = 'closed';
+    clearTimeout(this.pauseTimer);
+    this.stream.off('data', this.onData).pause();
+  }
+
+  private read(chunk: Buffer): void {
+    const all = this.unfinished + this.decode(chunk);
+    this.unfinished = UNFINISHED_SEQUENCE.exec(all)?.[0] ?? '';
+    if (this.paste === 'none' && chunk.length >= PASTE_CHUNK_BYTES_MIN) this.paste = 'plain';
+    if (this.paste === 'none' && (all === '\n' || all === '\t')) this.add({ key: all });
+    else this.split(all.slice(0, all.length - this.unfinished.length));
+    if (this.paste === 'none' || this.text.length >= INPUT_WAITING_LENGTH_MAX) this.endText();
+    this.awaitPause();
+    this.listeners.onInput();
+  }
+
+  /** Decodes a chunk, and turns CR and CRLF into LF. */
+  private decode(chunk: Buffer): string {
+    const text = this.decoder.write(chunk);
+    const start = this.endedWithCr && text.startsWith('\n') ? 1 : 0;
+    this.endedWithCr = text.endsWith('\r');
+    return text.slice(start).replace(/\r\n?/g, '\n');
+  }
+
+  private split(input: string): void {
+    for (const [at, part] of input.split(KEY).entries()) {
+      const isText = at % 2 === 0 || this.paste === 'bracketed';
+      if (part === CTRL_C) this.interrupt();
+      else if (part === PASTE_START || part === PASTE_END) {
+        this.endText(this.paste === 'bracketed');
+        this.paste = part === PASTE_START ? 'bracketed' : 'none';
+      } else if (this.paste === 'cancelled') continue;
+      else if (isText) this.text += part;
+      else if (!COLOR.test(part)) {
+        this.endText();
+        this.add({ key: part });
+      }
+    }
+  }
+
+  private interrupt(): void {
+    if (this.paste === 'none') {
+      // Keys that were typed just before Ctrl-C can be in its chunk.
+      this.endText();
+      this.listeners.onInput();
+    }
+    const hasDropped = this.hasInput || this.text !== '';
+    if (this.paste === 'bracketed') this.paste = 'cancelled';
+    this.text = '';
+    this.rest = null;
+    this.waiting = new Deque();
+    this.count(-this.waitingLength);
+    if (this.state === 'open') this.listeners.onInterrupt(hasDropped);
+  }
+
+  /** Ends the paste or the escape sequence, unless another chunk arrives in time. */
+  private awaitPause(): void {
+    clearTimeout(this.pauseTimer);
+    this.pauseTimer = undefined;
+    const ms = this.pauseMs();
+    if (ms === null) return;
+    const endIfSilent = (): void => {
+      if (this.pauseTimer !== timer || this.stream.isPaused()) return;
+      this.endText();
+      if (this.unfinished !== '') this.add({ key: ESC });
+      this.unfinished = '';
+      this.paste = 'none';
+      this.listeners.onInput();
+    };
+    // If this process was busy, the next chunk may be waiting. It is read before the immediate runs.
+    const timer = setTimeout(() => setImmediate(endIfSilent), ms).unref();
+    this.pauseTimer = timer;
+  }
+
+  private pauseMs(): number | null {
+    if (this.paste === 'bracketed' || this.paste === 'cancelled') return PASTE_BRACKETED_PAUSE_MS;
+    if (this.unfinished !== '') return ESCAPE_PAUSE_MS;
+    return this.paste === 'plain' ? PASTE_PAUSE_MS : null;
+  }
+
+  private endText(isBracketed = false): void {
+    if (this.text !== '') this.add({ text: this.text, isBracketed });
+    this.text = '';
+  }
+
+  private add(input: Input): void {
+    this.waiting.push(input);
+    this.count(lengthOf(input));
+  }
+
+  /** Counts waiting characters. The terminal is not read while there are too many. */
+  private count(change: number): void {
+    this.waitingLength += change;
+    if (this.waitingLength >= INPUT_WAITING_LENGTH_MAX) this.stream.pause();
+    else if (this.state === 'open' && this.stream.isPaused()) {
+      this.stream.resume();
+      this.awaitPause();
+    }
+  }
+
+  private end(): void {
+    if (this.state !== 'open') return;
+    this.state = 'ended';
+    this.endText();
+    this.listeners.onInput();
+  }
+}
+
+function lengthOf(input: Input): number {
+  return 'key' in input ? input.key.length : input.text.length;
+}

@@ -1,0 +1,35 @@
+import { durationText } from '../../text/duration';
+import { isConditionalAdd, parseAddLine, parseConditionalAdd, storesItsWords } from '../commands/addWords';
+import { splitLine } from '../commands/CommandTable';
+import { parsePairLine } from '../commands/pairWords';
+
+/** The parts of a line with an add or a put. */
+export interface TypedWrite {
+  /** The words before the key. */
+  readonly command: string;
+  readonly key: string;
+  readonly value: string | undefined;
+}
+
+/** Parses the line of an add or a put; null for an invalid line, and for another command. */
+export function typedWrite(line: string): TypedWrite | null {
+  const { name = '', text = '' } = splitLine(line) ?? {};
+  try {
+    if (name === 'kv put') {
+      const { key, value, ifIndex, ttlMs } = parsePairLine(name, text);
+      const options = [
+        ...(ifIndex === undefined ? [] : [`--if-index ${ifIndex}`]),
+        ...(ttlMs === undefined ? [] : [`--ttl ${durationText(ttlMs)}`]),
+      ];
+      return { command: [name, ...options].join(' '), key, value };
+    }
+    if (!storesItsWords(name)) return null;
+    const { key, value, condition } = isConditionalAdd(name)
+      ? parseConditionalAdd(name, text)
+      : parseAddLine(text);
+    return { command: `${name} ${condition.ifLast ?? condition.ifKeyLast ?? ''}`.trimEnd(), key, value };
+  } catch {
+    // The command itself will report what is wrong with its arguments.
+    return null;
+  }
+}
