@@ -51,11 +51,14 @@ export interface CommandContext {
  * How a command waits for the other commands of its input. So commands may overlap, although the answers keep
  * the order of the lines.
  * - `write`: waits until all earlier writes have started, so that adds overlap.
- * - `read`: waits until all earlier writes are answered, so that it sees their logs.
- * - `lookup`: as `read`, and later writes wait for its answer, since they could replace what it reads.
+ * - `read`: waits until all earlier writes are answered, so that it sees their logs. Later writes do not
+ *   wait for it, since they cannot change a log that exists.
+ * - `lookup`: as `read`, and later writes wait for its answer, since they could change what it reads.
  * - `inspect`: waits until all earlier answers are delivered, since it shows the current state. Nothing waits
  *   for it.
  * - `control` and `exit`: wait for all earlier commands, and all later ones wait for them.
+ *
+ * At a terminal, later writes also wait for `read` and `inspect`.
  */
 export type Effect = 'write' | 'read' | 'lookup' | 'inspect' | 'control' | 'exit';
 

@@ -102,7 +102,7 @@ const list: Command<{ from: number; count: number }, LogList> = {
   usage: 'list FROM [COUNT]',
   summary: 'show the logs from this index on',
   details: `COUNT is ${LIST_ENTRIES_DEFAULT} by default, and at most ${PAGE_LOGS_MAX}.`,
-  effect: 'read',
+  effect: 'lookup',
   parse: parseFromAndCount,
   run: ({ node, logs }, { from, count }) => listLogs(node, from, count, logs),
   json: listJson,

@@ -16,7 +16,7 @@ export const get: Command<string, LogEntry> = {
   usage: 'get KEY',
   summary: 'show the last log of this key',
   details: 'Put a KEY with spaces in double quotes. A quorum confirms that the key has no later log.',
-  effect: 'read',
+  effect: 'lookup',
   parse: parseGet,
   run: async ({ node }, key) => {
     const entry = await node.getDb().getEntry().latest(key);
@@ -37,7 +37,7 @@ export const history: Command<HistoryWords, LogHistory> = {
   usage: 'history KEY [COUNT] [--before INDEX]',
   summary: 'show the last logs of this key, the latest first',
   details: `COUNT is ${LIST_ENTRIES_DEFAULT} by default, and at most ${PAGE_LOGS_MAX}. --before INDEX shows only older logs: use it to get the next page.`,
-  effect: 'read',
+  effect: 'lookup',
   parse: parseHistory,
   run: ({ node }, { key, count, before }) =>
     node

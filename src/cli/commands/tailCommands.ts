@@ -31,7 +31,7 @@ export const tail: Command<TailWords, TailedList> = {
   usage: 'tail [N]',
   summary: 'show the last logs; at a node’s prompt, keep showing new ones until a key is pressed',
   details: `N is ${LIST_ENTRIES_DEFAULT} by default, and at most ${PAGE_LOGS_MAX}. ${KEY_USAGE} shows only the logs of this key.`,
-  effect: 'read',
+  effect: 'lookup',
   parse: parseTail,
   run: (context, { count, key }) =>
     key === null ? tailLogs(context.node, count, context.logs) : tailOfKey(context, key, count),

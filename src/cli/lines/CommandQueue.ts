@@ -26,6 +26,12 @@ export interface QueueEnvironment {
    * always can.
    */
   readonly mayDeliver?: () => boolean;
+  /**
+   * Whether a write waits for all earlier commands but writes, so that no answer shows a later line's write.
+   * If left out, it overlaps with `read` and `inspect`. Otherwise a pipe that reads each of its logs back
+   * would need a sync for each.
+   */
+  readonly isStrictlyOrdered?: boolean;
   /** Called when {@link CommandQueue.advance} may have something to do. */
   readonly progress: () => void;
   /** Called for errors that are no RequestError. They are bugs, and are answered as INTERNAL. */
@@ -76,7 +82,7 @@ export class CommandQueue {
    * new line may start.
    */
   private readonly lines = new Deque<Line>();
-  private readonly before = new LinesBefore();
+  private readonly before: LinesBefore;
   private unstarted = 0;
   /**
    * Bytes of delivered answers. They count against the prompt's memory budget until the output accepts
@@ -91,6 +97,7 @@ export class CommandQueue {
     private readonly target: CommandTarget,
     private readonly environment: QueueEnvironment,
   ) {
+    this.before = new LinesBefore(environment.isStrictlyOrdered);
     this.load = target.load ?? new CommandLoad();
     this.budget = this.load.budget.open(() => environment.progress());
   }
@@ -168,7 +175,7 @@ export class CommandQueue {
   private startReady(): void {
     if (this.unstarted === 0) return;
     this.lacksBytes = false;
-    const before = new LinesBefore();
+    const before = new LinesBefore(this.environment.isStrictlyOrdered);
     for (let at = 0, line = this.lines.at(0); line !== undefined; line = this.lines.at(++at)) {
       const { effect, started } = line;
       if (effect !== null && !started && before.allow(effect) && !this.start(line, at === 0)) return;
@@ -274,6 +281,8 @@ class LinesBefore {
   private openLookups = 0;
   private openBarriers = 0;
 
+  constructor(private readonly isStrictlyOrdered = false) {}
+
   /** Whether a command with this effect may start after the counted lines. */
   allow(effect: Effect): boolean {
     if (this.openBarriers > 0) return false;
@@ -289,8 +298,8 @@ class LinesBefore {
     if (effect === 'write') {
       this.openWrites += by;
       if (!started) this.unstartedWrites += by;
-    } else if (effect === 'lookup') this.openLookups += by;
-    else if (effect === 'control' || effect === 'exit') this.openBarriers += by;
+    } else if (effect === 'control' || effect === 'exit') this.openBarriers += by;
+    else if (effect === 'lookup' || this.isStrictlyOrdered) this.openLookups += by;
   }
 }
 

@@ -113,6 +113,7 @@ export class TerminalPrompt implements Prompt {
       {
         deliver: (answer) => this.show(answer),
         mayDeliver: () => this.claimTime(),
+        isStrictlyOrdered: true,
         progress: () => this.pump(),
         unexpected: environment.unexpected,
       },

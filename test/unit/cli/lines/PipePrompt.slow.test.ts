@@ -117,7 +117,7 @@ describe('PipePrompt', () => {
   test('adds start at once, and reads wait for the adds before them', async () => {
     const pipe = new Pipe();
     pipe.node.hold();
-    pipe.input.write('add_log a 1\nget_log 1\nadd_log b 2\nlist 1 1\nadd_log c 3\n');
+    pipe.input.write('add_log a 1\nget_log 1\nadd_log b 2\nget_log 1\nadd_log c 3\n');
     await settle();
     expect(pipe.node.calls).toEqual(['push a', 'push b', 'push c']);
     pipe.node.release([1]);
@@ -125,13 +125,25 @@ describe('PipePrompt', () => {
     expect(pipe.node.calls).toHaveLength(3);
     pipe.node.release([0]);
     await settle();
-    // The list waits for no add that comes after it.
+    // A get_log waits for no add that comes after it.
     expect(pipe.node.calls.slice(3)).toEqual(['get 1', 'get 1']);
     expect(pipe.short).toEqual(['add_log a']);
     pipe.node.release();
     await settle();
-    expect(pipe.short).toEqual(['add_log a', 'get_log b', 'add_log b', 'list', 'add_log c']);
+    expect(pipe.short).toEqual(['add_log a', 'get_log b', 'add_log b', 'get_log b', 'add_log c']);
   });
+
+  test.each(['get k', 'history k', 'list 1', 'tail', 'tail --key k'])(
+    '%s does not show the add of a later line',
+    async (line) => {
+      const pipe = new Pipe();
+      pipe.input.end(`add_log k earlier\n${line}\nadd_log k later\n`);
+      await pipe.prompt.ended;
+      const answer = JSON.stringify(pipe.answers[1]);
+      expect(answer).toContain('earlier');
+      expect(answer).not.toContain('later');
+    },
+  );
 
   test('info and status block no line, and run when their answer is due', async () => {
     const pipe = new Pipe();

@@ -224,3 +224,12 @@ test('the terminal marks pastes only while the prompt is open', async () => {
   await send('exit\r');
   expect(screen.marksPastes).toBe(false);
 });
+
+test.each([
+  ['get a', 'latest a'],
+  ['get_log 2', 'get 2'],
+  ['info', 'info'],
+])('a pasted %s runs before the add of the next line', async (line, call) => {
+  await send(`add_log a 1\r${line}\radd_log b 2\r`);
+  expect(node.calls).toEqual(['push a', call, 'push b']);
+});
