@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path';
 import { ClusterPrompt } from '../cli/cluster/ClusterPrompt';
 import { majorityOf } from '../cli/cluster/clusterCommands';
 import { ProcessLife } from '../cli/process/ProcessLife';
-import type { Stderr } from '../cli/process/Stderr';
+import { Stderr } from '../cli/process/Stderr';
 import { parseNodeMessage } from '../cli/cluster/supervision';
 import { defineProgram, type Output } from '../cli/shell/Program';
 import { readConfig } from '../config/ClusterConfig';
@@ -21,6 +21,7 @@ import { readListenVariable } from '../config/members/listenAddress';
 import { memberNumbers } from '../config/members/Member';
 import { badConfig } from '../config/input/faults';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
+import { CLUSTER_STOP_MS_MAX } from '../limits';
 import { escapeControls } from '../text/escapeControls';
 import { DirectoryLock } from '../storage/directory/DirectoryLock';
 import { asStoreFailed } from '../storage/storeErrors';
@@ -42,7 +43,7 @@ const NODES = 3;
 export const program = defineProgram(USAGE, { options: {}, run });
 
 async function run(): Promise<Output> {
-  const life = new ProcessLife();
+  const life = new ProcessLife(new Stderr(process.stderr), CLUSTER_STOP_MS_MAX);
   const cluster = new StartedCluster(life.stderr, life);
   life.beforeExit(() => cluster.stop());
   try {

@@ -12,6 +12,15 @@ export const LOG_BYTES_WAITING_MAX = MiB;
 export const STOP_MS_MAX = 4500;
 
 /**
+ * `npm start` kills a node that has not exited this many ms after SIGTERM. The node has had all of its
+ * STOP_MS_MAX by then, and the promised 5 s have not passed.
+ */
+export const NODE_KILL_MS = STOP_MS_MAX + 300;
+
+/** The longest stop of `npm start`, ms. It leaves a busy machine time to end the nodes that were killed. */
+export const CLUSTER_STOP_MS_MAX = NODE_KILL_MS + 500;
+
+/**
  * The part of a clean stop, ms, in which running commands may still be answered. Then the node disconnects
  * from its peers.
  */

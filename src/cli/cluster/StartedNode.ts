@@ -3,19 +3,13 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { eachLine } from '../lines/eachLine';
 import { escapeControls } from '../../text/escapeControls';
-import { LINE_BYTES_MAX, STOP_MS_MAX } from '../../limits';
+import { LINE_BYTES_MAX, NODE_KILL_MS } from '../../limits';
 import { requestStop } from '../../system/signals';
 
 const PROGRAM = join(__dirname, '..', '..', 'cluster_node.js');
 
 /** The number of stderr lines that are shown when a node has died. */
 const LAST_ERRORS_MAX = 5;
-
-/**
- * A node that has not exited this many ms after SIGTERM is killed. That is before this process cuts its own
- * shutdown short, at STOP_MS_MAX.
- */
-const KILL_MS = STOP_MS_MAX - 500;
 
 /** bunyan's level of an error. */
 const ERROR = 50;
@@ -74,7 +68,7 @@ export class StartedNode {
   async stop(): Promise<void> {
     if (!this.running) return;
     requestStop(this.process);
-    const timer = setTimeout(() => this.process.kill('SIGKILL'), KILL_MS);
+    const timer = setTimeout(() => this.process.kill('SIGKILL'), NODE_KILL_MS);
     await this.ended;
     clearTimeout(timer);
   }

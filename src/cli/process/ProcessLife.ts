@@ -19,8 +19,8 @@ type StopStep = () => Promise<void> | void;
  *
  * A clean stop ends with status 0. It begins on SIGTERM or SIGINT, when npm or `npm start` has ended, or with
  * {@link stop}. The cleanup functions given to {@link beforeExit} run in reverse order. A stop that takes
- * longer than STOP_MS_MAX is cut short, with status
- * 1. A second signal ends the process at once, also with status 1.
+ * longer than `stopMsMax` is cut short, with status 1. A second signal ends the process at once, also
+ * with status 1.
  *
  * {@link fail} ends the process at once, with the error's status and one line on stderr.
  */
@@ -30,7 +30,10 @@ export class ProcessLife {
   private firstSignalAt: number | null = null;
   private report: (error: Error) => void = () => undefined;
 
-  constructor(readonly stderr = new Stderr(process.stderr)) {
+  constructor(
+    readonly stderr = new Stderr(process.stderr),
+    private readonly stopMsMax = STOP_MS_MAX,
+  ) {
     // Nothing that writes to a closed stderr may end this process.
     stderr.stream.on('error', () => undefined);
     onStopSignal(() => this.onSignal());
@@ -59,9 +62,9 @@ export class ProcessLife {
     if (this.stopping) return;
     this.stopping = true;
     setTimeout(() => {
-      this.stderr.writeLine(`stopping took longer than ${STOP_MS_MAX} ms and was cut short`);
+      this.stderr.writeLine(`stopping took longer than ${this.stopMsMax} ms and was cut short`);
       process.exit(1);
-    }, STOP_MS_MAX);
+    }, this.stopMsMax);
     try {
       for (const step of this.steps) await step();
     } catch (thrown) {
