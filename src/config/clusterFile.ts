@@ -211,7 +211,7 @@ export function readClusterFile(path: string): ClusterFile {
 export function parseClusterFile(text: string, source: string): ClusterFile {
   const content = parseJson(text, refusal(source));
   const schema = hasClusterSchema.safeParse(content).success ? changedClusterFileSchema : clusterFileSchema;
-  const parsed = schema.safeParse(content);
+  const parsed = schema.safeParse(content, { reportInput: true });
   const { members } = readableMembersSchema.parse(content);
   const faults = [
     ...(parsed.success ? [] : toFaults(parsed.error)),

@@ -11,12 +11,24 @@ export interface Fault {
   readonly message: string;
 }
 
-/** Converts zod's issues to faults. The path of the root is ''. */
+/**
+ * Converts zod's issues to faults. The path of the root is ''. After a parse with `reportInput`, a fault
+ * names the quotes around a number or a boolean.
+ */
 export function toFaults(error: z.ZodError): Fault[] {
-  return error.issues.flatMap(({ path, message, ...issue }) => {
+  return error.issues.flatMap((issue) => {
+    const { path } = issue;
+    const message = isQuoted(issue) ? `${issue.message}: remove the quotes around it` : issue.message;
     if (issue.code !== 'unrecognized_keys') return [{ path: z.core.toDotPath(path), message }];
     return issue.keys.map((key) => ({ path: z.core.toDotPath([...path, cut(key)]), message }));
   });
+}
+
+/** Whether a value would have the right type without its quotes. */
+function isQuoted(issue: z.core.$ZodIssue): boolean {
+  if (issue.code !== 'invalid_type' || typeof issue.input !== 'string') return false;
+  if (issue.expected === 'boolean') return ['true', 'false'].includes(issue.input);
+  return issue.expected === 'number' && issue.input.trim() !== '' && Number.isFinite(Number(issue.input));
 }
 
 /** Makes one BAD_CONFIG error, with one line for all faults of `source` (a file or the environment). */
