@@ -36,8 +36,8 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
       shell,
     );
   } catch (thrown) {
-    const { programFailure } = await import('../cli/shell/programFailure');
-    const { status, ...error } = programFailure(thrown);
+    const { programFailure, withSpaceAdvice } = await import('../cli/shell/programFailure');
+    const { status, ...error } = withSpaceAdvice(programFailure(thrown), args);
     if (json) return print({ status, lines: [stdoutJson({ command: name, ok: false, error })] }, shell);
     const line = escapeControls(`${error.code}: ${error.message}`);
     if (listed !== undefined) return print({ status, warnings: [line] }, shell);

@@ -62,6 +62,20 @@ export interface CommandContext {
  */
 export type Effect = 'write' | 'read' | 'lookup' | 'inspect' | 'control' | 'exit';
 
+/** The options in a command's line. They only serve to explain a line that `parse` has refused. */
+export interface LineOptions {
+  /** The options without a value, as in `--yes`. */
+  readonly flags?: readonly string[];
+  /** The options with a value. */
+  readonly valued?: readonly string[];
+  /** Whether they must follow all other arguments. */
+  readonly comeLast?: boolean;
+  /** The number of arguments before a value, whose words are no options. */
+  readonly wordsBeforeValue?: number;
+  /** Advice for a user who has given another option. */
+  readonly advice?: string;
+}
+
 /** A command of a prompt or socket. To add one, add it to COMMANDS in CommandTable. */
 export interface Command<Arguments = unknown, Result = unknown> {
   /** The command's name: one word, or `kv` and a second word. */
@@ -75,6 +89,7 @@ export interface Command<Arguments = unknown, Result = unknown> {
   /** Further details, in sentences. */
   readonly details?: string;
   readonly effect: Effect;
+  readonly options?: LineOptions;
   /** true: only programs use the command, and no list of commands shows it. */
   readonly internal?: true;
   /**

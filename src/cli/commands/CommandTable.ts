@@ -1,5 +1,5 @@
 /** The commands of a node, and the functions that find one for a line and parse its arguments. */
-import { RequestError } from '../../errors';
+import { RequestError, toError, UnknownFieldsError } from '../../errors';
 import { consumerProblem } from '../../text/consumerProblem';
 import { escapeControls } from '../../text/escapeControls';
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
@@ -12,6 +12,7 @@ import { parseErrorHelp } from './errorHelp';
 import { exactKeyCommands, get, history } from './keyCommands';
 import { lineWarning, type StoredWords } from './lineWarning';
 import { listLogs, parseCount } from './logLists';
+import { optionMistake } from './optionMistake';
 import { kvDelete, kvGet, kvList, kvPut } from './pairCommands';
 import { isPairCommand, KV } from './pairWords';
 import { exactTail, tail } from './tailCommands';
@@ -25,6 +26,8 @@ import {
   separatorAdvice,
   isProgram,
   shellAdvice,
+  spaceAdvice,
+  withPlainSpaces,
 } from './suggestions';
 import type { ClusterStatus, Command, PromptCommand } from './Command';
 import { wholeNumber } from './wholeNumber';
@@ -36,6 +39,7 @@ const addLog: Command<AddWords, LogEntry> = {
   details:
     'It returns when the log is on the disks of a majority. Put a KEY with spaces in double quotes. VALUE is stored as typed, including any quotes.',
   effect: 'write',
+  options: { wordsBeforeValue: 1 },
   parse: parseAddLine,
   exactLine: exactAddLine,
   // The node picks the nonce, since it knows the nonces of all its inputs.
@@ -151,7 +155,7 @@ const help: PromptCommand<string, HelpResult> = {
   summary: 'list the commands, or explain a command or an error code; help errors lists all codes',
   effect: 'inspect',
   runsInPrompt: true,
-  parse: (text) => text.trim(),
+  parse: (text) => withPlainSpaces(text).trim(),
   run: ({ commands = COMMANDS }, word) => Promise.resolve(helpOf(word, commands)),
   render: renderHelp,
 };
@@ -273,15 +277,38 @@ export function findCommand(name: string, commands: readonly Command[] = COMMAND
 /**
  * Parses the text after a command's name.
  *
- * @throws RequestError BAD_ARGUMENT. It names a semicolon, CR or no-break space as the likely cause.
+ * @throws RequestError BAD_ARGUMENT. It names a wrong separator or option as the likely cause.
  */
 export function parseArguments(command: Command, text: string): unknown {
   try {
     return command.parse(text);
   } catch (thrown) {
-    const advice = separatorAdvice(text);
-    if (advice === null || !(thrown instanceof RequestError)) throw thrown;
-    throw new RequestError(thrown.code, `${thrown.message}; ${advice}`);
+    if (!(thrown instanceof RequestError)) throw thrown;
+    const message = explainRefusal(command, text, thrown);
+    if (message === thrown.message) throw thrown;
+    throw thrown instanceof UnknownFieldsError
+      ? new UnknownFieldsError(thrown.unknownFields, message)
+      : new RequestError(thrown.code, message);
+  }
+}
+
+/** Special spaces count as a cause only if plain ones change the result, since a key or value may have them. */
+function explainRefusal(command: Command, text: string, error: RequestError): string {
+  const spaces = spaceAdvice(text);
+  const plainRefusal = spaces === null ? error.message : refusalOf(command, withPlainSpaces(text));
+  if (spaces !== null && plainRefusal === null) return spaces;
+  const option = error instanceof UnknownFieldsError ? null : optionMistake(command, text);
+  const advice = plainRefusal === error.message ? separatorAdvice(text) : spaces;
+  return (option ?? error.message) + (advice === null ? '' : `; ${advice}`);
+}
+
+/** Why a command refuses these arguments; null if it takes them. */
+function refusalOf(command: Command, text: string): string | null {
+  try {
+    command.parse(text);
+    return null;
+  } catch (thrown) {
+    return toError(thrown).message;
   }
 }
 
@@ -310,7 +337,10 @@ export function unknownCommand(
   const nearest = name.length <= NAME_SHOWN_MAX && !isOfPairs ? nearestName(name, names) : null;
   const choice = isOfPairs ? names.filter(isPairCommand) : names;
   const guess = nearest === null ? `use one of ${choice.join(', ')}` : `did you mean ${nearest}?`;
-  const advice = cause ?? separatorAdvice(name) ?? clusterAdvice(name) ?? guess;
+  // A plain space would not help in the middle of a name.
+  const isInName = withPlainSpaces(name).replace(/\b \b/, '') === nearest;
+  const advice =
+    cause ?? separatorAdvice(name) ?? (isInName ? null : spaceAdvice(name)) ?? clusterAdvice(name) ?? guess;
   const shown = escapeControls(JSON.stringify(shownName(name)));
   return new RequestError('BAD_COMMAND', `there is no command ${shown}: ${advice}`);
 }

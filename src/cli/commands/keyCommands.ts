@@ -38,6 +38,7 @@ export const history: Command<HistoryWords, LogHistory> = {
   summary: 'show the last logs of this key, the latest first',
   details: `COUNT is ${LIST_ENTRIES_DEFAULT} by default, and at most ${PAGE_LOGS_MAX}. --before INDEX shows only older logs: use it to get the next page.`,
   effect: 'lookup',
+  options: { valued: ['--before'], comeLast: true },
   parse: parseHistory,
   run: ({ node }, { key, count, before }) =>
     node

@@ -8,14 +8,17 @@ import { DURATION_FORMS } from '../../text/duration';
 import { renderEntry, renderPair } from '../render/render';
 import { renderPairs } from '../render/renderTables';
 import { toBase64 } from './addWords';
-import type { Command, CommandNode } from './Command';
+import type { Command, CommandNode, LineOptions } from './Command';
 import { entryJson } from './entryJson';
-import { exactPairLine, parsePairLine, type PairWords } from './pairWords';
+import { exactPairLine, PAIR_OPTIONS, parsePairLine, type PairWords } from './pairWords';
 
 const KEYS =
   'Put a KEY with spaces, or with -- at its start, in double quotes. With --base64, keys and values are given in base64.';
 const CONDITION =
   'With --if-index INDEX before KEY, it fails with CONDITION_FAILED unless the pair has this index; 0: unless there is none. With --identity ID, it fails with POSITION_FOREIGN unless info shows this identity.';
+
+/** The options of all `kv` commands. Their parser says which command takes which. */
+const OPTIONS: LineOptions = { flags: optionsOf('boolean'), valued: [...optionsOf('string'), '--prefix'] };
 
 export const kvPut: Command<PairWords, LogEntry> = {
   name: 'kv put',
@@ -23,6 +26,7 @@ export const kvPut: Command<PairWords, LogEntry> = {
   summary: 'store a pair, which no trim removes',
   details: `VALUE is the rest of the line, including any quotes; kv put --empty KEY stores an empty one. With --ttl TIME before KEY, the pair expires after a time such as ${DURATION_FORMS}. ${CONDITION} ${KEYS}`,
   effect: 'write',
+  options: { ...OPTIONS, wordsBeforeValue: 1 },
   parse: (text) => parsePairLine('kv put', text),
   exactLine: (words) => exactPairLine('kv put', words),
   run: ({ node }, words) => write(node, 'put', words),
@@ -36,6 +40,7 @@ export const kvGet: Command<PairWords, Pair> = {
   summary: 'show the pair of this key',
   details: `A quorum confirms that it is current. ${KEYS}`,
   effect: 'lookup',
+  options: OPTIONS,
   parse: (text) => parsePairLine('kv get', text),
   run: async ({ node }, { key }) => {
     const pair = await pairsOf(node).get(key);
@@ -51,6 +56,7 @@ export const kvDelete: Command<PairWords, LogEntry> = {
   summary: 'remove the pair of this key, if there is one',
   details: `${CONDITION} ${KEYS}`,
   effect: 'write',
+  options: OPTIONS,
   parse: (text) => parsePairLine('kv delete', text),
   run: ({ node }, words) => write(node, 'delete', words),
   json: entryJson,
@@ -63,6 +69,7 @@ export const kvList: Command<PairWords, PairPage> = {
   summary: 'show the pairs, sorted by key',
   details: `It shows one page of the keys that begin with PREFIX: at most ${PAGE_LOGS_MAX} pairs, or --limit COUNT. --after KEY shows the next page. ${KEYS}`,
   effect: 'lookup',
+  options: OPTIONS,
   parse: (text) => parsePairLine('kv list', text),
   run: ({ node }, { key, after, limit }) =>
     pairsOf(node).page({ keyPrefix: key === '' ? undefined : key, after, limit }),
@@ -103,4 +110,8 @@ function afterOption(key: string): string {
   return /^[\w./:@+,-]+$/.test(key)
     ? `--after=${key}`
     : `--base64 --after=${toBase64(key)} (give a PREFIX in base64 too)`;
+}
+
+function optionsOf(type: 'boolean' | 'string'): string[] {
+  return Object.entries(PAIR_OPTIONS).flatMap(([name, option]) => (option.type === type ? `--${name}` : []));
 }

@@ -100,10 +100,8 @@ export const ONLY_CR = 'CR alone does not end a line: save the commands with LF 
 const SEMICOLON =
   'a semicolon does not separate commands: put each command on its own line, and spaces between words';
 
-/** Characters that look like a space. Text copied from a web page may have them in place of spaces. */
-const OTHER_SPACE = /(?! )\p{Space_Separator}/u;
-
-const NO_BREAK = 'a no-break space or other special space does not separate words: type plain spaces';
+/** Tabs and special spaces, also those without width. Copied text may have them in place of plain spaces. */
+const OTHER_SPACE = /[^\S \r\n]|[\u180e\u200b\u2060]/;
 
 /**
  * Finds out why a line has several commands, or none that can be read. It only gives advice, and splits no
@@ -145,8 +143,21 @@ export class JoinedCommands {
  */
 export function separatorAdvice(text: string): string | null {
   if (text.includes('\r')) return ONLY_CR;
-  if (text.includes(';')) return SEMICOLON;
-  return OTHER_SPACE.test(text) ? NO_BREAK : null;
+  return text.includes(';') ? SEMICOLON : null;
+}
+
+/** Names the first tab or special space of a text; null if it has none. */
+export function spaceAdvice(text: string): string | null {
+  const space = OTHER_SPACE.exec(text)?.[0];
+  if (space === undefined) return null;
+  const code = space.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+  const what = space === '\t' ? 'a tab' : `a no-break space or other special space (U+${code})`;
+  return `${what} does not separate words: type plain spaces`;
+}
+
+/** Replaces each tab and special space. */
+export function withPlainSpaces(text: string): string {
+  return text.split(OTHER_SPACE).join(' ');
 }
 
 /** Advice for a command that only the prompt of a whole cluster has; null for any other word. */

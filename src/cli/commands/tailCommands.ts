@@ -32,6 +32,10 @@ export const tail: Command<TailWords, TailedList> = {
   summary: 'show the last logs; at a node’s prompt, keep showing new ones until a key is pressed',
   details: `N is ${LIST_ENTRIES_DEFAULT} by default, and at most ${PAGE_LOGS_MAX}. ${KEY_USAGE} shows only the logs of this key.`,
   effect: 'lookup',
+  options: {
+    valued: ['--key'],
+    advice: 'at a terminal’s prompt, tail follows the log by itself; at a shell, use tail --follow',
+  },
   parse: parseTail,
   run: (context, { count, key }) =>
     key === null ? tailLogs(context.node, count, context.logs) : tailOfKey(context, key, count),

@@ -18,6 +18,7 @@ const SHARED = {
   summary: 'store several logs together, or none; at a shell also transaction FILE',
   details:
     'JSON is {"logs": [{"key": "a", "value": "1", "kv": "put"}], "conditions": [{"key": "a", "ifIndex": 17}]}. Leave out "kv" for a plain log. A put with "ttlMs": 30000 expires. The condition "ifNoLogAfter": 17 requires that the key has no log after this index. Without logs, the conditions are only checked.',
+  options: { flags: ['--base64'], wordsBeforeValue: 1 },
   parse: parseTransactionLine,
   exactLine: (given: TransactionWords) => exactTransactionLine(given.transaction, given.options),
   checkBeforeSending: (given: TransactionWords) => checkTransaction(given.transaction),

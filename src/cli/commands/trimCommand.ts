@@ -20,6 +20,7 @@ export const trim: Command<TrimWords, Trimmed> = {
   details:
     'Later logs keep their indexes, and pairs stay. Reading a removed log fails with TRIMMED. Without --yes, trim only says what it would remove. If a consumer needs some of the logs, it fails with CHANGE_REFUSED, unless you add --force.',
   effect: 'control',
+  options: { flags: ['--yes', '--force'], comeLast: true },
   parse: parseTrim,
   run: ({ node }, { index, force }) => (force ? node.trim(index, { force }) : trimAfterSaves(node, index)),
   render: ({ floor }) => `the log begins with ${floor + 1}`,

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { RequestError } from '../../errors';
-import { nearestName } from '../commands/suggestions';
+import { nearestName, spaceAdvice } from '../commands/suggestions';
 
 /** Options by their names. --help shows each as `--name VALUE  help`. */
 export type Options = Readonly<Record<string, Option>>;
@@ -48,7 +48,8 @@ export function parseOptions<O extends Options>(
     const { name, rawName, value, inlineValue } = token;
     if (!Object.hasOwn(options, name)) {
       const nearest = nearestOption(name, Object.keys(options));
-      const advice = nearest === null ? unknownAdvice : `did you mean --${nearest}?`;
+      const advice =
+        spaceAdvice(rawName) ?? (nearest === null ? unknownAdvice : `did you mean --${nearest}?`);
       throw badArgument(`unknown option '${rawName}': ${advice}`);
     }
     if (options[name]?.type === 'boolean') {

@@ -1,5 +1,6 @@
 import { errorFields, FileError, InvariantError, RequestError, StartError, toError } from '../../errors';
 import { NodeUnreachableError } from '../local/NodeClient';
+import { spaceAdvice } from '../commands/suggestions';
 import { statusOfCode } from '../commands/errorHelp';
 
 /** An error that ends a program. `code` is INTERNAL for errors that are not this project's. */
@@ -35,4 +36,12 @@ export function programFailure(thrown: unknown): ProgramFailure {
     error instanceof RequestError || error instanceof NodeUnreachableError || error instanceof InvariantError;
   const code = known ? error.code : 'INTERNAL';
   return { code, message, ...errorFields(error), status: statusOfCode(code) };
+}
+
+/** Adds to a refusal of these arguments that one has a special space. A shell does not split words there. */
+export function withSpaceAdvice(failure: ProgramFailure, args: readonly string[]): ProgramFailure {
+  // A shell does split at tabs, so a tab in an argument was quoted on purpose.
+  const advice = spaceAdvice(args.join(' ').replaceAll('\t', ' '));
+  if (failure.code !== 'BAD_ARGUMENT' || advice === null || failure.message.endsWith(advice)) return failure;
+  return { ...failure, message: `${failure.message}; ${advice}` };
 }

@@ -154,3 +154,12 @@ test.each([
 ])('describes the number and range of the logs of %s', (_name, given, words) => {
   expect(logsInWords(given)).toBe(words);
 });
+
+test.each([
+  ['kv put --ttl\u00a05s a b', 'U+00A0'],
+  ['kv put --ttl 5s\u202fa b', 'U+202F'],
+  ['add_log a\u00a0b', 'U+00A0'],
+  ['tail -f', '--follow'],
+])('the error for "%s" at a shell names %s', async (line, cause) => {
+  expect(await run(line.split(' '), { env: { DATA_DIR: temporaryFolder() } })).toEqual(refusal(cause));
+});
