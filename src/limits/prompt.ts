@@ -58,7 +58,7 @@ export const HISTORY_LINE_LENGTH_MAX = 4096;
  */
 export const LINE_SHOWN_LENGTH_MAX = 2000;
 
-/** A line of this many characters is shown whole even in a tiny terminal. Shortening it would save nothing. */
+/** A line of this many characters is shown whole even in a tiny terminal. Shortening saves nothing. */
 export const LINE_SHOWN_LENGTH_MIN = 80;
 
 /** Characters that the prompt keeps for undo. readline alone would keep 2048 copies of the longest line. */

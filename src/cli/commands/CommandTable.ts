@@ -292,7 +292,7 @@ export function parseArguments(command: Command, text: string): unknown {
   }
 }
 
-/** Special spaces count as a cause only if plain ones change the result, since a key or value may have them. */
+/** A value may have special spaces. So they count as a cause only if plain ones change the result. */
 function explainRefusal(command: Command, text: string, error: RequestError): string {
   const spaces = spaceAdvice(text);
   const plainRefusal = spaces === null ? error.message : refusalOf(command, withPlainSpaces(text));

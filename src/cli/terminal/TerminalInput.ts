@@ -16,8 +16,14 @@ export interface TextInput {
   readonly isBracketed: boolean;
 }
 
-/** Text, or the control character or escape sequence of one key. */
-export type Input = TextInput | { readonly key: string };
+interface KeyInput {
+  /** The key's control character or escape sequence. */
+  readonly key: string;
+  /** Whether it is a pasted line end that a command follows. */
+  readonly isBeforeCommand?: boolean;
+}
+
+export type Input = TextInput | KeyInput;
 
 /** The callbacks of a {@link TerminalInput}. */
 interface Listeners {
@@ -32,7 +38,7 @@ const CTRL_C = '\x03';
 const PASTE_START = `${ESC}[200~`;
 const PASTE_END = `${ESC}[201~`;
 
-/** What follows ESC in the sequence of a key, before the last character. */
+/** The part of a key's sequence between ESC and the last character. */
 const SEQUENCE_MIDDLE = String.raw`\[\[?[\d;]{0,32}|O\d?`;
 const SEQUENCE = `${ESC}(?:${ESC}?(?:${SEQUENCE_MIDDLE})[ -~]|[^${ESC}${CTRL_C}[O])`;
 const CONTROL = String.raw`[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]`;
@@ -55,7 +61,7 @@ export class TerminalInput {
   private waiting = new Deque<Input>();
   private waitingLength = 0;
   /** The rest of a text that was taken in part. It comes before `waiting`. */
-  private rest: TextInput | null = null;
+  private rest: Input[] = [];
   /** Text that later chunks may continue. */
   private text = '';
   /** The beginning of an escape sequence at the end of the last chunk. */
@@ -78,7 +84,7 @@ export class TerminalInput {
 
   /** Whether {@link take} would return input. */
   get hasInput(): boolean {
-    return this.rest !== null || this.waiting.length > 0;
+    return this.rest.length > 0 || this.waiting.length > 0;
   }
 
   /** Whether the input has ended, and all of it is taken. */
@@ -88,17 +94,15 @@ export class TerminalInput {
 
   /** Removes and returns the oldest input. */
   take(): Input | undefined {
-    const { rest } = this;
-    this.rest = null;
-    if (rest !== null) return rest;
+    if (this.rest.length > 0) return this.rest.shift();
     const input = this.waiting.shift();
     if (input !== undefined) this.count(-lengthOf(input));
     return input;
   }
 
   /** Returns the unused end of the text that was taken last. */
-  putBack(rest: TextInput): void {
-    if (rest.text !== '') this.rest = rest;
+  putBack(...rest: Input[]): void {
+    this.rest = rest.filter((input) => lengthOf(input) > 0);
   }
 
   /** Stops reading for good. */
@@ -152,7 +156,7 @@ export class TerminalInput {
     const hasDropped = this.hasInput || this.text !== '';
     if (this.paste === 'bracketed') this.paste = 'cancelled';
     this.text = '';
-    this.rest = null;
+    this.rest = [];
     this.waiting = new Deque();
     this.count(-this.waitingLength);
     if (this.state === 'open') this.listeners.onInterrupt(hasDropped);

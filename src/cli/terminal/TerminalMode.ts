@@ -6,7 +6,7 @@ export type RawInput = Readable & { setRawMode?(raw: boolean): unknown };
 const BRACKETED_PASTE_ON = '\x1b[?2004h';
 const BRACKETED_PASTE_OFF = '\x1b[?2004l';
 
-/** Switches a terminal to the prompt's mode and back. In that mode, keys arrive at once, and pastes are marked. */
+/** Turns a terminal's raw mode and its bracketed paste on and off. */
 export class TerminalMode {
   constructor(
     private readonly input: RawInput,

@@ -173,6 +173,7 @@ export class TerminalPrompt implements Prompt {
     if (endsFollowing || this.state.is === 'interrupted') this.enter({ is: 'typing' });
     // The key that stops the new logs is not typed. A marked paste is no key.
     if ('key' in input) {
+      this.isBeforeCommand = input.isBeforeCommand === true;
       if (!endsFollowing) this.editor.press(input.key);
     } else if (endsFollowing && !input.isBracketed)
       this.input.putBack({ ...input, text: input.text.replace(/^./su, '') });
@@ -189,16 +190,14 @@ export class TerminalPrompt implements Prompt {
     if (completes) this.editor.press('\t');
   }
 
-  /** Types a text up to the end of its first command, and enters that. The rest remains as input. */
+  /** Types a text up to the end of its first command. Its line end and the rest remain as input. */
   private typeFirstCommand(input: TextInput): void {
     const end = this.pasted.firstEnd(this.editor.beforeCursor, input);
     this.editor.insert(input.text.slice(0, end));
     if (end === input.text.length) return;
     const rest = input.text.slice(end + 1);
-    this.input.putBack({ ...input, text: rest });
-    this.isBeforeCommand = !this.editor.isEmpty && this.pasted.beginsWithCommand(rest);
-    this.editor.press('\n');
-    this.isBeforeCommand = false;
+    const isBeforeCommand = !this.editor.isEmpty && this.pasted.beginsWithCommand(rest);
+    this.input.putBack({ key: '\n', isBeforeCommand }, { ...input, text: rest });
   }
 
   private onLine(line: string): void {
@@ -239,16 +238,20 @@ export class TerminalPrompt implements Prompt {
   }
 
   private offerLines(): void {
-    while (this.state.is !== 'stopped' && this.queue.hasCapacity) {
+    while (
+      this.state.is !== 'stopped' &&
+      this.queue.hasCapacity &&
+      this.lines.length > 0 &&
+      this.claimTime()
+    ) {
       const line = this.lines.shift();
-      if (line === undefined) break;
-      this.queue.offer(line);
+      if (line !== undefined) this.queue.offer(line);
     }
   }
 
   /**
    * Returns true if the prompt may still work in this turn of the event loop. Otherwise it schedules `pump`
-   * for a later turn. So a paste of many lines does not delay the node's heartbeats.
+   * for a later turn. So heartbeats go out between pasted lines, and between the steps of a long one.
    */
   private claimTime(): boolean {
     if (!this.turns.over) return true;

@@ -105,12 +105,11 @@ function endOfJson(value: string, lines: string, from: number): number {
 /** The offset of the bracket that closes the first one; null if it stays open. Strings are skipped. */
 function closingOffset(json: string): number | null {
   let depth = 0;
-  let isInString = false;
-  for (let at = 0; at < json.length; at++) {
+  const stringOrBracket = /"[^"\\]*(?:\\.[^"\\]*)*"?|[[\]{}]/gs;
+  while (stringOrBracket.test(json)) {
+    const at = stringOrBracket.lastIndex - 1;
     const character = json[at];
-    if (character === '"') isInString = !isInString;
-    else if (isInString) at += character === '\\' ? 1 : 0;
-    else if (character === '{' || character === '[') depth++;
+    if (character === '{' || character === '[') depth++;
     else if ((character === '}' || character === ']') && --depth === 0) return at;
   }
   return null;

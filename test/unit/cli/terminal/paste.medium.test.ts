@@ -82,7 +82,7 @@ describe.each([
 ])('a paste %s', (_how, start, end) => {
   const paste = (text: string): Promise<void> => send(start + text.replaceAll('\n', '\r') + end);
 
-  test.each([5000, VALUE_BYTES_MAX])(
+  test.each([10_000, VALUE_BYTES_MAX])(
     'of %d bytes is stored whole, and draws less than 4 kB',
     async (bytes) => {
       const value = 'é\t茶🐊'.repeat(Math.floor(bytes / 10));
