@@ -117,8 +117,14 @@ export class LineEditor {
   /** Writes lines above the prompt. */
   writeAbove(stream: Writable, text: string): void {
     this.erase();
-    // readline moves up by this number of rows before it draws the line. The new text must be above them.
-    stream.write(`${text}\n${'\n'.repeat(this.internals.rowsAboveCursor)}`);
+    stream.write(`${text}\n`);
+    this.restore(stream);
+  }
+
+  /** Draws the prompt and the line at the cursor, after {@link erase}. */
+  restore(stream: Writable = this.terminal): void {
+    // readline moves up by this number of rows before it draws the line. Other text must be above them.
+    stream.write('\n'.repeat(this.internals.rowsAboveCursor));
     this.draw();
   }
 

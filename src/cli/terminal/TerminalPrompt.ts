@@ -335,7 +335,7 @@ export class TerminalPrompt implements Prompt {
     setTimeout(() => {
       if (!this.open) return;
       this.mode.enter();
-      this.editor.draw();
+      this.editor.restore();
     }, TAKE_BACK_MS);
   }
 

@@ -21,6 +21,7 @@ const START = '\x1b[200~';
 const END = '\x1b[201~';
 const CTRL_C = '\x03';
 const CTRL_W = '\x17';
+const CTRL_Z = '\x1a';
 const UNDO = '\x1f';
 const BACKSPACE = '\x7f';
 const HOME = '\x1b[H';
@@ -51,6 +52,7 @@ beforeEach(() => {
     history: new PromptHistory(historyFile, unexpected),
     color: false,
     unexpected,
+    stopJob: () => undefined,
     currentInfo: () => null,
   });
 });
@@ -232,4 +234,12 @@ test.each([
 ])('a pasted %s runs before the add of the next line', async (line, call) => {
   await send(`add_log a 1\r${line}\radd_log b 2\r`);
   expect(node.calls).toEqual(['push a', call, 'push b']);
+});
+
+test('a line of several rows returns after Ctrl-Z, and overwrites nothing above it', async () => {
+  prompt.notify('a notice');
+  await send(`add_log k ${'x'.repeat(200)}`);
+  const { shown } = screen;
+  await send(CTRL_Z);
+  expect(screen.shown).toEqual(shown);
 });
