@@ -1,7 +1,7 @@
 import type { ConsumerApi, ConsumerSelection } from '../api';
-import { noSuchConsumer } from '../client/consumers/consumerErrors';
+import { describeFault, noSuchConsumer } from '../client/consumers/consumerErrors';
 import { FAILING_KEYS_MAX } from '../client/consumers/consumerLimits';
-import { CONSUMERS_PREFIX, isName, recordPrefixOf } from '../client/consumers/records';
+import { CONSUMERS_PREFIX, isName, recordPrefixOf, type RecordFault } from '../client/consumers/records';
 import type { SavedConsumer } from '../client/consumers/SavedConsumer';
 import type { ConsumerList, ConsumerStatus, FailingEvent } from '../client/consumerStatus';
 import { logParts } from '../entry/Entry';
@@ -26,6 +26,7 @@ import { WaitingScan } from './WaitingScan';
 /** A consumer whose count may still be in progress. */
 interface Row {
   readonly status: Omit<ConsumerStatus, 'waiting' | 'hasMoreWaiting' | 'oldest' | 'problems'>;
+  readonly fault: RecordFault | null;
   readonly events: WaitingEvents | null;
   /** When its records were read, ms since 1970. */
   readonly readAt: number;
@@ -117,10 +118,10 @@ export class NodeConsumers implements ConsumerApi {
       needed,
       isPassedByTrim: needed !== null && needed <= this.node.reads.floor.logNumber,
       holdsRetention: needed !== null && needed <= due,
-      fault,
+      fault: fault && describeFault(fault),
       ...failing,
     };
-    return { status, events: this.scan.add(consumer), readAt: Date.now() };
+    return { status, fault, events: this.scan.add(consumer), readAt: Date.now() };
   }
 
   private async failingOf(
@@ -140,7 +141,7 @@ export class NodeConsumers implements ConsumerApi {
 }
 
 /** A token gets no count of events beyond its prefixes. By trying prefixes, it could spell out their keys. */
-function statusOf({ status, events: all, readAt }: Row, prefixes?: readonly string[]): ConsumerStatus {
+function statusOf({ status, fault, events: all, readAt }: Row, prefixes?: readonly string[]): ConsumerStatus {
   const events = all !== null && isWithin(all.keyPrefix, prefixes) ? all : null;
   const oldest = events?.oldest ?? null;
   const counted = {
@@ -149,7 +150,7 @@ function statusOf({ status, events: all, readAt }: Row, prefixes?: readonly stri
     hasMoreWaiting: events?.hasMore ?? false,
     oldest: oldest && { index: oldest.index, key: oldest.key, ageMs: Math.max(0, readAt - oldest.createdAt) },
   };
-  return { ...counted, problems: problemsOf(counted) };
+  return { ...counted, problems: problemsOf(counted, fault) };
 }
 
 function isWithin(text: string, prefixes: readonly string[] = ['']): boolean {

@@ -1,11 +1,12 @@
 import { commandFor, faultAdvice } from '../client/consumers/consumerErrors';
 import { FAILING_KEYS_MAX } from '../client/consumers/consumerLimits';
+import type { RecordFault } from '../client/consumers/records';
 import type { ConsumerStatus } from '../client/consumerStatus';
 import { STUCK_MS } from '../limits/consumers';
 
 /** A consumer's troubles, the worst first, each with its way out. */
-export function problemsOf(status: Omit<ConsumerStatus, 'problems'>): string[] {
-  const { name, fault, needed, failingKeys, instance, oldest } = status;
+export function problemsOf(status: Omit<ConsumerStatus, 'problems'>, fault: RecordFault | null): string[] {
+  const { name, needed, failingKeys, instance, oldest } = status;
   const problems: string[] = [];
   if (fault !== null) problems.push(`needs an operator, because ${faultAdvice(name, fault)}`);
   else if (status.isPassedByTrim)

@@ -190,7 +190,7 @@ export class GenerationEnded extends ConditionFailedError {
 /** Parses a control pair. @throws RequestError BAD_ARGUMENT unless it fits the settings */
 export function controlIn(settings: Settings, { value }: Pair): Control {
   const control = parseRecord(value, isControl);
-  if (typeof control === 'string') throw unusableRecord(settings, `control is ${control}`);
+  if (typeof control === 'string') throw unusableRecord(settings, { record: 'control', flaw: control });
   for (const option of ['keyPrefix', 'order'] as const)
     if (control[option] !== settings[option]) throw otherOption(settings, option, control);
   return control;
@@ -200,6 +200,6 @@ export function controlIn(settings: Settings, { value }: Pair): Control {
 export function progressIn(settings: Settings, control: Pair, saved: Pair | null): Progress {
   const record = controlIn(settings, control);
   const progress = saved === null ? 'missing' : parseProgress(saved, record);
-  if (typeof progress === 'string') throw unusableRecord(settings, `progress is ${progress}`);
+  if (typeof progress === 'string') throw unusableRecord(settings, { record: 'progress', flaw: progress });
   return progress;
 }

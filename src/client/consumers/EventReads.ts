@@ -157,6 +157,6 @@ export class EventReads {
   }
 
   private misfit({ first }: BehindKey): Error {
-    return unusableRecord(this.settings, `progress is wrong about log ${first}`);
+    return unusableRecord(this.settings, { record: 'progress', flaw: `wrong about log ${first}` });
   }
 }

@@ -83,7 +83,7 @@ export class HandlerCall {
       // Only a new lock makes sure that a commit with an unknown outcome can no longer be stored.
       if (thrown instanceof GenerationEnded || this.mayBeStored(thrown)) fail(thrown);
       this.abort(thrown);
-      const isTooLarge = thrown != null && thrown === this.run?.transaction?.size.exceeded;
+      const isTooLarge = thrown instanceof Error && thrown === this.run?.transaction?.size.exceeded;
       throw isTooLarge ? explainTooLarge(thrown) : thrown;
     }
   }

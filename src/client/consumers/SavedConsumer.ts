@@ -6,6 +6,7 @@ import {
   isControl,
   isFailure,
   isLock,
+  MISSING_PROGRESS,
   neededIn,
   parseProgress,
   parseRecord,
@@ -13,6 +14,7 @@ import {
   type Control,
   type Failure,
   type Progress,
+  type RecordFault,
 } from './records';
 import { shortened } from './shortened';
 
@@ -23,7 +25,7 @@ export class SavedConsumer {
   /** These two are null if the record cannot be used. `fault` then says why. */
   readonly control: Control | null = null;
   progress: Progress | null = null;
-  fault: string | null = 'progress is missing';
+  fault: RecordFault | null = MISSING_PROGRESS;
   /** The first log that trims must keep. Even a progress that cannot be used may name it. */
   needed: number | null = null;
   /** The instance that has the lock; null if none has. */
@@ -41,7 +43,7 @@ export class SavedConsumer {
     controlValue: string,
   ) {
     const control = parseRecord(controlValue, isControl);
-    if (typeof control === 'string') this.fault = `control is ${control}`;
+    if (typeof control === 'string') this.fault = { record: 'control', flaw: control };
     else this.control = control;
     this.skipped = new Set(this.control?.skipped);
     this.length = controlValue.length;
@@ -106,7 +108,7 @@ export class SavedConsumer {
 
   private takeProgress(value: string, index: number): void {
     const progress = this.control && parseProgress({ value, index }, this.control);
-    if (typeof progress === 'string') this.fault = `progress is ${progress}`;
+    if (typeof progress === 'string') this.fault = { record: 'progress', flaw: progress };
     else if (progress !== null) [this.progress, this.fault] = [progress, null];
     // This also protects a consumer that was reset between the reads of its two records.
     this.needed = this.progress?.needed ?? neededIn(value);

@@ -7,8 +7,8 @@ import {
   TransactionRefusedError,
   TrimmedError,
 } from '../clientErrors';
-import { describeCause } from '../transports/Transport';
-import { CONSUMERS_PREFIX, type Control } from './records';
+import { partsOf, requestError } from '../errorParts';
+import { CONSUMERS_PREFIX, type Control, type RecordFault } from './records';
 import type { Settings } from './settings';
 
 /** After these errors, and after temporary ones, an instance begins again. */
@@ -46,12 +46,18 @@ export function commandFor(action: string, name: string, option = ''): string {
   return ['mokka-cluster consumers', action, ...words].filter((each) => each !== '').join(' ');
 }
 
-/** A fault such as `progress is missing`, with its way out. */
-export function faultAdvice(name: string, fault: string): string {
-  if (fault.endsWith('of a later version')) return `its record ${fault}: upgrade mokka-cluster`;
-  if (fault.startsWith('control')) return `its record ${fault}: run ${commandFor('remove', name)}`;
-  const cause = fault.endsWith('missing') ? ', as after an import' : '';
-  return `its record ${fault}${cause}: choose an index, a time or end, and run ${commandFor('reset', name, '--from START')}`;
+/** As `consumers` shows it: `progress is missing`. */
+export function describeFault({ record, flaw }: RecordFault): string {
+  return `${record} is ${flaw}`;
+}
+
+/** A fault with its way out. */
+export function faultAdvice(name: string, fault: RecordFault): string {
+  const cause = `its record ${describeFault(fault)}`;
+  if (fault.flaw === 'of a later version') return `${cause}: upgrade mokka-cluster`;
+  if (fault.record === 'control') return `${cause}: run ${commandFor('remove', name)}`;
+  const origin = fault.flaw === 'missing' ? ', as after an import' : '';
+  return `${cause}${origin}: choose an index, a time or end, and run ${commandFor('reset', name, '--from START')}`;
 }
 
 export function noSuchConsumer(name: string): RequestError {
@@ -71,7 +77,7 @@ export function otherOption(
   );
 }
 
-export function unusableRecord(settings: Settings, fault: string): RequestError {
+export function unusableRecord(settings: Settings, fault: RecordFault): RequestError {
   return badArgument(`${theConsumer(settings)} cannot go on, because ${faultAdvice(settings.name, fault)}`);
 }
 
@@ -118,7 +124,9 @@ export function explainForbidden(settings: Settings, thrown: unknown): unknown {
     own === undefined
       ? 'begin its name with one of those prefixes'
       : `upgrade the nodes; at nodes of 0.6.0 the token also needs the prefix ${JSON.stringify(CONSUMERS_PREFIX + own)}`;
-  const advice = message.includes(`the key "${CONSUMERS_PREFIX}`)
+  const mayReadEvents = prefixes.some((prefix) => settings.keyPrefix.startsWith(prefix));
+  const isOfRecord = mayReadEvents || partsOf(thrown).key?.startsWith(CONSUMERS_PREFIX) === true;
+  const advice = isOfRecord
     ? forRecords
     : 'give a keyPrefix within those, or a client that may read the events as source';
   return new ForbiddenKeyError(prefixes, `${message}; for ${theConsumer(settings)}, ${advice}`);
@@ -127,10 +135,10 @@ export function explainForbidden(settings: Settings, thrown: unknown): unknown {
 /** Replaces the advice of a lost lock, since an instance needs none. Returns other errors as they are. */
 export function explainLoss(settings: Settings, cause: unknown): unknown {
   if (!(cause instanceof RequestError && cause.code === 'LOCK_LOST')) return cause;
-  return new RequestError(
-    'LOCK_LOST',
-    `${withoutAdvice(cause)}: the next instance of ${theConsumer(settings)} that gets the lock repeats the events since the last save`,
-  );
+  return requestError('LOCK_LOST', {
+    ...partsOf(cause),
+    advice: `the next instance of ${theConsumer(settings)} that gets the lock repeats the events since the last save`,
+  });
 }
 
 export function callsLate(settings: Settings, ms: number): RequestError {
@@ -149,22 +157,19 @@ export function lastSaveLate(settings: Settings): RequestError {
 
 /** The reason with which the call of a skipped event ends. */
 export function skipped(index: number): RequestError {
-  return new RequestError(
-    'CONDITION_FAILED',
-    `the event ${index} was skipped; nothing was stored through tx`,
-  );
+  return requestError('CONDITION_FAILED', {
+    cause: `the event ${index} was skipped`,
+    outcome: 'nothing was stored through tx',
+  });
 }
 
 /** Replaces the advice for a transaction beyond its limits, since a handler cannot split its `tx`. */
-export function explainTooLarge(cause: unknown): RequestError {
-  return new RequestError(
-    'TOO_LARGE',
-    `${withoutAdvice(cause)}: the consumer itself needs one write and two reads of these; append events for the rest of the work`,
-  );
-}
-
-function withoutAdvice(thrown: unknown): string {
-  return describeCause(thrown).replace(/: [^:]*$/, '');
+export function explainTooLarge(cause: Error): RequestError {
+  return requestError('TOO_LARGE', {
+    ...partsOf(cause),
+    advice:
+      'the consumer itself needs one write and two reads of these; append events for the rest of the work',
+  });
 }
 
 export function timedOut(timeoutMs: number): RequestError {

@@ -21,6 +21,7 @@ import { RECORD_NUMBER_MAX, SKIPPED_MAX } from './consumerLimits';
 import {
   formatRecord,
   isEvent,
+  MISSING_PROGRESS,
   parseRecordKey,
   recordKeysOf,
   recordPrefixOf,
@@ -239,7 +240,7 @@ function usable(consumer: SavedConsumer): { control: Control; progress: Progress
 
 /** @internal The refusal of a change, for a consumer that has a fault. */
 export function unusable({ name, fault }: SavedConsumer): RequestError {
-  const message = `${theConsumer({ name })} was not changed, because ${faultAdvice(name, String(fault))}`;
+  const message = `${theConsumer({ name })} was not changed, because ${faultAdvice(name, fault ?? MISSING_PROGRESS)}`;
   return new RequestError('CHANGE_REFUSED', message);
 }
 

@@ -140,11 +140,26 @@ export function formatRecord(
   return JSON.stringify({ version: VERSION, ...record });
 }
 
+/** Why a record cannot be used. Each completes the words "the record is". */
+export type Flaw =
+  | 'missing'
+  | 'malformed'
+  | 'too large'
+  | 'of a later version'
+  | 'of another generation'
+  | 'ahead of its own index, as if imported from another cluster'
+  | `wrong about log ${number}`;
+
+/** A record without which its consumer cannot go on. */
+export interface RecordFault {
+  readonly record: 'control' | 'progress';
+  readonly flaw: Flaw;
+}
+
+export const MISSING_PROGRESS: RecordFault = { record: 'progress', flaw: 'missing' };
+
 /** Parses a record, or says why it cannot be used. */
-export function parseRecord<Fields>(
-  value: string,
-  shape: Shape<Fields>,
-): Fields | 'malformed' | 'too large' | 'of a later version' {
+export function parseRecord<Fields>(value: string, shape: Shape<Fields>): Fields | Flaw {
   if (value.length > RECORD_LENGTH_MAX || hasTooManyParts(value)) return 'too large';
   const content: unknown = parse(value);
   const { version } = Object(content) as { version?: unknown };
@@ -156,7 +171,7 @@ export function parseRecord<Fields>(
 export function parseProgress(
   { value, index }: Pick<Pair, 'value' | 'index'>,
   { generation, skippedTo = 0 }: Control,
-): Progress | string {
+): Progress | Flaw {
   const progress = parseRecord(value, isProgress);
   if (typeof progress === 'string') return progress;
   if (progress.generation !== generation) return 'of another generation';

@@ -12,7 +12,8 @@ test.each<[Partial<ConsumerStatus>, string[]]>([
   [{ isAtLimit: true, failingKeys: FAILING_KEYS_MAX }, ['limit of failing keys', 'retry c']],
   [{ oldest: { index: 1, key: 'a', ageMs: STUCK_MS }, failingKeys: 1 }, ['retry c']],
 ])('a consumer with %j has only the problems %j', (fields, texts) => {
-  expect(problemsOf({ ...IDLE, ...fields })).toEqual(
+  const fault = 'fault' in fields ? ({ record: 'progress', flaw: 'malformed' } as const) : null;
+  expect(problemsOf({ ...IDLE, ...fields }, fault)).toEqual(
     texts.map((text): unknown => expect.stringContaining(text)),
   );
 });

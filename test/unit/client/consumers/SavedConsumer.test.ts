@@ -1,3 +1,4 @@
+import { describeFault } from '../../../../src/client/consumers/consumerErrors';
 import { Readable } from 'node:stream';
 import {
   BEHIND_KEYS_MAX,
@@ -71,7 +72,7 @@ test('a lock and a failure that cannot be parsed still count, and say why', asyn
 
 test.each([
   [30_000, { progress: { next: 30_001, needed: 30_001 } }],
-  ['all', { fault: 'control is malformed', needed: 1 }],
+  ['all', { fault: { record: 'control', flaw: 'malformed' }, needed: 1 }],
 ])('a consumer whose skippedTo is %j has %j', async (skippedTo, fields) => {
   expect(await saved([], { control: { ...CONTROL, skippedTo } })).toMatchObject(fields);
 });
@@ -81,7 +82,8 @@ test.each([
   [20_000, null],
   [20_001, null],
 ])('a progress with next 20000 at index %i has the fault %j, and holds trims back', async (index, fault) => {
-  expect(await saved([], {}, index)).toMatchObject({ fault, needed: 1 });
+  const consumer = await saved([], {}, index);
+  expect([consumer?.fault && describeFault(consumer.fault), consumer?.needed]).toEqual([fault, 1]);
 });
 
 test('a key under another prefix of the same length is no record', () => {
