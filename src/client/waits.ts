@@ -82,7 +82,7 @@ export async function wait(ms: number, ...signals: (AbortSignal | undefined)[]):
 }
 
 /** Resolves when `work` does, after this time, or when the signal is aborted. */
-export function waitAtMost(work: Promise<void>, ms: number, signal: AbortSignal): Promise<void> {
+export function waitAtMost(ms: number, work: Promise<void>, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       for (const cancel of cancels) cancel();

@@ -81,7 +81,7 @@ export class AppendSender {
     });
     const waits = this.isNew && this.offersStream(requests.endpoints.current) && requests.leaderSearch.isDue;
     this.isNew = false;
-    if (waits) await waitAtMost(this.findLeader(), 2 * ms, signal);
+    if (waits) await waitAtMost(2 * ms, this.findLeader(), signal);
   }
 
   /**

@@ -4,7 +4,7 @@ import type { RequestOptions } from '../contract';
 import { CALLS } from '../LogClient';
 import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
 import { ENDED, NOTHING, waitAtMost } from '../waits';
-import { explainForbidden, mayPass, theConsumer } from './consumerErrors';
+import { explainForbidden, isRetryable, theConsumer } from './consumerErrors';
 import {
   HANDLED_PAGE_LOGS,
   HANDLED_POLL_GROWTH,
@@ -77,7 +77,7 @@ export class HandledWaits {
         for (const wait of waits.list()) if (wait.index < this.obstacle[0] && this.end(wait)) wait.resolve();
         signal.throwIfAborted();
         this.pauseMs = Math.min(HANDLED_POLL_MS_MAX, HANDLED_POLL_GROWTH * this.pauseMs);
-        await waitAtMost(new Promise((wake) => (this.wake = wake)), Math.floor(this.pauseMs), signal);
+        await waitAtMost(Math.floor(this.pauseMs), new Promise((wake) => (this.wake = wake)), signal);
       }
     } catch (thrown) {
       const error = explainForbidden(instance.settings, thrown);
@@ -94,7 +94,7 @@ export class HandledWaits {
       if (needed < next) return [needed, `event ${needed} still runs, keeps failing, or was trimmed`];
       return await this.findEvent(next, request);
     } catch (thrown) {
-      if (mayPass(thrown)) return NO_ANSWER;
+      if (isRetryable(thrown)) return NO_ANSWER;
       throw thrown;
     }
   }

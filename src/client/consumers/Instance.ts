@@ -4,7 +4,7 @@ import { CALLS, LOCKS } from '../LogClient';
 import { fromOs, runtime } from '../transports/Transport';
 import { ENDED, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
 import type { Backlog } from './Backlog';
-import { callsLate, explainForbidden, explainLoss, mayPass } from './consumerErrors';
+import { callsLate, explainForbidden, explainLoss, isRetryable } from './consumerErrors';
 import { RESTART_PAUSE_MS, STOP_OVERRUN_MS } from './consumerLimits';
 import { ConsumerStart } from './ConsumerStart';
 import { GenerationEnded } from './ConsumerStore';
@@ -88,7 +88,7 @@ export class Instance {
         return;
       } catch (thrown) {
         if (this.isStopped) return;
-        if (!mayPass(thrown)) throw thrown;
+        if (!isRetryable(thrown)) throw thrown;
         onError(thrown);
         // Without a lock, a consumer that was just reset would look stopped, and could be removed.
         if (!(thrown instanceof GenerationEnded)) await wait(RESTART_PAUSE_MS, signal);

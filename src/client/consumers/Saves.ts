@@ -55,7 +55,7 @@ export class Saves {
   async run(ended: AbortSignal): Promise<void> {
     for (let isLast = false; !isLast;) {
       if (!this.isDue && !ended.aborted)
-        await waitAtMost(new Promise((wake) => (this.wake = wake)), Infinity, ended);
+        await waitAtMost(Infinity, new Promise((wake) => (this.wake = wake)), ended);
       await wait(SAVE_DELAY_MS, ended);
       isLast = ended.aborted;
       if (isLast && this.parts.backlog.next > this.savedNext) this.progressChanged();

@@ -68,7 +68,7 @@ export class Scheduler {
 
   /** Gives each free slot to a key that is ready. */
   fillSlots(): void {
-    while (this.keys.size > 0 && this.usedSlots < this.parts.settings.concurrency && this.mayStart()) {
+    while (this.keys.size > 0 && this.usedSlots < this.parts.settings.concurrency && this.prepareStart()) {
       const key = this.keys.take();
       if (key !== undefined) void this.useSlot(key);
     }
@@ -105,11 +105,12 @@ export class Scheduler {
     return this.keys.newCount < settings.concurrency;
   }
 
-  private mayStart(): boolean {
+  /** Ends an overdue lock, and enters a time slice. Returns whether a handler may start now. */
+  private prepareStart(): boolean {
     const { lock, stopping, signal, saves } = this.parts;
     // No timer has ended the lock if the process was suspended or blocked.
     lock.check();
-    return !stopping.aborted && !signal.aborted && !saves.isStuck && this.slices.hasTime();
+    return !stopping.aborted && !signal.aborted && !saves.isStuck && this.slices.enter();
   }
 
   private async useSlot(key: BehindKey): Promise<void> {

@@ -13,8 +13,8 @@ export class TimeSlices {
   /** @param onSlice called when handlers may start again */
   constructor(private readonly onSlice: () => void) {}
 
-  /** Whether a handler may run now. Between two slices, this begins one. */
-  hasTime(): boolean {
+  /** Begins a slice if none is running. Returns whether the slice has time left for a handler. */
+  enter(): boolean {
     if (this.endsAt < Infinity) return performance.now() < this.endsAt;
     this.endsAt = performance.now() + TIME_SLICE_MS;
     // The timer is due before the slice ends, so that no handler waits for it in an idle process.
@@ -36,7 +36,7 @@ export class TimeSlices {
   private async resume(): Promise<void> {
     if (this.isResuming) return;
     this.isResuming = true;
-    while (this.waiting.length > 0 && this.hasTime()) {
+    while (this.waiting.length > 0 && this.enter()) {
       this.waiting.shift()?.();
       for (let step = 0; step < RESUME_MICROTASKS; step++) await Promise.resolve();
     }

@@ -1,4 +1,4 @@
-/** The errors of a consumer, each with its way out, and which of them pass by themselves. */
+/** The errors of a consumer, each with its way out, and which of them a retry may end. */
 import { isTemporary } from '../answers/answers';
 import {
   badArgument,
@@ -12,7 +12,7 @@ import { CONSUMERS_PREFIX, type Control, type RecordFault } from './records';
 import type { Settings } from './settings';
 
 /** After these errors, and after temporary ones, an instance begins again. */
-const PASSING = [
+const RETRYABLE = [
   'STORE_FULL',
   'POSITION_FOREIGN',
   'STALE_NONCE',
@@ -21,8 +21,8 @@ const PASSING = [
   'CONDITION_FAILED',
 ];
 
-export function mayPass(thrown: unknown): boolean {
-  return thrown instanceof RequestError && (isTemporary(thrown) || PASSING.includes(thrown.code));
+export function isRetryable(thrown: unknown): boolean {
+  return thrown instanceof RequestError && (isTemporary(thrown) || RETRYABLE.includes(thrown.code));
 }
 
 /** With these codes a commit is refused for good, and perhaps for what a handler has done. */

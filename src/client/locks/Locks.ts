@@ -9,11 +9,11 @@ import { NOTHING, onAbort } from '../waits';
 import { HeldLock, type LockPut, type LoopWork } from './HeldLock';
 import { Hold } from './Hold';
 import { HoldingLoop } from './HoldingLoop';
+import { HoldQueue } from './HoldQueue';
 import { LockWrites, type Claim } from './LockWrites';
 import type { Moment } from './Moment';
 import { Renewals } from './Renewals';
 import { warnOfNoTtl, type BlockingPair } from './takenLocks';
-import { Turns } from './Turns';
 
 /**
  * The locks of one client. Its calls of `hold` for the same key take turns. A turn lasts from the call's
@@ -21,7 +21,7 @@ import { Turns } from './Turns';
  */
 export class Locks {
   /** The queue of each key that a `hold` is using. Idle queues are removed. */
-  private readonly turns = new Map<string, Turns>();
+  private readonly queues = new Map<string, HoldQueue>();
   /** The locks that are renewed, or are being released. Each has a promise for its end. */
   private readonly locks = new Map<string, { readonly lock: HeldLock; readonly ended: Promise<void> }>();
   /**
@@ -99,9 +99,9 @@ export class Locks {
   }
 
   private async inTurn(key: string, hold: Hold, give: (lock: HeldLock) => void): Promise<void> {
-    const turn = this.turns.get(key) ?? new Turns(1);
-    this.turns.set(key, turn);
-    await turn.enter(hold);
+    const queue = this.queues.get(key) ?? new HoldQueue(1);
+    this.queues.set(key, queue);
+    await queue.enter(hold);
     try {
       for (let isGiven = false; !isGiven;) {
         const lock = await hold.take(this.claims.get(key));
@@ -111,28 +111,28 @@ export class Locks {
         isGiven = lock.end === null;
         if (isGiven) {
           hold.end();
-          turn.took(lock);
+          queue.took(lock);
           give(lock);
         }
         await ended;
       }
     } finally {
-      turn.end();
-      if (turn.isIdle) this.forget(key);
+      queue.end();
+      if (queue.isIdle) this.forget(key);
       // Force a read now and then. A put without a read nearly always beats the waiters of other clients.
-      else if (++turn.ended % CLIENT_LOCK_TURNS_MAX === 0) this.forgetRelease(key);
+      else if (++queue.ended % CLIENT_LOCK_TURNS_MAX === 0) this.forgetRelease(key);
     }
   }
 
   private waitsFor(key: string, pair: BlockingPair): void {
-    this.turns.get(key)?.blockedBy(pair);
+    this.queues.get(key)?.blockedBy(pair);
     if (pair.ttlMs !== undefined || this.hasWarned) return;
     this.hasWarned = true;
     warnOfNoTtl(key);
   }
 
   private forget(key: string): void {
-    this.turns.delete(key);
+    this.queues.delete(key);
     // Another client may soon take a released lock, so the condition that was saved at the release is
     // dropped.
     this.forgetRelease(key);

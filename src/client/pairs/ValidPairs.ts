@@ -38,7 +38,7 @@ export class ValidPairs {
     const { onInvalid, codec } = this;
     const result = Promise.resolve(onInvalid?.(codec.shortKey(key), error));
     const settled = result.then(NOTHING, NOTHING);
-    if (!signal.aborted) await waitAtMost(settled, Infinity, signal);
+    if (!signal.aborted) await waitAtMost(Infinity, settled, signal);
     if (!signal.aborted) await result;
   }
 

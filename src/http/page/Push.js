@@ -51,7 +51,7 @@ export class Push {
         if (this.#isFinal(thrown)) this.mayBeStored = false;
         const isStale = thrown instanceof Refusal && thrown.code === 'STALE_NONCE';
         this.isPending = this.mayBeStored && !isStale;
-        if (tries === PUSH_TRIES_MAX || !(isStale ? !this.mayBeStored : mayPass(thrown))) throw thrown;
+        if (tries === PUSH_TRIES_MAX || !(isStale ? !this.mayBeStored : isRetryable(thrown))) throw thrown;
         onRetry(reason(thrown));
         await pause(wait);
       }
@@ -82,7 +82,7 @@ export class Push {
 }
 
 /** Whether a failure may be temporary. @param {unknown} thrown */
-function mayPass(thrown) {
+function isRetryable(thrown) {
   return !(thrown instanceof Refusal) || [502, 503, 504].includes(thrown.status);
 }
 

@@ -65,7 +65,7 @@ export type PushLog = Pick<
   | 'agreesWithLeader'
   | 'takesPushes'
   | 'clusterCommitIndex'
-  | 'canPropose'
+  | 'prepareProposal'
   | 'prefetchKey'
 > & {
   readonly localLog: Pick<ReadableLog, 'commitIndex' | 'entryAt' | 'floor' | 'identity' | 'lastOfKey'> & {
@@ -220,7 +220,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
    */
   nextProposal(
     now: number,
-    isReady = (push: PendingPush): boolean => this.parts.log.canPropose(push),
+    isReady = (push: PendingPush): boolean => this.parts.log.prepareProposal(push),
   ): PendingPush | null {
     if (!this.endDue(now)) return null;
     const push = this.unsent.nextProposal();

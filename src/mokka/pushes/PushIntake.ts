@@ -25,7 +25,7 @@ export interface PushSource {
    *
    * @param now monotonic ms
    */
-  nextProposal(now: number, isReady: (push: WaitingPush) => boolean): WaitingPush | null;
+  nextProposal(now: number, prepare: (push: WaitingPush) => boolean): WaitingPush | null;
 }
 
 /**
@@ -41,7 +41,7 @@ export class PushIntake {
   private turn = 0;
 
   constructor(
-    private readonly log: Pick<ReplicatedLog, 'hasCapacity' | 'canPropose' | 'prefetchKey' | 'propose'>,
+    private readonly log: Pick<ReplicatedLog, 'hasCapacity' | 'prepareProposal' | 'prefetchKey' | 'propose'>,
     own: PushSource,
     private readonly answers: Pick<LeaderAnswers, 'proposed'>,
     private readonly limits: LogLimits,
@@ -80,7 +80,7 @@ export class PushIntake {
     let conditionsLeft = FLUSH_CONDITIONS_MAX;
     for (let empty = 0; empty < sources.length && conditionsLeft > 0 && log.hasCapacity; this.turn++) {
       const source = sources[this.turn % sources.length];
-      const push = source?.pushes.nextProposal(now, this.isReady) ?? null;
+      const push = source?.pushes.nextProposal(now, this.prepare) ?? null;
       if (source === undefined || push === null) empty++;
       else {
         empty = 0;
@@ -97,11 +97,11 @@ export class PushIntake {
   }
 
   /**
-   * Whether a push can leave its queue now. A push that will be dropped is ready without `canPropose`, which
-   * would raise the cluster's level for a first put.
+   * Prepares a push, and returns whether it can leave its queue now. A push that will be dropped is ready
+   * without `prepareProposal`, which would raise the cluster's level for a first put.
    */
-  private readonly isReady = (push: WaitingPush): boolean =>
-    this.isDropped(push) || this.log.canPropose(push);
+  private readonly prepare = (push: WaitingPush): boolean =>
+    this.isDropped(push) || this.log.prepareProposal(push);
 
   private isDropped({ order }: WaitingPush): boolean {
     return order !== null && !this.positions.allows(order);
@@ -135,9 +135,9 @@ class ForwardedQueue implements PushSource {
     this.log.prefetchKey(push);
   }
 
-  nextProposal(_now: number, isReady: (push: WaitingPush) => boolean): WaitingPush | null {
+  nextProposal(_now: number, prepare: (push: WaitingPush) => boolean): WaitingPush | null {
     const push = this.pushes.at(0);
-    if (push === undefined || !isReady(push)) return null;
+    if (push === undefined || !prepare(push)) return null;
     this.pushes.shift();
     this.bytes -= pushBytes(push);
     return push;

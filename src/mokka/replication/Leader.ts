@@ -180,7 +180,7 @@ export class Leader {
   /**
    * Takes a push: makes an entry of it, finds the entry that it already has, or refuses it. If the push
    * already has an entry, its condition is not checked again, so the retry of a success succeeds too. Call
-   * {@link PushChecks.isReadyFor} first, with nothing in between.
+   * {@link PushChecks.prepare} first, with nothing in between.
    *
    * @param pusher the follower whose user made the push; null: a user of the leader.
    */

@@ -29,11 +29,11 @@ export class PushChecks {
   }
 
   /**
-   * Whether the leader has all that it needs to check a push. If not, this call starts or continues the
-   * preparation. A condition on a key needs the key's last log, which `WatchedKeys` searches for. It also
-   * needs all trims in the log, and each call searches further for them.
+   * Starts or continues to get what the leader needs to check a push. Returns whether it has all of that.
+   * A condition on a key needs the key's last log, which `WatchedKeys` searches for. It also needs all trims
+   * in the log, and each call searches further for them.
    */
-  isReadyFor(push: Proposal): boolean {
+  prepare(push: Proposal): boolean {
     const { log, level } = this;
     const feature = featureOf(push);
     if (feature === null)

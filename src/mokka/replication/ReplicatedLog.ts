@@ -221,9 +221,9 @@ export class ReplicatedLog {
     return savedIndex < writtenIndex && commitIndex < writtenIndex;
   }
 
-  /** Whether the next push of a node can be proposed: see `PushChecks.isReadyFor`. */
-  canPropose(push: Proposal): boolean {
-    return this.leading?.checks.isReadyFor(push) ?? true;
+  /** Prepares a node's next push, and returns whether it can be proposed: see `PushChecks.prepare`. */
+  prepareProposal(push: Proposal): boolean {
+    return this.leading?.checks.prepare(push) ?? true;
   }
 
   /**

@@ -80,7 +80,7 @@ export const LOCK_PLANTS: readonly ClientPlant[] = [
     rule: 'Waiter',
     plant: () =>
       wrap(Locks.prototype as unknown as { forget: Locks['forget'] }, 'forget', (_, locks, key) => {
-        void (locks as unknown as Locks)['turns'].get(key)?.take(Infinity, undefined);
+        void (locks as unknown as Locks)['queues'].get(key)?.take(Infinity, undefined);
       }),
   },
   {

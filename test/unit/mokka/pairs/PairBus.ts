@@ -68,7 +68,7 @@ export class PairBus extends LogBus {
     const condition = typeof wanted === 'number' ? ({ kind: 'ifIndex', logNumber: wanted } as const) : wanted;
     const push = { id, since: null, condition, payload };
     const log = this.log(this.leading);
-    return log.canPropose(push) ? log.propose(push, null) : 'waits';
+    return log.prepareProposal(push) ? log.propose(push, null) : 'waits';
   }
 
   /** Proposes a transaction. It searches for as long as that takes. */
@@ -83,7 +83,7 @@ export class PairBus extends LogBus {
       transaction,
     };
     const log = this.log(this.leading);
-    while (!log.canPropose(push));
+    while (!log.prepareProposal(push));
     return log.propose(push, null);
   }
 

@@ -40,7 +40,7 @@ function intakeWith(own: number[] = []): {
     /** Nonces of pushes that ask for what is not known yet. */
     unknown: new Set<number>(),
     foreseen: [] as number[],
-    canPropose({ payload }: Pick<Proposal, 'payload'>): boolean {
+    prepareProposal({ payload }: Pick<Proposal, 'payload'>): boolean {
       return !this.unknown.has(payloadId(payload).nonce);
     },
     prefetchKey({ payload }: Pick<Proposal, 'payload'>): void {
@@ -148,8 +148,8 @@ test.each([
 ])('the second push of a sequence %s', (_, fails, termEnds, count) => {
   const failure = { lastLogNumber: 5, checkedAtIndex: 5 };
   const propose = jest.fn(({ id }: Proposal) => (fails ? failure : entryOf(id, 'v')));
-  const canPropose = jest.fn(() => true);
-  const log = { hasCapacity: true, canPropose, prefetchKey: () => undefined, propose };
+  const prepareProposal = jest.fn(() => true);
+  const log = { hasCapacity: true, prepareProposal, prefetchKey: () => undefined, propose };
   const intake = new PushIntake(log, { nextProposal: () => null }, { proposed: () => undefined }, LOG_LIMITS);
   for (const position of [0, 1]) {
     intake.take('a', pushOf(position), { sequence: 1, position, committed: 0 });
@@ -157,5 +157,5 @@ test.each([
     if (termEnds) intake.clear();
   }
   expect(propose).toHaveBeenCalledTimes(count);
-  expect(canPropose).toHaveBeenCalledTimes(count);
+  expect(prepareProposal).toHaveBeenCalledTimes(count);
 });

@@ -58,7 +58,7 @@ export function follower(
     get clusterCommitIndex() {
       return clusterCommitIndex;
     },
-    canPropose: () => true,
+    prepareProposal: () => true,
     prefetchKey: () => undefined,
     localLog: {
       identity: IDENTITY,

@@ -36,7 +36,8 @@ class Leader {
     clusterCommitIndex: CLUSTER_COMMITTED,
     /** Of what is asked of a key. */
     isKnown: true,
-    canPropose: ({ condition }: Proposal): boolean => condition?.kind !== 'ifKeyLast' || this.log.isKnown,
+    prepareProposal: ({ condition }: Proposal): boolean =>
+      condition?.kind !== 'ifKeyLast' || this.log.isKnown,
     prefetchKey: (): void => undefined,
     propose: ({ since, condition }: Proposal): ProposalResult => {
       this.proposed.push({ since, condition });

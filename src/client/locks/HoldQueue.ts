@@ -8,7 +8,7 @@ import type { BlockingPair } from './takenLocks';
  * The queue in which a client's `hold` calls for one key take turns. An earlier call does not prove that the
  * lock is taken: it may be waiting for a cluster that is down.
  */
-export class Turns extends RequestSlots {
+export class HoldQueue extends RequestSlots {
   /** How many turns have ended. */
   ended = 0;
   /** The last lock that a call of this queue has returned. */
