@@ -117,23 +117,30 @@ export class Retention {
     firstKept = Infinity,
   ): number {
     const { pairs } = this.log;
-    let tooMany = this.excess;
-    if (this.retain.bytes !== undefined) {
-      let kept = -pairs.index.heldBytes(0, parts.at(-1)?.last ?? 0);
-      for (const part of parts) kept += part.bytes;
-      tooMany = Math.max(tooMany, kept - this.retain.bytes);
-    }
+    const bytesToFree = this.bytesToFree(parts);
     const oldTo = oldBefore === null ? 0 : this.age.madeBefore(oldBefore, parts);
     let [due, first, freed, copied] = [0, 0, 0, 0];
     for (const part of parts.slice(0, RETAIN_PARTS_A_POLL)) {
-      if (tooMany <= freed && !this.isDueByDaysOrLogs(part, isFull, oldTo, firstKept)) break;
+      const isDueByBytes = freed < bytesToFree;
+      if (!isDueByBytes && !this.isDueByDaysOrLogs(part, isFull, oldTo, firstKept)) break;
       const held = pairs.index.heldBytes(first, part.last);
       first = part.last + 1;
       copied += held;
       freed += part.bytes - held;
-      if (isWorthCopies(part.bytes - held, held) && (isFull || isWorthCopies(freed, copied))) due = part.last;
+      const isFileWorthCopies = isWorthCopies(part.bytes - held, held);
+      const isTrimWorthCopies = isFull || isWorthCopies(freed, copied);
+      if (isFileWorthCopies && isTrimWorthCopies) due = part.last;
     }
-    return due === 0 && isFull && this.excess > 0 ? this.dueToCloseFile(parts) : due;
+    const staysFull = due === 0 && isFull && this.excess > 0;
+    return staysFull ? this.dueToCloseFile(parts) : due;
+  }
+
+  /** The bytes beyond `retain.bytes`, or the store's excess if that is more. */
+  private bytesToFree(parts: readonly LogPart[]): number {
+    if (this.retain.bytes === undefined) return 0;
+    const fileBytes = parts.reduce((sum, { bytes }) => sum + bytes, 0);
+    const pairBytes = this.log.pairs.index.heldBytes(0, parts.at(-1)?.last ?? 0);
+    return Math.max(this.excess, fileBytes - pairBytes - this.retain.bytes);
   }
 
   /**

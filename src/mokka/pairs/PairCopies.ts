@@ -96,17 +96,35 @@ export class PairCopies {
     if (this.nextFloor <= log.floor.index) this.nextFloor = this.floorFor(firstEntryIndex);
     const shortSince = this.shortSince ?? now;
     this.shortSince = null;
-    if (firstEntryIndex > this.nextFloor) stageTrim(this.nextFloor);
-    else if (this.missingBytes(this.wantedFloor, 'now') === 0) this.copyIfDue(now);
-    // The copies do not fit, so trim up to the first pair. A follower's files may end elsewhere than this
-    // node's, so that may free a file on the follower.
-    else if (firstEntryIndex - 1 > log.floor.index) stageTrim(firstEntryIndex - 1);
-    else if (this.missingBytes(this.wantedFloor, 'later') === 0) return;
-    else if (now - shortSince < COPY_SPACE_WAIT_MS) this.shortSince = shortSince;
-    else {
-      this.wantedFloor = this.nextFloor = 0;
-      this.failedAt = now;
+    const arePairsCopied = firstEntryIndex > this.nextFloor;
+    if (arePairsCopied) stageTrim(this.nextFloor);
+    else if (this.copiesFit('now')) this.copyIfDue(now);
+    else this.seekSpace(now, shortSince);
+  }
+
+  /** The next copies do not fit. This frees space, waits for it, or cancels the trim. */
+  private seekSpace(now: number, shortSince: number): void {
+    const { log, committed, stageTrim } = this.parts;
+    const beforeFirstPair = committed.index.firstEntryIndex - 1;
+    if (beforeFirstPair > log.floor.index) {
+      // A follower's files may end elsewhere than this node's, so this trim may free a file on the follower.
+      stageTrim(beforeFirstPair);
+      return;
     }
+    const isSpaceBeingFreed = this.copiesFit('later');
+    if (isSpaceBeingFreed) return;
+    if (now - shortSince < COPY_SPACE_WAIT_MS) this.shortSince = shortSince;
+    else this.cancelTrim(now);
+  }
+
+  private cancelTrim(now: number): void {
+    this.wantedFloor = 0;
+    this.nextFloor = 0;
+    this.failedAt = now;
+  }
+
+  private copiesFit(when: 'now' | 'later'): boolean {
+    return this.missingBytes(this.wantedFloor, when) === 0;
   }
 
   /**

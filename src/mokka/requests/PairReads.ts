@@ -67,6 +67,7 @@ export class PairReads implements NodePairs {
   getMany(keys: readonly string[]): Promise<PairsOfKeys> {
     const keyTexts = keys.map(keyTextOrRefusal);
     return this.slots.withinReadLimit(async () => {
+      // A trim during the read can empty the result. The pairs are then located again, in their copies.
       for (;;) {
         const { found, locations, bytes, index } = await this.whenComplete(() => this.locate(keyTexts));
         const read = (): Promise<Pair[]> => this.pairsAt(locations);
@@ -89,6 +90,7 @@ export class PairReads implements NodePairs {
     checkLimit(limit);
     const [prefix, last] = [keyTextOrEmpty(keyPrefix), keyTextOrEmpty(after)];
     return this.slots.withinReadLimit(async () => {
+      // A trim during the read can empty the page. The pairs are then selected again, in their copies.
       for (;;) {
         const { locations, hasMore, index } = await this.whenComplete(() => this.select(prefix, last, limit));
         const read = (): Promise<Pair[]> => this.pairsAt(locations);
