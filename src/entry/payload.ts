@@ -26,6 +26,19 @@ export interface PushId {
   readonly nonce: number;
 }
 
+/** The content of one log. */
+export interface Write {
+  readonly id: PushId;
+  readonly key: string;
+  readonly value: string;
+  readonly kv?: PairWrite | null | undefined;
+  readonly ttlMs?: number | null | undefined;
+  /** The log's position in its transaction. */
+  readonly run?: RunPosition | null | undefined;
+  /** The result of {@link payloadBytes}, if the write is checked already. */
+  readonly bytes?: number;
+}
+
 export const PAYLOAD_HEADER_BYTES = 22;
 /**
  * The offset of the byte with a payload's kind. Its lowest two bits select one of PAIR_WRITES. The next bits
@@ -109,18 +122,11 @@ function isBroken(text: string): boolean {
  * - A log of a transaction has 4 added. It ends with its position (1) and that of the last log (1).
  * - An expiry has 16 added: see {@link encodeExpiry}.
  *
- * @param bytes the result of {@link payloadBytes}, if the push is checked already
  * @throws RequestError as {@link payloadBytes}.
  */
-export function encodePayload(
-  id: PushId,
-  key: string,
-  value: string,
-  bytes = payloadBytes(id, key, value),
-  kv: PairWrite | null = null,
-  run: RunPosition | null = null,
-  ttlMs: number | null = null,
-): Buffer {
+export function encodePayload(write: Write): Buffer {
+  const { id, key, value, kv = null, ttlMs = null, run = null } = write;
+  const bytes = write.bytes ?? payloadBytes(id, key, value);
   // Text with one byte a character is ASCII. Written as latin1, it takes half the time.
   const isAscii = bytes === PAYLOAD_HEADER_BYTES + key.length + value.length;
   const keyBytes = isAscii ? key.length : Buffer.byteLength(key);

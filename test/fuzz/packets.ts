@@ -182,7 +182,7 @@ export class PacketMaker {
     const size = random.perMille(1) ? 100_000 : random.below(60);
     const session = random.perMille(50) ? random.bytes(8).toString('hex') : SESSION;
     const id = { session, nonce: this.made };
-    const payload = encodePayload(id, `fuzz-${this.made}`, 'x'.repeat(size));
+    const payload = encodePayload({ id, key: `fuzz-${this.made}`, value: 'x'.repeat(size) });
     return {
       since: random.pick([null, this.index()]),
       ifLast: random.pick([null, null, this.index()]),

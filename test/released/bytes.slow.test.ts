@@ -89,7 +89,7 @@ describe('entries', () => {
     const id = entryPushId(entry);
     if (id === null) return buildEntry(entry, null, previous);
     const { key, value } = logParts(entry);
-    return buildEntry(entry, encodePayload(id, key, value.toString()), previous);
+    return buildEntry(entry, encodePayload({ id, key, value: value.toString() }), previous);
   }
 
   test('of each kind decode to the released values', async () => {

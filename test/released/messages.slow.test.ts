@@ -22,7 +22,7 @@ const NONCE = 1797630834394;
 const ADDRESS = `tcp://10.0.0.1:2000/${'ab'.repeat(65)}`;
 const CREATED_AT = 1797630834405;
 
-const payload = encodePayload({ session: SESSION, nonce: NONCE }, 'key', 'value');
+const payload = encodePayload({ id: { session: SESSION, nonce: NONCE }, key: 'key', value: 'value' });
 const entry = buildEntry({ index: 301, term: 7, logNumber: 300, createdAt: CREATED_AT }, payload, null);
 const first = buildEntry({ index: 1, term: 1, logNumber: 1, createdAt: CREATED_AT }, payload, null);
 
@@ -176,7 +176,11 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
           first: { sequence: LARGE + 1, position: 5, committed: 3 },
           pushes: [null, 41].map((ifKeyLast, at) => ({
             ...{ since: 40, ifLast: null, ifKeyLast },
-            payload: encodePayload({ session: '0123456789abcdef', nonce: at + 1 }, 'order', 'tea'),
+            payload: encodePayload({
+              id: { session: '0123456789abcdef', nonce: at + 1 },
+              key: 'order',
+              value: 'tea',
+            }),
           })),
         },
         `95 12 cb4270000000001000 05 03 c474 4044000000000000 bff0000000000000 bff0000000000000 0000001e

@@ -27,7 +27,7 @@ import { unpackRelease, unpackReleases } from './Release';
 const PLAIN = buildLog([empty(1), ...logs(2)]);
 const floor = pointOf(PLAIN, 2);
 const header = { term: 1, logNumber: 3, createdAt: 1 };
-const payload = encodePayload({ session: 'ab'.repeat(8), nonce: 1 }, 'k', 'v', undefined, 'put');
+const payload = encodePayload({ id: { session: 'ab'.repeat(8), nonce: 1 }, key: 'k', value: 'v', kv: 'put' });
 const PUT = buildEntry({ ...header, index: 4 }, payload, pointOf(PLAIN, 3));
 
 function trimTo(index: number): Entry {

@@ -53,11 +53,11 @@ function nextEntries(last: Entry | null, payloads: Payloads, count: number): Ent
   let previous = last;
   for (let nth = 0; nth < count; nth++) {
     const index = (previous?.index ?? 0) + 1;
-    const payload = encodePayload(
-      { session: SESSION, nonce: index },
-      payloads.key(index),
-      payloads.value(index),
-    );
+    const payload = encodePayload({
+      id: { session: SESSION, nonce: index },
+      key: payloads.key(index),
+      value: payloads.value(index),
+    });
     const header = { index, term: TERM, logNumber: index, createdAt: Date.now() };
     entries.push((previous = buildEntry(header, payload, previous)));
   }

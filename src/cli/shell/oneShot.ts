@@ -186,7 +186,7 @@ async function parseAdd(
   if (readsStdin) requireOwnStdin(choice);
   const value = readsStdin ? await valueFromInput(process.stdin, signal) : rest.join(' ');
   // Throws when key or value are too large, as the node would, but before they are sent.
-  encodePayload(NO_PUSH, key, value);
+  encodePayload({ id: NO_PUSH, key, value });
   const given = { key, value, condition };
   return { command, line: exactAddLine(given), given };
 }

@@ -377,7 +377,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private prefetchKey({ id, key, condition }: PendingPush): void {
     if (condition?.kind !== 'ifKeyLast' || this.unsent.length > WATCHED_KEYS_MAX) return;
     // Only the key matters here. The value may be long, and is encoded when the push is sent.
-    this.parts.log.prefetchKey({ condition, payload: encodePayload(id, key, '') });
+    this.parts.log.prefetchKey({ condition, payload: encodePayload({ id, key, value: '' }) });
   }
 
   /**

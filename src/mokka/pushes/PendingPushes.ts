@@ -170,15 +170,7 @@ export class PendingPush implements Proposal {
    * turn of the event loop.
    */
   get payload(): Buffer {
-    return (this.encoded ??= encodePayload(
-      this.id,
-      this.key,
-      this.value,
-      this.bytes,
-      this.kv,
-      null,
-      this.ttlMs,
-    ));
+    return (this.encoded ??= encodePayload(this));
   }
 }
 

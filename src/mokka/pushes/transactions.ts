@@ -5,7 +5,7 @@ import {
   TRANSACTION_CONDITIONS_MAX,
   TRANSACTION_LOGS_MAX,
 } from '../../client/sharedLimits';
-import { encodePayload, keyBytes, payloadBytes, payloadPairBytes, type PushId } from '../../entry/payload';
+import { encodePayload, keyBytes, payloadPairBytes, type PushId } from '../../entry/payload';
 import { RefusedInDoubtError, RequestError, TransactionRefusedError } from '../../errors';
 import type { UnmetAt } from '../log/ConditionSearch';
 import {
@@ -45,7 +45,7 @@ export function encodeTransaction(id: PushId, { logs, conditions }: Transaction)
     if (kv === undefined && ttlMs !== undefined)
       throw new RequestError('BAD_ARGUMENT', 'only a put takes ttlMs: add kv: "put", or leave it out');
     const run = { position, count: logs.length };
-    const encoded = encodePayload(id, key, value, payloadBytes(id, key, value), kv, run, ttlMs);
+    const encoded = encodePayload({ id, key, value, kv, run, ttlMs });
     bytes += payloadPairBytes(encoded);
     return encoded;
   });

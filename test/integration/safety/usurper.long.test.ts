@@ -62,7 +62,11 @@ function lie(random: Random, term: number, top: Entry, salt: number): LogMessage
   const entries: Entry[] = [];
   let previous = top;
   for (let n = 1; n <= count; n++) {
-    const payload = encodePayload({ session: '00000000000000ee', nonce: salt }, 'lie', `${salt}`);
+    const payload = encodePayload({
+      id: { session: '00000000000000ee', nonce: salt },
+      key: 'lie',
+      value: `${salt}`,
+    });
     const header = {
       index: index + n,
       term: random.pick([term, term - 1, top.term]),

@@ -130,7 +130,7 @@ export class FakeHttpNode implements HttpNode {
 
   private store(key: string, value: string, nonce: number, kv?: PairWrite, run?: RunPosition): LogEntry {
     const index = this.stored.length + 1;
-    const payload = encodePayload({ session: '00000000000000aa', nonce }, key, value, undefined, kv, run);
+    const payload = encodePayload({ id: { session: '00000000000000aa', nonce }, key, value, kv, run });
     const header = { index, term: 1, logNumber: index, createdAt: 1 };
     const entry = buildEntry(header, payload, this.stored.at(-1) ?? null);
     this.stored.push(entry);

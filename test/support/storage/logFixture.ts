@@ -27,7 +27,7 @@ export function buildLog(specs: readonly EntrySpec[], after: LogPoint | null = n
     const id = { session: '00000000000000aa', nonce: index };
     const entry = buildEntry(
       { index, term, logNumber, createdAt: 1_700_000_000_000 + index },
-      empty ? null : encodePayload(id, key, 'v'.repeat(valueBytes), undefined, kv, run, ttlMs),
+      empty ? null : encodePayload({ id, key, value: 'v'.repeat(valueBytes), kv, run, ttlMs }),
       previous,
     );
     entries.push(entry);

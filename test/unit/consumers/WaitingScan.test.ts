@@ -14,7 +14,7 @@ const KEYS = ['a1', 'a2', 'b1'];
 const ENTRIES = KEYS.map((key) =>
   buildEntry(
     { index: 1, term: 1, logNumber: 1, createdAt: 0 },
-    encodePayload({ session: '0'.repeat(16), nonce: 1 }, key, ''),
+    encodePayload({ id: { session: '0'.repeat(16), nonce: 1 }, key, value: '' }),
     null,
   ),
 );

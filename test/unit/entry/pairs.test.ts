@@ -20,7 +20,7 @@ test.each([
   ['put', 'v', '0001 01 000001 6b 76'],
   ['delete', '', '0001 02 000000 6b'],
 ] as const)('a payload with kv %s has the bytes that stores keep', (kv, value, rest) => {
-  expect(encodePayload(ID, 'k', value, undefined, kv)).toEqual(payload(rest));
+  expect(encodePayload({ id: ID, key: 'k', value, kv })).toEqual(payload(rest));
   expect(isPairEntry(parsed(EntryKind.Log, payload(rest)))).toBe(kv !== null);
 });
 

@@ -28,7 +28,7 @@ test.each([
   ['alone', null, '0001 09 000001 6b 76 0000000003e8'],
   ['in a transaction', { position: 0, count: 2 }, '0001 0d 000001 6b 76 0000000003e8 00 01'],
 ])('a put with a TTL, %s, has the bytes that stores keep', (_, run, rest) => {
-  expect(encodePayload(ID, 'k', 'v', undefined, 'put', run, 1000)).toEqual(payload(rest));
+  expect(encodePayload({ id: ID, key: 'k', value: 'v', kv: 'put', run, ttlMs: 1000 })).toEqual(payload(rest));
   const entry = parsed(payload(rest));
   expect([entryPairs(entry), isRunOrTtl(entry)]).toEqual([[PAIR], true]);
   expect(toLogEntry(entry)).toMatchObject({ kv: 'put', ttlMs: 1000, log: { value: { value: 'v' } } });
@@ -59,12 +59,14 @@ test('a copy keeps the time, and only then needs release 0.6.0', () => {
 });
 
 test('a put may have a time of ten years, which does not count as bytes of its pair', () => {
-  const put = encodePayload(ID, 'k', 'v', undefined, 'put', null, 315_619_200_000);
+  const put = encodePayload({ id: ID, key: 'k', value: 'v', kv: 'put', ttlMs: 315_619_200_000 });
   expect([toLogEntry(parsed(put)).ttlMs, payloadPairBytes(put)]).toEqual([315_619_200_000, 2]);
 });
 
 test('the largest pair with a TTL fits into an entry, and into a copy', () => {
-  const put = parsed(encodePayload(ID, 'k'.repeat(1024), 'v'.repeat(2 ** 20), undefined, 'put', null, 1000));
+  const put = parsed(
+    encodePayload({ id: ID, key: 'k'.repeat(1024), value: 'v'.repeat(2 ** 20), kv: 'put', ttlMs: 1000 }),
+  );
   expect(entryPairs(parsed(encodeCopy(entryPairs(put)), EntryKind.Copy))[0]?.ttlMs).toBe(1000);
 });
 

@@ -5,7 +5,7 @@ import { JsonText } from '../../../src/http/answers/JsonText';
 import { LOG_TEXT_LENGTH_MAX } from '../../../src/limits/http';
 
 function entryOf(key: string, value: string): Entry {
-  const payload = encodePayload({ session: '00000000000000aa', nonce: 2 ** 53 - 1 }, key, value);
+  const payload = encodePayload({ id: { session: '00000000000000aa', nonce: 2 ** 53 - 1 }, key, value });
   return buildEntry({ index: 4, term: 3, logNumber: 2, createdAt: 1795797269912 }, payload, null);
 }
 
@@ -34,7 +34,7 @@ test('a long log has the same escapes as JSON.stringify makes', () => {
 
 test.each([0, 1])('a long log at position %i of a transaction has the JSON of a short one', (position) => {
   const [id, value] = [{ session: '00000000000000aa', nonce: 5 }, 'v'.repeat(LOG_TEXT_LENGTH_MAX)];
-  const payload = encodePayload(id, 'key', value, undefined, 'put', { position, count: 2 });
+  const payload = encodePayload({ id, key: 'key', value, kv: 'put', run: { position, count: 2 } });
   const entry = buildEntry({ index: 4, term: 3, logNumber: 2, createdAt: 1 }, payload, null);
   expect(new JsonText().addLog(entry).toBytes().toString()).toBe(JSON.stringify(toLogEntry(entry)));
 });
@@ -43,7 +43,7 @@ test.each([null, { position: 0, count: 2 }])(
   'a long put with a TTL, in the run %j, has the JSON of a short one',
   (run) => {
     const [id, value] = [{ session: '00000000000000aa', nonce: 5 }, 'v'.repeat(LOG_TEXT_LENGTH_MAX)];
-    const payload = encodePayload(id, 'key', value, undefined, 'put', run, 30_000);
+    const payload = encodePayload({ id, key: 'key', value, kv: 'put', run, ttlMs: 30_000 });
     const entry = buildEntry({ index: 4, term: 3, logNumber: 2, createdAt: 1 }, payload, null);
     expect(new JsonText().addLog(entry).toBytes().toString()).toBe(JSON.stringify(toLogEntry(entry)));
   },

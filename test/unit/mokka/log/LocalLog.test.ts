@@ -25,7 +25,7 @@ function open(store: MemoryLogStore, limits: Partial<LogLimits> = {}): LocalLog 
 /** Stages a log of 'key' on a leader. */
 function stage(log: LocalLog, value = 'value'): Entry {
   const id = { session: SESSION, nonce: log.lastIndex + 1 };
-  return log.stage(1, 0, { id, payload: encodePayload(id, 'key', value) });
+  return log.stage(1, 0, { id, payload: encodePayload({ id, key: 'key', value }) });
 }
 
 /** A leader's log with an empty entry and logs behind it, saved up to `count`, of which some are committed. */
@@ -118,11 +118,15 @@ describe('a trim', () => {
     expect([3, 4].map((number) => log.committedLog(number)?.index)).toEqual([undefined, 5]);
     const push = { session: SESSION, nonce: 2 };
     expect(log.pushes.find(push)).toBe(2);
-    expect(log.pushEntries.answerTo({ payload: encodePayload(push, 'key', 'value') }, 2)).toMatchObject({
+    expect(
+      log.pushEntries.answerTo({ payload: encodePayload({ id: push, key: 'key', value: 'value' }) }, 2),
+    ).toMatchObject({
       index: 2,
       logNumber: 1,
     });
-    expect(log.pushEntries.answerTo({ payload: encodePayload(push, 'key', 'another') }, 2)).toBeNull();
+    expect(
+      log.pushEntries.answerTo({ payload: encodePayload({ id: push, key: 'key', value: 'another' }) }, 2),
+    ).toBeNull();
     expect(log.hasTrim(Infinity)).toBe(false);
   });
 
@@ -302,7 +306,7 @@ describe('a log has capacity for pushes', () => {
 test('the entry of a remembered push is returned only once it is committed', () => {
   const log = filled(3, 2);
   const id = { session: SESSION, nonce: 3 };
-  const push = { id, payload: encodePayload(id, 'key', 'value') };
+  const push = { id, payload: encodePayload({ id, key: 'key', value: 'value' }) };
   expect(log.pushEntries.rememberedEntry(push)).toBeNull();
   expect(log.pushEntries.hasCommitted(id)).toBe(false);
   log.commitTo(3);

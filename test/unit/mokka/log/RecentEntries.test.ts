@@ -5,7 +5,11 @@ import { encodePayload } from '../../../../src/entry/payload';
 import { decodeEntries, encodeEntries } from '../../../../src/entry/entryFrames';
 
 function entryOf(index: number, valueBytes: number): Entry {
-  const payload = encodePayload({ session: '00000000000000aa', nonce: index }, 'key', 'x'.repeat(valueBytes));
+  const payload = encodePayload({
+    id: { session: '00000000000000aa', nonce: index },
+    key: 'key',
+    value: 'x'.repeat(valueBytes),
+  });
   const header = { index, term: 1, logNumber: index, createdAt: 1 };
   return buildEntry(header, payload, null);
 }

@@ -10,7 +10,8 @@ import { runs } from '../../../support/runs';
 
 const SEED = 20_261_128;
 
-const payloadOf = (key: string): Buffer => encodePayload({ session: '00000000000000aa', nonce: 1 }, key, 'v');
+const payloadOf = (key: string): Buffer =>
+  encodePayload({ id: { session: '00000000000000aa', nonce: 1 }, key, value: 'v' });
 
 /** A leader's log: what is staged, and what is in the store. */
 class Log {

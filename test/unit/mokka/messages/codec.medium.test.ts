@@ -17,7 +17,7 @@ const session = fc
   .map((bytes) => Buffer.from(bytes).toString('hex'));
 const payload = fc
   .tuple(session, number, fc.string({ minLength: 1, maxLength: 20 }), fc.string({ maxLength: 50 }))
-  .map(([id, nonce, key, value]) => encodePayload({ session: id, nonce }, key, value));
+  .map(([id, nonce, key, value]) => encodePayload({ id: { session: id, nonce }, key, value }));
 
 const entries = fc
   .tuple(fc.nat({ max: 1000 }), fc.array(fc.option(payload), { maxLength: 5 }))

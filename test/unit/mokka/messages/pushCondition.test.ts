@@ -3,8 +3,8 @@ import { ProtocolError } from '../../../../src/errors';
 import { decodeCondition, encodeCondition } from '../../../../src/mokka/messages/pushCondition';
 
 const ID = { session: '00000000000000aa', nonce: 1 };
-const APPEND = { since: null, payload: encodePayload(ID, 'k', 'v') };
-const PUT = { since: null, payload: encodePayload(ID, 'k', 'v', undefined, 'put') };
+const APPEND = { since: null, payload: encodePayload({ id: ID, key: 'k', value: 'v' }) };
+const PUT = { since: null, payload: encodePayload({ id: ID, key: 'k', value: 'v', kv: 'put' }) };
 const HIGHEST = 2 ** 48 - 1;
 
 test.each([

@@ -64,7 +64,7 @@ export class PairBus extends LogBus {
     nonce = ++this.nonce,
   ) {
     const id = { session: SESSION, nonce };
-    const payload = encodePayload(id, key, value, undefined, kv);
+    const payload = encodePayload({ id, key, value, kv });
     const condition = typeof wanted === 'number' ? ({ kind: 'ifIndex', logNumber: wanted } as const) : wanted;
     const push = { id, since: null, condition, payload };
     const log = this.log(this.leading);

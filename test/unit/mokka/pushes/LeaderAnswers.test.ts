@@ -6,7 +6,7 @@ import { encodePayload } from '../../../../src/entry/payload';
 import { contextWith } from '../contextWith';
 
 const ID = { session: '00000000000000aa', nonce: 7 };
-const PAYLOAD = encodePayload(ID, 'key', 'value');
+const PAYLOAD = encodePayload({ id: ID, key: 'key', value: 'value' });
 const PUSH = { id: ID, since: 4, condition: null, payload: PAYLOAD };
 const TERM = 3;
 

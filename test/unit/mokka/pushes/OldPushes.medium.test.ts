@@ -17,7 +17,11 @@ const NEW = 1_000_000;
 const idOf = (row: number) => ({ session: row.toString(16).padStart(16, '0'), nonce: 0 });
 const rows = (first: number, count: number) => Array.from({ length: count }, (_, at) => first + at);
 const entryOf = (index: number) =>
-  buildEntry({ index, term: 1, logNumber: index, createdAt: 0 }, encodePayload(idOf(index), 'k', 'v'), null);
+  buildEntry(
+    { index, term: 1, logNumber: index, createdAt: 0 },
+    encodePayload({ id: idOf(index), key: 'k', value: 'v' }),
+    null,
+  );
 
 /** A log of one key that has each row at that index, and counts its reads. */
 function searched(length: number) {
@@ -160,7 +164,7 @@ test('new pushes between found ones of a sequence go to the leader together, and
   pass(1);
   const pushes = rows(NEW, 3).map((row) => ({
     since: COMMITTED + 20,
-    payload: encodePayload(idOf(row), 'k', 'v'),
+    payload: encodePayload({ id: idOf(row), key: 'k', value: 'v' }),
   }));
   expect(sent).toMatchObject([{ first: { position: 0, committed: 0 }, pushes }]);
 });

@@ -16,7 +16,7 @@ function pushOf(nonce: number, valueBytes = 1): ForwardedPush {
     since: null,
     ifLast: null,
     ifKeyLast: null,
-    payload: encodePayload({ session: SESSION, nonce }, 'k', 'v'.repeat(valueBytes)),
+    payload: encodePayload({ id: { session: SESSION, nonce }, key: 'k', value: 'v'.repeat(valueBytes) }),
   };
 }
 

@@ -12,7 +12,7 @@ const RANGE = 10;
 function searched(length: number, keyAt: (index: number) => string = () => 'k') {
   const entries = Array.from({ length }, (_, at) => {
     const index = at + 1;
-    const payload = encodePayload({ session: SESSION, nonce: index }, keyAt(index), 'v');
+    const payload = encodePayload({ id: { session: SESSION, nonce: index }, key: keyAt(index), value: 'v' });
     return buildEntry({ index, term: 1, logNumber: index, createdAt: 0 }, payload, null);
   });
   const log = {

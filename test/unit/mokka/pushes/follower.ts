@@ -18,7 +18,8 @@ const NO_ID = { session: SESSION, nonce: 0 };
 export const FEW_MAX = FORWARDS_IN_FLIGHT_MAX + 100;
 export const FEW = {
   ...LOG_LIMITS,
-  PUSHES_WAITING_BYTES_MAX: FEW_MAX * (PUSH_BYTES_OWN + encodePayload(NO_ID, 'key', 'value').length),
+  PUSHES_WAITING_BYTES_MAX:
+    FEW_MAX * (PUSH_BYTES_OWN + encodePayload({ id: NO_ID, key: 'key', value: 'value' }).length),
 };
 
 /** The pushing half of a node that follows another, and what commits an entry in its log. */
@@ -139,5 +140,9 @@ export function follower(
 
 /** An entry as a leader makes it of a push. */
 export function entryOf(id: PushId, value: string): Entry {
-  return buildEntry({ index: 9, term: 3, logNumber: 8, createdAt: 5 }, encodePayload(id, 'key', value), null);
+  return buildEntry(
+    { index: 9, term: 3, logNumber: 8, createdAt: 5 },
+    encodePayload({ id, key: 'key', value }),
+    null,
+  );
 }

@@ -143,7 +143,7 @@ describe('a condition that failed', () => {
     leader.leadAgain();
     leader.result = buildEntry(
       { index: COMMITTED, ...HEADER },
-      encodePayload({ session: SESSION, nonce: 7 }, 'key', 'value'),
+      encodePayload({ id: { session: SESSION, nonce: 7 }, key: 'key', value: 'value' }),
       null,
     );
     leader.commitTo(COMMITTED + 2);

@@ -36,7 +36,13 @@ function pusher(knowsOrder = true, limits = LOG_LIMITS) {
         ),
     store: (nonce: number) => {
       const header = { index: ++index, term: 1, logNumber: index, createdAt: 0 };
-      node.commit(buildEntry(header, encodePayload({ session: SESSION, nonce }, 'key', 'value'), null));
+      node.commit(
+        buildEntry(
+          header,
+          encodePayload({ id: { session: SESSION, nonce }, key: 'key', value: 'value' }),
+          null,
+        ),
+      );
     },
     refuse: (nonce: number, refused: Refusal) => {
       const answer = { session: SESSION, nonce, refused, since: SINCE, lastLogNumber: null };

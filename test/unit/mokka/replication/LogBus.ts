@@ -164,7 +164,7 @@ export class LogBus {
       taken: this.log(leader).leads,
     };
     const id = { session: SESSION, nonce };
-    const forwarded = { since: null, ifLast, ifKeyLast, payload: encodePayload(id, key, value) };
+    const forwarded = { since: null, ifLast, ifKeyLast, payload: encodePayload({ id, key, value }) };
     const push = { ...forwarded, id, condition: decodeCondition(forwarded) };
     while (!this.log(leader).prepareProposal(push)) this.log(leader).searchKeys(1);
     const result = this.log(leader).propose(push, pusher);

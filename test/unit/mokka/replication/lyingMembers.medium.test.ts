@@ -33,7 +33,10 @@ function blames(work: () => void): boolean {
 function entriesAfter(previous: Entry | null, terms: readonly number[], salt: number): Entry[] {
   let last = previous;
   return terms.map((term, at) => {
-    const payload = at % 2 === 0 ? null : encodePayload({ session: SESSION, nonce: salt }, 'lie', `${salt}`);
+    const payload =
+      at % 2 === 0
+        ? null
+        : encodePayload({ id: { session: SESSION, nonce: salt }, key: 'lie', value: `${salt}` });
     const header = {
       index: (last?.index ?? 0) + 1,
       term,
@@ -94,7 +97,7 @@ describe('a leader that lies', () => {
     bus.store('a').saveHardState({ term: 5, votedFor: 'b' });
     bus.log('a').follow(5, 'b');
     const [first = null] = entriesAfter(null, [5, 5], 1).slice(1);
-    const payload = encodePayload({ session: SESSION, nonce: 9 }, 'lie', '');
+    const payload = encodePayload({ id: { session: SESSION, nonce: 9 }, key: 'lie', value: '' });
     const header = { index: 3, term: 5, logNumber: 2 + off, createdAt: 1 };
     const entries = [...entriesAfter(null, [5, 5], 1), buildEntry(header, payload, first)];
     expect(() => bus.log('a').receive('b', append({ entries }), 0)).toThrow(ProtocolError);

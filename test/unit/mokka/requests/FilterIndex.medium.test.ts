@@ -53,14 +53,12 @@ class ModelNode implements FollowedLogs {
     for (const [position, key] of keys.entries()) {
       const index = this.keys.push(key);
       const run = isTransaction ? { position, count: keys.length } : null;
-      const payload = encodePayload(
-        { session: '00000000000000aa', nonce: index },
+      const payload = encodePayload({
+        id: { session: '00000000000000aa', nonce: index },
         key,
-        '',
-        undefined,
-        null,
+        value: '',
         run,
-      );
+      });
       this.entries.push(buildEntry({ index, term: 1, logNumber: index, createdAt: 0 }, payload, null));
     }
     this.floor = floor;

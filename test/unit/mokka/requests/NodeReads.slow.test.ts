@@ -11,7 +11,7 @@ function entriesOf(count: number, valueBytes: number): Entry[] {
   const entries = [buildEntry({ index: 1, term: 1, logNumber: 0, createdAt: 0 }, null, null)];
   for (let logNumber = 1; logNumber <= count; logNumber++) {
     const id = { session: '00000000000000aa', nonce: logNumber };
-    const payload = encodePayload(id, 'key', 'v'.repeat(valueBytes));
+    const payload = encodePayload({ id, key: 'key', value: 'v'.repeat(valueBytes) });
     const header = { index: logNumber + 1, term: 1, logNumber, createdAt: 0 };
     entries.push(buildEntry(header, payload, entries.at(-1) ?? null));
   }

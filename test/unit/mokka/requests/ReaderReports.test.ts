@@ -10,7 +10,7 @@ import { LogBus } from '../replication/LogBus';
 const filterOf = (text: string, isPrefix: boolean) => ({ bytes: Buffer.from(text), isPrefix });
 
 function logOf(key: string): Entry {
-  const payload = encodePayload({ session: '00000000000000aa', nonce: 1 }, key, 'value');
+  const payload = encodePayload({ id: { session: '00000000000000aa', nonce: 1 }, key, value: 'value' });
   return buildEntry({ index: 1, term: 1, logNumber: 1, createdAt: 0 }, payload, null);
 }
 

@@ -35,7 +35,7 @@ class CountedLogs implements FollowedLogs {
 }
 
 function logOf(index: number): Entry {
-  const payload = encodePayload({ session: '00000000000000aa', nonce: index }, 'k', 'v');
+  const payload = encodePayload({ id: { session: '00000000000000aa', nonce: index }, key: 'k', value: 'v' });
   return buildEntry({ index, term: 1, logNumber: index, createdAt: 0 }, payload, null);
 }
 

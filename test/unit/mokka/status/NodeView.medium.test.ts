@@ -128,7 +128,10 @@ test('info has the last log while that log and a copy after it are not written y
   log.lead(1, votersOf([]));
   log.flush(0);
   const id = { session: '00000000000000aa', nonce: 1 };
-  log.propose({ id, since: null, condition: null, payload: encodePayload(id, 'k', 'v') }, null);
+  log.propose(
+    { id, since: null, condition: null, payload: encodePayload({ id, key: 'k', value: 'v' }) },
+    null,
+  );
   const { hash, createdAt } = node['view'].info();
   log.localLog.stageCopy(1, 0, [
     { key: Buffer.from('k'), value: Buffer.from('v'), logNumber: 1, createdAt, ttlMs: null },

@@ -128,14 +128,14 @@ test.each([
 });
 
 test('a payload whose position is after the end of its run is malformed', () => {
-  const payload = encodePayload(ID, 'k', 'v', undefined, null, { position: 2, count: 2 });
+  const payload = encodePayload({ id: ID, key: 'k', value: 'v', run: { position: 2, count: 2 } });
   expect(() => payloadId(payload)).toThrow('after the end of its transaction');
 });
 
 test('a run is malformed from one byte over the limit', () => {
   const value = 'v'.repeat(TRANSACTION_BYTES_MAX / 2 - 1);
   const payloadsOf = (keys: string[]) =>
-    keys.map((key, position) => encodePayload(ID, key, value, undefined, null, { position, count: 2 }));
+    keys.map((key, position) => encodePayload({ id: ID, key, value, run: { position, count: 2 } }));
   expect(() => checkRun(payloadsOf(['k', 'k']))).not.toThrow();
   expect(() => checkRun(payloadsOf(['k', 'kk']))).toThrow('too long');
 });
