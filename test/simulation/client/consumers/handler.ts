@@ -44,7 +44,9 @@ async function write(program: Program, checks: ConsumerChecks, run: Run, tx: Tra
   checks.writes(run, tag);
   if (program.random.perMille(300)) {
     const read = (await tx.kv().get(SHARED_KEY))?.index ?? 0;
-    transactions.newCall().push({ reads: [(at) => logs.lastOf(SHARED_KEY, at) === read], tags: [tag] });
+    transactions
+      .newCall()
+      .push({ reads: [(at) => logs.lastOf(SHARED_KEY, at) === read], gets: new Map(), tags: [tag] });
     tx.kv().put(SHARED_KEY, tag);
   } else if (checks.plan.keyPrefix === '') tx.kv().put('result', tag);
   else tx.append('result', tag);
