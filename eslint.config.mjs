@@ -96,6 +96,12 @@ const sharedByTests = [
   { target: './test/!(integration)/**', from: './test/integration' },
 ].map((zone) => ({ ...zone, message: 'what tests share belongs in test/support' }));
 
+/** As in `const [a, b] = [x, y]`, where each name is far from its value. */
+const parallelDeclaration = {
+  selector: 'VariableDeclarator[id.type=ArrayPattern] > ArrayExpression.init:not(:has(> SpreadElement))',
+  message: 'Write one declaration for each name.',
+};
+
 /** Programs that no compiler has seen: they run before there is one, or inside the compiled product. */
 const PLAIN_SCRIPTS = [
   '*.mjs',
@@ -134,11 +140,16 @@ export default tseslint.config(
     },
   },
   {
+    files: ['{src,scripts}/**/*.{ts,js}'],
+    rules: { 'no-restricted-syntax': ['error', parallelDeclaration] },
+  },
+  {
     files: ['src/**/*.ts'],
     ignores: ['src/config/members/keyPair.ts'],
     rules: {
       'no-restricted-syntax': [
         'error',
+        parallelDeclaration,
         {
           selector: 'PrivateIdentifier',
           message: "Members are `private`; NodeKeys alone hides secrets by '#'.",

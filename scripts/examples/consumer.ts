@@ -38,7 +38,8 @@ async function consume(): Promise<void> {
   for (;;) {
     const [saved] = (await db.query<{ next: string; identity: string | null }>(POSITION)).rows;
     if (saved === undefined) throw new Error('the table positions has no row for this consumer');
-    const [from, identity] = [Number(saved.next), saved.identity];
+    const from = Number(saved.next);
+    const identity = saved.identity;
     const page = await log.entries({ from, identity, keyPrefix: PREFIX, limit: 1000, wait: 10_000 });
 
     await db.query('BEGIN');

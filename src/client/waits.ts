@@ -75,7 +75,8 @@ export async function wait(ms: number, ...signals: (AbortSignal | undefined)[]):
   if (signals.some((signal) => signal?.aborted === true)) return;
   let end = NOTHING;
   const ended = new Promise<void>((resolve) => (end = resolve));
-  const [timer, cancels] = [setTimeout(end, ms), signals.map((signal) => onAbort(signal, end))];
+  const timer = setTimeout(end, ms);
+  const cancels = signals.map((signal) => onAbort(signal, end));
   await ended;
   clearTimeout(timer);
   for (const cancel of cancels) cancel();

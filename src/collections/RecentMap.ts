@@ -16,7 +16,8 @@ export class RecentMap<Key, Value> {
   /** @param weight counts towards `weightMax`. It must be the same each time that a key is set. */
   set(key: Key, value: Value, weight = 1): void {
     if (this.weight >= this.weightMax) {
-      [this.older, this.newer] = [this.newer, new Map<Key, Value>()];
+      this.older = this.newer;
+      this.newer = new Map();
       this.weight = 0;
     }
     const { size } = this.newer;

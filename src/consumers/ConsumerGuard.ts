@@ -74,7 +74,8 @@ export class ConsumerGuard implements TrimGuard {
   private async logPassed(): Promise<void> {
     const { reads, logger } = this.node;
     while (this.unreported <= reads.floor.logNumber) {
-      const [from, floor] = [this.unreported, reads.floor.logNumber];
+      const from = this.unreported;
+      const floor = reads.floor.logNumber;
       for await (const { name, needed } of readConsumers(reads, CONSUMERS_PREFIX))
         if (needed !== null && needed >= from && needed <= floor)
           logger.warn(

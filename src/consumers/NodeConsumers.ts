@@ -91,7 +91,8 @@ export class NodeConsumers implements ConsumerApi {
 
   private async readRows({ name, prefixes }: ConsumerSelection): Promise<Rows> {
     const { reads, dueLogNumber } = this.node;
-    const [rows, due] = [[] as Row[], dueLogNumber()];
+    const rows: Row[] = [];
+    const due = dueLogNumber();
     let count = 0;
     // Beyond the limit, the consumer that is furthest back is still listed, if trims have reached it.
     const reached = Math.max(due, reads.floor.logNumber);

@@ -39,7 +39,8 @@ export class WaitingEvents {
    */
   update(consumer: SavedConsumer, floor: number, last: number): void {
     this.rescanFrom(firstChange(this.consumer, consumer));
-    [this.consumer, this.last] = [consumer, last];
+    this.consumer = consumer;
+    this.last = last;
     this.beginAfter(floor);
   }
 

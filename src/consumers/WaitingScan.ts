@@ -38,7 +38,9 @@ export class WaitingScan {
 
   /** Asks for a count up to the log's present end. null: the consumer has no progress, or memory is short. */
   add(consumer: SavedConsumer): WaitingEvents | null {
-    const [{ name }, { counts, reads }, askedAt] = [consumer, this, performance.now()];
+    const { name } = consumer;
+    const { counts, reads } = this;
+    const askedAt = performance.now();
     const events = counts.get(name)?.events ?? new WaitingEvents(consumer);
     this.drop(name);
     for (const [other, count] of counts)
@@ -91,17 +93,18 @@ export class WaitingScan {
       else alike.push(each);
     }
     const endsAt = performance.now() + COUNT_STEP_MS;
-    let [next, isLate] = [from, false];
+    let next = from;
+    let takenAt = 0;
     for (const log of logs) {
       const event = eventOf(log);
       // Only a consumer's own events can take long. To end at another log would waste the rest of the read.
       if (event !== null)
         byPrefix.forPrefixesOf(event.key, (alike) => {
           for (const each of alike) each.take(event);
-          isLate = performance.now() >= endsAt;
+          takenAt = performance.now();
         });
       next++;
-      if (isLate) break;
+      if (takenAt >= endsAt) break;
     }
     for (const each of reached) each.passTo(next);
   }

@@ -42,7 +42,9 @@ export class EventLoopDelay {
     }));
     const now = performance.now();
     if (now - this.windowSince >= EVENT_LOOP_WINDOW_MS) {
-      [this.pastCount, this.pastSum, this.windowSince] = [count, sum, now];
+      this.pastCount = count;
+      this.pastSum = sum;
+      this.windowSince = now;
       monitor.reset();
     }
     return [

@@ -159,7 +159,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const changed = settings.changed ?? changedOf(settings.store.clusterFile, settings.members);
     super({ ...settings, changed });
     const { store, outbox, flushes, election } = this;
-    const [clock, wallClock] = [performance, Date];
+    const clock = performance;
+    const wallClock = Date;
     const limits = limitsFor(settings.heartbeat, given);
     const context: NodeContext = { clock, outbox, limits, flushes };
     this.joined = JoinedMembers.of({ ...settings, changed }, this, this.electorate);

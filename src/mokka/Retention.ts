@@ -82,7 +82,8 @@ export class Retention {
   /** The last log that `days` or `logs` would trim from this node's files, if none had to be kept; or 0. */
   dueLogNumber(): number {
     const { localLog } = this.log;
-    const [parts, oldBefore] = [this.store.trimmable(), this.oldBefore()];
+    const parts = this.store.trimmable();
+    const oldBefore = this.oldBefore();
     const due = this.due(parts, false, oldBefore);
     const dueAnyway = Math.max(localLog.floor.index, this.due(parts, false, null, 0));
     return due > dueAnyway ? localLog.logNumberAt(due) : 0;
@@ -119,7 +120,10 @@ export class Retention {
     const { pairs } = this.log;
     const bytesToFree = this.bytesToFree(parts);
     const oldTo = oldBefore === null ? 0 : this.age.madeBefore(oldBefore, parts);
-    let [due, first, freed, copied] = [0, 0, 0, 0];
+    let due = 0;
+    let first = 0;
+    let freed = 0;
+    let copied = 0;
     for (const part of parts.slice(0, RETAIN_PARTS_A_POLL)) {
       const isDueByBytes = freed < bytesToFree;
       if (!isDueByBytes && !this.isDueByDaysOrLogs(part, isFull, oldTo, firstKept)) break;

@@ -105,8 +105,12 @@ export function tuneForLoad(): void {
 
 /** Switches between {@link tuneForLoad} and {@link tuneForIdle}, as the load of a node comes and goes. */
 export function tuneByLoad(node: Commits): void {
-  let [latest, windowFrom, commits] = [0, 0, 0];
-  let [isCounting, isEarly, isLoaded] = [false, false, false];
+  let latest = 0;
+  let windowFrom = 0;
+  let commits = 0;
+  let isCounting = false;
+  let isEarly = false;
+  let isLoaded = false;
   const beginWindow = (): void => {
     windowFrom = latest;
     isCounting = true;

@@ -27,7 +27,8 @@ export class ClientLoad {
     while (this.#clients.length < clients) this.#clients.push(await this.open());
     const payloads = new Payloads(load.keyBytes, load.valueBytes);
     const first = this.#acknowledged;
-    const [startedAt, cpuAtStart] = [performance.now(), process.cpuUsage()];
+    const startedAt = performance.now();
+    const cpuAtStart = process.cpuUsage();
     const window = new Window(length, startedAt);
     const stalls =
       stallMs === undefined ? null : new Stalls(stallMs, 'warmupMs' in length ? length.warmupMs : 0);

@@ -28,7 +28,8 @@ export async function measureStopped(run: Run): Promise<void> {
   const { consumersEvents, seconds, warmup, valueBytes } = run.options;
   const { cluster, connect } = await servedCluster(run);
   const entries = await fillTo(run, cluster, ENTRIES_FACTOR * consumersEvents);
-  const [log, value] = [connect(), 'v'.repeat(valueBytes)];
+  const log = connect();
+  const value = 'v'.repeat(valueBytes);
   await log.appendMany(NAMES.filter((_, at) => at % 2 === 0).map((key) => ({ key, value })));
   const scrapes = new Latencies();
   const scans: number[] = [];

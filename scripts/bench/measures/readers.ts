@@ -56,7 +56,8 @@ async function measureDelivery(
   count: number,
 ): Promise<WindowResult> {
   const { entries } = await cluster.settled();
-  const [leader, node] = [await cluster.leader(), await cluster.nodeOfRole(role)];
+  const leader = await cluster.leader();
+  const node = await cluster.nodeOfRole(role);
   const clientOf = (index: number): LogClient => connectShipped(cluster.httpPortOf(index), cluster.token);
   run.progress.show(`readers at the ${role}: ${count}`);
   const rss_before_mb = memoryOf(node.process.pid).rss_mb;
@@ -68,7 +69,8 @@ async function measureDelivery(
   const payloads = new Payloads(run.options.keyBytes, run.options.valueBytes);
   let number = entries;
   const deliver = async (): Promise<number> => {
-    const [key, value] = [payloads.key(number), payloads.value(number++)];
+    const key = payloads.key(number);
+    const value = payloads.value(number++);
     const [arrivedAt] = await Promise.all([readers.nextArrival(), writer.append(key, value)]);
     return arrivedAt;
   };

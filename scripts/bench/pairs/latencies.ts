@@ -32,7 +32,8 @@ export async function compareLatencies(run: Run, turns: Record<string, Turn>): P
 
 /** One append at a time: alone, and during a trim of the whole log, which must copy every pair. */
 export async function measureCopies(run: Run, { cluster, connect }: ServedCluster): Promise<void> {
-  const [log, operator] = [connect(), connect()];
+  const log = connect();
+  const operator = connect();
   const payloads = payloadsOf(run);
   const append = (): Promise<{ index: number }> => log.append(payloads.key(0), payloads.value(0));
   const trimMs: number[] = [];

@@ -28,7 +28,8 @@ interface Cost {
  */
 export async function measureWatches(run: Run): Promise<void> {
   for (const at of ['leader', 'all nodes']) {
-    const [alone, watched] = [await servedCluster(run), await servedCluster(run)];
+    const alone = await servedCluster(run);
+    const watched = await servedCluster(run);
     const { cluster } = watched;
     run.progress.show(`${run.options.watches} watches begin at ${at}`);
     const nodes = at === 'leader' ? [await cluster.leader()] : cluster.running;
@@ -87,7 +88,8 @@ async function compare(
 async function costAt(run: Run, { cluster, connect }: ServedCluster, inflight: number): Promise<Cost> {
   const { warmup, seconds } = run.options;
   const pids = cluster.running.flatMap(({ process: { pid } }) => pid ?? []);
-  const [log, payloads] = [connect(), payloadsOf(run)];
+  const log = connect();
+  const payloads = payloadsOf(run);
   const pairs = log.kv('busy/');
   const putFor = (time: number): Promise<number> =>
     closedLoop(new Window({ warmupMs: 0, measureMs: 1000 * time }, performance.now()), inflight, (number) =>
@@ -98,7 +100,8 @@ async function costAt(run: Run, { cluster, connect }: ServedCluster, inflight: n
   const idle = await withCpu(pids, () => delay(1000 * seconds));
   await log.close();
   const rate = busy.result / busy.seconds;
-  const [busyMs, idleMs] = [busy.cpuMsASecond, idle.cpuMsASecond];
+  const busyMs = busy.cpuMsASecond;
+  const idleMs = idle.cpuMsASecond;
   return {
     rate: rounded(rate, 1),
     idleCpuMsASecond: idleMs === null ? null : rounded(idleMs, 1),
@@ -110,9 +113,11 @@ async function withCpu<Result>(
   pids: readonly number[],
   work: () => Promise<Result>,
 ): Promise<{ result: Result; seconds: number; cpuMsASecond: number | null }> {
-  const [before, begunAt] = [cpuMsOf(pids), performance.now()];
+  const before = cpuMsOf(pids);
+  const begunAt = performance.now();
   const result = await work();
-  const [after, seconds] = [cpuMsOf(pids), (performance.now() - begunAt) / 1000];
+  const after = cpuMsOf(pids);
+  const seconds = (performance.now() - begunAt) / 1000;
   const cpuMsASecond = before === null || after === null ? null : (after - before) / seconds;
   return { result, seconds, cpuMsASecond };
 }

@@ -52,7 +52,8 @@ export class EtcdMember {
   async status(): Promise<{ id: bigint; leader: bigint }> {
     const status = await this.call(STATUS, Buffer.alloc(0));
     const header = fieldOf(status, 1);
-    const [id, leader] = [Buffer.isBuffer(header) ? fieldOf(header, 2) : null, fieldOf(status, 4)];
+    const id = Buffer.isBuffer(header) ? fieldOf(header, 2) : null;
+    const leader = fieldOf(status, 4);
     return { id: typeof id === 'bigint' ? id : -1n, leader: typeof leader === 'bigint' ? leader : 0n };
   }
 
@@ -77,7 +78,8 @@ export class EtcdCluster {
     const indexes = Array.from({ length: SIZE }, (_, index) => index);
     const all = indexes.map((index) => `m${index}=${urlOf(SIZE + index)}`).join(',');
     const members = indexes.map((index) => {
-      const [client, peer] = [urlOf(index), urlOf(SIZE + index)];
+      const client = urlOf(index);
+      const peer = urlOf(SIZE + index);
       const args = [
         ...['--name', `m${index}`, '--data-dir', join(directory, `m${index}`)],
         ...['--listen-client-urls', client, '--advertise-client-urls', client],

@@ -85,7 +85,8 @@ function growPanels(rows: readonly Row[]): Panel[] {
 function pointsOf(rows: readonly Row[], x: string, y: string): Series['points'] {
   const valuesOfX = new Map<number, number[]>();
   for (const row of rows) {
-    const [atX, atY] = [row[x], row[y]];
+    const atX = row[x];
+    const atY = row[y];
     if (typeof atX !== 'number' || typeof atY !== 'number') continue;
     valuesOfX.set(atX, [...(valuesOfX.get(atX) ?? []), atY]);
   }

@@ -29,7 +29,8 @@ export async function startNats(run: Run, server: string, sync: NatsSync): Promi
   const { node: role, peersDirectory } = run.options;
   const directory = run.life.temporaryDirectory(run.directory);
   const all = await freePorts(2 * PEER_SIZE);
-  const [ports, routePorts] = [all.slice(0, PEER_SIZE), all.slice(PEER_SIZE)];
+  const ports = all.slice(0, PEER_SIZE);
+  const routePorts = all.slice(PEER_SIZE);
   const servers = ports.map((port, index) => {
     const config = {
       server_name: nameOf(port),

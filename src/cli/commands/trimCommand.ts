@@ -29,7 +29,8 @@ export const trim: Command<TrimWords, Trimmed> = {
 function parseTrim(text: string): TrimWords {
   const [digits = '', ...options] = text.split(' ').filter((word) => word !== '');
   const index = wholeNumber(digits);
-  const [yes, force] = [options.includes('--yes'), options.includes('--force')];
+  const yes = options.includes('--yes');
+  const force = options.includes('--force');
   if (index === null || options.length > Number(yes) + Number(force))
     throw new RequestError('BAD_ARGUMENT', `trim needs the index of a log: ${trim.usage}`);
   if (!yes)

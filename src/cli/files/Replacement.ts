@@ -117,7 +117,8 @@ export function targetOf(path: string): string {
 
 /** The paths of all temporary files for replacing a file, also those that killed processes have left. */
 export function draftsOf(target: string): string[] {
-  const [directory, name] = [dirname(target), basename(target)];
+  const directory = dirname(target);
+  const name = basename(target);
   return readdirSync(directory)
     .filter((other) => other.startsWith(name) && DRAFT_ENDING.test(other.slice(name.length)))
     .map((other) => join(directory, other));

@@ -61,7 +61,8 @@ export class TransactionsOverHttp {
   }
 
   check(conditions: Conditions): Promise<{ readonly index: number }> {
-    const [headers, body] = [{ 'content-type': JSON_TYPE }, JSON.stringify(conditions)];
+    const headers = { 'content-type': JSON_TYPE };
+    const body = JSON.stringify(conditions);
     return this.request({ path: '/v1/check', method: 'POST', headers, body }, (answer) =>
       resultIn(answer, checkedSchema),
     ).catch(explain);

@@ -76,7 +76,8 @@ export function requireOwnStdin(values: RemoteValues): void {
 
 function isPipeOfStdin(path = ''): boolean {
   try {
-    const [file, stdin] = [statSync(path, { bigint: true }), fstatSync(0, { bigint: true })];
+    const file = statSync(path, { bigint: true });
+    const stdin = fstatSync(0, { bigint: true });
     return file.isFIFO() && file.dev === stdin.dev && file.ino === stdin.ino;
   } catch {
     // A missing or unreadable file is reported when it is read.

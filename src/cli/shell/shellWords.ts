@@ -75,7 +75,9 @@ export function splitCall(given: readonly string[]): Call {
   const { tokens } = parseArgs({ args: [...given], options: COMMAND_OPTIONS, strict: false, tokens: true });
   const [first, second] = tokens.filter((token) => token.kind === 'positional');
   const at = first?.index ?? given.length;
-  const [leading, name, rest] = [given.slice(0, at), given[at], given.slice(at + 1)];
+  const leading = given.slice(0, at);
+  const name = given[at];
+  const rest = given.slice(at + 1);
   if (name === KV && second !== undefined)
     return {
       name: `${KV} ${second.value}`,

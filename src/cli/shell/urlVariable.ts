@@ -96,7 +96,8 @@ async function requireSameCluster(
     throw thrown;
   });
   if (info === null) return;
-  const [local, remote] = [await identityOf(directory), info.identity ?? null];
+  const local = await identityOf(directory);
+  const remote = info.identity ?? null;
   // Without both identities, compare the members' addresses, which include their public keys. A node with an
   // empty disk knows no identity yet, and a node of 0.2.0 reports none.
   const shareAMember = async (): Promise<boolean> => {

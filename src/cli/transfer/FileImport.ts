@@ -150,7 +150,8 @@ export class FileImport {
     let progress = first;
     for await (const part of readAhead(partsOf(this.file.logs()))) {
       signal.throwIfAborted();
-      const [from, to] = [part[0]?.line ?? 0, part.at(-1)?.line ?? 0];
+      const from = part[0]?.line ?? 0;
+      const to = part.at(-1)?.line ?? 0;
       const fresh = to > progress.storedTo ? await client.since({ signal }) : progress.since;
       if (to > progress.storedTo) progress = await this.saveSending(progress, from, to, fresh);
       const { storedTo, since } = progress;

@@ -40,7 +40,8 @@ export async function exportPresentPairs(source: PairSource, output: PairOutput)
     let outcome = 'nothing was exported';
     try {
       const { index, changes } = await readAll(source, spool, output);
-      let [count, withTtl] = [0, 0];
+      let count = 0;
+      let withTtl = 0;
       for await (const pairs of corrected(spool.read(), changes)) {
         outcome = 'the export is incomplete: it has only some pairs';
         await output.write(pairs.map(putOf));
@@ -126,12 +127,14 @@ async function* corrected(pages: AsyncIterable<readonly Pair[]>, changes: Change
 
 /** Splits pairs into pages again. The merged changes may have made a page far too long for one write. */
 function* inPages(all: Iterable<Pair>): Generator<Pair[]> {
-  let [pairs, length]: [Pair[], number] = [[], 0];
+  let pairs: Pair[] = [];
+  let length = 0;
   for (const pair of all) {
     length += pair.key.length + pair.value.length;
     if (pairs.push(pair) < PAGE_LOGS_MAX && length < LIST_BYTES_MAX) continue;
     yield pairs;
-    [pairs, length] = [[], 0];
+    pairs = [];
+    length = 0;
   }
   if (pairs.length > 0) yield pairs;
 }

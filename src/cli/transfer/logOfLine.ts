@@ -76,7 +76,8 @@ export function newLogOf({ key, value, kv, ttlMs }: InputLog): NewLog {
  */
 function usualLog(text: string): Content | null {
   const match = USUAL_LOG.exec(text) ?? USUAL_ENTRY.exec(text);
-  const [key, source] = [match?.[1], match?.[2]];
+  const key = match?.[1];
+  const source = match?.[2];
   if (key === undefined || source === undefined) return null;
   try {
     // This fails if more fields follow the value.

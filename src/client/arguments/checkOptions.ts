@@ -271,7 +271,8 @@ function plainName(name: string): string {
 function isMisspelt(name: string, known: string): boolean {
   // Too many words differ from these two by one letter, such as `ts` and `top`.
   if (known === 'to' || known === 'kv') return false;
-  const [one, other] = [plainName(name), known.toLowerCase()];
+  const one = plainName(name);
+  const other = known.toLowerCase();
   let at = 0;
   while (at < one.length && one[at] === other[at]) at++;
   const restsAgree = (skipOne: number, skipOther: number): boolean =>

@@ -55,7 +55,8 @@ export class ConsumerStore {
         const pairs = tx.kv();
         const [control, saved] = await Promise.all([pairs.get(keys.control), pairs.get(keys.progress)]);
         if (control !== null) return { control, progress: progressIn(settings, control, saved) };
-        const [generation, next] = [randomSession(), await findStart()];
+        const generation = randomSession();
+        const next = await findStart();
         const progress = { generation, next, behind: {}, marksFrom: holding.index + 1, needed: next };
         const value = formatRecord({ generation, keyPrefix, order });
         pairs.put(keys.control, value);

@@ -87,7 +87,8 @@ export class ConsumerWork {
 
   private async work(): Promise<void> {
     const { instance, lock, fail } = this;
-    const [{ settings }, { signal }] = [instance, this.ending];
+    const { settings } = instance;
+    const { signal } = this.ending;
     const store = new ConsumerStore(settings, lock, signal);
     const progress = await store.open(() => {
       this.beginsAtFloor = settings.from === null;
@@ -107,7 +108,8 @@ export class ConsumerWork {
     const reads = new EventReads(settings, backlog, lock.identity, signal);
     const saves = new Saves(parts, failures, this.givingUp.signal);
     const scheduler = new Scheduler({ ...parts, reads, saves, commits: new SharedCommits(settings) });
-    [this.backlog, this.scheduler] = [backlog, scheduler];
+    this.backlog = backlog;
+    this.scheduler = scheduler;
     // Each put of the control pair is also a request to save, which a trim may wait for.
     const obey = (index: number): void => {
       scheduler.obeyControl();

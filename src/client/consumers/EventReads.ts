@@ -33,7 +33,8 @@ export class EventReads {
   async follow(take: (event: LogEntry) => Promise<void>): Promise<void> {
     const { backlog, identity, signal } = this;
     const { requests, isStrict } = this.settings.source[CALLS];
-    const [deadline, filter] = [new Deadline(READ_DEADLINE_MS, signal), new KeyFilter(this.settings)];
+    const deadline = new Deadline(READ_DEADLINE_MS, signal);
+    const filter = new KeyFilter(this.settings);
     const stream = new LogStream(
       requests,
       deadline,
@@ -61,7 +62,8 @@ export class EventReads {
     const key = behind.key ?? (await this.keyOf(behind));
     const budget = backlog.failures.has(behind.first) ? 0 : backlog.keyBudget;
     let limit = 1 + Math.max(1, Math.floor(budget / behind.lastLength));
-    const [events, to] = [[] as LogEntry[], backlog.next - 1];
+    const events: LogEntry[] = [];
+    const to = backlog.next - 1;
     let from = behind.first;
     behind.beginRead();
     // The progress names a key's first unfinished event. So a read that ends early must find one more.
@@ -83,7 +85,8 @@ export class EventReads {
    */
   async findFirsts(keys: readonly BehindKey[], first: number): Promise<Map<string, number>> {
     const { backlog, settings } = this;
-    const [wanted, firsts] = [new Set(keys.map(({ hash }) => hash)), new Map<string, number>()];
+    const wanted = new Set(keys.map(({ hash }) => hash));
+    const firsts = new Map<string, number>();
     const to = backlog.next - 1;
     for (const key of keys) key.beginRead();
     for (let from = first; from <= to && wanted.size > 0;) {

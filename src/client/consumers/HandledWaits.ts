@@ -45,10 +45,8 @@ export class HandledWaits {
     return new Promise((resolve, reject) => {
       const calls = this.instance.settings.log[CALLS];
       calls.check('handled', options);
-      const [index, deadline] = [
-        wholeNumber('the index for handled', given),
-        msOf(options.deadline ?? calls.deadline),
-      ];
+      const index = wholeNumber('the index for handled', given);
+      const deadline = msOf(options.deadline ?? calls.deadline);
       const signal = options.signal ?? undefined;
       signal?.throwIfAborted();
       if (this.waits.count >= HANDLED_WAITS_MAX)

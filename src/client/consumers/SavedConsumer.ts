@@ -109,7 +109,10 @@ export class SavedConsumer {
   private takeProgress(value: string, index: number): void {
     const progress = this.control && parseProgress({ value, index }, this.control);
     if (typeof progress === 'string') this.fault = { record: 'progress', flaw: progress };
-    else if (progress !== null) [this.progress, this.fault] = [progress, null];
+    else if (progress !== null) {
+      this.progress = progress;
+      this.fault = null;
+    }
     // This also protects a consumer that was reset between the reads of its two records.
     this.needed = this.progress?.needed ?? neededIn(value);
     this.length += value.length;

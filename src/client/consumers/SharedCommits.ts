@@ -69,7 +69,8 @@ export class SharedCommits {
  */
 function groupsOf(commits: readonly Commit[]): Group[] {
   const groups: Group[] = [];
-  let [written, share] = [new Set<string>(), 0];
+  let written = new Set<string>();
+  let share = 0;
   for (const commit of commits) {
     const { readKeys, writes, size } = commit.attempt;
     const group = groups.at(-1);
@@ -78,7 +79,8 @@ function groupsOf(commits: readonly Commit[]): Group[] {
       group.push(commit);
     else {
       groups.push([commit]);
-      [written, share] = [new Set(), size.share];
+      written = new Set();
+      share = size.share;
     }
     for (const { key } of writes) written.add(key);
   }

@@ -5,7 +5,9 @@ const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_
 type State = readonly [number, number, number];
 
 /** Odd, so that a multiplication loses no bits. They are the first bits of 1/φ, √3 - 1 and √11 - 3. */
-const [FACTOR_A, FACTOR_B, FACTOR_C] = [0x9e3779b9, 0xbb67ae85, 0x510e527f];
+const FACTOR_A = 0x9e3779b9;
+const FACTOR_B = 0xbb67ae85;
+const FACTOR_C = 0x510e527f;
 
 /**
  * Returns the function that names a key in a consumer's records: 64 bits, as 12 characters. A key itself may

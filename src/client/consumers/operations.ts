@@ -172,7 +172,8 @@ export async function findStart(
   request: RequestOptions,
 ): Promise<{ readonly from: number; readonly end: number }> {
   const from = await firstIndex(log[CALLS], start, request);
-  const [end, { floor }] = [await firstIndex(log[CALLS], 'end', request), await log.info(request)];
+  const end = await firstIndex(log[CALLS], 'end', request);
+  const { floor } = await log.info(request);
   const refusal = `${theConsumer({ name })} cannot begin at log ${from}, and was not changed: give an index from ${floor + 1} to ${end}, or end`;
   if (from <= floor) throw new TrimmedError(floor, refusal);
   if (from > end) throw badArgument(refusal);

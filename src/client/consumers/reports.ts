@@ -11,7 +11,8 @@ export type Report = (error: unknown, event?: FailedEvent) => void;
 /** The reports of one instance. A bug in `onError` is printed too, and does not end the consumer. */
 export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>): Report {
   // Each kind has its own limit, so that a flood of failures hides no other trouble.
-  const [failures, others] = [new Warnings(name), new Warnings(name)];
+  const failures = new Warnings(name);
+  const others = new Warnings(name);
   function warn(error: unknown, event?: FailedEvent, ending = ''): void {
     const text = describeError(error) + originOf(error) + ending;
     if (event === undefined) others.print(text);

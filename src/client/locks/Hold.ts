@@ -190,7 +190,10 @@ export class Hold {
       for await (const logs of followTogether(this.parts.calls, options)) {
         cancelEnd();
         const last = logs.findLast(({ kv }) => kv !== undefined);
-        if (last !== undefined) [isTaken, this.refusals] = [last.kv === 'put', 0];
+        if (last !== undefined) {
+          isTaken = last.kv === 'put';
+          this.refusals = 0;
+        }
         if (last?.kv === 'put') this.waitFor(last);
         if (isTaken) continue;
         const lock = await this.tryPut(freeAfter(logs.at(-1)?.index ?? 0));
@@ -209,7 +212,8 @@ export class Hold {
   /** Puts the lock's pair. Returns null if the condition in `claim` fails, or the pair is gone already. */
   private async tryPut(claim: Claim): Promise<HeldLock | null> {
     this.signal.throwIfAborted();
-    const [givingUp, sent] = [new AbortController(), new Moment()];
+    const givingUp = new AbortController();
+    const sent = new Moment();
     let cancelTimer = NOTHING;
     const unlisten = onAbort(this.signal, () => {
       cancelTimer = onTimeout(CLIENT_ABANDONED_PUT_MS, () => givingUp.abort(ENDED));

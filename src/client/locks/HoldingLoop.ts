@@ -66,7 +66,8 @@ export class HoldingLoop {
   /** Awaits the work. If it still runs `graceMs` after the stop, the lock is left to expire. */
   private async withinGrace(lock: HeldLock, signal: AbortSignal): Promise<void> {
     const { work, options } = this;
-    let [giveUp, cancelTimer] = [NOTHING, NOTHING];
+    let giveUp = NOTHING;
+    let cancelTimer = NOTHING;
     const givenUp = new Promise<void>((resolve) => (giveUp = resolve)).then(() => {
       if (lock.end === null) lock.abandon();
       else

@@ -105,7 +105,8 @@ export class Renewals {
     const body = JSON.stringify({ pairs, identity: locks[0]?.identity });
     // A response that comes after the TTL is of no use. The timeout also limits the number of open requests.
     const ms = Math.min(requests.idle, Math.max(...locks.map(({ ttlMs }) => ttlMs)));
-    const [request, sent] = [requests.newRequest(undefined, node), new Moment()];
+    const request = requests.newRequest(undefined, node);
+    const sent = new Moment();
     for (const plan of batch) {
       plan.waitsFor = node;
       plan.unanswered++;
@@ -165,7 +166,8 @@ function* batchesOf(plans: readonly Plan[]): Generator<Plan[]> {
     const isFull = batch.length === RENEWED_PAIRS_MAX || length + key.length > CLIENT_RENEWAL_KEYS_LENGTH_MAX;
     if (isFull || identity !== (batch[0] ?? plan).lock.identity) {
       yield batch;
-      [batch, length] = [[], 0];
+      batch = [];
+      length = 0;
     }
     batch.push(plan);
     length += key.length;

@@ -66,7 +66,8 @@ export class Deadline {
         ? atCaller(finalError(thrown, this.firstDoubt), this.signal)
         : thrown;
     if (thrown.mayBeDone) this.doubt(doubt);
-    const [pauseMs, left] = [msMin + pauseAfter(this.faults++), this.left];
+    const pauseMs = msMin + pauseAfter(this.faults++);
+    const left = this.left;
     await wait(Math.min(pauseMs, left), this.signal, this.gone);
     this.signal?.throwIfAborted();
     if (this.gone?.reason instanceof RequestError) throw finalError(this.gone.reason, this.firstDoubt);

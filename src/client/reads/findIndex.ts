@@ -23,7 +23,8 @@ export type GetLog = (index: number) => Promise<LogTime | null>;
  * @param max is the result if the log goes that far
  */
 export async function lastIndex(known: number, get: GetLog, max = Infinity): Promise<number> {
-  let [present, missing] = [Math.min(known, max), max + 1];
+  let present = Math.min(known, max);
+  let missing = max + 1;
   for (let step = 1; present + 1 < missing; step *= 2) {
     const index = Math.min(present + step, Math.floor((present + missing) / 2));
     if ((await get(index).catch(hiddenLog)) === null) missing = index;
@@ -42,14 +43,19 @@ export async function lastIndex(known: number, get: GetLog, max = Infinity): Pro
  * @throws TrimmedError if the log before the result is trimmed, because that log may have matched too
  */
 export async function indexAt(time: number, known: number, get: GetLog): Promise<number> {
-  let [earlier, later] = [0, (await lastIndex(known, get)) + 1];
+  let earlier = 0;
+  let later = (await lastIndex(known, get)) + 1;
   let trimmed: Error | null = null;
   while (earlier + 1 < later) {
     const index = Math.floor((earlier + later) / 2);
     const found = await get(index).catch(hiddenLog);
-    if (found instanceof Error) [earlier, trimmed] = [index, found];
-    else if (found !== null && found.createdAt < time) [earlier, trimmed] = [index, null];
-    else later = index;
+    if (found instanceof Error) {
+      earlier = index;
+      trimmed = found;
+    } else if (found !== null && found.createdAt < time) {
+      earlier = index;
+      trimmed = null;
+    } else later = index;
   }
   if (trimmed !== null) throw trimmed;
   return later;

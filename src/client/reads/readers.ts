@@ -21,7 +21,8 @@ export async function readPage(calls: ClientCalls, options: PageOptions): Promis
   calls.check('entries', options);
   const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0, identity, deadline = calls.deadline } = options;
   if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait must be a number of ms', wait);
-  const [count, to] = [wholeNumber('limit', limit), toOf('entries', options)];
+  const count = wholeNumber('limit', limit);
+  const to = toOf('entries', options);
   // For earlier releases: only a call with the option `identity` gets a page with that field. The options may
   // be `false`.
   const hasIdentity = 'identity' in Object(options);
@@ -147,7 +148,8 @@ export function interruptible<Item>(
   logs: AsyncGenerator<Item, void, undefined>,
   stop: AbortController,
 ): typeof logs {
-  const [end, fail] = [logs.return.bind(logs), logs.throw.bind(logs)];
+  const end = logs.return.bind(logs);
+  const fail = logs.throw.bind(logs);
   logs.return = (value) => {
     stop.abort();
     return end(value);

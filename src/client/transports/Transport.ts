@@ -105,7 +105,8 @@ export function isNotConnected(thrown: unknown): boolean {
 
 /** Describes an error of the network. `fetch` has the real reason in `cause`. */
 export function reasonOf(thrown: unknown): string {
-  const [outer, inner] = [fieldsOf(thrown), fieldsOf(fieldsOf(thrown).cause)];
+  const outer = fieldsOf(thrown);
+  const inner = fieldsOf(fieldsOf(thrown).cause);
   const texts = [inner.message, outer.message, inner.code, outer.code];
   return texts.find((text): text is string => typeof text === 'string' && text !== '') ?? String(thrown);
 }

@@ -123,7 +123,9 @@ export class JsonText {
 
 /** The fields that a plain log lacks, each after a comma. */
 function optionalFieldsOf(entry: Entry): string {
-  const [kv, ttlMs, transaction] = [entryPairWrite(entry), entryTtlMs(entry), entryTransaction(entry)];
+  const kv = entryPairWrite(entry);
+  const ttlMs = entryTtlMs(entry);
+  const transaction = entryTransaction(entry);
   const ofPair = kv === null ? '' : `,"kv":"${kv}"${ttlMs === null ? '' : `,"ttlMs":${ttlMs}`}`;
   if (isExpiry(entry)) return `${ofPair},"expired":true`;
   return transaction === null ? ofPair : `${ofPair},"transaction":${JSON.stringify(transaction)}`;

@@ -26,7 +26,10 @@ export async function searchLast({ first, last, count }, pageFrom) {
     const middle = Math.floor((from + tooLate) / 2);
     const found = await pageFrom(middle);
     if (found.logs.length < count && found.next > last) tooLate = middle;
-    else [from, page] = [middle, found];
+    else {
+      from = middle;
+      page = found;
+    }
   }
   return { from, isComplete: from === first || page.logs.length === count };
 }

@@ -203,7 +203,8 @@ async function transact(
   content: unknown,
 ): Promise<void> {
   const preferences = preferencesOf(exchange.incoming.headers, false);
-  const [transaction, options] = [transactionIn(content), transactionOptions(name)];
+  const transaction = transactionIn(content);
+  const options = transactionOptions(name);
   refuseQuery(
     exchange.query,
     'a transaction takes no query, and nothing was stored: send its conditions in the body',
@@ -281,7 +282,8 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
     );
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
   const sequence = preferences.ordered ? node.orderedApi?.sequence(preferences.skipsConflicts) : undefined;
-  const [api, transactions] = [sequence ?? node.logApi, sequence ?? node.transactions];
+  const api = sequence ?? node.logApi;
+  const transactions = sequence ?? node.transactions;
   const request = { api, transactions, session, since, headers: headersOf(exchange, node, preferences) };
   // With a spread, Node.js 20 gives each such object another hidden class, and the code that reads it stays
   // slow.

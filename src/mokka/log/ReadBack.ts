@@ -98,7 +98,8 @@ export class ReadBack {
  */
 function firstOfLogs(store: LogStore, { index, logNumber }: Entry): number {
   const othersBefore = index - logNumber;
-  let [low, high] = [store.floor.logNumber + 1, logNumber];
+  let low = store.floor.logNumber + 1;
+  let high = logNumber;
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
     if (store.indexOfLog(middle) === middle + othersBefore) high = middle;

@@ -60,7 +60,8 @@ export class LeaderPairs {
     for (const payload of payloads)
       if (payloadPairWrite(payload) !== null) lastWrites.set(keyTextOf(payloadKey(payload)), payload);
     for (const [keyText, payload] of lastWrites) {
-      const [before, isPut] = [this.pairOf(keyText), payloadPairWrite(payload) === 'put'];
+      const before = this.pairOf(keyText);
+      const isPut = payloadPairWrite(payload) === 'put';
       count += Number(isPut) - Math.sign(before.logNumber);
       bytes += (isPut ? payloadPairBytes(payload) : 0) - before.bytes;
     }
@@ -76,12 +77,14 @@ export class LeaderPairs {
       kind === 'put'
         ? { entryIndex, logNumber, bytes: payloadPairBytes(payload) }
         : { ...NO_PAIR, entryIndex };
-    const [size, before] = [this.presentSize, this.pairOf(keyText)];
+    const size = this.presentSize;
+    const before = this.pairOf(keyText);
     size.count += Math.sign(write.logNumber) - Math.sign(before.logNumber);
     size.bytes += write.bytes - before.bytes;
     this.newer.set(keyText, write);
     if (this.lastOlder > this.committed.indexedTo) return;
-    [this.older, this.newer] = [this.newer, new Map<string, Write>()];
+    this.older = this.newer;
+    this.newer = new Map();
     this.lastOlder = entryIndex;
   }
 

@@ -174,7 +174,8 @@ export class PairCopies {
     const { log, stageCopy } = this.parts;
     const { COPY_BYTES_MAX } = log.limits;
     const chosen: StoredPair[] = [];
-    let [count, bytes] = [0, 0];
+    let count = 0;
+    let bytes = 0;
     for (const pair of this.presentPairs(COPY_READ_FACTOR * countMax * COPY_BYTES_MAX)) {
       if (chosen.length === COPY_PAIRS_MAX || (bytes > 0 && bytes + copiedBytes(pair) > COPY_BYTES_MAX)) {
         this.lastCopy = stageCopy(chosen.splice(0));

@@ -63,7 +63,8 @@ export class PairEntries {
   /** The first row whose index is at least this one. */
   private rowOf(index: number): number {
     const { indexes } = this;
-    let [low, high] = [this.start, this.end];
+    let low = this.start;
+    let high = this.end;
     if (high > low && (indexes[high - 1] ?? 0) < index) return high;
     while (low < high) {
       const middle = (low + high) >>> 1;

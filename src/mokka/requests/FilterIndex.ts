@@ -67,7 +67,8 @@ export class Matches {
   }
 
   private joinOldest(): void {
-    const [oldest, second] = [this.ranges.shift(), this.ranges.at(0)];
+    const oldest = this.ranges.shift();
+    const second = this.ranges.at(0);
     if (oldest !== undefined && second !== undefined) second.first = oldest.first;
   }
 }

@@ -88,7 +88,8 @@ export class PairReads implements NodePairs {
     checkObject(options);
     const { keyPrefix = '', after = '', limit = PAGE_LOGS_MAX } = options;
     checkLimit(limit);
-    const [prefix, last] = [keyTextOrEmpty(keyPrefix), keyTextOrEmpty(after)];
+    const prefix = keyTextOrEmpty(keyPrefix);
+    const last = keyTextOrEmpty(after);
     return this.slots.withinReadLimit(async () => {
       // A trim during the read can empty the page. The pairs are then selected again, in their copies.
       for (;;) {

@@ -142,7 +142,8 @@ export class TrimRequests implements TrimApi {
     const { agreedLeader, takesPushes } = this.log;
     if (agreedLeader === null && !takesPushes) return;
     if (!this.isAllowed(trim, now)) return;
-    [trim.isAllowed, trim.sentAt] = [true, now];
+    trim.isAllowed = true;
+    trim.sentAt = now;
     if (agreedLeader !== null)
       this.context.outbox.send(agreedLeader, { type: 'trim', logNumber: trim.logNumber });
     else this.refused(this.propose(trim.logNumber));

@@ -69,7 +69,8 @@ export class ClockJumps {
    */
   trustedTime(): number | null {
     const { range, known } = this.clocks;
-    const [last, now] = [this.range, this.clock.now()];
+    const last = this.range;
+    const now = this.clock.now();
     const isLater = range.earliest > last.latest + CLOCK_APART_MS;
     // The clock of a new member may move the median. A move back makes no log older.
     const isEarlier = range.latest < last.earliest - CLOCK_APART_MS && known <= this.known;

@@ -122,7 +122,8 @@ export class MemberClocks implements Clock {
     const last = clocks.at(-1);
     if (first === undefined || second === undefined || last === undefined) return null;
     const median = clocks[(clocks.length - 1) >> 1] ?? first;
-    const [early, late] = [first.ahead - median.ahead, last.ahead - median.ahead];
+    const early = first.ahead - median.ahead;
+    const late = last.ahead - median.ahead;
     const [wrong, ms] = -early > late ? [first, early] : [last, late];
     if (Math.abs(ms) <= CLOCK_APART_MS) return null;
     return { members: clocks.length === 2 ? [first.member, second.member] : [wrong.member], ms };

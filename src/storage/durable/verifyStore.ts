@@ -130,7 +130,9 @@ async function walk(
   const end = sources.reduce((highest, { last }) => Math.max(highest, last), 0);
   let floor: VerifiedStore['floor'] | null = start;
   let last: LogPoint | null = start;
-  let [bytes, stepBytes, lastLog] = [0, 0, 0];
+  let bytes = 0;
+  let stepBytes = 0;
+  let lastLog = 0;
   const pairs = pairCheckOf(store, begin);
   for (const entry of joinedLog(sources, start)) {
     pairs.add(entry);

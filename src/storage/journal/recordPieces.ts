@@ -10,13 +10,16 @@ import { endsRun } from '../../entry/run';
 export function recordPieces(entries: readonly Entry[], maxBytes: number): (readonly Entry[])[] {
   if (framedBytes(entries) <= maxBytes) return [entries];
   const pieces: (readonly Entry[])[] = [];
-  let [pieceStart, pieceBytes, runStart] = [0, 0, 0];
+  let pieceStart = 0;
+  let pieceBytes = 0;
+  let runStart = 0;
   for (const [at, entry] of entries.entries()) {
     if (!endsRun(entry)) continue;
     const runBytes = framedBytes(entries.slice(runStart, at + 1));
     if (pieceBytes > 0 && pieceBytes + runBytes > maxBytes) {
       pieces.push(entries.slice(pieceStart, runStart));
-      [pieceStart, pieceBytes] = [runStart, 0];
+      pieceStart = runStart;
+      pieceBytes = 0;
     }
     pieceBytes += runBytes;
     runStart = at + 1;

@@ -49,7 +49,8 @@ export class DiskSpaceMonitor {
     let next = DISK_POLL_MS;
     try {
       // The disk is measured last, so that the store writes little between the measurement and its report.
-      const [held, disk] = [await this.reserve.size(), await diskSpace(this.directory)];
+      const held = await this.reserve.size();
+      const disk = await diskSpace(this.directory);
       const space = { freeBytes: disk.freeBytes + held, sizeBytes: disk.sizeBytes };
       if (this.stopping.signal.aborted) return;
       const wanted = this.store.lookedAt(space);

@@ -35,6 +35,11 @@ const STRUCTURE: Case[] = [
   ['src/text/readline.ts', "import 'readline';", 'no-restricted-imports'],
   ['src/text/platform.ts', 'export const { platform } = process;', 'no-restricted-properties'],
   ['src/text/Hidden.ts', 'export class Hidden { #one = 1; two = this.#one; }', 'no-restricted-syntax'],
+  ...['src/text/pair.ts', 'src/http/page/pair.js', 'scripts/pair.ts'].map((file): Case => [
+    file,
+    'export const [one, two] = [1, 2];',
+    'no-restricted-syntax',
+  ]),
   ['src/text/comment.ts', `// ${'word '.repeat(25)}\n${ONE}`, 'max-len'],
   ['src/text/longFunction.ts', functionOf('at++;', 70), 'max-lines-per-function'],
   ['src/text/branches.ts', functionOf('if (at > 1) at++;', 20), 'complexity'],

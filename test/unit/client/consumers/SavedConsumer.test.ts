@@ -83,7 +83,7 @@ test.each([
   [20_001, null],
 ])('a progress with next 20000 at index %i has the fault %j, and holds trims back', async (index, fault) => {
   const consumer = await saved([], {}, index);
-  expect([consumer?.fault && describeFault(consumer.fault), consumer?.needed]).toEqual([fault, 1]);
+  expect([consumer.fault && describeFault(consumer.fault), consumer.needed]).toEqual([fault, 1]);
 });
 
 test('a key under another prefix of the same length is no record', () => {
