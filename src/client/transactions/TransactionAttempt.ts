@@ -28,6 +28,8 @@ export class TransactionAttempt implements WaitingCall {
   hasEnded = false;
   /** Whether the attempt ends with an error if its reads are current. Only this class sets it. */
   hasThrown = false;
+  /** Whether {@link discardIfOutOfTurn} has kept its commit from being sent. */
+  isDiscarded = false;
   readonly writes: LogContent[] = [];
   /** Each call of `get` and `latest` passes through this. */
   readonly repeats = new RepeatedReads(this);
@@ -223,6 +225,17 @@ export class TransactionAttempt implements WaitingCall {
     return this.size.exceeded === null ? ending : { thrown: this.size.exceeded };
   }
 
+  /**
+   * Discards an attempt that writes after it has read a busy key out of turn, and returns its conflict. A
+   * node would refuse its commit, or else that of the turn's holder. Returns null for other attempts.
+   */
+  discardIfOutOfTurn(): TransactionRefusedError | null {
+    const { source } = this;
+    if (source.keyOutOfTurn === null || !this.wantsCommit || !source.mayDiscard) return null;
+    this.isDiscarded = true;
+    return unsentConflict(source.keyOutOfTurn, 'the key was read out of turn');
+  }
+
   private conditionsOf(sources: readonly Pick<Read<unknown>, 'condition'>[]): Conditions {
     return { conditions: sources.map(({ condition }) => condition), identity: this.identity };
   }
@@ -279,7 +292,7 @@ export class TransactionAttempt implements WaitingCall {
 }
 
 /** The conflict of an attempt that the client discards without a request. */
-export function unsentConflict(key: string, cause: string): TransactionRefusedError {
+function unsentConflict(key: string, cause: string): TransactionRefusedError {
   return new TransactionRefusedError({ condition: 0, key, final: true }, 0, cause);
 }
 

@@ -20,7 +20,7 @@ import { NestedWrites } from './NestedWrites';
 import { FIRST_PLAN, planAfterConflict, WRITER_PLAN, type ReadPlan } from './ReadPlan';
 import { RetryQueues } from './RetryQueues';
 import { TransactionReads, type Reader } from './TransactionReads';
-import { TransactionAttempt, unsentConflict, type Ending } from './TransactionAttempt';
+import { TransactionAttempt, type Ending } from './TransactionAttempt';
 import { txOf } from './txOf';
 
 type Work<Result, Tx = Transaction> = (tx: Tx) => Result | PromiseLike<Result>;
@@ -83,7 +83,7 @@ export class Transactions {
       }
       if ('thrown' in outcome) throw outcome.thrown;
       if (!(outcome instanceof TransactionRefusedError)) return outcome;
-      if (!plan.waitsForTurn && attempt.wantsCommit && reads.keyOutOfTurn !== null && reads.mayDiscard) {
+      if (!plan.waitsForTurn && attempt.isDiscarded) {
         plan = WRITER_PLAN;
         continue;
       }
@@ -91,20 +91,20 @@ export class Transactions {
       nested.conflicted(attempt.readKeys);
       const isFirstConflict = plan.changedKeys === null;
       plan = planAfterConflict(plan, attempt);
-      const hasTurns =
-        plan.changedKeys?.includes(outcome.key) === true && this.contended.conflicted(outcome.key);
-      // A first conflict needs no pause if the next attempt avoids its cause by taking a turn.
-      const isAvoided = isFirstConflict && hasTurns && reads.turn === null;
       // A function without writes refuses no other commit, so it need not wait behind their retries.
       const isReader = !attempt.wantsCommit && plan.readConflicts <= CLIENT_READ_CONFLICTS;
       if (isReader && performance.now() < lastAttemptAt(limit)) continue;
+      // A first conflict needs no pause if the next attempt avoids its cause by taking a turn.
+      const isAvoided = this.openTurns(outcome.key, plan) && isFirstConflict && reads.turn === null;
       const slot = await this.retrySlot(outcome.key, isAvoided ? 0 : pauseAfter(attempt, begunAt), limit);
-      if (slot === null)
-        throw limit.signal?.aborted === true
-          ? limit.signal.reason
-          : keptChanging(outcome, attempts, limit, nested);
+      if (slot === null) throw keptChanging(outcome, attempts, limit, nested);
       freeSlot = slot;
     }
+  }
+
+  /** Gives the key of a conflict its turns, if the function changes it. Returns whether it has them now. */
+  private openTurns(key: string, { changedKeys }: ReadPlan): boolean {
+    return changedKeys?.includes(key) === true && this.contended.conflicted(key);
   }
 
   /**
@@ -160,9 +160,8 @@ export class Transactions {
     const ending = attempt.conflict === null ? attempt.judge(given) : given;
     if (attempt.conflict !== null) return attempt.conflict;
     const isCommit = 'result' in ending && writes.length > 0;
-    // This commit would be refused, or would have that of the turn's holder refused.
-    if (isCommit && source.keyOutOfTurn !== null && source.mayDiscard)
-      return unsentConflict(source.keyOutOfTurn, 'the key was read out of turn');
+    const discarded = attempt.discardIfOutOfTurn();
+    if (discarded !== null) return discarded;
     source.turn?.functionEnded(isCommit ? attempt.changedKeys : []);
     try {
       if (isCommit) {
@@ -176,27 +175,38 @@ export class Transactions {
       const checked = attempt.conditionsToCheck(plan);
       if (checked.conditions.length > 0) await source.check(checked);
     } catch (thrown) {
-      if (!(thrown instanceof TransactionRefusedError && (thrown.final || !isCommit)))
-        throw withLock(thrown, lock);
-      if (lock === null || thrown.condition > 0) return thrown;
-      lock.changed();
-      throw lock.signal.reason;
+      return conflictIn(thrown, isCommit, lock);
     }
     return 'thrown' in ending ? ending : { result: ending.result, logs: [] };
   }
 
   /**
    * Waits until a transaction with a conflict on this key may retry. Returns the function that frees its
-   * slot; null if its deadline is too near, or its signal is aborted.
+   * slot; null if its deadline is too near.
+   *
+   * @throws the signal's reason
    */
   private async retrySlot(key: string, pauseMs: number, limit: TimeLimit): Promise<Cancel | null> {
     const { signal } = limit;
     const lastAt = lastAttemptAt(limit);
     const leftMs = lastAt - performance.now();
     if (pauseMs > 0) await wait(Math.max(0, Math.min(pauseMs, leftMs)), signal, this.calls.gone);
-    if (pauseMs >= leftMs) return null;
-    return this.retries.take(key, lastAt - performance.now(), signal).catch(() => null);
+    const slot =
+      pauseMs >= leftMs
+        ? null
+        : await this.retries.take(key, lastAt - performance.now(), signal).catch(() => null);
+    if (slot === null) signal?.throwIfAborted();
+    return slot;
   }
+}
+
+/** Returns the failure of a commit or a check if the function may run again after it. Otherwise it throws. */
+function conflictIn(thrown: unknown, isCommit: boolean, lock: HeldLock | null): TransactionRefusedError {
+  if (!(thrown instanceof TransactionRefusedError && (thrown.final || !isCommit)))
+    throw withLock(thrown, lock);
+  if (lock === null || thrown.condition > 0) return thrown;
+  lock.changed();
+  throw lock.signal.reason;
 }
 
 /**
