@@ -66,6 +66,12 @@ const environmentSchema = z
     NODE_KEY_FILE: directoryOrFile('key file').optional(),
     MOKKA_LISTEN_ADDRESS: z.string().optional(),
     LISTEN_ADDRESS: z.string().optional(),
+    // `system/v8Flags` reads it.
+    MOKKA_V8_FLAGS: z
+      .string()
+      .trim()
+      .regex(/^(on|off)$/, { error: (issue) => `must be on or off (it is ${quote(String(issue.input))})` })
+      .optional(),
     HTTP_PORT: z
       .string()
       .trim()

@@ -68,16 +68,10 @@ export const TRANSFER_DEADLINE_MS = 60_000;
 export const TRANSFER_HEAP_GROWTH_PERCENT = 100;
 
 /**
- * V8's young generation grows no further once it has this many bytes. With 2 MiB an import needs 40 % more
+ * V8's young generation grows no further once it holds this many bytes. With 1 MiB an import needs 40 % more
  * CPU.
  */
-export const TRANSFER_YOUNG_BYTES = 12 * MiB;
-
-/**
- * How often, in ms, an import or export checks the size of V8's young generation. The generation takes longer
- * to fill and double.
- */
-export const TRANSFER_HEAP_CHECK_MS = 10;
+export const TRANSFER_YOUNG_BYTES = 6 * MiB;
 
 /**
  * Bytes of pairs that `export --pairs` keeps in memory before it needs a temporary file. The settings of most

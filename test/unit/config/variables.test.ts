@@ -46,3 +46,7 @@ test.each([
 test('a path keeps its spaces, because a directory may have them', () => {
   expect(readEnvironment({ INDEX: '0', DATA_DIR: 'data ' }).dataDirectory).toBe('data ');
 });
+
+test.each(['', '0', 'false'])('MOKKA_V8_FLAGS=%j is refused', (MOKKA_V8_FLAGS) => {
+  expect(() => at({ MOKKA_V8_FLAGS })).toThrow('must be on or off');
+});

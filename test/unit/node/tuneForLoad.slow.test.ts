@@ -1,5 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import { flagsOf } from '../../../src/node/tuneForLoad';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { namesBelow } from '../../support/namesBelow';
 import { REPOSITORY } from '../../support/repository';
 
 /** Says how many calls of a small function V8 takes to optimise it, up to a million. */
@@ -43,9 +45,9 @@ function output(flags: readonly string[], code: string, how: How): string {
   return stdout;
 }
 
-function callsUntilOptimised(how: How, before = ''): number {
+function callsUntilOptimised(how: How): number {
   const flags = ['--allow-natives-syntax', '--no-concurrent-recompilation', '--no-use-osr'];
-  return Number(output(flags, before + COUNT_CALLS, how));
+  return Number(output(flags, COUNT_CALLS, how));
 }
 
 /** By what the heap's size is multiplied until it is collected again; V8 alone would multiply it by 1.5. */
@@ -58,8 +60,9 @@ function heapGrowth(how: How, before = ''): number {
   return Number(limit) / Number(size);
 }
 
-test('a function is optimised after a small part of the calls that it takes otherwise', () => {
-  expect(5 * callsUntilOptimised('tuned')).toBeLessThan(callsUntilOptimised('as usual'));
+test('a function is optimised after a small part of the usual calls, up to Node.js 22', () => {
+  const isEarly = 5 * callsUntilOptimised('tuned') < callsUntilOptimised('as usual');
+  expect(isEarly).toBe(/^2[02]\./.test(process.versions.node));
 });
 
 test('the heap grows to four times its surviving data before it is collected again', () => {
@@ -103,22 +106,28 @@ const WINDOWS = `
 
 test('a node is tuned for load only while it commits many logs', () => {
   expect(output([], WINDOWS, 'tuned').trim().split('\n').join(' ')).toBe(
-    'idle idle idle load load idle load',
+    'none none none load load idle load',
   );
 });
 
-test('code that first runs for the first commits is optimised early, and later code of a quiet node is not', () => {
-  const callsAfter = (commits: number) => {
-    const before = `
-      let endWindow = () => {};
-      globalThis.setTimeout = (end) => ((endWindow = end), { unref() {} });
-      const node = new (require('events'))();
-      require('./dist/node/tuneForLoad.js').tuneByLoad(node);
-      for (let at = 1; at <= ${commits}; at++) (endWindow(), node.emit('commit', at));
-    `;
-    return callsUntilOptimised('as usual', before);
-  };
-  expect(4 * callsAfter(2)).toBeLessThan(callsAfter(40));
+test('the young generation of a node under load grows until it holds 16 MiB', () => {
+  const code = `
+    require('./dist/node/startSmall.js');
+    globalThis.setTimeout = () => ({ unref() {} });
+    const node = new (require('events'))();
+    require('./dist/node/tuneForLoad.js').tuneByLoad(node);
+    for (let last = 1; last <= 100; last++) node.emit('commit', last);
+    const kept = [];
+    let bytes = 0;
+    (function allocate(turn) {
+      kept[turn % 100] = Array.from({ length: 5000 }, () => ({}));
+      const young = v8.getHeapSpaceStatistics().find((each) => each.space_name === 'new_space');
+      bytes = Math.max(bytes, young.space_used_size + young.space_available_size);
+      if (turn < 1000) setImmediate(allocate, turn + 1);
+      else console.log(String(Math.round(bytes / 2 ** 20)));
+    })(0);
+  `;
+  expect(output(['--max-semi-space-size=64'], code, 'tuned')).toBe('16\n');
 });
 
 test('the young generation does not grow while a node loads its modules', () => {
@@ -131,11 +140,38 @@ test('the young generation does not grow while a node loads its modules', () => 
   expect(2 * Number(output([], code, 'tuned'))).toBeLessThan(Number(output([], code, 'as usual')));
 });
 
-test('no flags are set for an unknown version of Node.js', () => {
-  expect([flagsOf('20.11.0'), flagsOf('24.0.0')].map(({ load }) => load.length)).toEqual([4, 4]);
-  expect(
-    ['18.20.0', '21.7.3', '27.0.0', '100.1.0', 'x'].flatMap((version) =>
-      Object.values(flagsOf(version)).flat(),
-    ),
-  ).toEqual([]);
+test.each([
+  ['20.11.0', 'on', true],
+  ['24.0.0', ' on ', true],
+  ['20.11.0', 'off', false],
+  ['24.0.0', 'of', false],
+  ['21.7.3', 'on', false],
+  ['27.0.0', 'on', false],
+])(
+  'on Node.js %s with MOKKA_V8_FLAGS=%j, each kind of tuning sets flags: %s',
+  (version, value, setsFlags) => {
+    const code = `
+    Object.defineProperty(process.versions, 'node', { value: '${version}' });
+    process.env.MOKKA_V8_FLAGS = '${value}';
+    globalThis.setInterval = (fit) => (fit(), { unref() {} });
+    const { tuneForIdle, tuneForLoad, tuneByPairs } = require('./dist/node/tuneForLoad.js');
+    const { limitHeap } = require('./dist/cli/transfer/limitHeap.js');
+    for (const tune of [tuneForIdle, tuneForLoad, () => tuneByPairs(() => 1e6), limitHeap]) {
+      let isSet = false;
+      require('v8').setFlagsFromString = () => (isSet = true);
+      tune();
+      console.log(String(isSet));
+    }
+  `;
+    expect(output([], code, 'tuned')).toBe(`${setsFlags}\n`.repeat(4));
+  },
+);
+
+test('only v8Flags.ts sets flags, so that its switch covers all', () => {
+  const setting = namesBelow(join(REPOSITORY, 'src')).filter(
+    (name) =>
+      name.endsWith('.ts') &&
+      readFileSync(join(REPOSITORY, 'src', name), 'utf8').includes('setFlagsFromString'),
+  );
+  expect(setting).toEqual(['system/v8Flags.ts']);
 });

@@ -1,0 +1,75 @@
+/**
+ * All flags of V8 that a running process changes. Node.js warns that such a change can crash a process. No
+ * crash is known, but MOKKA_V8_FLAGS=off sets none. docs/performance.md has the gain of each.
+ */
+import { PerformanceObserver } from 'node:perf_hooks';
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+
+/**
+ * The major versions of Node.js that get flags. Any version may change them, V8 reports unknown ones on
+ * stderr, and no program can ask for them beforehand.
+ */
+const KNOWN_VERSIONS = [20, 22, 23, 24, 25, 26];
+
+const VERSION = Number.parseInt(process.versions.node, 10);
+
+/**
+ * How much a function must run before V8 optimises it: bytes of bytecode in Node.js 20, and calls in 22. With
+ * lower values, the compiler costs more time than it saves. Later versions have a quick compiler that begins
+ * early by itself. There the flag costs a new node a quarter of its speed, and gains nothing that lasts.
+ */
+const OPTIMISE_AFTER = new Map([
+  [20, { early: '--interrupt-budget=4000', usual: '--interrupt-budget=67584' }],
+  [22, { early: '--invocation-count-for-turbofan=300', usual: '--invocation-count-for-turbofan=3000' }],
+]);
+
+let youngObserver: PerformanceObserver | undefined;
+
+/** Sets how soon V8 optimises a function that runs often. */
+export function optimise(when: 'early' | 'usual'): void {
+  const flags = OPTIMISE_AFTER.get(VERSION);
+  if (flags !== undefined) setFlag(flags[when]);
+}
+
+/**
+ * Lets the young generation double while it holds fewer bytes than this. A running process cannot set that
+ * size. It can only stop the growth, so this checks the size after each collection.
+ */
+export function limitYoungGeneration(bytes: number): void {
+  if (!maySetFlags()) return;
+  let factor = 0;
+  const fit = (): void => {
+    const before = factor;
+    factor = youngCapacity() < bytes ? 2 : 1;
+    if (factor !== before) setFlag(`--semi-space-growth-factor=${factor}`);
+  };
+  fit();
+  youngObserver?.disconnect();
+  youngObserver = bytes > 0 ? new PerformanceObserver(fit) : undefined;
+  youngObserver?.observe({ type: 'gc' });
+}
+
+/** V8 collects the whole heap when it has grown by this percentage of the data that survived last time. */
+export function setHeapGrowth(percent: number): void {
+  setFlag(`--heap-growing-percent=${percent}`);
+}
+
+/** Makes all objects begin in the young generation, however long earlier ones from the same code lived. */
+export function stopPretenuring(): void {
+  setFlag('--no-allocation-site-pretenuring');
+}
+
+/** The generation takes up to twice this memory, since a collection copies its objects. */
+function youngCapacity(): number {
+  const young = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space');
+  return young === undefined ? 0 : young.space_used_size + young.space_available_size;
+}
+
+/** A mistyped value counts as `off`, since the first flags are set before a node checks its variables. */
+function maySetFlags(): boolean {
+  return KNOWN_VERSIONS.includes(VERSION) && (process.env['MOKKA_V8_FLAGS'] ?? 'on').trim() === 'on';
+}
+
+function setFlag(flag: string): void {
+  if (maySetFlags()) setFlagsFromString(flag);
+}
