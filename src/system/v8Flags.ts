@@ -13,22 +13,17 @@ const KNOWN_VERSIONS = [20, 22, 23, 24, 25, 26];
 
 const VERSION = Number.parseInt(process.versions.node, 10);
 
-/**
- * How much a function must run before V8 optimises it: bytes of bytecode in Node.js 20, and calls in 22. With
- * lower values, the compiler costs more time than it saves. Later versions have a quick compiler that begins
- * early by itself. There the flag costs a new node a quarter of its speed, and gains nothing that lasts.
- */
-const OPTIMISE_AFTER = new Map([
-  [20, { early: '--interrupt-budget=4000', usual: '--interrupt-budget=67584' }],
-  [22, { early: '--invocation-count-for-turbofan=300', usual: '--invocation-count-for-turbofan=3000' }],
-]);
-
 let youngObserver: PerformanceObserver | undefined;
 
-/** Sets how soon V8 optimises a function that runs often. */
+/**
+ * Sets how much a function must run before V8 optimises it: bytes of bytecode in Node.js 20, and calls later.
+ * With lower values, the compiler costs more time than it saves.
+ */
 export function optimise(when: 'early' | 'usual'): void {
-  const flags = OPTIMISE_AFTER.get(VERSION);
-  if (flags !== undefined) setFlag(flags[when]);
+  // After 22, a quicker compiler runs first. With 300, a new node would lose a quarter of its speed there.
+  const earlyCalls = VERSION === 22 ? 300 : 1000;
+  if (VERSION === 20) setFlag(`--interrupt-budget=${when === 'early' ? 4000 : 67_584}`);
+  else setFlag(`--invocation-count-for-turbofan=${when === 'early' ? earlyCalls : 3000}`);
 }
 
 /**

@@ -60,9 +60,8 @@ function heapGrowth(how: How, before = ''): number {
   return Number(limit) / Number(size);
 }
 
-test('a function is optimised after a small part of the usual calls, up to Node.js 22', () => {
-  const isEarly = 5 * callsUntilOptimised('tuned') < callsUntilOptimised('as usual');
-  expect(isEarly).toBe(/^2[02]\./.test(process.versions.node));
+test('a function is optimised after less than half of the usual calls', () => {
+  expect(2 * callsUntilOptimised('tuned')).toBeLessThan(callsUntilOptimised('as usual'));
 });
 
 test('the heap grows to four times its surviving data before it is collected again', () => {
