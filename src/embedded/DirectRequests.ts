@@ -1,11 +1,9 @@
-import type { NodeAnswer } from '../client/answers/answers';
-import { RequestError } from '../client/clientErrors';
+import type { RequestError } from '../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../client/clientLimits';
 import { partsOf, requestError } from '../client/errorParts';
-import type { Deadline } from '../client/nodes/Deadline';
 import { Endpoints } from '../client/nodes/Endpoints';
 import type { Work } from '../client/nodes/Failover';
-import { NodeRequests, type RequestContent } from '../client/nodes/NodeRequests';
+import { NodeRequests } from '../client/nodes/NodeRequests';
 import type { HttpRequest } from '../client/transports/HttpRequest';
 import type { MeasuredNode } from '../metrics/NodeMetrics';
 import type { DirectServer } from './DirectServer';
@@ -22,21 +20,6 @@ export class DirectRequests extends NodeRequests {
     super(new OwnEndpoint(node), undefined, CLIENT_IDLE_MS, (url, request) =>
       server.send(url.slice(ADDRESS.length), request),
     );
-  }
-
-  override async request<T>(
-    content: RequestContent,
-    deadline: Deadline,
-    signal: AbortSignal | undefined,
-    read: (answer: NodeAnswer) => T,
-  ): Promise<T> {
-    try {
-      return await super.request(content, deadline, signal, read);
-    } catch (thrown) {
-      throw thrown instanceof RequestError && signal?.aborted !== true
-        ? this.endpoints.explain(thrown)
-        : thrown;
-    }
   }
 
   /**

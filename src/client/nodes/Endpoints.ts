@@ -1,6 +1,7 @@
 import { wrongType } from '../arguments/checkArguments';
-import { badArgument, type Fault, type RequestError } from '../clientErrors';
-import { CLIENT_SINCE_MS } from '../clientLimits';
+import { badArgument, type Fault, RequestError } from '../clientErrors';
+import { CLIENT_NO_LEADER_MS, CLIENT_SINCE_MS } from '../clientLimits';
+import { partsOf, requestError } from '../errorParts';
 
 /** The state of one address, as the client last saw it. */
 interface NodeState {
@@ -32,6 +33,8 @@ interface NodeState {
 export class Endpoints {
   readonly urls: readonly string[];
   private at: number;
+  /** When a node last answered NO_LEADER, monotonic ms. */
+  private noLeaderAt = -Infinity;
   private readonly states = new Map<string, NodeState>();
 
   /** @throws RequestError BAD_ARGUMENT */
@@ -85,6 +88,7 @@ export class Endpoints {
   /** A node has failed. The next node is used, unless another request has already moved on. */
   failed(url: string, { error, retryAfterMs }: Fault): void {
     const state = this.stateOf(url);
+    if (error.code === 'NO_LEADER') this.noLeaderAt = performance.now();
     // The node may come back with another release.
     state.role = null;
     // New connections would only add to the load of a busy node.
@@ -108,9 +112,17 @@ export class Endpoints {
     return Math.max(0, this.stateOf(url).retryAt - performance.now());
   }
 
-  /** The error for a call that has reached its deadline. The subclass for an embedded node adds the cause. */
+  /**
+   * The error for a call that has reached its deadline. Without a quorum, the last try often meets a stopped
+   * node, or is still waiting at a healthy one. Its error alone would blame that node.
+   */
   explain(error: RequestError): RequestError {
-    return error;
+    const { code, cause } = error;
+    const agoMs = performance.now() - this.noLeaderAt;
+    const blamesNode = cause instanceof RequestError && cause.code === 'NODE_UNREACHABLE';
+    if (!blamesNode || agoMs > CLIENT_NO_LEADER_MS) return error;
+    const problem = `A node reached no leader ${Math.ceil(agoMs / 1000)} s ago: check that a majority of the members runs`;
+    return requestError(code, { ...partsOf(error), problem }, { cause });
   }
 
   /** This node is used from now on. */

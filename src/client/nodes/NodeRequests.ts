@@ -90,7 +90,11 @@ export class NodeRequests {
         });
       } catch (thrown) {
         if (thrown instanceof RequestError && thrown.code === content.finalCode) throw thrown;
-        await deadline.pause(thrown, this.endpoints.retryAfter(), content.doubt);
+        await deadline.pause(thrown, this.endpoints.retryAfter(), content.doubt).catch((last: unknown) => {
+          throw last instanceof RequestError && signal?.aborted !== true
+            ? this.endpoints.explain(last)
+            : last;
+        });
       }
     }
   }
