@@ -31,12 +31,16 @@ interface Listeners {
   readonly onInput: () => void;
   /** Called at Ctrl-C. `hasDropped`: whether input was waiting, which is now dropped. */
   readonly onInterrupt: (hasDropped: boolean) => void;
+  /** Called when a marked paste pauses before its end. */
+  readonly onStall: () => void;
 }
 
 const ESC = '\x1b';
 const CTRL_C = '\x03';
 const PASTE_START = `${ESC}[200~`;
 const PASTE_END = `${ESC}[201~`;
+/** How both marks begin. No key sends only this, so its rest is awaited for any time. */
+const MARK_BEGINNING = `${ESC}[2`;
 
 /** The part of a key's sequence between ESC and the last character. */
 const SEQUENCE_MIDDLE = String.raw`\[\[?[\d;]{0,32}|O\d?`;
@@ -45,13 +49,13 @@ const CONTROL = String.raw`[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]`;
 /** Splits input into texts and keys. The marks of a paste come first, so no ESC before them can hide them. */
 const KEY = new RegExp(String.raw`(${ESC}(?=${ESC}\[20[01]~)|${SEQUENCE}|${CONTROL})`, 'u');
 const UNFINISHED_SEQUENCE = new RegExp(`${ESC}(?:${SEQUENCE_MIDDLE})?$`);
-/** A colour in pasted output. It is no key, and readline would ignore it. */
-const COLOR = new RegExp(String.raw`^${ESC}\[[\d;]*m$`);
+/** NUL, the bell, and the codes of coloured output. They edit nothing, so they must not split a paste. */
+const IGNORED = new RegExp(String.raw`^(?:[\x00\x07]|${ESC}\[[\d;]*[mK])$`);
 
 /**
  * Reads a terminal, and splits its input into keys and texts. A paste becomes one text, although it arrives
  * in chunks. Most terminals mark its start and end ("bracketed paste"). With the others, it begins with a
- * large chunk and ends at a pause.
+ * large chunk and ends at a pause. A marked paste outlasts any pause, since a network may delay its rest.
  *
  * Ctrl-C does not wait behind other input. It drops all input that has not been taken.
  */
@@ -67,8 +71,8 @@ export class TerminalInput {
   /** The beginning of an escape sequence at the end of the last chunk. */
   private unfinished = '';
   private endedWithCr = false;
-  /** The paste that is arriving. 'cancelled' is a bracketed one after Ctrl-C. */
-  private paste: 'none' | 'plain' | 'bracketed' | 'cancelled' = 'none';
+  /** The paste that is arriving. A bracketed one is 'stalled' in a pause, and 'cancelled' after Ctrl-C. */
+  private paste: 'none' | 'plain' | 'bracketed' | 'stalled' | 'cancelled' = 'none';
   private pauseTimer: NodeJS.Timeout | undefined;
   private state: 'open' | 'ended' | 'closed' = 'open';
 
@@ -113,7 +117,9 @@ export class TerminalInput {
   }
 
   private read(chunk: Buffer): void {
-    const all = this.unfinished + this.decode(chunk);
+    const decoded = this.decode(chunk);
+    if (this.paste === 'stalled') this.endStall(decoded);
+    const all = this.unfinished + decoded;
     this.unfinished = UNFINISHED_SEQUENCE.exec(all)?.[0] ?? '';
     if (this.paste === 'none' && chunk.length >= PASTE_CHUNK_BYTES_MIN) this.paste = 'plain';
     if (this.paste === 'none' && (all === '\n' || all === '\t')) this.add({ key: all });
@@ -131,6 +137,13 @@ export class TerminalInput {
     return text.slice(start).replace(/\r\n?/g, '\n');
   }
 
+  /** The end mark may be lost, so Enter and Ctrl-C end a stalled paste. Other input continues it. */
+  private endStall(next: string): void {
+    const isEnded = next === '\n' || next.startsWith(CTRL_C);
+    this.paste = isEnded ? 'plain' : 'bracketed';
+    if (isEnded) this.unfinished = '';
+  }
+
   private split(input: string): void {
     for (const [at, part] of input.split(KEY).entries()) {
       const isText = at % 2 === 0 || this.paste === 'bracketed';
@@ -140,7 +153,7 @@ export class TerminalInput {
         this.paste = part === PASTE_START ? 'bracketed' : 'none';
       } else if (this.paste === 'cancelled') continue;
       else if (isText) this.text += part;
-      else if (!COLOR.test(part)) {
+      else if (!IGNORED.test(part)) {
         this.endText();
         this.add({ key: part });
       }
@@ -162,26 +175,37 @@ export class TerminalInput {
     if (this.state === 'open') this.listeners.onInterrupt(hasDropped);
   }
 
-  /** Ends the paste or the escape sequence, unless another chunk arrives in time. */
+  /** Calls `onPause`, unless another chunk arrives in time. */
   private awaitPause(): void {
     clearTimeout(this.pauseTimer);
     this.pauseTimer = undefined;
     const ms = this.pauseMs();
     if (ms === null) return;
     const endIfSilent = (): void => {
-      if (this.pauseTimer !== timer || this.stream.isPaused()) return;
-      this.endText();
-      if (this.unfinished !== '') this.add({ key: ESC });
-      this.unfinished = '';
-      this.paste = 'none';
-      this.listeners.onInput();
+      if (this.pauseTimer === timer && !this.stream.isPaused()) this.onPause();
     };
     // If this process was busy, the next chunk may be waiting. It is read before the immediate runs.
     const timer = setTimeout(() => setImmediate(endIfSilent), ms).unref();
     this.pauseTimer = timer;
   }
 
+  private onPause(): void {
+    if (this.paste === 'bracketed') {
+      this.paste = 'stalled';
+      this.listeners.onStall();
+      return;
+    }
+    this.endText();
+    if (this.unfinished !== '' && !this.unfinished.startsWith(MARK_BEGINNING)) {
+      this.add({ key: ESC });
+      this.unfinished = '';
+    }
+    this.paste = 'none';
+    this.listeners.onInput();
+  }
+
   private pauseMs(): number | null {
+    if (this.paste === 'stalled') return null;
     if (this.paste === 'bracketed' || this.paste === 'cancelled') return PASTE_BRACKETED_PAUSE_MS;
     if (this.unfinished !== '') return ESCAPE_PAUSE_MS;
     return this.paste === 'plain' ? PASTE_PAUSE_MS : null;

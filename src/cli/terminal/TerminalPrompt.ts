@@ -133,6 +133,8 @@ export class TerminalPrompt implements Prompt {
     this.input = new TerminalInput(environment.input, {
       onInput: () => this.pump(),
       onInterrupt: (hasDropped) => this.interrupt(hasDropped),
+      onStall: () =>
+        this.notify('waiting for the rest of the paste: Ctrl-C drops it, Enter runs it as it is'),
     });
     // The terminal has disappeared.
     environment.output.on('error', () => this.editor.close());

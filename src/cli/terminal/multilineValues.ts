@@ -13,6 +13,12 @@ import { typedWrite } from './typedWrite';
 /** The start of an object or array. It may follow a quote, as at a shell. */
 const JSON_START = /^\s*['`]?[[{]/;
 
+/** The first line of a certificate or a private key. */
+const PEM_START = /^\s*-----BEGIN [A-Z\d ]+-----\s*$/;
+
+/** A line such as `mode: 1`, `mode = 1` or `export MODE=1`. Its first word may resemble a command. */
+const SETTING = /^(?:export +)?[\w.-]+ *[:=]/;
+
 const ENTER_AGAIN = 'To store it as it is, enter it again: the arrow up brings it back.';
 
 /** Finds the ends of the commands in pasted text. */
@@ -43,8 +49,9 @@ export class PastedCommands {
     const isOneLine = !value.includes('\n') && lines.slice(first).trim() === '';
     if (isOneLine) return first;
     const end = JSON_START.test(value) ? endOfJson(value, lines, first) : first;
-    // One unknown line among commands is a wrong command. At the end of a chunk, it may be half a command.
-    const textLinesMin = isBracketed && nextCommand === -1 ? 1 : 2;
+    // One unknown line among commands is a wrong command.
+    const isLast = nextCommand === -1 && (isBracketed || !this.endsInName(text));
+    const textLinesMin = isLast ? 1 : 2;
     const continues = this.countTextLines(lines.slice(end)) >= textLinesMin;
     return continues ? lineEnd(lines, lines.trimEnd().length) : end;
   }
@@ -55,13 +62,19 @@ export class PastedCommands {
     return this.endBeforeCommand.test(`\n${lines.slice(0, lineEnd(lines, 0))}`);
   }
 
+  /** Whether the next chunk may complete a command's name in the last line. */
+  private endsInName(text: string): boolean {
+    const last = text.slice(text.lastIndexOf('\n') + 1).trimStart();
+    return last !== '' && this.names.some((name) => name.startsWith(last));
+  }
+
   /** Counts the lines that are neither blank, nor comments, nor mistyped commands. */
   private countTextLines(text: string): number {
     let compared = 0;
     let count = 0;
-    for (const [, word = ''] of text.matchAll(/\n[ \t]*(?!#|\/\/)(\S{1,32})/g)) {
+    for (const [line, word = ''] of text.matchAll(/\n[ \t]*(?!#|\/\/)(\S{1,32}).*/g)) {
       const meant = nearestName(word, this.names) ?? shellAdvice(word, this.names) ?? clusterAdvice(word);
-      if (meant === null || word.endsWith(':')) count++;
+      if (meant === null || word.endsWith(':') || SETTING.test(line.trimStart())) count++;
       if (++compared === PASTE_LINES_COMPARED_MAX) break;
     }
     return count;
@@ -86,14 +99,15 @@ export function valueWarning(line: string, isBeforeCommand: boolean): string | n
     return isJson(value)
       ? null
       : `Nothing is stored yet: the value has several lines, and is not valid JSON. ${ENTER_AGAIN}`;
-  if (isBeforeCommand || !isFirstLineOfJson(value)) return null;
-  return `Nothing is stored yet: the value begins JSON, but does not close it. Paste all its lines at once. ${ENTER_AGAIN}`;
+  const isPem = PEM_START.test(value);
+  if (isBeforeCommand || !(isPem || isFirstLineOfJson(value))) return null;
+  return `Nothing is stored yet: the value begins ${isPem ? 'a PEM block' : 'JSON'}, but does not close it. Paste all its lines at once. ${ENTER_AGAIN}`;
 }
 
 /** Whether a value leaves a bracket open as JSON does. A text such as `[draft` does not. */
 function isFirstLineOfJson(value: string): boolean {
   if (!JSON_START.test(value) || closingOffset(value) !== null) return false;
-  return /^[\s[{]*(?:"|-?[\d.]+\s*$)/.test(value) || /[[\]{},:]/.test(value.trimEnd().slice(-1));
+  return /^[\s[{]*(?:"|\/[/*]|-?[\d.]+\s*$)/.test(value) || /[[\]{},:]/.test(value.trimEnd().slice(-1));
 }
 
 /** The end of the line that closes the JSON. It begins with `value`, and continues in `lines` at `from`. */

@@ -143,6 +143,12 @@ describe.each([
     ['the first line of JSON', '{'],
     ['JSON in a shell’s quotes', `'${JSON_LINES}'`],
     ['a certificate', '-----BEGIN-----\nMIIBszCC\n-----END-----'],
+    ['the first line of JSON with a comment', '{ // ports'],
+    ['the first line of a certificate', '-----BEGIN CERTIFICATE-----'],
+    ['two lines', 'a: 1\nb: 2'],
+    ['two lines of JSON', '{"a":1}\n{"a":2}'],
+    ['variables', 'export A=1\nexport B=2\nexport C=3'],
+    ['settings whose names resemble commands', 'a = 1\nmode = 2\nuser = 3'],
     ['YAML', 'name: a\nstatus: new\nlist: []'],
   ])('of %s is stored only when it is entered again, and then whole', async (_what, value) => {
     await paste(`add_log k ${value}`);
@@ -193,7 +199,38 @@ test('a bracketed paste that arrives byte by byte keeps its controls, and takes 
   expect(stored()).toEqual(['\x1b[1m\x04\t', JSON_LINES]);
 });
 
-test('a bracketed paste without its end mark ends at a pause', async () => {
+test('a bracketed paste is stored whole, wherever it stalls', async () => {
+  const value = '[1,\n2]';
+  const text = `${START}add_log k ${value}${END}`;
+  // The first two characters alone are keys: Escape and Alt-[.
+  for (let at = 3; at < text.length; at++) {
+    await send(text.slice(0, at));
+    await pause(10 * PASTE_BRACKETED_PAUSE_MS);
+    await send(text.slice(at), '\r');
+  }
+  expect(stored()).toEqual(Array.from(text.slice(3), () => value));
+});
+
+test('a stalled paste says so, and Ctrl-C drops it', async () => {
+  await send(`${START}add_log k first line\r`);
+  await pause(PASTE_BRACKETED_PAUSE_MS);
+  expect(screen.written).toContain('waiting for the rest of the paste');
+  await send(CTRL_C, 'add_log k next\r');
+  expect(stored()).toEqual(['next']);
+});
+
+test('commands without brackets run line by line, wherever a chunk ends', async () => {
+  const text = 'add_log a 1\r  add_log b 2\r';
+  for (let at = 0; at < text.length; at++) await send(text.slice(0, at), text.slice(at));
+  expect(stored().join(' ')).toBe('1 2 '.repeat(text.length).trim());
+});
+
+test.each(['\x1b[01m\x1b[K', '\0', '\x07'])('%j does not split a paste without brackets', async (code) => {
+  await send(`add_log k [\r${code}1]\r`);
+  expect(stored()).toEqual(['[\n1]']);
+});
+
+test('a bracketed paste without its end mark ends at Enter after a pause', async () => {
   await send(`${START}add_log k v`);
   await pause(PASTE_BRACKETED_PAUSE_MS);
   await send('\r');
