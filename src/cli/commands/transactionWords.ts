@@ -45,7 +45,7 @@ export function parseTransactionLine(text: string): TransactionWords {
   if (isJsonObject(text)) return transactionWords(parseJson(text));
   throw new RequestError(
     'BAD_ARGUMENT',
-    `${TRANSACTION} needs {"logs":[…],"conditions":[…]} in one line: ${TRANSACTION} JSON; for a file, run at a shell: npx mokka-cluster ${TRANSACTION} FILE`,
+    `${TRANSACTION} needs {"logs":[…],"conditions":[…]}, without quotes around it: ${TRANSACTION} JSON; for a file, run at a shell: npx mokka-cluster ${TRANSACTION} FILE`,
   );
 }
 

@@ -21,6 +21,9 @@ const SETTING = /^(?:export +)?[\w.-]+ *[:=]/;
 
 const ENTER_AGAIN = 'To store it as it is, enter it again: the arrow up brings it back.';
 
+/** The advice if later commands run. The arrow up would bring the last of them back, which may be a write. */
+const PASTE_ALONE = 'To store it as it is, paste it again without the commands after it.';
+
 /** Finds the ends of the commands in pasted text. */
 export class PastedCommands {
   /** The first words of the commands. */
@@ -49,10 +52,11 @@ export class PastedCommands {
     const isOneLine = !value.includes('\n') && lines.slice(first).trim() === '';
     if (isOneLine) return first;
     const end = JSON_START.test(value) ? endOfJson(value, lines, first) : first;
-    // One unknown line among commands is a wrong command.
+    // One unknown line among commands is a wrong command, unless it is a setting.
+    const rest = lines.slice(end);
     const isLast = nextCommand === -1 && (isBracketed || !this.endsInName(text));
-    const textLinesMin = isLast ? 1 : 2;
-    const continues = this.countTextLines(lines.slice(end)) >= textLinesMin;
+    const textLinesMin = isLast || SETTING.test(rest.trimStart()) ? 1 : 2;
+    const continues = this.countTextLines(rest) >= textLinesMin;
     return continues ? lineEnd(lines, lines.trimEnd().length) : end;
   }
 
@@ -98,7 +102,7 @@ export function valueWarning(line: string, isBeforeCommand: boolean): string | n
   if (value.includes('\n'))
     return isJson(value)
       ? null
-      : `Nothing is stored yet: the value has several lines, and is not valid JSON. ${ENTER_AGAIN}`;
+      : `Nothing is stored yet: the value has several lines, and is not valid JSON. ${isBeforeCommand ? PASTE_ALONE : ENTER_AGAIN}`;
   const isPem = PEM_START.test(value);
   if (isBeforeCommand || !(isPem || isFirstLineOfJson(value))) return null;
   return `Nothing is stored yet: the value begins ${isPem ? 'a PEM block' : 'JSON'}, but does not close it. Paste all its lines at once. ${ENTER_AGAIN}`;

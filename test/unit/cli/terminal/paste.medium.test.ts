@@ -159,6 +159,15 @@ describe.each([
     expect(stored()).toEqual([value]);
   });
 
+  test.each(['a: 1\nb: 2', '{\n"a": 1,\n}'])(
+    'of %j before a command stores no part of it, and does not advise the arrow up',
+    async (value) => {
+      await paste(`add_log k ${value}\nadd_log k next\n`);
+      expect(stored()).toEqual(['next']);
+      expect(screen.written).toContain('without the commands after it');
+    },
+  );
+
   test('of commands with typos, comments and open brackets runs line by line', async () => {
     await paste('add_log a {\nadd_log b 2\nnonsense\nadd_log c 3\nad_log d 4\n# a\n# b\nadd_log e [draft\n');
     expect(stored()).toEqual(['{', '2', '3', '[draft']);
