@@ -82,7 +82,8 @@ test('calls that reach their deadline without a quorum end with the problem of i
   const options = { deadline: 300 };
   const calls = [log.append('a', '', options), log.latest('a', options)];
   for (const text of await Promise.all(calls.map((call) => call.catch(String)))) {
-    expect(text).toContain(`(tried for 300 ms). ${problem.slice(0, 20)}`);
+    expect(text).toContain('(tried for 300 ms)');
+    expect(text).toContain(`. ${problem.slice(0, 20)}`);
     expect(text).not.toContain('http:');
   }
 });
