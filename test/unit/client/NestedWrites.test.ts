@@ -64,3 +64,13 @@ test('an attempt ends although its runtime cannot turn the tracing off', () => {
   });
   expect(endWithConflict(traced(NOTHING))).toBeNull();
 });
+
+test('a traced function is called although its runtime throws at the import of async_hooks', () => {
+  if (hasStorage)
+    jest.spyOn(process, 'getBuiltinModule').mockImplementation(() => {
+      throw new Error('not implemented');
+    });
+  const call = jest.fn();
+  endWithConflict(traced(call));
+  expect(call).toHaveBeenCalledTimes(1);
+});

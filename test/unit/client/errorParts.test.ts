@@ -2,8 +2,13 @@ import { renderError } from '../../../src/cli/render/render';
 import { withEnding } from '../../../src/cli/transfer/transferErrors';
 import { describeOneOfMany, reportedError } from '../../../src/client/answers/answers';
 import { atCaller, throwWithoutKey } from '../../../src/client/atCaller';
-import { RequestError } from '../../../src/client/clientErrors';
+import { ForbiddenKeyError, RequestError } from '../../../src/client/clientErrors';
+import { explainForbidden } from '../../../src/client/consumers/consumerErrors';
+import { CONSUMERS_PREFIX } from '../../../src/client/consumers/records';
+import type { Settings } from '../../../src/client/consumers/settings';
 import { partsOf, requestError } from '../../../src/client/errorParts';
+import { HeldLock, type LockPut } from '../../../src/client/locks/HeldLock';
+import { Moment } from '../../../src/client/locks/Moment';
 import { finalError } from '../../../src/client/nodes/Deadline';
 import * as pushErrors from '../../../src/mokka/pushes/pushErrors';
 
@@ -82,5 +87,40 @@ test.each(['NO_LEADER', 'BUSY', 'UNKNOWN_OUTCOME'])(
   'the prompt adds no outcome to %s, which a read such as get_log can get too',
   (code) => {
     expect(renderError({ code, message: 'late' }, { color: false, columns: 80 })).not.toMatch(/stored|again/);
+  },
+);
+
+test('a node’s problem loses only its last full stop in a message about many', () => {
+  const error = requestError('NO_LEADER', { cause: 'late', problem: 'It is alone. Start another.' });
+  expect(describeOneOfMany(error)).toBe('late. It is alone. Start another');
+});
+
+test('an UNKNOWN_OUTCOME keeps its own outcome and advice, if an earlier try may be stored', () => {
+  const error = requestError('UNKNOWN_OUTCOME', {
+    cause: 'old',
+    outcome: 'it may be trimmed',
+    advice: 'ask',
+  });
+  expect(finalError(error, DOUBT).message).toBe('old; it may be trimmed: ask');
+});
+
+test('a lost lock names the cause of its failed renewal, without that outcome and advice', () => {
+  const lock = new HeldLock({ key: 'a', ttlMs: 1_000 } as LockPut, 1, '', new Moment(), () =>
+    Promise.resolve(),
+  );
+  lock.failure = received({ code: 'NO_LEADER', message: 'late; nothing was done: try again' });
+  lock.changed();
+  expect(() => lock.signal.throwIfAborted()).toThrow(' (late): end its work');
+});
+
+test.each([
+  ['a/events/', undefined, 'begin its name with'],
+  ['b/', `${CONSUMERS_PREFIX}c#control`, 'begin its name with'],
+  ['b/', undefined, 'give a keyPrefix'],
+])(
+  'a consumer of %j, whose token for "a/" is refused at the key %j, is told to %s',
+  (keyPrefix, key, advice) => {
+    const refusal = atCaller(new ForbiddenKeyError(['a/'], 'no'), undefined, key);
+    expect(String(explainForbidden({ name: 'c', keyPrefix } as Settings, refusal))).toContain(advice);
   },
 );

@@ -24,3 +24,11 @@ test('calls of appendMany with one signal share one listener, and leave none', a
   await Promise.all(calls);
   expect([listeners, getEventListeners(signal, 'abort').length]).toEqual([1, 0]);
 });
+
+test('appendMany warns against a repeat, if it is aborted while its first log is in flight', async () => {
+  const aborting = new AbortController();
+  const log = clientOf([await fake(() => aborting.abort())]);
+  const call = log.appendMany([{ key: 'k', value: 'v' }], { signal: aborting.signal });
+  await expect(call).rejects.toMatchObject({ stored: 0, uncertain: 1 });
+  await expect(call).rejects.toThrow('can store logs twice');
+});

@@ -7,6 +7,7 @@ import {
   CLIENT_TURN_WAITERS_MAX,
   CLIENT_TURNS_BEFORE_GAP,
 } from '../../../src/client/clientLimits';
+import { TRANSACTION_LOGS_MAX } from '../../../src/client/sharedLimits';
 import { ContendedKeys } from '../../../src/client/transactions/ContendedKeys';
 import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
 import type { Transactions } from '../../../src/client/transactions/Transactions';
@@ -78,6 +79,10 @@ function adding(key: string, afterRead: Work = NOTHING): Work {
 }
 const add = adding('a');
 const slow = (ms: number) => adding('a', (_, run) => run === 1 && wait(ms));
+
+const addAndThrow: Work = async (tx, run) => {
+  throw new Error(String(await add(tx, run)));
+};
 
 /** Another client changes the key during this many runs. The value is 0 in the end. */
 const losing = (key: string, runs = 1) => adding(key, (_, run) => run <= runs && store.put(key, '-1'));
@@ -164,12 +169,37 @@ describe('the first run of a transaction', () => {
   test.each<[string, Work, number]>([
     ['gets the busy key', read, 10],
     ['gets it and throws', (tx) => get(tx).then(() => Promise.reject(new Error('no'))), 10],
+    ['puts it and throws', addAndThrow, 10],
     ['reads its last log', (tx) => tx.latest('a'), 10],
     ['gets it with another key', (tx) => Promise.all([get(tx), get(tx, 'b')]), 10],
     ['gets it after a quiet key', (tx) => get(tx, 'b').then(() => get(tx)), 30],
     ['reads its last log after a quiet key', (tx) => get(tx, 'b').then(() => tx.latest('a')), 30],
   ])('is the only one, and waits for no writer, if it %s', async (_, work, ms) => {
     expect(await besideWriters(work)).toMatchObject({ runs: 1, ms });
+  });
+
+  test('is the only one if it reads out of turn, and catches the error of too many writes', async () => {
+    const work: Work = (tx) =>
+      get(tx)
+        .then(() => times(TRANSACTION_LOGS_MAX + 1, 'b').forEach((key) => tx.append(key, '')))
+        .catch(NOTHING);
+    expect(await besideWriters(work)).toMatchObject({ result: { code: 'TOO_LARGE' }, runs: 1 });
+  });
+
+  test('is followed by one that waits for its turn, if its commit is refused', async () => {
+    jest.spyOn(Math, 'random').mockReturnValue(0);
+    expect((await together(losing('a'), add)).runs).toEqual([2, 2]);
+  });
+
+  test('counts as no conflict if it is discarded, so a conflict on a new key causes no pause', async () => {
+    const work: Work = (tx, run) => (run === 1 ? add : losing('b', 2))(tx, run);
+    expect(await besideWriters(work)).toMatchObject({ runs: 3, ms: 10 + 20 + 20 });
+  });
+
+  test('is not discarded late in its deadline, however long the process has run', async () => {
+    jest.advanceTimersByTime(3_600_000);
+    await contend('a');
+    expect((await together(call(read), call(slow(600), 1_000))).runs).toEqual([1, 1]);
   });
 
   test('of a reader is repeated at once after a conflict, although many writers retry', async () => {
@@ -235,6 +265,22 @@ describe('a function that has another service put a pair, and then gets it', () 
     expect(await together(work)).toMatchObject({ results: ['ordered'], runs: [3] });
   });
 
+  test('runs again if it is a known writer, and returns on the old pair before any commit', async () => {
+    isKnownWriter = true;
+    expect(await together(ordering(() => 'old quote', NOTHING))).toMatchObject({
+      results: ['ordered'],
+      runs: [3],
+    });
+  });
+
+  test('never ends on the old pair, if refused commits lie between its other conflicts', async () => {
+    const refused: Work = (tx, run) => {
+      if (run < 9) store.put('cart', '1');
+      order(tx, run);
+    };
+    expect(await together(ordering(fail, refused))).toMatchObject({ results: ['ordered'], runs: [9] });
+  });
+
   test.each([
     ['returns', false, 2],
     ['throws', false, 4],
@@ -255,6 +301,66 @@ describe('a function that has another service put a pair, and then gets it', () 
       expect(ended).toMatchObject({ results: [how === 'throws' ? new Error(state) : state], runs: [runs] });
     },
   );
+});
+
+describe('a run without writes after a refused commit', () => {
+  /** The keys in the check of a second run, which gets x and y, and then does this. */
+  async function checkedKeys(rest: Work) {
+    await together(async (tx, run) => {
+      await get(tx, 'x');
+      await get(tx, 'y');
+      if (run > 1) return rest(tx, run);
+      store.put('x', '1');
+      tx.append('out', '');
+      return null;
+    });
+    return store.lastConditions?.conditions.map(({ key }) => key);
+  }
+
+  test('checks the pair that was read ahead, but not the one that it asked for first', async () => {
+    expect(await checkedKeys(NOTHING)).toEqual(['y']);
+  });
+
+  test('checks each of those pairs once, if it then gets a newer one', async () => {
+    const getNewer: Work = (tx) => {
+      store.put('z', '1');
+      return get(tx, 'z');
+    };
+    expect(await checkedKeys(getNewer)).toEqual(['x', 'y']);
+  });
+});
+
+describe('a reader with a conflict in each of five runs', () => {
+  beforeEach(() => (isKnownWriter = false));
+
+  /** Takes 30 ms with its check. Its keys are new in each run, so that none is read ahead. */
+  const mixed: Work = async (tx, run) => {
+    if (run > 5) return;
+    await get(tx, `x${run}`);
+    store.put(`x${run}`, '1');
+    await get(tx, `y${run}`);
+  };
+
+  test('pauses only after the fourth and the fifth', async () => {
+    expect(await together(mixed)).toMatchObject({ runs: [6], ms: [5 * 30 + 2 * 8 * 30] });
+  });
+
+  test('fails with CONDITION_FAILED, and begins no run, in the last tenth of its deadline', async () => {
+    expect(await together(call(mixed, 65))).toMatchObject({
+      results: [{ code: 'CONDITION_FAILED' }],
+      runs: [2],
+    });
+  });
+
+  test('rejects with the signal’s reason, if it is aborted in a pause that lasts to its deadline', async () => {
+    const aborting = new AbortController();
+    setTimeout(() => aborting.abort('stop'), 150);
+    expect(await together(call(mixed, 300, aborting.signal))).toEqual({
+      results: ['stop'],
+      runs: [4],
+      ms: [150],
+    });
+  });
 });
 
 describe('the pair of the last commit', () => {
@@ -294,6 +400,22 @@ describe('the pair of the last commit', () => {
       const { results, runs, ms } = await together(add, (tx) => get(tx).then(end), slow(30));
       expect([results[1], runs[1], ms[1]]).toEqual([resultOf(7), 2, 40]);
     });
+  });
+
+  test('causes a second run without a turn, if it is stale and the function throws after a put', async () => {
+    setTimeout(() => store.put('a', '7'), 21);
+    const { results, ms } = await together(add, addAndThrow, slow(30));
+    expect([results[1], ms[1]]).toEqual([new Error('7'), 40]);
+  });
+
+  test('is checked with the other reads, so a function that mixes two states runs again', async () => {
+    const work: Work = async (tx, run) => {
+      await get(tx);
+      const x = await get(tx, 'x');
+      if (run === 1) for (const key of ['x', 'y']) store.put(key, '1');
+      return [x, await get(tx, 'y')];
+    };
+    expect((await together(add, work)).results).toEqual([0, [1, 1]]);
   });
 
   test('is not changed for the next function by one that edits its result', async () => {
@@ -366,6 +488,11 @@ describe('a turn', () => {
   test('is taken from a slower function, with or without a read', async () => {
     const { ms } = await together(slow(500), add, slow(500), add);
     expect([ms[1], ms[3], store.pair('a')?.value]).toEqual([10 + 40 + 20, 70 + 40 + 10, '4']);
+  });
+
+  test('is not taken again by a writer that has left a read open, which then gets BAD_COMMAND', async () => {
+    const careless = adding('a', (tx) => void get(tx, `b${performance.now()}`));
+    expect(await together(careless)).toMatchObject({ results: [{ code: 'BAD_COMMAND' }], runs: [2] });
   });
 
   test('passes to a nested transaction on the same key at its time limit', async () => {

@@ -30,3 +30,10 @@ test.each(FIELDS)('$name in quotes is refused with that cause alone', ({ name, v
 test('a port that is no number gets no advice about quotes', () => {
   expect(() => parseClusterFile(FILE.replace(':2100', ':"http"'), 'file')).toThrow(/65535$/);
 });
+
+test.each([
+  [':2100', ':" "'],
+  [':true', ':"yes"'],
+])('a field with %s changed to %s is refused without advice about quotes', (right, wrong) => {
+  expect(() => parseClusterFile(FILE.replace(right, wrong), 'file')).toThrow(/must (?!.*quotes)/);
+});

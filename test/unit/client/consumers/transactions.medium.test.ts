@@ -1,6 +1,8 @@
 import { RequestError, type EventHandler, type Transaction } from '../../../../src';
 import { CLIENT_CONFLICT_PAUSE_MS_MAX } from '../../../../src/client/clientLimits';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
+import { ContendedKeys } from '../../../../src/client/transactions/ContendedKeys';
+import { KeyTurns } from '../../../../src/client/transactions/KeyTurns';
 import { TransactionReads } from '../../../../src/client/transactions/TransactionReads';
 import { CALLS } from '../../../../src/client/LogClient';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
@@ -14,6 +16,21 @@ describe('the tx of a handler', () => {
     await node.append('a1 b1');
     await node.start({}, ({ key }, { tx }) => key === 'b' && tx.latest('x'));
     expect(await node.values(`${RECORDS}marks`)).toEqual([containing('"index":2')]);
+  });
+
+  test('waits for its turn on a contended key, so that each handler runs once', async () => {
+    const turns = new KeyTurns();
+    jest.spyOn(turns, 'turnMs', 'get').mockReturnValue(60_000);
+    jest
+      .spyOn(ContendedKeys.prototype, 'turnsOf')
+      .mockImplementation((key) => (key === 'out' ? turns : null));
+    const last = await node.append('a1 b1 c1');
+    const { consumer, runs } = await node.start({}, async (_, { tx }) => {
+      const pairs = tx.kv<number>('', JSON);
+      pairs.put('out', ((await pairs.get('out'))?.value ?? 0) + 1);
+    });
+    await awaited(consumer.handled(last));
+    expect([await copied(), runs.length]).toEqual(['1 2 3', 3]);
   });
 
   test('runs the handler again after a conflict, which is no failure', async () => {
