@@ -44,6 +44,7 @@ describe('the files of the shares', () => {
     const secondsOf = (file: string) => recorded[relative(REPOSITORY, file)] ?? 0;
     const long = FILES.filter((file) => file.endsWith('.long.test.ts') && secondsOf(file) > 0);
     const sums = sharesOf(long).map((share) => share.reduce((sum, file) => sum + secondsOf(file), 0));
+    expect(Math.min(...sums)).toBeGreaterThan(0);
     expect(Math.max(...sums)).toBeLessThanOrEqual(1.05 * Math.min(...sums));
   });
 
@@ -51,7 +52,7 @@ describe('the files of the shares', () => {
     const kinds = IN_EVERY_SHARE.map(
       (file) => /plants(?=\.long)|schedules(?=\.long)|released|page/.exec(file.slice(REPOSITORY.length))?.[0],
     );
-    expect(kinds.sort()).toEqual(['page', 'plants', 'plants', 'released', 'schedules', 'schedules']);
+    expect(kinds.sort().join(' ')).toBe('page plants plants released released schedules schedules');
   });
 });
 

@@ -14,7 +14,8 @@ const IN_EVERY_SHARE = [
   'test/simulation/schedules.long.test.ts',
   'test/simulation/client/plants.long.test.ts',
   'test/simulation/client/schedules.long.test.ts',
-  // The data of the last release, and a real browser.
+  // The data of the last two releases, and a real browser.
+  'test/released/consumerData.long.test.ts',
   'test/released/transactionData.long.test.ts',
   'test/integration/http/page/pageKeys.long.test.ts',
 ];
