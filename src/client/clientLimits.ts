@@ -106,8 +106,8 @@ export const CLIENT_WAITING_MAX = 16_384;
 export const CLIENT_SINCE_MS = 1_000;
 
 /**
- * How long, in ms, a node's NO_LEADER is named in later errors. A node waits 10 s for a leader before each such
- * answer, and tries at stopped nodes come between them.
+ * How long, in ms, a node's NO_LEADER is named in later errors. A node waits 10 s for a leader before each
+ * such answer, and tries at stopped nodes come between them.
  */
 export const CLIENT_NO_LEADER_MS = 30_000;
 
