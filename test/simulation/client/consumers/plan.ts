@@ -77,7 +77,6 @@ export function simulateConsumers({ keyEvents, pageLogs }: ConsumerPlan): Undo {
       stores.set(store['settings'].log, store);
       return open(...parameters);
     }),
-    // The client uses this name where it cannot load `node:os`, as on Node.js 20.0.
     wrap(os, 'hostname', () => 'unknown'),
     redefine(process, 'pid', 1),
   ]);
