@@ -404,3 +404,6 @@ export const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** Characters of a key that an error's message shows. A key that is refused may have any length. */
 export const CLIENT_SHOWN_KEY_LENGTH_MAX = 200;
+
+/** The options that a process warns of. That is more than the client's own tables name. */
+export const CLIENT_OPTION_WARNINGS_MAX = 1000;

@@ -8,6 +8,7 @@ import { showsLock } from './misplacedLocks';
 import {
   OF_APPENDS,
   OF_CONNECT,
+  OF_CONSUME,
   OF_BATCHES,
   OF_PAIR_WRITES,
   OF_READERS,
@@ -199,6 +200,17 @@ export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void
   if (own.includes('signal') && signal != null && !isSignal(signal))
     throw wrongType('signal must be an AbortSignal', signal);
   if (own.includes('deadline') && deadline !== undefined) msOf(deadline);
+}
+
+/** Checks the options of `consume`, and warns of all others. With an ignored filter, a mailer gets all keys. */
+export function checkConsumeOptions(options: object): void {
+  checkOptions('consume', options);
+  const { own } = OPTIONS.consume;
+  for (const [name, value] of Object.entries(options)) {
+    if (own.includes(name) || value == null) continue;
+    const ourWay = OF_CONSUME.get(plainName(name)) ?? `it takes ${own.join(', ')}`;
+    warnOnce(`consume ${name}`, `${name} is not an option of consume: ${ourWay}`);
+  }
 }
 
 /**

@@ -50,6 +50,13 @@ export const OF_READERS = featuresOf({
     'each reader gets all logs, so divide them by key or keyPrefix, and save each reader’s position yourself',
 });
 
+export const OF_CONSUME = featuresOf({
+  'topic topics subject subjects filterSubject keys':
+    'a consumer gets the events of all keys unless you pass keyPrefix',
+  filter: 'select keys with keyPrefix, and let the handler return for other events',
+  fromBeginning: "a new consumer begins at the first log, unless you pass from, such as from: 'end'",
+});
+
 /** @param adviceByNames each key has names with spaces between them */
 function featuresOf(adviceByNames: Readonly<Record<string, string>>): MissingFeatures {
   return new Map(

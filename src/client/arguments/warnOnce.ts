@@ -1,12 +1,11 @@
-/**
- * The calls and options that this process has warned of. The set stays small, because it has only names from
- * the client's own tables.
- */
+import { CLIENT_OPTION_WARNINGS_MAX } from '../clientLimits';
+
+/** The calls and options that this process has warned of. */
 const warned = new Set<string>();
 
-/** Warns of an option that is ignored. */
-export function warnOnce(subject: string, message: string): void {
-  if (warned.has(subject)) return;
+/** Warns of an option that does not do what its caller may expect. */
+export function warnOnce(subject: string, message: string, outcome = 'The field is ignored'): void {
+  if (warned.has(subject) || warned.size >= CLIENT_OPTION_WARNINGS_MAX) return;
   warned.add(subject);
-  console.warn(`mokka-cluster: ${message}. The field is ignored.`);
+  console.warn(`mokka-cluster: ${message}. ${outcome}.`);
 }

@@ -19,7 +19,7 @@ export class Backlog {
   private readonly inherited = new Map<string, { readonly event: number; readonly at: number }>();
   /** For each key whose commit may be stored: the lowest index that its mark can have. */
   private readonly commits = new Map<BehindKey, number>();
-  private readonly generation: string;
+  readonly generation: string;
 
   constructor(
     { generation, next, behind }: Progress,

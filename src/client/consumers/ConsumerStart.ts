@@ -6,6 +6,7 @@ import { firstIndex } from '../reads/readers';
 import { removed, theConsumer, trimmedStart } from './consumerErrors';
 import { READ_DEADLINE_MS, START_DEADLINE_MS } from './consumerLimits';
 import { controlIn } from './ConsumerStore';
+import { warnWhileWaiting } from './ownProcess';
 import type { Settings } from './settings';
 
 /** Decides whether an instance may work, and where a new consumer begins. */
@@ -37,6 +38,8 @@ export class ConsumerStart {
     const { log, source, keys, keyPrefix } = settings;
     const request = { deadline: START_DEADLINE_MS, signal: this.stopping };
     const identity = await log.clusterIdentity(request);
+    if (this.firstCluster === null)
+      warnWhileWaiting({ name: settings.name, identity, stopping: this.stopping });
     this.firstCluster ??= identity;
     const control = await log.kv().get(keys.control, request);
     if (control !== null) {

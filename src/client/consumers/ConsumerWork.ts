@@ -1,13 +1,14 @@
 import { TrimmedError } from '../clientErrors';
 import type { HeldLock } from '../locks/HeldLock';
-import { ENDED, onAbort, onTimeout, wait, type Cancel } from '../waits';
+import { ENDED, onAbort, onTimeout, wait, waitAtMost, type Cancel } from '../waits';
 import { Backlog } from './Backlog';
-import { lastSaveLate, trimmedEvents } from './consumerErrors';
-import { IDLE_CHECK_MS, LAST_SAVE_MS } from './consumerLimits';
+import { callsRunOn, lastSaveLate, trimmedEvents } from './consumerErrors';
+import { CLEAN_UP_MS, IDLE_CHECK_MS, LAST_SAVE_MS } from './consumerLimits';
 import type { ConsumerStart } from './ConsumerStart';
 import { ConsumerStore, GenerationEnded } from './ConsumerStore';
 import { EventReads } from './EventReads';
 import { keyHashOf } from './keyHash';
+import { listAsWorking } from './ownProcess';
 import type { Report } from './reports';
 import { Saves } from './Saves';
 import { Scheduler } from './Scheduler';
@@ -36,6 +37,8 @@ export class ConsumerWork {
   /** Ends the last save too. */
   private readonly givingUp = new AbortController();
   private cancelTimer: Cancel | null = null;
+  /** When the work was cut short, monotonic ms. */
+  private cutAt: number | null = null;
   private failure: { readonly thrown: unknown } | null = null;
   /** Whether this work has begun the consumer, with no `from`. */
   private beginsAtFloor = false;
@@ -48,8 +51,10 @@ export class ConsumerWork {
   /** Resolves after a stop, or the loss of the lock. @throws the error that has ended the work */
   async run(): Promise<void> {
     const { lock, ending, givingUp } = this;
+    const { settings, stopping } = this.instance;
     const cancels = [
-      onAbort(this.instance.stopping, () => void this.finishCalls()),
+      listAsWorking({ name: settings.name, identity: lock.identity, stopping }),
+      onAbort(stopping, () => void this.finishCalls()),
       onAbort(lock.signal, () => [ending, givingUp].forEach((each) => each.abort(lock.signal.reason))),
     ];
     try {
@@ -61,6 +66,7 @@ export class ConsumerWork {
       else if (isNew && thrown === givingUp.signal.reason && lock.end === null) this.instance.report(thrown);
       ending.abort(thrown);
     }
+    await this.awaitAbortedCalls();
     for (const cancel of [...cancels, this.cancelTimer]) cancel?.();
     if (this.failure !== null) throw this.failure.thrown;
   }
@@ -68,6 +74,7 @@ export class ConsumerWork {
   /** Ends the work with this error, if calls may still run. The last save then gets only a short time. */
   cutShort(thrown: unknown): void {
     if (!this.ending.signal.aborted) this.failure = { thrown };
+    this.cutAt ??= performance.now();
     this.cancelTimer ??= onTimeout(LAST_SAVE_MS, () =>
       this.givingUp.abort(lastSaveLate(this.instance.settings)),
     );
@@ -83,6 +90,22 @@ export class ConsumerWork {
   private async finishCalls(): Promise<void> {
     await this.scheduler?.callsEnded();
     this.ending.abort(ENDED);
+  }
+
+  /**
+   * An aborted call may still clean up, and would undo its successor's work. A stop waits for it as long as for
+   * the last save, and then lets the lock expire. An instance that goes on waits only briefly.
+   */
+  private async awaitAbortedCalls(): Promise<void> {
+    const { lock, scheduler, instance } = this;
+    if (scheduler === null || lock.end !== null) return;
+    const isStop = instance.stopping.aborted;
+    const leftMs =
+      (this.cutAt ?? performance.now()) + (isStop ? LAST_SAVE_MS : CLEAN_UP_MS) - performance.now();
+    const calls = { haveReturned: false };
+    const returned = scheduler.abortedCalls.then(() => void (calls.haveReturned = true));
+    await waitAtMost(Math.max(0, leftMs), returned, lock.signal);
+    if (isStop && !calls.haveReturned) lock.abandon(callsRunOn(instance.settings));
   }
 
   private async work(): Promise<void> {

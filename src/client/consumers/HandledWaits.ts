@@ -4,6 +4,7 @@ import type { RequestOptions } from '../contract';
 import { CALLS } from '../LogClient';
 import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
 import { ENDED, NOTHING, waitAtMost } from '../waits';
+import type { Backlog } from './Backlog';
 import { explainForbidden, isRetryable, theConsumer } from './consumerErrors';
 import {
   HANDLED_PAGE_LOGS,
@@ -11,7 +12,7 @@ import {
   HANDLED_POLL_MS_MAX,
   HANDLED_WAITS_MAX,
 } from './consumerLimits';
-import { progressIn } from './ConsumerStore';
+import { controlIn, progressIn } from './ConsumerStore';
 import type { Instance } from './Instance';
 import { isEvent, type Progress } from './records';
 
@@ -37,6 +38,10 @@ export class HandledWaits {
   private obstacle = NO_ANSWER;
   private pauseMs = 0;
   private wake = NOTHING;
+  /** Whether a call has come since the last read of the control pair began. A reset may have preceded it. */
+  private hasNewWait = false;
+  /** The generation that this read has found. */
+  private generation: string | null = null;
 
   constructor(private readonly instance: Instance) {}
 
@@ -57,6 +62,7 @@ export class HandledWaits {
       const endsAt = performance.now() + deadline;
       this.waits.add({ index, deadline, endsAt, signal, hasEnded: false, resolve, reject });
       this.pauseMs = 1;
+      this.hasNewWait = true;
       this.wake();
       if (this.polling === null) void this.poll((this.polling = new AbortController()));
     });
@@ -71,8 +77,10 @@ export class HandledWaits {
       for (;;) {
         signal.throwIfAborted();
         instance.throwIfFailed();
+        // A later call needs a later read.
+        const earlier = [...waits.list()];
         this.obstacle = await this.findObstacle({ deadline: Infinity, signal });
-        for (const wait of waits.list()) if (wait.index < this.obstacle[0] && this.end(wait)) wait.resolve();
+        for (const wait of earlier) if (wait.index < this.obstacle[0] && this.end(wait)) wait.resolve();
         signal.throwIfAborted();
         this.pauseMs = Math.min(HANDLED_POLL_MS_MAX, HANDLED_POLL_GROWTH * this.pauseMs);
         await waitAtMost(Math.floor(this.pauseMs), new Promise((wake) => (this.wake = wake)), signal);
@@ -86,7 +94,7 @@ export class HandledWaits {
 
   private async findObstacle(request: RequestOptions): Promise<Obstacle> {
     try {
-      const progress = this.instance.backlog ?? (await this.readProgress(request));
+      const progress = (await this.ownProgress(request)) ?? (await this.readProgress(request));
       if (progress === null) return [0, 'no instance has begun to work'];
       const { needed, next } = progress;
       if (needed < next) return [needed, `event ${needed} still runs, keeps failing, or was trimmed`];
@@ -95,6 +103,19 @@ export class HandledWaits {
       if (isRetryable(thrown)) return NO_ANSWER;
       throw thrown;
     }
+  }
+
+  /** The unsaved progress; null unless this instance works. An instance learns of a reset only later. */
+  private async ownProgress(request: RequestOptions): Promise<Backlog | null> {
+    const { backlog, settings } = this.instance;
+    if (backlog === null) return null;
+    if (this.hasNewWait || this.generation !== backlog.generation) {
+      this.hasNewWait = false;
+      this.generation = null;
+      const control = await settings.log.kv().get(settings.keys.control, request);
+      this.generation = control && controlIn(settings, control).generation;
+    }
+    return this.generation === backlog.generation ? backlog : null;
   }
 
   private async readProgress(request: RequestOptions): Promise<Progress | null> {

@@ -32,6 +32,8 @@ export interface CallParts {
  * A handler that only reads gets a mark too. After a crash it would otherwise run again on a later state.
  */
 export class HandlerCall {
+  /** Resolves when the code of the last run has ended, even after an abort. Only this class sets it. */
+  returned: Promise<void> | null = null;
   private run: HandlerRun | null = null;
   /** Whether the last run has ended well, so that its commit may have been sent. */
   private isCommitting = false;
@@ -49,8 +51,9 @@ export class HandlerCall {
     const { lock, settings } = this.parts;
     return new Promise((resolve, reject) => {
       // Once there is a transaction, it decides the result: a promise ignores later calls of `resolve`.
-      const run: HandlerRun = new HandlerRun(lock, settings.timeoutMs, () => resolve(this.transact(run)));
-      this.begin(run).then(resolve, reject);
+      const transact = (): void => resolve(settings.inContext(() => this.transact(run)));
+      const run: HandlerRun = new HandlerRun(lock, settings.timeoutMs, transact);
+      settings.inContext(() => this.begin(run)).then(resolve, reject);
     });
   }
 
@@ -62,7 +65,7 @@ export class HandlerCall {
   private begin(run: HandlerRun): Promise<void> {
     const { handle } = this.parts.settings;
     this.run = run;
-    void run.start((context) => handle(this.event, context), this.attempt);
+    this.returned = run.start((context) => handle(this.event, context), this.attempt);
     return run.ended;
   }
 
@@ -102,8 +105,15 @@ export class HandlerCall {
     const { settings, backlog, commits } = this.parts;
     this.throwIfSkipped();
     const mark = backlog.beginCommit(this.key);
-    transaction.write({ key: settings.keys.marks, value: formatRecord(mark) });
-    transaction.commit = () => commits.add(transaction, mark);
+    const markLog = { key: settings.keys.marks, value: formatRecord(mark) };
+    transaction.write(markLog);
+    // A task that the handler has not awaited may write after the mark.
+    transaction.commit = () =>
+      commits.add(
+        transaction,
+        mark,
+        transaction.writes.filter((log) => log !== markLog),
+      );
     this.isCommitting = true;
   }
 

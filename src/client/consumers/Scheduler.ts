@@ -26,6 +26,8 @@ interface SchedulerParts extends CallParts {
  * in {@link ReadyKeys}, has a slot, or is in {@link StoppedKeys}. So its events never overlap.
  */
 export class Scheduler {
+  /** Resolves when the handlers that the work's end has aborted have returned. Only this class sets it. */
+  abortedCalls: Promise<unknown> = Promise.resolve();
   private readonly keys: ReadyKeys;
   private readonly stopped: StoppedKeys;
   /** The control record's `retries`, as last obeyed. */
@@ -191,7 +193,9 @@ export class Scheduler {
 
   private abort(reason: unknown): void {
     this.keys.close();
-    for (const call of this.calls.values()) call.abort(reason);
+    const calls = [...this.calls.values()];
+    for (const call of calls) call.abort(reason);
+    this.abortedCalls = Promise.all(calls.flatMap(({ returned }) => returned ?? []));
     this.wakeReader();
   }
 }

@@ -8,10 +8,12 @@ import { SHARED_COMMITS_MAX } from './consumerLimits';
 import { formatRecord, type Mark } from './records';
 import type { Settings } from './settings';
 
-/** The commit of one handler. The last write of its attempt is its mark. */
+/** The commit of one handler. */
 interface Commit {
   readonly attempt: TransactionAttempt;
   readonly mark: Mark;
+  /** The attempt's writes without its mark. */
+  readonly writes: readonly LogContent[];
   readonly resolve: (logs: LogEntry[]) => void;
   readonly reject: (thrown: unknown) => void;
 }
@@ -28,9 +30,9 @@ export class SharedCommits {
   constructor(private readonly settings: Settings) {}
 
   /** Resolves with the handler's logs, and the mark. It fails as a commit of its own would. */
-  add(attempt: TransactionAttempt, mark: Mark): Promise<LogEntry[]> {
+  add(attempt: TransactionAttempt, mark: Mark, writes: readonly LogContent[]): Promise<LogEntry[]> {
     return new Promise((resolve, reject) => {
-      if (this.waiting.push({ attempt, mark, resolve, reject }) === 1) void this.gather();
+      if (this.waiting.push({ attempt, mark, writes, resolve, reject }) === 1) void this.gather();
     });
   }
 
@@ -46,14 +48,17 @@ export class SharedCommits {
     const { log, keys } = this.settings;
     const [first] = group;
     const mark = { generation: first.mark.generation, done: group.flatMap((commit) => commit.mark.done) };
-    const writes = [...group.flatMap(ownWritesOf), { key: keys.marks, value: formatRecord(mark) }];
+    const writes = [
+      ...group.flatMap((commit) => commit.writes),
+      { key: keys.marks, value: formatRecord(mark) },
+    ];
     // All attempts have the same objects as the conditions of the lock, and of one control pair.
     const conditions = [...new Set(group.flatMap(({ attempt }) => attempt.conditions.conditions))];
     const { identity } = first.attempt.conditions;
     try {
       const logs = await log[CALLS].commit(writes, { conditions, identity }, first.attempt);
       for (const commit of group)
-        commit.resolve([...logs.splice(0, ownWritesOf(commit).length), ...logs.slice(-1)]);
+        commit.resolve([...logs.splice(0, commit.writes.length), ...logs.slice(-1)]);
     } catch (thrown) {
       const mayRetry = group.length > 1 && isFinalRefusal(thrown);
       for (const commit of group)
@@ -85,8 +90,4 @@ function groupsOf(commits: readonly Commit[]): Group[] {
     for (const { key } of writes) written.add(key);
   }
   return groups;
-}
-
-function ownWritesOf({ attempt }: Commit): LogContent[] {
-  return attempt.writes.slice(0, -1);
 }

@@ -148,6 +148,13 @@ export function callsLate(settings: Settings, ms: number): RequestError {
   );
 }
 
+export function callsRunOn(settings: Settings): RequestError {
+  return new RequestError(
+    'BUSY',
+    `an aborted call of ${theConsumer(settings)} still runs, so the next instance waits until the lock expires: let the handler end at its signal`,
+  );
+}
+
 export function lastSaveLate(settings: Settings): RequestError {
   return new RequestError(
     'UNKNOWN_OUTCOME',

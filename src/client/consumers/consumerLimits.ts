@@ -63,6 +63,12 @@ export const LAST_SAVE_MS = 4000;
 /** A stop ends this long after its deadline, ms, even if no node answers. The lock then expires. */
 export const STOP_OVERRUN_MS = LAST_SAVE_MS + 500;
 
+/** After an error or a reset, aborted calls get this time to clean up, ms. A reset must act within 2 s. */
+export const CLEAN_UP_MS = 1000;
+
+/** An instance checks this often, ms, whether it waits for its own process. A program may stop the old one last. */
+export const OWN_PROCESS_CHECK_MS = 1000;
+
 /** A consumer without events checks this often, ms, whether its saved progress has become old. */
 export const IDLE_CHECK_MS = 5000;
 

@@ -1,6 +1,8 @@
 /** Checks the arguments of `consume`, and fills in the defaults. */
 import { checkKey, isDate, wholeNumberIn, wrongType } from '../arguments/checkArguments';
-import { checkOptions } from '../arguments/checkOptions';
+import { checkConsumeOptions } from '../arguments/checkOptions';
+import { warnOnce } from '../arguments/warnOnce';
+import { callerContext, type InContext } from '../callerContext';
 import { badArgument, RequestError } from '../clientErrors';
 import { TIMER_MS_MAX } from '../clientLimits';
 import type { EventHandler, HandlerContext, HandlingOptions } from '../consumerContract';
@@ -35,6 +37,8 @@ export interface Settings {
   /** Parses an event's value, and calls the handler or `onInvalid`. */
   readonly handle: (entry: LogEntry, context: HandlerContext) => unknown;
   readonly onError: HandlingOptions['onError'];
+  /** The context in which `consume` was called. Each callback begins in it. */
+  readonly inContext: InContext;
 }
 
 /** @throws RequestError BAD_ARGUMENT; BAD_COMMAND if a client is closed */
@@ -50,13 +54,15 @@ export function settingsOf<Value>(
     throw wrongType('consume(log, name, options, handler) takes a function as its handler', handler);
   if (Object.prototype.toString.call(handler).includes('Generator'))
     throw badArgument('the handler of consume must not be a generator, whose code would never run');
-  checkOptions('consume', options);
+  checkConsumeOptions(options);
   const source = options.source ?? log;
   checkClient('source', source);
   for (const option of ['onError', 'onInvalid'] as const)
     if (options[option] != null && typeof options[option] !== 'function')
       throw wrongType(`${option} must be a function`, options[option]);
   const timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
+  const { onError } = options;
+  const inContext = callerContext();
   return {
     log,
     source,
@@ -64,13 +70,14 @@ export function settingsOf<Value>(
     keys: recordKeysOf(name),
     keyPrefix: keyPrefixOf(options.keyPrefix ?? ''),
     order: orderOf(options.order ?? 'key'),
-    from: options.from == null ? null : startOf(options.from),
+    from: options.from == null ? null : fromOf(name, options.from),
     concurrency: between(1, BEHIND_KEYS_MAX, 'concurrency', options.concurrency ?? CONCURRENCY),
     timeoutMs: timeoutMs === Infinity ? Infinity : between(1, TIMER_MS_MAX, 'timeoutMs', timeoutMs),
     retryMs: retryMsOf(options.retryMs ?? RETRY_MS),
     ttlMs: between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs', options.ttlMs ?? LOCK_TTL_MS),
     handle: withCodec(handler, options),
-    onError: options.onError,
+    onError: onError && ((...report) => inContext(() => onError(...report))),
+    inContext,
   };
 }
 
@@ -102,6 +109,17 @@ function keyPrefixOf(given: unknown): string {
 function orderOf(given: unknown): Settings['order'] {
   if (given === 'key' || given === 'log') return given;
   throw badArgument("order must be 'key' or 'log'");
+}
+
+function fromOf(name: string, given: unknown): LogStart {
+  const from = startOf(given);
+  if (isDate(from) && from.getTime() > Date.now())
+    warnOnce(
+      `consume from of ${name}`,
+      `from of the consumer ${JSON.stringify(name)} is in the future, at ${from.toISOString()}: give a past time, or 'end'`,
+      "A new consumer begins at the log's end, and does not wait for that time",
+    );
+  return from;
 }
 
 export function startOf(given: unknown): LogStart {

@@ -104,9 +104,9 @@ export class HeldLock {
     this.finish('changed');
   }
 
-  /** Ends the lock without a delete, because its work may still run. */
-  abandon(): void {
-    this.finish('abandoned');
+  /** Ends the lock without a delete, because its work may still run. @param reason for its signal */
+  abandon(reason?: RequestError): void {
+    this.finish('abandoned', reason);
   }
 
   async release(): Promise<void> {
@@ -126,7 +126,7 @@ export class HeldLock {
     return lock;
   }
 
-  private finish(end: LockEnd): void {
+  private finish(end: LockEnd, reason?: RequestError): void {
     if (this.end !== null) return;
     this.end = end;
     clearTimeout(this.timer);
@@ -136,7 +136,8 @@ export class HeldLock {
         ? 'let the work end at its signal, and await no close() or stop() in it'
         : undefined;
     this.aborting.abort(
-      lockLost(this.key, `${ENDS[end]}${cause ? ` (${describeOneOfMany(cause)})` : ''}`, cause, advice),
+      reason ??
+        lockLost(this.key, `${ENDS[end]}${cause ? ` (${describeOneOfMany(cause)})` : ''}`, cause, advice),
     );
     this.afterEnd = this.onEnd(this);
   }

@@ -1,3 +1,4 @@
+import { callerContext } from '../callerContext';
 import { RequestError } from '../clientErrors';
 import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
 import type { KeepHoldingOptions } from '../pairContract';
@@ -13,6 +14,7 @@ export class HoldingLoop {
   workEnded: Promise<unknown> = Promise.resolve();
   /** The error that `onError` has thrown. */
   private failure: { readonly thrown: unknown } | null = null;
+  private readonly inContext = callerContext();
 
   constructor(
     private readonly hold: (signal: AbortSignal) => Promise<HeldLock>,
@@ -106,7 +108,7 @@ export class HoldingLoop {
       this.stop.abort(thrown);
     };
     try {
-      if (onError != null) Promise.resolve(onError(error)).catch(failed);
+      if (onError != null) Promise.resolve(this.inContext(() => onError(error))).catch(failed);
       else
         console.warn(`mokka-cluster: keepHolding of ${JSON.stringify(key)} ${next}: ${describeCause(error)}`);
     } catch (thrown) {

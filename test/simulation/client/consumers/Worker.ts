@@ -133,7 +133,7 @@ export class Worker {
     if (trimmed !== undefined) this.checks.keyStopped(this.instance, Number(trimmed));
     else if (
       world.profile.faults !== 'none' ||
-      /did not stop within|are trimmed|was reset/.test(text) ||
+      /did not stop within|an aborted call|are trimmed|was reset/.test(text) ||
       (text.includes('the last save') && this.isDelayedByOperator)
     )
       this.instance.troubled();

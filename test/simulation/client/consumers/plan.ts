@@ -4,6 +4,7 @@ import { Backlog } from '../../../../src/client/consumers/Backlog';
 import { EVENT_OVERHEAD_LENGTH } from '../../../../src/client/consumers/consumerLimits';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { EventReads } from '../../../../src/client/consumers/EventReads';
+import { working } from '../../../../src/client/consumers/ownProcess';
 import { recordKeysOf } from '../../../../src/client/consumers/records';
 import { Random } from '../../../support/Random';
 import { OPERATOR_SEEDS, profileOf } from '../profiles';
@@ -70,7 +71,10 @@ export function generationAt(client: LogClient): string {
 /** Shrinks a consumer's limits, so that few events reach them. Gives its lock the same value in each run. */
 export function simulateConsumers({ keyEvents, pageLogs }: ConsumerPlan): Undo {
   const reads = EventReads.prototype as unknown as { page: EventReads['page'] };
+  // The simulated processes share their globals, so each instance would seem to wait for its own process.
+  const instances = Object.assign(working(), { add: () => undefined });
   return undoAll([
+    () => Reflect.deleteProperty(instances, 'add'),
     redefine(Backlog.prototype, 'keyBudget', (keyEvents + 0.5) * EVENT_OVERHEAD_LENGTH),
     wrap(reads, 'page', (page, _, keys, from, to, limit) => page(keys, from, to, Math.min(limit, pageLogs))),
     wrap(ConsumerStore.prototype, 'open', (open, store, ...parameters) => {

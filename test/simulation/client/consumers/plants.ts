@@ -102,8 +102,8 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     story: 'Two handlers share a transaction, although the first writes a key that the second has read.',
     rule: 'Transactions',
     plant: () =>
-      wrap(SharedCommits.prototype, 'add', (add, _, attempt, mark) =>
-        add(Object.defineProperty(attempt, 'readKeys', { value: [] }), mark),
+      wrap(SharedCommits.prototype, 'add', (add, _, attempt, ...commit) =>
+        add(Object.defineProperty(attempt, 'readKeys', { value: [] }), ...commit),
       ),
   },
   {

@@ -5,6 +5,7 @@ import {
   type Consumer,
   type EmbeddedNode,
   type EventHandler,
+  type HandlerContext,
   type LogEntry,
 } from '../../../../src';
 import type { LogContent } from '../../../../src/client/appends/appendRequests';
@@ -54,6 +55,9 @@ function textOf(thrown: unknown): string {
 
 export const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 export const never = () => new Promise<never>(() => undefined);
+/** A handler that ends only when it is aborted. */
+export const hang = (_: unknown, { signal }: HandlerContext) =>
+  new Promise((end) => signal.addEventListener('abort', end));
 export const containing = (text: string): unknown => expect.stringContaining(text);
 
 export function fail(): never {
@@ -100,15 +104,18 @@ class TestedInstance<Value> {
     return awaited(this.consumer.stop({ deadline }));
   }
 
-  /** Ends the instance without another save. */
-  crash(): Promise<void> {
+  /** Ends the instance without another save. Its lock is gone afterwards, as if it had expired. */
+  async crash(): Promise<void> {
     this.onSave = never;
-    return this.stop(0);
+    await this.stop(0);
+    await awaited(this.client.log.kv(RECORDS).delete('lock'));
   }
 }
 
 /** A real node in memory for each test of the file. Time is fake and pauses are seeded, so each run is alike. */
 export class TestedNode {
+  /** The lines of `console.warn`. */
+  warnings: string[] = [];
   private node!: EmbeddedNode;
   private consumers: Consumer[] = [];
 
@@ -119,6 +126,8 @@ export class TestedNode {
       });
       const random = new Random(1, 'pauses');
       jest.spyOn(Math, 'random').mockImplementation(() => random.fraction());
+      this.warnings = [];
+      jest.spyOn(console, 'warn').mockImplementation((line: string) => this.warnings.push(line));
       const starting = startNode({ memory: true, logLevel: 'fatal' });
       for (const start = outcomeOf(starting); start.outcome === 'open';) await pass(5);
       this.node = await starting;

@@ -1,5 +1,16 @@
 import { RequestError } from '../../../../src';
-import { awaited, containing, fail, never, outcomeOf, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+import {
+  awaited,
+  containing,
+  fail,
+  hang,
+  never,
+  outcomeOf,
+  pass,
+  RECORDS,
+  sleep,
+  TestedNode,
+} from './TestedNode';
 
 const node = new TestedNode();
 const full = () => Promise.reject(new RequestError('STORE_FULL', 'no space'));
@@ -35,8 +46,8 @@ describe('an instance that is stopped', () => {
     [undefined, 10_000],
   ])('with %j aborts a call after %d ms, says so, and saves the others', async (options, ms) => {
     const signals: AbortSignal[] = [];
-    const old = await node.start({}, ({ key }, { signal }) =>
-      key === 'a' ? signals.push(signal) && never() : sleep(200),
+    const old = await node.start({}, (event, context) =>
+      event.key === 'a' ? signals.push(context.signal) && hang(event, context) : sleep(200),
     );
     const stop = outcomeOf(old.consumer.stop(options as never));
     await pass(ms - 10);
@@ -45,6 +56,28 @@ describe('an instance that is stopped', () => {
     expect([signals[0]?.aborted, stop.outcome, old.done.outcome]).toEqual([true, 'resolved', 'resolved']);
     expect(old.errors).toEqual([containing(`did not stop within ${ms} ms`)]);
     expect((await node.start()).runs.sort()).toEqual(['a1', 'a2', 'b2']);
+  });
+
+  test('keeps its lock until its aborted calls have cleaned up', async () => {
+    const old = await node.start({}, (...call) => hang(...call).then(() => sleep(3500)));
+    const next = await node.start();
+    void old.consumer.stop({ deadline: 100 });
+    await pass(3500);
+    expect([next.runs, old.done.outcome]).toEqual([[], 'open']);
+    await pass(300);
+    expect([next.runs.length, old.done.outcome]).toEqual([4, 'resolved']);
+  });
+
+  test('lets its lock expire if an aborted call runs on, and says so', async () => {
+    const old = await node.start({}, never);
+    const next = await node.start();
+    void old.consumer.stop({ deadline: 0 });
+    await pass(4400);
+    expect([old.done.outcome, old.errors[0]]).toEqual(['resolved', containing('until the lock expires')]);
+    await pass(3000);
+    expect(next.runs).toEqual([]);
+    await pass(2500);
+    expect(next.runs).toHaveLength(4);
   });
 
   test('keeps its long deadline when its clients are closed', async () => {
@@ -238,7 +271,7 @@ test('waiting calls of handled share one poll, and are limited', async () => {
 
 test('a stop that aborts a call, and cannot save, reports both', async () => {
   await node.append('a1');
-  const instance = await node.start({}, never);
+  const instance = await node.start({}, hang);
   await instance.crash();
   expect(instance.errors).toEqual([containing('no node has confirmed'), containing('did not stop within')]);
 });

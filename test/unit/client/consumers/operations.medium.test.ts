@@ -17,7 +17,18 @@ import { PairClient } from '../../../../src/client/pairs/PairClient';
 import { LogPages } from '../../../../src/client/reads/LogPages';
 import { all } from '../../../support/all';
 import { stoppedConsumer } from '../../consumers/stoppedConsumer';
-import { awaited, containing, fail, never, outcomeOf, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+import {
+  awaited,
+  containing,
+  fail,
+  hang,
+  never,
+  outcomeOf,
+  pass,
+  RECORDS,
+  sleep,
+  TestedNode,
+} from './TestedNode';
 
 const node = new TestedNode();
 const PATIENT = { retryMs: 300_000 };
@@ -97,8 +108,8 @@ describe('skipEvent', () => {
     async (state) => {
       await node.append('a1 b1 b2');
       const start = () =>
-        node.start({ retryMs: 1, concurrency: 2 }, (event, { attempt }) =>
-          event.key === 'a' && attempt > 1 ? never() : failsAtOnes(event),
+        node.start({ retryMs: 1, concurrency: 2 }, (event, context) =>
+          event.key === 'a' && context.attempt > 1 ? hang(event, context) : failsAtOnes(event),
         );
       let instance = await start();
       if (state === 'has no instance') await awaited(instance.consumer.stop({ deadline: 1 }));
@@ -421,4 +432,32 @@ test.each<[string, (log: LogClient) => Promise<unknown>]>([
   ['from must be', (log) => resetConsumer(log, 'c', {} as never)],
 ])('a wrong call of an operation is refused with: %s', async (text, call) => {
   await expect(awaited(call(node.log))).rejects.toThrow(text);
+});
+
+test('handled at an instance that has not yet seen a reset waits until the events have run again', async () => {
+  jest.spyOn(ConsumerStore.prototype, 'watchControl').mockImplementationOnce(never);
+  const last = await node.append('a1');
+  const { consumer, runs } = await node.start();
+  void outcomeOf(consumer.handled(last + 1000));
+  await awaited(consumer.handled(last));
+  await awaited(resetConsumer(node.log, 'c', { from: 1 }));
+  const call = outcomeOf(consumer.handled(last));
+  await pass(500);
+  expect(call.outcome).toBe('open');
+  await node.append('b1');
+  await pass(1500);
+  expect([call.outcome, runs]).toEqual(['resolved', ['a1', 'b1', 'a1', 'b1']]);
+});
+
+test.each([
+  [500, 500],
+  [60_000, 1000],
+])('after a reset, a call that cleans up for %d ms delays the next one by %d ms', async (cleansMs, ms) => {
+  await node.append('a1');
+  const { runs } = await node.start({}, (...call) => hang(...call).then(() => sleep(cleansMs)));
+  await awaited(resetConsumer(node.log, 'c', { from: 1 }));
+  await pass(ms - 50);
+  expect(runs).toEqual(['a1']);
+  await pass(150);
+  expect(runs).toEqual(['a1', 'a1']);
 });
