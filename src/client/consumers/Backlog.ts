@@ -90,6 +90,11 @@ export class Backlog {
     return first <= (this.inherited.get(hash)?.event ?? 0);
   }
 
+  /** Whether the key's first event, which has just succeeded, has a mark in the log. */
+  hasMark(key: BehindKey): boolean {
+    return this.commits.has(key) || this.isMarked(key);
+  }
+
   /** Call it before a commit for the key's first event is sent. Returns the mark for that commit. */
   beginCommit(key: BehindKey): Mark {
     this.commits.set(key, this.committed + 1);

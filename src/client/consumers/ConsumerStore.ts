@@ -57,7 +57,8 @@ export class ConsumerStore {
         if (control !== null) return { control, progress: progressIn(settings, control, saved) };
         const generation = randomSession();
         const next = await findStart();
-        const progress = { generation, next, behind: {}, marksFrom: holding.index + 1, needed: next };
+        const lock = holding.index;
+        const progress = { generation, next, behind: {}, marksFrom: lock + 1, needed: next, work: { lock } };
         const value = formatRecord({ generation, keyPrefix, order });
         pairs.put(keys.control, value);
         pairs.put(keys.progress, formatRecord(progress));

@@ -2,14 +2,18 @@ import { TrimmedError } from '../clientErrors';
 import type { HeldLock } from '../locks/HeldLock';
 import { ENDED, onAbort, onTimeout, wait, waitAtMost, type Cancel } from '../waits';
 import { Backlog } from './Backlog';
+import { Blocking } from './Blocking';
 import { callsRunOn, lastSaveLate, trimmedEvents } from './consumerErrors';
 import { CLEAN_UP_MS, IDLE_CHECK_MS, LAST_SAVE_MS } from './consumerLimits';
 import type { ConsumerStart } from './ConsumerStart';
 import { ConsumerStore, GenerationEnded } from './ConsumerStore';
 import { EventReads } from './EventReads';
 import { keyHashOf } from './keyHash';
+import type { OwnLocks } from './OwnLocks';
 import { listAsWorking } from './ownProcess';
+import { Recovery } from './Recovery';
 import type { Report } from './reports';
+import { Rounds } from './Rounds';
 import { Saves } from './Saves';
 import { Scheduler } from './Scheduler';
 import type { Settings } from './settings';
@@ -22,6 +26,7 @@ interface InstanceParts {
   /** Aborted at a stop. */
   readonly stopping: AbortSignal;
   readonly start: ConsumerStart;
+  readonly ownLocks: OwnLocks;
 }
 
 /**
@@ -129,8 +134,16 @@ export class ConsumerWork {
 
     const parts = { ...instance, lock, store, backlog, signal, fail };
     const reads = new EventReads(settings, backlog, lock.identity, signal);
-    const saves = new Saves(parts, failures, this.givingUp.signal);
-    const scheduler = new Scheduler({ ...parts, reads, saves, commits: new SharedCommits(settings) });
+    const { work = {} } = progress;
+    const recovery = new Recovery(parts, work);
+    const blocking = new Blocking(parts, work.blockMs ?? 0);
+    const rounds = new Rounds({ ...parts, recovery, blocking }, work.lock === lock.index);
+    const saves = new Saves({ ...parts, rounds }, failures, this.givingUp.signal);
+    const commits = new SharedCommits(settings);
+    const scheduler = new Scheduler({ ...parts, reads, recovery, rounds, saves, commits });
+    onAbort(signal, () =>
+      instance.ownLocks.add({ lock: lock.index, blockedMs: blocking.close(), running: rounds.lastListed }),
+    );
     this.backlog = backlog;
     this.scheduler = scheduler;
     // Each put of the control pair is also a request to save, which a trim may wait for.
@@ -170,7 +183,7 @@ export class ConsumerWork {
     while (!signal.aborted) {
       const { savedNext } = saves;
       await wait(IDLE_CHECK_MS, signal);
-      if (saves.savedNext === savedNext && (await reads.isOutdated(savedNext))) saves.progressChanged();
+      if (saves.savedNext === savedNext && (await reads.isOutdated(savedNext))) saves.logsPassed();
     }
   }
 }

@@ -142,9 +142,22 @@ export class EventReads {
     return false;
   }
 
+  /** Reads an event that the main reader has passed; null if it is trimmed. */
+  async eventAt(index: number): Promise<LogEntry | null> {
+    try {
+      return (await this.logAt(index)) ?? null;
+    } catch (thrown) {
+      if (thrown instanceof TrimmedError) return null;
+      throw thrown;
+    }
+  }
+
+  private async logAt(index: number): Promise<LogEntry | undefined> {
+    return (await this.page({ keyPrefix: this.settings.keyPrefix }, index, index, 1)).logs[0];
+  }
+
   private async keyOf(behind: BehindKey): Promise<string> {
-    const { logs } = await this.page({ keyPrefix: this.settings.keyPrefix }, behind.first, behind.first, 1);
-    const key = logs[0]?.log.key;
+    const key = (await this.logAt(behind.first))?.log.key;
     if (key === undefined || this.backlog.hashOf(key) !== behind.hash) throw this.misfit(behind);
     return key;
   }

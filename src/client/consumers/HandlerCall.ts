@@ -42,8 +42,8 @@ export class HandlerCall {
     private readonly parts: CallParts,
     private readonly slices: TimeSlices,
     private readonly key: BehindKey,
-    readonly event: LogEntry,
-    readonly attempt: number,
+    private readonly event: LogEntry,
+    private readonly attempt: number,
   ) {}
 
   /** Resolves when the event is done, and rejects when it has failed. */

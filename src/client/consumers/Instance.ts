@@ -9,6 +9,7 @@ import { RESTART_PAUSE_MS, STOP_OVERRUN_MS } from './consumerLimits';
 import { ConsumerStart } from './ConsumerStart';
 import { GenerationEnded } from './ConsumerStore';
 import { ConsumerWork } from './ConsumerWork';
+import { OwnLocks } from './OwnLocks';
 import { formatRecord } from './records';
 import { reportOf, type Report } from './reports';
 import type { Settings } from './settings';
@@ -20,6 +21,7 @@ export class Instance {
   private failure: { readonly thrown: unknown } | null = null;
   private work: ConsumerWork | null = null;
   private readonly stopping = new AbortController();
+  private readonly ownLocks = new OwnLocks();
   private readonly report: Report;
   private readonly start: ConsumerStart;
   /** The listeners, and the timers of stops; null when the instance has ended. */
@@ -97,11 +99,11 @@ export class Instance {
 
   /** @param ending aborts when the lock is lost, at a stop, and when the client begins to close */
   private async workUnder(lock: HeldLock, ending: AbortSignal): Promise<void> {
-    const { settings, report, start } = this;
+    const { settings, report, start, ownLocks } = this;
     const unlisten = onAbort(ending, () => {
       if (lock.end === null) this.closed();
     });
-    this.work = new ConsumerWork({ settings, report, start, stopping: this.stopping.signal }, lock);
+    this.work = new ConsumerWork({ settings, report, start, ownLocks, stopping: this.stopping.signal }, lock);
     try {
       await this.work.run();
     } finally {

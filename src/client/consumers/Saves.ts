@@ -1,18 +1,28 @@
 import type { LogContent } from '../appends/appendRequests';
 import { RequestError } from '../clientErrors';
-import { NOTHING, onTimeout, wait, waitAtMost } from '../waits';
+import { NOTHING, onTimeout, onAbort, wait } from '../waits';
 import type { Backlog } from './Backlog';
+import type { BehindKey } from './BehindKey';
 import { theConsumer } from './consumerErrors';
-import { FAILURES_A_WRITE_MAX, SAVE_DELAY_MS, SAVE_INTERVAL_MS, SAVE_LATE_MS } from './consumerLimits';
+import {
+  BEHIND_KEYS_A_MARKED_EVENT,
+  FAILURES_A_WRITE_MAX,
+  REPLACED_SAVE_MS,
+  SAVE_DELAY_MS,
+  SAVE_INTERVAL_MS,
+  SAVE_LATE_MS,
+} from './consumerLimits';
 import type { ConsumerStore } from './ConsumerStore';
 import { formatRecord, type Failure } from './records';
 import type { Report } from './reports';
+import type { Rounds } from './Rounds';
 import type { Settings } from './settings';
 
 interface SaveParts {
   readonly settings: Settings;
   readonly store: ConsumerStore;
   readonly backlog: Backlog;
+  readonly rounds: Rounds;
   readonly report: Report;
 }
 
@@ -25,9 +35,17 @@ export class Saves {
   hasSaved = false;
   /** Called when handlers may start again. */
   onSaved = NOTHING;
-  private isProgressNew = false;
-  /** Whether anything is to be saved. */
-  private isDue = false;
+  private onFirst = NOTHING;
+  /** Resolves after the first save. */
+  readonly first = new Promise<void>((resolve) => (this.onFirst = resolve));
+  private savedNeeded: number;
+  /** The change of the progress since the last save. A mark can hold `events`, but no `other` change. */
+  private change: 'none' | 'events' | 'other' = 'none';
+  /** While the change is `events`: the last finished event of each key, unless it has a mark. */
+  private readonly unmarked = new Map<string, number>();
+  /** When the next save is due, and when one that no mark may replace, monotonic ms. */
+  private dueAt = Infinity;
+  private progressDueAt = Infinity;
   private isFull = false;
   private wake = NOTHING;
 
@@ -38,29 +56,82 @@ export class Saves {
     private readonly givingUp: AbortSignal,
   ) {
     this.savedNext = parts.backlog.next;
-    this.isDue = savedFailures.size > 0;
+    this.savedNeeded = parts.backlog.needed;
+    if (savedFailures.size > 0) this.failuresChanged();
   }
 
   progressChanged(): void {
-    this.isProgressNew = true;
+    this.change = 'other';
+    this.failuresChanged();
+  }
+
+  /** Call it before the backlog learns that the key's first event is done. */
+  eventDone(key: BehindKey): void {
+    const { backlog } = this.parts;
+    if (this.change === 'other' || backlog.failures.has(key.first) || !this.isMarkSmaller)
+      return this.progressChanged();
+    if (!backlog.hasMark(key)) this.unmarked.set(key.hash, key.first);
+    this.logsPassed();
+  }
+
+  logsPassed(): void {
+    if (this.change === 'none') this.change = 'events';
     this.failuresChanged();
   }
 
   failuresChanged(): void {
-    if (!this.isDue) this.wake();
-    this.isDue = true;
+    if (this.dueAt < Infinity) return;
+    this.dueAt = performance.now() + SAVE_DELAY_MS;
+    this.wake();
+  }
+
+  /** Call it when {@link Rounds.needsSave} may have changed. */
+  roundsChanged(): void {
+    if (this.isUrgent) this.wake();
   }
 
   /** Saves until the work has ended, and then once more. @throws if a save may still be stored */
   async run(ended: AbortSignal): Promise<void> {
+    onAbort(ended, () => this.wake());
+    let earliestAt = 0;
     for (let isLast = false; !isLast;) {
-      if (!this.isDue && !ended.aborted)
-        await waitAtMost(Infinity, new Promise((wake) => (this.wake = wake)), ended);
-      await wait(SAVE_DELAY_MS, ended);
+      await this.untilDue(earliestAt, ended);
+      const { isUrgent } = this;
+      // An unhandled rejection of the last call ends the process now, before the next call can be blamed.
+      if (isUrgent) await wait(0, ended);
       isLast = ended.aborted;
-      if (isLast && this.parts.backlog.next > this.savedNext) this.progressChanged();
+      if (isLast || isUrgent || performance.now() >= this.progressDueAt) this.change = 'other';
       await this.save(() => ended.aborted && !isLast);
-      await wait(SAVE_INTERVAL_MS - SAVE_DELAY_MS, ended);
+      if (!isUrgent || this.isStuck) earliestAt = performance.now() + SAVE_INTERVAL_MS;
+    }
+  }
+
+  /** Whether the next save waits for no interval. A refused one does. */
+  private get isUrgent(): boolean {
+    return !this.isStuck && this.parts.rounds.needsSave;
+  }
+
+  private get isMarkSmaller(): boolean {
+    return BEHIND_KEYS_A_MARKED_EVENT * (this.unmarked.size + 1) <= this.parts.backlog.behind.size;
+  }
+
+  private get mayMarkInstead(): boolean {
+    const { backlog, rounds } = this.parts;
+    return (
+      this.change === 'events' &&
+      rounds.isHealthy &&
+      this.isMarkSmaller &&
+      backlog.needed === this.savedNeeded
+    );
+  }
+
+  private async untilDue(earliestAt: number, ended: AbortSignal): Promise<void> {
+    while (!ended.aborted && !this.isUrgent) {
+      const ms = Math.max(earliestAt, Math.min(this.dueAt, this.progressDueAt)) - performance.now();
+      if (ms <= 0) return;
+      const timer = ms < Infinity ? setTimeout(() => this.wake(), Math.ceil(ms)) : undefined;
+      await new Promise<void>((wake) => (this.wake = wake));
+      clearTimeout(timer);
     }
   }
 
@@ -69,9 +140,10 @@ export class Saves {
     const cancelTimer = onTimeout(SAVE_LATE_MS, () => (this.isStuck = true));
     const failures = new Map(this.parts.backlog.failures);
     let isProgressSaved = false;
-    this.isDue = false;
+    this.dueAt = Infinity;
     try {
-      if (this.isProgressNew) await this.saveProgress();
+      if (this.mayMarkInstead) await this.saveMark();
+      else if (this.change !== 'none') await this.saveProgress();
       isProgressSaved = true;
       await this.saveFailures(failures, isHurried);
       this.isFull = false;
@@ -84,16 +156,34 @@ export class Saves {
       cancelTimer();
     }
     this.isStuck = !isProgressSaved;
+    if (isProgressSaved) this.parts.rounds.saved();
+    this.onFirst();
     this.onSaved();
   }
 
   private async saveProgress(): Promise<void> {
-    const { settings, backlog } = this.parts;
-    const progress = backlog.progress();
-    this.isProgressNew = false;
+    const { settings, backlog, rounds } = this.parts;
+    const progress = { ...backlog.progress(), work: rounds.prepareSave() };
+    this.change = 'none';
+    this.unmarked.clear();
+    this.progressDueAt = Infinity;
     await this.write([{ key: settings.keys.progress, value: formatRecord(progress), kv: 'put' }]);
     this.savedNext = progress.next;
+    this.savedNeeded = progress.needed;
     this.hasSaved = true;
+  }
+
+  /** Each progress repeats all keys that are behind. With many failing keys, that would fill the disks. */
+  private async saveMark(): Promise<void> {
+    const { settings, store } = this.parts;
+    const done = [...this.unmarked].map(([keyHash, index]) => ({ keyHash, index }));
+    this.change = 'none';
+    this.unmarked.clear();
+    this.progressDueAt = Math.min(this.progressDueAt, performance.now() + REPLACED_SAVE_MS);
+    if (done.length > 0)
+      await this.write([
+        { key: settings.keys.marks, value: formatRecord({ generation: store.generation, done }) },
+      ]);
   }
 
   /** These pairs are written apart, so that the progress is saved even at a cluster's limit of pairs. */

@@ -4,31 +4,30 @@ import { NOTHING, onAbort } from '../waits';
 import type { BehindKey } from './BehindKey';
 import { skipped, theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
 import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, WARNINGS_INTERVAL_MS } from './consumerLimits';
-import type { EventReads } from './EventReads';
+import { FailingKeys, type FailingParts } from './FailingKeys';
 import { HandlerCall, type CallParts } from './HandlerCall';
 import { ReadyKeys } from './ReadyKeys';
-import { describeError, type Report } from './reports';
-import type { Saves } from './Saves';
+import type { Rounds } from './Rounds';
 import { StoppedKeys } from './StoppedKeys';
 import { TimeSlices } from './TimeSlices';
 import { without } from './without';
 
-interface SchedulerParts extends CallParts {
-  readonly reads: EventReads;
-  readonly saves: Saves;
-  readonly report: Report;
+interface SchedulerParts extends CallParts, FailingParts {
+  readonly rounds: Rounds;
   /** Aborted when no more calls may start. */
   readonly stopping: AbortSignal;
 }
 
 /**
  * Calls the handler for the first event of each key that is behind. A key is in one state at a time: it waits
- * in {@link ReadyKeys}, has a slot, or is in {@link StoppedKeys}. So its events never overlap.
+ * in {@link FailingKeys}, {@link ReadyKeys} or {@link Rounds}, uses a slot, or is in {@link StoppedKeys}. So
+ * its events never overlap.
  */
 export class Scheduler {
   /** Resolves when the handlers that the work's end has aborted have returned. Only this class sets it. */
   abortedCalls: Promise<unknown> = Promise.resolve();
-  private readonly keys: ReadyKeys;
+  private readonly keys = new ReadyKeys();
+  private readonly failing: FailingKeys;
   private readonly stopped: StoppedKeys;
   /** The control record's `retries`, as last obeyed. */
   private retries: number;
@@ -41,18 +40,19 @@ export class Scheduler {
   private onLastCall = NOTHING;
 
   constructor(private readonly parts: SchedulerParts) {
-    const { settings, backlog, saves, signal } = parts;
-    this.keys = new ReadyKeys(settings.concurrency, () => this.fillSlots());
+    const { lock, backlog, recovery, saves, signal, fail } = parts;
+    this.failing = new FailingKeys(parts, () => this.fillSlots());
     this.retries = parts.store.retries;
     this.stopped = new StoppedKeys(parts, (resumed) => {
       for (const key of resumed) this.keys.add(key);
       saves.progressChanged();
       this.fillSlots();
     });
+    if (recovery.blamed !== null) this.failing.blame(recovery.blamed).catch(fail);
     for (const key of backlog.behind.values())
-      if (backlog.failures.has(key.first) && !parts.store.isSkipped(key.first)) this.keys.retry(key);
+      if (backlog.failures.has(key.first) && !parts.store.isSkipped(key.first)) this.failing.inherit(key);
       else this.keys.add(key);
-    saves.onSaved = () => this.fillSlots();
+    saves.onSaved = lock.onRenewal = () => this.fillSlots();
     onAbort(signal, () => this.abort(signal.reason));
   }
 
@@ -70,10 +70,14 @@ export class Scheduler {
 
   /** Gives each free slot to a key that is ready. */
   fillSlots(): void {
-    while (this.keys.size > 0 && this.usedSlots < this.parts.settings.concurrency && this.prepareStart()) {
-      const key = this.keys.take();
+    const { rounds, saves } = this.parts;
+    this.admitRetries();
+    while ((rounds.isReady || this.hasSlotToGive) && this.prepareStart()) {
+      if (this.hasSlotToGive) this.giveSlot();
+      const key = rounds.start();
       if (key !== undefined) void this.useSlot(key);
     }
+    saves.roundsChanged();
     if (this.hasCapacity) this.wakeReader();
   }
 
@@ -85,14 +89,16 @@ export class Scheduler {
     for (const key of backlog.behind.values())
       if (store.isSkipped(key.first)) {
         this.calls.get(key)?.abort(skipped(key.first));
-        this.keys.cancelRetry(key);
-      } else if (retriesAll) this.keys.endPause(key);
+        // A skipped event waits for no other key's retry.
+        if (this.failing.retries.cancel(key)) this.keys.add(key);
+      } else if (retriesAll) this.failing.retries.endPause(key);
     this.fillSlots();
     this.stopped.resume().catch(fail);
   }
 
-  /** Resolves when no call runs. */
+  /** Call it at a stop. Resolves when no call runs. */
   async callsEnded(): Promise<void> {
+    this.parts.saves.roundsChanged();
     if (this.calls.size > 0) await new Promise<void>((resolve) => (this.onLastCall = resolve));
   }
 
@@ -107,12 +113,32 @@ export class Scheduler {
     return this.keys.newCount < settings.concurrency;
   }
 
+  private get hasSlotToGive(): boolean {
+    const { settings, rounds } = this.parts;
+    return this.keys.size > 0 && this.usedSlots + rounds.waitingCount < settings.concurrency;
+  }
+
   /** Ends an overdue lock, and enters a time slice. Returns whether a handler may start now. */
   private prepareStart(): boolean {
     const { lock, stopping, signal, saves } = this.parts;
     // No timer has ended the lock if the process was suspended or blocked.
     lock.check();
     return !stopping.aborted && !signal.aborted && !saves.isStuck && this.slices.enter();
+  }
+
+  private admitRetries(): void {
+    const { retries } = this.failing;
+    for (let key = retries.admit(); key !== undefined; key = retries.admit()) this.keys.add(key);
+  }
+
+  /** The next ready key reads its events, passes one that needs no call, or waits to start its call. */
+  private giveSlot(): void {
+    const { backlog, store, rounds } = this.parts;
+    const key = this.keys.take();
+    if (key === undefined) return;
+    if (key.event === undefined) void this.useSlot(key);
+    else if (backlog.isMarked(key) || store.isSkipped(key.first)) this.done(key);
+    else rounds.add(key);
   }
 
   private async useSlot(key: BehindKey): Promise<void> {
@@ -128,7 +154,7 @@ export class Scheduler {
   }
 
   private async load(key: BehindKey): Promise<void> {
-    const { settings, store, backlog, reads, saves, report, fail } = this.parts;
+    const { settings, store, backlog, reads, recovery, saves, report, fail } = this.parts;
     try {
       await reads.load(key);
       this.keys.putBack(key);
@@ -136,7 +162,8 @@ export class Scheduler {
       if (!(thrown instanceof TrimmedError)) throw thrown;
       const isAccepted = await store.acceptsTrim(thrown.floor);
       if (settings.order === 'log' && !isAccepted) throw trimmedEvents(settings, key.first, thrown.floor);
-      this.keys.endTurn(key);
+      this.failing.retries.endTurn(key);
+      recovery.acquit(key.first);
       backlog.close(key);
       saves.progressChanged();
       this.stopped.add(key, thrown.floor);
@@ -146,41 +173,46 @@ export class Scheduler {
   }
 
   private async handle(key: BehindKey, event: LogEntry): Promise<void> {
-    const { backlog, store, signal } = this.parts;
-    const attempt = 1 + (backlog.failures.get(event.index)?.attempts ?? 0);
-    const call = new HandlerCall(this.parts, this.slices, key, event, attempt);
-    const { retries } = this;
+    const { store, rounds, signal } = this.parts;
+    const { failing, retries } = this;
+    const index = key.first;
+    const attempt = failing.attemptOf(key);
+    const call = new HandlerCall(this.parts, this.slices, key, event, attempt.number);
     let failure: { readonly thrown: unknown } | null = null;
     this.calls.set(key, call);
     try {
-      if (!backlog.isMarked(key) && !store.isSkipped(event.index)) await call.start();
+      if (!store.isSkipped(index)) await call.start();
     } catch (thrown) {
-      if (!store.isSkipped(event.index)) failure = { thrown };
+      if (!store.isSkipped(index)) failure = { thrown };
     }
     this.calls = without(this.calls, key);
     if (signal.aborted) return;
-    this.keys.endTurn(key);
-    if (failure === null) this.done(key);
-    else this.failed(key, call, failure.thrown);
-    // An operator's retry also counts for a call that had begun before the cause was mended.
-    if (retries !== this.retries) this.keys.endPause(key);
+    if (failure === null) {
+      rounds.succeeded(index);
+      failing.succeeded(attempt);
+      this.done(key);
+    } else {
+      failing.failed(key, event, attempt, failure.thrown);
+      // An operator's retry also counts for a call that had begun before the cause was mended.
+      if (retries !== this.retries) failing.retries.endPause(key);
+      void this.afterFailure(index);
+    }
   }
 
   private done(key: BehindKey): void {
-    if (this.parts.backlog.done(key)) this.keys.add(key);
-    this.parts.saves.progressChanged();
+    const { backlog, saves } = this.parts;
+    this.failing.retries.endTurn(key);
+    saves.eventDone(key);
+    this.admitRetries();
+    if (backlog.done(key)) this.keys.add(key);
   }
 
-  private failed(key: BehindKey, { event: entry, attempt }: HandlerCall, thrown: unknown): void {
-    const { settings, backlog, saves, report } = this.parts;
-    const [firstMs, longestMs] = settings.retryMs;
-    backlog.failed(key, { attempts: attempt, error: describeError(thrown) });
-    this.keys.pause(key, Math.min(longestMs, firstMs * 2 ** (attempt - 1)));
-    if (attempt === 1) saves.progressChanged();
-    else saves.failuresChanged();
-    report(thrown, { id: entry.hash, key: entry.log.key, index: entry.index, entry, attempt });
+  private async afterFailure(index: number): Promise<void> {
+    const { backlog, rounds, saves } = this.parts;
     if (backlog.failures.size >= FAILING_KEYS_MAX)
       this.reportLimit(`${FAILING_KEYS_MAX} failing keys, so its target is probably down`);
+    if (await rounds.failed(index)) saves.progressChanged();
+    this.fillSlots();
   }
 
   private reportLimit(what: string): void {
@@ -192,7 +224,7 @@ export class Scheduler {
   }
 
   private abort(reason: unknown): void {
-    this.keys.close();
+    this.failing.close();
     const calls = [...this.calls.values()];
     for (const call of calls) call.abort(reason);
     this.abortedCalls = Promise.all(calls.flatMap(({ returned }) => returned ?? []));

@@ -179,6 +179,23 @@ export function explainTooLarge(cause: Error): RequestError {
   });
 }
 
+/** The failure of the only event that ran when a lock ended. @param blockedMs 0 if no block was seen */
+export function endedLock({ ttlMs }: Settings, blockedMs: number): RequestError {
+  return new RequestError(
+    'LOCK_LOST',
+    blockedMs > 0
+      ? `the event loop was blocked for ${blockedMs} ms while only this event ran, which is too long for a lock with ttlMs ${ttlMs}: raise ttlMs, or move the work to a worker thread`
+      : `the process ended or lost its lock while only this event ran: check whether the event crashes it, or blocks it for most of ttlMs (${ttlMs}); an unrelated crash can be blamed on an event too`,
+  );
+}
+
+export function callsBlock(settings: Settings, callMs: number, slots: number): RequestError {
+  return new RequestError(
+    'BUSY',
+    `${theConsumer(settings)} lowers its concurrency to ${slots} to keep its lock, because the event loop is blocked for about ${callMs} ms for each call: raise ttlMs, or move the work to a worker thread`,
+  );
+}
+
 export function timedOut(timeoutMs: number): RequestError {
   return new RequestError(
     'BUSY',

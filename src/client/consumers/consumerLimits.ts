@@ -9,6 +9,12 @@ export const TIMEOUT_MS = 60_000;
 /** The first and the longest pause of a failing event, by default, ms. */
 export const RETRY_MS = [1000, 300_000] as const;
 
+/** A pause is longer by up to this fraction, at random. Keys that fail together then drift apart. */
+export const PAUSE_SPREAD = 0.1;
+
+/** One in this many retries is the one that has waited longest. So no key with many attempts starves. */
+export const OLDEST_RETRY_TURN = 4;
+
 /** The default TTL of the lock, ms. It outlasts an election. */
 export const LOCK_TTL_MS = 5000;
 
@@ -17,6 +23,15 @@ export const NAME_LENGTH_MAX = 256;
 
 /** With this many failing keys, a consumer takes no new events. Its target is probably down. */
 export const FAILING_KEYS_MAX = 1000;
+
+/** At that limit, one key is probed this often, ms. Five probes fit into 10 s, since some keys never succeed. */
+export const PROBE_INTERVAL_MS = 2000;
+
+/**
+ * The retries that one successful probe brings forward. Those count as probes too. So all pauses end soon if
+ * many keys succeed, and one lucky call does not flood a target that is down.
+ */
+export const RETRIES_A_SUCCESS = 16;
 
 /** With this many keys behind, the main reader waits. The progress then has about 300 kB. */
 export const BEHIND_KEYS_MAX = 10_000;
@@ -50,6 +65,42 @@ export const SAVE_INTERVAL_MS = 1000;
 
 /** After a quiet time a save waits this long, ms, so that it covers a whole burst of events. */
 export const SAVE_DELAY_MS = 20;
+
+/** A mark replaces a save if this many keys are behind for each of its events. It then has a quarter of the size. */
+export const BEHIND_KEYS_A_MARKED_EVENT = 8;
+
+/** The progress is saved this long after such a mark, ms. Nodes read no marks, and should know within 30 s. */
+export const REPLACED_SAVE_MS = 28_000;
+
+/** After a crash, a save allows at least this many calls for each slot. With fewer, calls would wait for saves. */
+export const UNSAVED_CALLS_A_SLOT = 4;
+
+/** The calls of one round. After a crash, each of them runs alone. */
+export const ROUND_CALLS_MAX = 128;
+
+/** The events that a progress lists as running alone: all failing keys, and a round. */
+export const ALONE_EVENTS_MAX = FAILING_KEYS_MAX + ROUND_CALLS_MAX;
+
+/** A failed call can be blamed for a crash for this long, ms. A second promise of it may reject unhandled. */
+export const LATE_CRASH_MS = 250;
+
+/** The shortest pause of an event that has ended a lock, ms. Other keys go on only during that pause. */
+export const CRASH_PAUSE_MS_MIN = 1000;
+
+/** The ended locks that an instance remembers. In an outage, several can end before one has saved. */
+export const OWN_LOCKS_MAX = 16;
+
+/** Calls may block the event loop for this fraction of `ttlMs`. A renewal can wait behind three such blocks. */
+export const BLOCK_SHARE_MAX = 0.2;
+
+/** After a crash, a timer with this interval, ms, measures blocks. Their lengths are exact to that much. */
+export const BLOCK_CHECK_MS = 20;
+
+/** A shorter delay of that timer is no block, ms. It is common on a busy machine, and harms no lock. */
+export const BLOCK_MS_MIN = 100;
+
+/** After a block, the concurrency stays low for this many TTLs. A few quick events must not raise it. */
+export const BLOCK_KEPT_TTLS = 2;
 
 /** No handler starts while a save has taken longer than this, ms. A crash would repeat all their work. */
 export const SAVE_LATE_MS = 1000;

@@ -44,12 +44,33 @@ export interface Progress extends OfGeneration {
   readonly marksFrom: number;
   /** The first log that the consumer still needs. Every later version keeps this field. */
   readonly needed: number;
+  /** Release 0.7.0 ignores this field, and saves none. */
+  readonly work?: SavedWork | undefined;
+}
+
+/** What the next lock needs to find an event that ends processes or locks. It makes no event count as done. */
+export interface SavedWork {
+  /** The index of the lock that has saved it. The saves of an instance that is ending have none. */
+  readonly lock?: number | undefined;
+  /** The events that may run until the next save, and how many other calls may start. No number: any. */
+  readonly running?: readonly number[] | undefined;
+  readonly otherCalls?: number | undefined;
+  /** How many more calls must be listed in `running` before they start. */
+  readonly lostCalls?: number | undefined;
+  /** The events that were listed at a crash, and have not ended a call since. Each runs alone. */
+  readonly alone?: readonly number[] | undefined;
+  /** The control record's `retries` when an event was last listed. */
+  readonly retries?: number | undefined;
+  /** How long a call blocks the event loop, ms, while that limits the concurrency. */
+  readonly blockMs?: number | undefined;
 }
 
 /** How often an event has failed, and its last error. */
 export interface Failure {
   readonly attempts: number;
   readonly error: string;
+  /** true if it was the only event to run when a lock ended without a last save. Release 0.7.0 ignores it. */
+  readonly endedLock?: unknown;
 }
 
 /** Says that these events are done, and so are all earlier events of their keys. */
@@ -80,14 +101,23 @@ export const isControl = objectOf<Control>({
   retries: optional(positive),
 });
 export const isLock = objectOf<{ readonly instance: string }>({ instance: text });
-export const isProgress = objectOf<Progress>({
+const isWork = objectOf<SavedWork>({
+  lock: optional(positive),
+  running: optional(listOf(positive)),
+  otherCalls: optional(whole),
+  lostCalls: optional(positive),
+  alone: optional(listOf(positive)),
+  retries: optional(positive),
+  blockMs: optional(positive),
+});
+export const isProgress = objectOf<Omit<Progress, 'work'>>({
   generation: text,
   next: positive,
   behind: isBehind,
   marksFrom: positive,
   needed: positive,
 });
-export const isFailure = objectOf<Failure & OfGeneration>({
+export const isFailure = objectOf<Omit<Failure, 'endedLock'> & OfGeneration>({
   generation: text,
   attempts: positive,
   error: text,
@@ -179,7 +209,16 @@ export function parseProgress(
   // A save comes after each log that it has passed. A copy in a shorter log would skip events.
   if (next > index) return 'ahead of its own index, as if imported from another cluster';
   const first = skippedTo + 1;
-  return { generation, next: Math.max(next, first), behind, marksFrom, needed: Math.max(needed, first) };
+  // A consumer can go on without this field, so a malformed one is no fault.
+  const work = 'work' in progress && isWork(progress.work, true) ? progress.work : undefined;
+  return {
+    generation,
+    next: Math.max(next, first),
+    behind,
+    marksFrom,
+    needed: Math.max(needed, first),
+    work,
+  };
 }
 
 /** The field `needed` of a progress of any version; null if it has none. */

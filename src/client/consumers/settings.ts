@@ -14,6 +14,7 @@ import { isPromise } from '../waits';
 import {
   BEHIND_KEYS_MAX,
   CONCURRENCY,
+  FAILING_KEYS_MAX,
   LOCK_TTL_MS,
   NAME_LENGTH_MAX,
   RETRY_MS,
@@ -31,6 +32,8 @@ export interface Settings {
   readonly order: 'key' | 'log';
   readonly from: LogStart | null;
   readonly concurrency: number;
+  /** With this many failing keys, the main reader waits. */
+  readonly failingKeysMax: number;
   readonly timeoutMs: number;
   readonly retryMs: readonly [first: number, longest: number];
   readonly ttlMs: number;
@@ -72,6 +75,7 @@ export function settingsOf<Value>(
     order: orderOf(options.order ?? 'key'),
     from: options.from == null ? null : fromOf(name, options.from),
     concurrency: between(1, BEHIND_KEYS_MAX, 'concurrency', options.concurrency ?? CONCURRENCY),
+    failingKeysMax: options.order === 'log' ? 1 : FAILING_KEYS_MAX,
     timeoutMs: timeoutMs === Infinity ? Infinity : between(1, TIMER_MS_MAX, 'timeoutMs', timeoutMs),
     retryMs: retryMsOf(options.retryMs ?? RETRY_MS),
     ttlMs: between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs', options.ttlMs ?? LOCK_TTL_MS),

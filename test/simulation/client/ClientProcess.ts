@@ -7,7 +7,7 @@ import type { Random } from '../../support/Random';
 /** The simulator counts in µs. */
 export const MS = 1000;
 
-/** The process of a program that uses the client. Its events take no time. */
+/** The process of a program that uses the client. Its events take no time, unless they call `block`. */
 export class ClientProcess {
   isPaused = false;
   /** After a crash it handles no event. */
@@ -15,9 +15,11 @@ export class ClientProcess {
   /** The speed of its clocks and timers, and how far its wall clock is set ahead, ms. Only the client sees them. */
   clockRate = 1;
   wallAhead = 0;
+  /** The simulator's time at which a computation ends. */
+  private blockedUntil = 0;
   private readonly host: Host = {
-    now: () => this.clockRate * this.now(),
-    wallClock: () => Math.floor(WALL_START + this.clockRate * this.now() + this.wallAhead),
+    now: () => this.clockRate * (this.ownTime / MS),
+    wallClock: () => Math.floor(WALL_START + this.clockRate * (this.ownTime / MS) + this.wallAhead),
     random: () => this.randomness.fraction(),
     randomBytes: (length) => this.randomness.bytes(length),
     setTimer: (callback, delay, repeats) => this.setTimer(callback, delay, repeats),
@@ -44,6 +46,16 @@ export class ClientProcess {
     return this.cluster.now / MS;
   }
 
+  /** Computes for this long. The rest of the present event sees the later time, and further events wait. */
+  block(ms: number): void {
+    this.blockedUntil = this.ownTime + Math.ceil(ms * MS);
+    this.cluster.at(this.blockedUntil, () => this.isPaused || this.resume());
+  }
+
+  private get ownTime(): number {
+    return Math.max(this.cluster.now, this.blockedUntil);
+  }
+
   private setTimer(callback: () => void, delay: number, repeats: boolean): SimulatedTimer {
     const timer = new SimulatedTimer();
     const fire = (): void => {
@@ -54,7 +66,7 @@ export class ClientProcess {
     const start = (): void => {
       this.timers.set(timer, delay);
       this.cluster.at(
-        this.cluster.now + Math.ceil((Math.max(1, Math.trunc(delay)) * MS) / this.clockRate),
+        this.ownTime + Math.ceil((Math.max(1, Math.trunc(delay)) * MS) / this.clockRate),
         () => {
           this.timers.delete(timer);
           if (!timer.cleared) this.handle(fire, this.lateTimers);
@@ -76,7 +88,7 @@ export class ClientProcess {
 
   handle(event: () => void, whilePaused = this.arrived): void {
     if (this.hasCrashed) return;
-    if (this.isPaused) {
+    if (this.isPaused || this.cluster.now < this.blockedUntil) {
       whilePaused.push(event);
       return;
     }

@@ -56,6 +56,8 @@ export type { ClientPlant };
  * - Writes once: an event's writes through `tx` are stored once. Then neither it nor an earlier event of its
  *   key runs again. None are stored after its skip, or for the generation before a reset.
  * - No repeat: an event runs after its success only if that instance has crashed, or has reported trouble.
+ * - Other keys: events that crash or block their process get a rising `attempt`, and all others get done.
+ *   Without faults, none of those runs under more than five locks for each bad event.
  * - Starts: no handler starts while a save is overdue, after a stop, or beyond `concurrency`.
  * - Handled: `handled` resolves at each instance, and only when the events have succeeded.
  */

@@ -102,6 +102,9 @@ export function usesConsumer(seed: number): boolean {
   return seed >= CONSUMER_SEEDS || Math.floor(seed / 100) % 10 === 8;
 }
 
+/** From this seed to the next constant, events crash or block their process, except in the slow profiles. */
+export const HARM_SEEDS = 50_000_000_000;
+
 /** From this seed on, trims often pass the consumer, and an operator mends it. */
 export const OPERATOR_SEEDS = 100_000_000_000;
 

@@ -1,6 +1,6 @@
 import { newSeeds } from '../../support/share';
 import { runClientSchedule } from './ClientSchedule';
-import { CONSUMER_SEEDS, OPERATOR_SEEDS, PROFILES } from './profiles';
+import { CONSUMER_SEEDS, HARM_SEEDS, OPERATOR_SEEDS, PROFILES } from './profiles';
 
 /** Four seeds with locks, each with faults. */
 const WITH_LOCKS = newSeeds(4).map((seed) => (seed % 1_000_000) * 1000 + 600 + (seed % 6));
@@ -8,12 +8,17 @@ const WITH_LOCKS = newSeeds(4).map((seed) => (seed % 1_000_000) * 1000 + 600 + (
 /** Four seeds with a consumer. At least two of them have faults. */
 const WITH_CONSUMER = newSeeds(4).map((seed) => CONSUMER_SEEDS + 3 * seed);
 
+const WITH_HARM = newSeeds(4).map((seed) => HARM_SEEDS + 3 * seed);
+
 const WITH_OPERATOR = newSeeds(4).map((seed) => OPERATOR_SEEDS + 3 * seed);
 
 /** Each profile twice. */
-test.each([...newSeeds(2 * PROFILES.length), ...WITH_LOCKS, ...WITH_CONSUMER, ...WITH_OPERATOR])(
-  'the client keeps its rules in the new schedule of seed %d',
-  async (seed) => {
-    expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
-  },
-);
+test.each([
+  ...newSeeds(2 * PROFILES.length),
+  ...WITH_LOCKS,
+  ...WITH_CONSUMER,
+  ...WITH_HARM,
+  ...WITH_OPERATOR,
+])('the client keeps its rules in the new schedule of seed %d', async (seed) => {
+  expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
+});

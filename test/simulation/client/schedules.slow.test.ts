@@ -1,6 +1,7 @@
 import { runClientSchedule } from './ClientSchedule';
 import {
   appendsToLock,
+  HARM_SEEDS,
   OPERATOR_SEEDS,
   usesBusyKey,
   usesConsumer,
@@ -18,6 +19,7 @@ test.each([
   ['locks', 'balancer', usesLocks, 0],
   ['plain logs on the key of a lock', 'direct', appendsToLock, 0],
   ['a consumer', 'slow-syncs', usesConsumer, 0],
+  ['a consumer and bad events', 'calm', usesConsumer, HARM_SEEDS],
   ['a consumer and its operator', 'distant', usesConsumer, OPERATOR_SEEDS],
 ])('the client keeps its rules with %s in the profile %s', async (_, profile, hasFeature, from) => {
   let seed = from;

@@ -1,6 +1,7 @@
 import { TrimmedError, type ConsumedEvent } from '../../../../src/client';
 import type { Control, Progress } from '../../../../src/client/consumers/records';
 import { Random } from '../../../support/Random';
+import { BadEvents } from '../consumers/BadEvents';
 import { RECORDS, type ConsumerPlan } from '../consumers/plan';
 import type { World } from '../Program';
 import type { CommittedLog } from './CommittedLogs';
@@ -27,6 +28,7 @@ export class ConsumerChecks {
   /** An instance goes on in an earlier generation until it learns of the reset. */
   private readonly generations = new Map<string, Generation>();
   private present: Generation;
+  private readonly badEvents: BadEvents;
   private readonly runsByTag = new Map<string, Run>();
   /** The successes whose events have run again. */
   private readonly repeated: Run[] = [];
@@ -40,6 +42,7 @@ export class ConsumerChecks {
     readonly plan: ConsumerPlan,
   ) {
     this.present = new Generation(plan);
+    this.badEvents = new BadEvents(world, plan);
     world.times.watches.add(() => this.update());
   }
 
@@ -84,7 +87,13 @@ export class ConsumerChecks {
     if (index < (saved?.needed ?? 0)) this.violated(`No repeat: event ${index} was saved as done`);
     if (success !== null) this.repeated.push(success);
     runs.push(run);
+    this.badEvents.begins(run);
     return run;
+  }
+
+  /** Whether this run must end its process or its lock. */
+  isHarmful(run: Run): boolean {
+    return this.badEvents.isHarmful(run, this.present.unfinished);
   }
 
   /** The run writes this tag through its `tx`. */

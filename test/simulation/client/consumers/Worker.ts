@@ -31,10 +31,12 @@ export class Worker {
     private readonly checks: ConsumerChecks,
     /** Called when `done` rejects. */
     private readonly onFailed: () => void,
+    /** Called when an event has crashed it, unless it was ending anyway. */
+    private readonly onCrashed: () => void,
   ) {
     const { process, random } = program;
     this.concurrency = random.pick([1, 2, 3, 16]);
-    this.ttlMs = someTtlMs(program);
+    this.ttlMs = checks.plan.harm === null ? someTtlMs(program) : 1000;
     this.instance = new InstanceChecks(program, this.concurrency);
     process.clockRate = random.between(950, 1000) / 1000;
     process.after(random.below(300), () => {
@@ -62,6 +64,12 @@ export class Worker {
       this.instance.troubled();
     });
     cluster.at(arrivesAt + (afterMs + 100) * MS, () => network.open.forEach((each) => each.reset()));
+  }
+
+  private crashInCall(): Promise<never> {
+    if (this.isRunning) this.onCrashed();
+    this.crash(0);
+    return new Promise(() => undefined);
   }
 
   private async run(): Promise<void> {
@@ -121,7 +129,7 @@ export class Worker {
       program.process.note(`reports for ${event?.index ?? 'itself'}: ${String(error)}`);
       if (event === undefined) this.reported(String(error));
     };
-    const handler = handlerOf(program, checks, instance, timeoutMs);
+    const handler = handlerOf(program, checks, instance, options, () => this.crashInCall());
     return consume(program.client, NAME, { ...options, onError }, handler);
   }
 
@@ -133,6 +141,7 @@ export class Worker {
     if (trimmed !== undefined) this.checks.keyStopped(this.instance, Number(trimmed));
     else if (
       world.profile.faults !== 'none' ||
+      this.checks.plan.harm !== null ||
       /did not stop within|an aborted call|are trimmed|was reset/.test(text) ||
       (text.includes('the last save') && this.isDelayedByOperator)
     )

@@ -71,7 +71,7 @@ export class Workers {
       world.cluster.violated(
         first === undefined
           ? `Handled: it never resolves for ${index}`
-          : `Every event: ${first} is never done`,
+          : `${checks.plan.harm === null ? 'Every event' : 'Other keys'}: ${first} is never done`,
       );
     const isKnown = checks.hasStoppedKeys || this.running.every(({ handledTo }) => handledTo >= index);
     return checks.hasFailed || (first === undefined && isKnown);
@@ -85,8 +85,11 @@ export class Workers {
   private add(): void {
     const { world, random } = this;
     const { cluster, times } = world;
-    const worker: Worker = new Worker(new Program(`W${this.all.length + 1}`, world), this.checks, () =>
-      this.restart(worker),
+    const worker: Worker = new Worker(
+      new Program(`W${this.all.length + 1}`, world),
+      this.checks,
+      () => this.restart(worker),
+      () => this.add(),
     );
     const { instance, program } = worker;
     const [moment, dueAt] = [random.pick(MOMENTS), times.now + random.below(random.pick([1000, 8000]))];
@@ -134,6 +137,8 @@ export class Workers {
   private replace(worker: Worker): void {
     const { times, profile } = this.world;
     if (!worker.isRunning || times.now >= this.endsAt) return;
+    // Without faults, the runs of each event are counted. A stop would begin the search for a bad one anew.
+    if (this.checks.plan.harm !== null && profile.faults === 'none') return;
     const afterMs = this.random.pick([0, 2, 20]);
     if (profile.faults !== 'none' && this.random.perMille(600)) worker.crash(afterMs);
     else worker.stop(afterMs);

@@ -10,7 +10,8 @@ export function handlerOf(
   program: Program,
   checks: ConsumerChecks,
   instance: InstanceChecks,
-  timeoutMs: number,
+  { timeoutMs, ttlMs }: { readonly timeoutMs: number; readonly ttlMs: number },
+  crash: () => Promise<never>,
 ): EventHandler {
   const { process, random, world } = program;
   const { plan } = checks;
@@ -25,6 +26,14 @@ export function handlerOf(
     const ms = hangs ? 1.5 * timeoutMs : random.pick([0, 0, 1, 5, 20, 100]);
     const waitsFirst = random.perMille(500);
     try {
+      if (checks.isHarmful(run)) {
+        await process.sleep(random.below(20));
+        if (plan.harm === 'crash') await crash();
+        process.block(1.2 * ttlMs);
+      } else if (plan.harm === 'short blocks') {
+        await process.sleep(5);
+        process.block(0.15 * ttlMs);
+      }
       if (ms > 0 && waitsFirst) await process.sleep(ms);
       if (usesTx) await write(program, checks, run, tx);
       if (ms > 0 && !waitsFirst) await process.sleep(ms);

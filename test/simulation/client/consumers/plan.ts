@@ -6,8 +6,9 @@ import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { working } from '../../../../src/client/consumers/ownProcess';
 import { recordKeysOf } from '../../../../src/client/consumers/records';
+import { Saves } from '../../../../src/client/consumers/Saves';
 import { Random } from '../../../support/Random';
-import { OPERATOR_SEEDS, profileOf } from '../profiles';
+import { HARM_SEEDS, OPERATOR_SEEDS, profileOf } from '../profiles';
 import { redefine, undoAll, wrap, type Undo } from '../wrap';
 
 export const NAME = 'mailer';
@@ -38,12 +39,16 @@ export interface ConsumerPlan {
   readonly hasOperator: boolean;
   /** How many of a thousand actions of the operator are resets. */
   readonly resets: number;
+  /** A few events crash their process, or block it past its lock. Or each one blocks it for a short time. */
+  readonly harm: 'crash' | 'long block' | 'short blocks' | null;
+  /** Whether marks replace saves although few keys are behind. */
+  readonly prefersMarks: boolean;
 }
 
 export function consumerPlanOf(seed: number): ConsumerPlan {
   const random = new Random(seed, 'consumer');
   const hasOperator = seed >= OPERATOR_SEEDS;
-  return {
+  const plan: ConsumerPlan = {
     order: random.perMille(200) ? 'log' : 'key',
     keyPrefix: random.pick(['', 'event/']),
     keys: Array.from({ length: random.pick([2, 4, 12]) }, (_, at) => `event/${at}`),
@@ -58,7 +63,12 @@ export function consumerPlanOf(seed: number): ConsumerPlan {
     isSlow: profileOf(seed).callWithin >= 60_000,
     hasOperator,
     resets: random.pick([0, 0, 100]),
+    harm: null,
+    prefersMarks: random.perMille(400),
   };
+  if (seed < HARM_SEEDS || hasOperator || plan.isSlow) return plan;
+  const harm = random.pick(['crash', 'crash', 'long block', 'short blocks'] as const);
+  return { ...plan, harm, trimsBefore: 'needed', inDoubt: 0 };
 }
 
 const stores = new WeakMap<LogClient, ConsumerStore>();
@@ -69,13 +79,14 @@ export function generationAt(client: LogClient): string {
 }
 
 /** Shrinks a consumer's limits, so that few events reach them. Gives its lock the same value in each run. */
-export function simulateConsumers({ keyEvents, pageLogs }: ConsumerPlan): Undo {
+export function simulateConsumers({ keyEvents, pageLogs, prefersMarks }: ConsumerPlan): Undo {
   const reads = EventReads.prototype as unknown as { page: EventReads['page'] };
   // The simulated processes share their globals, so each instance would seem to wait for its own process.
   const instances = Object.assign(working(), { add: () => undefined });
   return undoAll([
     () => Reflect.deleteProperty(instances, 'add'),
     redefine(Backlog.prototype, 'keyBudget', (keyEvents + 0.5) * EVENT_OVERHEAD_LENGTH),
+    redefine(Saves.prototype as unknown as { isMarkSmaller: boolean }, 'isMarkSmaller', prefersMarks),
     wrap(reads, 'page', (page, _, keys, from, to, limit) => page(keys, from, to, Math.min(limit, pageLogs))),
     wrap(ConsumerStore.prototype, 'open', (open, store, ...parameters) => {
       stores.set(store['settings'].log, store);

@@ -1,13 +1,15 @@
 import { Backlog } from '../../../../src/client/consumers/Backlog';
 import { BehindKey } from '../../../../src/client/consumers/BehindKey';
+import { Blocking } from '../../../../src/client/consumers/Blocking';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { HandlerCall } from '../../../../src/client/consumers/HandlerCall';
-import { ReadyKeys } from '../../../../src/client/consumers/ReadyKeys';
+import { Recovery } from '../../../../src/client/consumers/Recovery';
+import { Retries } from '../../../../src/client/consumers/Retries';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { Scheduler } from '../../../../src/client/consumers/Scheduler';
 import { SharedCommits } from '../../../../src/client/consumers/SharedCommits';
 import { StoppedKeys } from '../../../../src/client/consumers/StoppedKeys';
-import { undoAll, wrap, type ClientPlant, type Undo } from '../wrap';
+import { redefine, undoAll, wrap, type ClientPlant, type Undo } from '../wrap';
 
 /** Known mistakes in consumers. */
 export const CONSUMER_PLANTS: readonly ClientPlant[] = [
@@ -15,7 +17,35 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     name: 'retry-keeps-slot',
     story: 'A retry that has ended still counts among the retries that may run at once.',
     rule: 'Every event',
-    plant: () => wrap(ReadyKeys.prototype, 'endTurn', () => undefined),
+    plant: () => wrap(Retries.prototype, 'endTurn', () => undefined),
+  },
+  {
+    name: 'crashes-go-unnoticed',
+    story: 'An instance saves no call before it starts, however often the process has crashed.',
+    rule: 'Other keys',
+    plant: () => redefine(Recovery.prototype, 'needsRounds', false),
+  },
+  {
+    name: 'bad-event-has-company',
+    story: 'An event that has run at a crash runs beside others again, and without a pause.',
+    rule: 'Other keys',
+    plant: () => wrap(Recovery.prototype, 'runsAlone', () => false),
+  },
+  {
+    name: 'block-counts-as-outage',
+    story: 'An instance that outlives its lock never suspects its own handler.',
+    rule: 'Other keys',
+    plant: () => wrap(Blocking.prototype, 'close', (close) => (close(), 0)),
+  },
+  {
+    name: 'mark-covers-next-event',
+    story: 'A mark that replaces a save covers all events of its key that the main reader has passed.',
+    rule: "Key's order",
+    plant: () =>
+      wrap(Saves.prototype, 'eventDone', (eventDone, saves, key) => {
+        eventDone(key);
+        saves['unmarked'].set(key.hash, key['events'].at(-1)?.index ?? key.first);
+      }),
   },
   {
     name: 'stopped-key-stays',

@@ -9,6 +9,7 @@ import {
   type LogEntry,
 } from '../../../../src';
 import type { LogContent } from '../../../../src/client/appends/appendRequests';
+import { LAST_SAVE_MS } from '../../../../src/client/consumers/consumerLimits';
 import { CALLS } from '../../../../src/client/LogClient';
 import { onAbort } from '../../../../src/client/waits';
 import { DirectClient } from '../../../../src/embedded/DirectClient';
@@ -26,6 +27,13 @@ export async function pass(ms: number, step = ms > 2000 ? 50 : 5): Promise<void>
     jest.advanceTimersByTime(Math.min(step, left));
     for (let turn = 0; turn < TURNS; turn++) await new Promise(setImmediate);
   }
+}
+
+/** Lets fake time pass as a computation does. The timers that become due fire only afterwards. */
+export function block(ms: number): void {
+  const clock = Reflect.get(setTimeout, 'clock') as { now: number; timers: Map<number, { callAt: number }> };
+  clock.now += ms;
+  for (const timer of clock.timers.values()) timer.callAt = Math.max(timer.callAt, clock.now);
 }
 
 /** Lets fake time pass until a promise has settled. */
@@ -73,6 +81,7 @@ class TestedInstance<Value> {
   readonly errors: string[] = [];
   readonly consumer: Consumer;
   readonly done: { outcome: string };
+  isDead = false;
   /** These two may delay or replace a transaction's commit. */
   onMark = (commit: Commit) => commit();
   onSave: (commit: Commit, logs: readonly LogContent[]) => ReturnType<Commit> = (commit) => commit();
@@ -104,9 +113,17 @@ class TestedInstance<Value> {
     return awaited(this.consumer.stop({ deadline }));
   }
 
+  /** From now on, the instance starts no call, and sends no save. */
+  die(): void {
+    this.isDead = true;
+    this.onSave = never;
+    void this.consumer.stop({ deadline: 0 });
+  }
+
   /** Ends the instance without another save. Its lock is gone afterwards, as if it had expired. */
   async crash(): Promise<void> {
-    this.onSave = never;
+    this.die();
+    await pass(LAST_SAVE_MS, 200);
     await this.stop(0);
     await awaited(this.client.log.kv(RECORDS).delete('lock'));
   }

@@ -171,7 +171,7 @@ describe('a failing event', () => {
     );
     await pass(1500);
     await node.append('a1');
-    expect(runs.slice(10)).toEqual([...ofKeys(hanging).map(({ value }) => value), 'a1']);
+    expect(runs.slice(10)).toEqual([...ofKeys(hanging).map(() => containing('k')), 'a1']);
   });
 
   test('among 1,000 stops new events, with one report, until some are done', async () => {

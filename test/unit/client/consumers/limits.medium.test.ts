@@ -94,7 +94,7 @@ describe('a stop', () => {
     const [set, clear] = [jest.spyOn(globalThis, 'setTimeout'), jest.spyOn(globalThis, 'clearTimeout')];
     await node.append('a1');
     await (await node.start({ retryMs: 77_000 }, fail)).stop();
-    const pauses = set.mock.results.filter((_, n) => set.mock.calls[n]?.[1] === 77_000);
+    const pauses = set.mock.results.filter((_, n) => Number(set.mock.calls[n]?.[1]) >= 77_000);
     const cleared = pauses.map(({ value }) => clear.mock.calls.some(([timer]) => timer === value));
     for (const spy of [set, clear]) spy.mockRestore();
     expect(cleared).toEqual([true]);

@@ -1,0 +1,73 @@
+import { inBackground, type Cancel } from '../waits';
+import type { Backlog } from './Backlog';
+import type { BehindKey } from './BehindKey';
+import { FAILING_KEYS_MAX, PROBE_INTERVAL_MS, RETRIES_A_SUCCESS } from './consumerLimits';
+import type { Recovery } from './Recovery';
+import type { Retries } from './Retries';
+
+/**
+ * At the limit of failing keys, finds out when the target is back. No new event runs then, and all keys may
+ * be in their longest pause. Each success brings more retries forward, until all have had one.
+ */
+export class Probes {
+  /** The pausing keys that have not yet been brought forward. */
+  private candidates: BehindKey[] = [];
+  /** When a call last showed that the target is back, monotonic ms. */
+  private recoveredAt = -Infinity;
+  private cancelTimer: Cancel | null = null;
+
+  constructor(
+    private readonly parts: { readonly backlog: Backlog; readonly recovery: Recovery },
+    private readonly retries: Retries,
+    /** Called when a timer has made a key due. */
+    private readonly onDue: () => void,
+  ) {}
+
+  private get isAtLimit(): boolean {
+    return this.parts.backlog.failures.size >= FAILING_KEYS_MAX;
+  }
+
+  /** Call it when a key has begun a pause. @param calledAt when its failed call began */
+  failed(key: BehindKey, calledAt: number): void {
+    if (calledAt < this.recoveredAt) this.retries.bringForward(key);
+    this.setTimer();
+  }
+
+  /** Call it when a retry has succeeded, while its key still counts as failing. */
+  succeeded(wasBroughtForward: boolean): void {
+    const isRecovery = this.isAtLimit && performance.now() >= this.recoveredAt + PROBE_INTERVAL_MS;
+    if (isRecovery) {
+      this.recoveredAt = performance.now();
+      this.candidates = this.retries.pausedKeys;
+    }
+    if (isRecovery || wasBroughtForward) this.bringForward(RETRIES_A_SUCCESS);
+  }
+
+  close(): void {
+    this.cancelTimer?.();
+  }
+
+  private setTimer(): void {
+    if (this.isAtLimit) this.cancelTimer ??= inBackground(PROBE_INTERVAL_MS, () => this.probe());
+  }
+
+  private probe(): void {
+    this.cancelTimer = null;
+    this.setTimer();
+    // A due retry is as good as a probe.
+    if (!this.isAtLimit || this.retries.hasDue) return;
+    if (this.candidates.length === 0) this.candidates = this.retries.pausedKeys;
+    this.bringForward(1);
+    this.onDue();
+  }
+
+  /** Takes keys at random, because neighbours often fail for the same permanent cause. */
+  private bringForward(count: number): void {
+    const { candidates, retries, parts } = this;
+    for (let left = count; left > 0;) {
+      const [key] = candidates.splice(Math.floor(Math.random() * candidates.length), 1);
+      if (key === undefined) return;
+      if (!parts.recovery.runsAlone(key.first) && retries.bringForward(key)) left--;
+    }
+  }
+}

@@ -1,0 +1,183 @@
+import { wait } from '../waits';
+import type { BehindKey } from './BehindKey';
+import type { Blocking } from './Blocking';
+import { LATE_CRASH_MS, ROUND_CALLS_MAX, UNSAVED_CALLS_A_SLOT } from './consumerLimits';
+import type { SavedWork } from './records';
+import type { Recovery } from './Recovery';
+import type { Settings } from './settings';
+
+interface RoundsParts {
+  readonly settings: Settings;
+  readonly lock: { readonly index: number };
+  readonly recovery: Recovery;
+  readonly blocking: Blocking;
+  /** Aborted at a stop, and at the end of the work. */
+  readonly stopping: AbortSignal;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Starts no call that the saved progress does not allow. So the next lock knows what may have run at a crash.
+ *
+ * A healthy instance saves once that any call may start. After a crash, each save allows a number of calls.
+ * After two, each save lists a round: the only events that may run.
+ */
+export class Rounds {
+  /** The events that the last save has listed. Only this class sets it. */
+  lastListed: readonly number[] = [];
+  /** The keys that have a slot, and wait to start. */
+  private readonly queue: BehindKey[] = [];
+  /** How many of the first keys in the queue are listed, and how many of those by a confirmed save. */
+  private listedCount = 0;
+  private confirmedCount = 0;
+  /** The events that the next save lists. They run, are about to, or have just failed. */
+  private readonly listed = new Set<number>();
+  /** The most listed events. Each call that ends adds one, so it doubles with each round. */
+  private roundSize = 1;
+  private started = 0;
+  private startedAtSave = 0;
+  /** The limit of `started` for calls that are not listed, and that limit once the last save is confirmed. */
+  private startsMax: number;
+  private nextStartsMax: number;
+  /** Whether the saved progress is that of another lock, or lists a call that has ended. */
+  private isOutdated: boolean;
+
+  /** @param hasSavedLock whether this lock has begun the consumer, and so has saved already */
+  constructor(
+    private readonly parts: RoundsParts,
+    hasSavedLock: boolean,
+  ) {
+    this.startsMax = this.nextStartsMax = hasSavedLock ? Infinity : 0;
+    this.isOutdated = !hasSavedLock;
+  }
+
+  get waitingCount(): number {
+    return this.queue.length;
+  }
+
+  /** Whether the last save allows any number of calls. */
+  get isHealthy(): boolean {
+    return this.nextStartsMax === Infinity;
+  }
+
+  /** Whether the first waiting key may start. */
+  get isReady(): boolean {
+    const key = this.queue[0];
+    if (key === undefined || !this.parts.blocking.allowsStart) return false;
+    if (this.listedCount > 0) return this.confirmedCount > 0;
+    return this.started < this.startsMax && !this.mustList(key);
+  }
+
+  /** Whether the progress should be saved at once. */
+  get needsSave(): boolean {
+    // A slow stop may be killed. That must not look like one more crash.
+    if (this.parts.stopping.aborted) return !this.isHealthy;
+    if (this.isOutdated) return true;
+    const key = this.queue[this.listedCount];
+    if (key === undefined) return false;
+    return this.mustList(key) ? this.fitsRound(key) : this.started >= this.startsMax && !this.hasLoneCall;
+  }
+
+  add(key: BehindKey): void {
+    this.queue.push(key);
+  }
+
+  /** Returns the first waiting key, if it may start. Its call must begin at once. */
+  start(): BehindKey | undefined {
+    if (!this.isReady) return undefined;
+    if (this.listedCount > 0) {
+      this.listedCount--;
+      this.confirmedCount--;
+    }
+    this.started++;
+    this.parts.blocking.callStarts(!this.isHealthy);
+    return this.queue.shift();
+  }
+
+  /** The call of this event has ended, and the event is done. */
+  succeeded(index: number): void {
+    this.parts.blocking.callEnded(this.listed.has(index));
+    this.unlist(index);
+  }
+
+  /**
+   * The call of this event has failed. Its other tasks may still end the process, so the event stays a
+   * suspect for a moment. Resolves after that, with whether the progress has changed.
+   */
+  async failed(index: number): Promise<boolean> {
+    const { recovery, blocking, signal } = this.parts;
+    const isListed = this.listed.has(index);
+    blocking.callEnded(isListed);
+    if (!isListed && this.isHealthy) return false;
+    await wait(LATE_CRASH_MS, signal);
+    if (signal.aborted) return false;
+    this.unlist(index);
+    return recovery.acquit(index);
+  }
+
+  /** Chooses the calls that a save allows, and returns its field. Call {@link saved} once it is stored. */
+  prepareSave(): SavedWork {
+    const { lock, recovery, blocking, stopping, signal } = this.parts;
+    const blockMs = blocking.isLimiting ? Math.ceil(blocking.callMs) : undefined;
+    this.isOutdated = false;
+    recovery.update();
+    if (stopping.aborted || signal.aborted) {
+      this.nextStartsMax = Infinity;
+      return { alone: recovery.record().alone, blockMs };
+    }
+    const otherCalls = this.chooseRound() ? 0 : this.callsUntilNextSave();
+    this.startedAtSave = this.started;
+    this.nextStartsMax = this.started + otherCalls;
+    this.startsMax = Math.min(this.startsMax, this.nextStartsMax);
+    this.lastListed = this.isHealthy ? [] : [...this.listed];
+    const calls = this.isHealthy ? {} : { running: this.lastListed, otherCalls };
+    return { lock: lock.index, ...calls, ...recovery.record(), blockMs };
+  }
+
+  saved(): void {
+    this.confirmedCount = this.listedCount;
+    this.startsMax = this.nextStartsMax;
+  }
+
+  /** Lists as many of the waiting keys as fit. Returns whether no other call may start. */
+  private chooseRound(): boolean {
+    const { recovery } = this.parts;
+    for (const key of this.queue.slice(this.listedCount)) {
+      if (!this.mustList(key) || !this.fitsRound(key)) break;
+      this.listed.add(key.first);
+      this.listedCount++;
+      recovery.chosen(key.first);
+    }
+    return recovery.needsRounds || this.hasLoneCall;
+  }
+
+  /** After a crash, the number doubles until the usual saves come before it is reached. */
+  private callsUntilNextSave(): number {
+    const { recovery, settings } = this.parts;
+    if (!recovery.followsCrash) return Infinity;
+    return Math.max(UNSAVED_CALLS_A_SLOT * settings.concurrency, 2 * (this.started - this.startedAtSave));
+  }
+
+  private mustList({ first }: BehindKey): boolean {
+    const { recovery } = this.parts;
+    return recovery.needsRounds || recovery.runsAlone(first);
+  }
+
+  private fitsRound({ first }: BehindKey): boolean {
+    const { recovery, blocking } = this.parts;
+    const { size } = this.listed;
+    if (recovery.runsAlone(first)) return size === 0 && blocking.running === 0;
+    return size < Math.min(this.roundSize, blocking.slots) && !this.hasLoneCall && !this.listed.has(first);
+  }
+
+  private get hasLoneCall(): boolean {
+    const [first = 0] = this.listed;
+    return this.parts.recovery.runsAlone(first);
+  }
+
+  private unlist(index: number): void {
+    if (!this.listed.delete(index)) return;
+    this.isOutdated = true;
+    if (!this.parts.recovery.runsAlone(index)) this.roundSize = Math.min(ROUND_CALLS_MAX, this.roundSize + 1);
+  }
+}

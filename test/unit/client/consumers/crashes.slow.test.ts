@@ -1,0 +1,338 @@
+import {
+  listConsumers,
+  retryConsumer,
+  skipEvent,
+  type ConsumeOptions,
+  type EventHandler,
+} from '../../../../src/client';
+import {
+  awaited,
+  block,
+  containing,
+  fail,
+  hang,
+  never,
+  pass,
+  RECORDS,
+  sleep,
+  TestedNode,
+} from './TestedNode';
+
+const node = new TestedNode();
+
+/** Each event has its own key. Its value is its index. */
+const appendOrders = (count: number) =>
+  node.appendMany(Array.from({ length: count }, (_, at) => ({ key: `k${at + 1}`, value: String(at + 1) })));
+const failing = async () => (await awaited(listConsumers(node.log, { name: 'c' }))).consumers[0]?.failing;
+const saves = async () => (await node.values(`${RECORDS}progress`)).length;
+const work = async () => (await node.record('progress'))?.['work'];
+const HEALTHY = { lock: expect.any(Number) as unknown };
+
+/** Restarts a process whenever it has died. */
+class Supervisor {
+  /** Each call, with the number of calls that ran at its start. */
+  readonly calls: { index: number; attempt: number; atOnce: number }[] = [];
+  readonly done = new Set<number>();
+  instance!: ReturnType<typeof node.startAtOnce<string>>;
+
+  constructor(
+    private readonly handler: (die: () => Promise<never>, ...call: Parameters<EventHandler>) => unknown,
+    private readonly options: ConsumeOptions = {},
+  ) {
+    this.start();
+  }
+
+  start(): void {
+    let atOnce = 0;
+    const instance = node.startAtOnce({ retryMs: 60_000, ...this.options }, async (event, context) => {
+      this.calls.push({ index: event.index, attempt: context.attempt, atOnce: ++atOnce });
+      try {
+        await this.handler(() => (instance.die(), never()), event, context);
+        if (!instance.isDead) this.done.add(event.index);
+      } finally {
+        atOnce--;
+      }
+    });
+    this.instance = instance;
+  }
+
+  async until(holds: () => boolean): Promise<void> {
+    for (let step = 0; !holds(); step++) {
+      if (step > 2000) throw new Error(`${this.done.size} events are done after ${this.calls.length} calls`);
+      if (this.instance.isDead) await this.restart();
+      await pass(20);
+    }
+  }
+
+  async restart(): Promise<void> {
+    await this.instance.crash();
+    this.start();
+  }
+
+  callsOf(event: number) {
+    return this.calls.filter(({ index }) => index === event);
+  }
+
+  /** The most runs of any event that is done. */
+  get mostRuns(): number {
+    return Math.max(...[...this.done].map((index) => this.callsOf(index).length));
+  }
+}
+
+describe('an event that ends the process', () => {
+  test.each([
+    ['the first of 100', 100, [1], 20],
+    ['amid 200', 200, [110], 20],
+    ['one of three', 200, [5, 6, 150], 20],
+    ['behind 2,500 quick ones', 3000, [2500], 0],
+  ])('is named if it is %s, and all others are done within five runs', async (_, count, bad, ms) => {
+    await appendOrders(count);
+    const process = new Supervisor(async (die, { index }) => {
+      if (ms > 0) await sleep(ms);
+      if (bad.includes(index)) await die();
+    });
+    await process.until(() => process.done.size === count - bad.length);
+    await pass(1100);
+    const error = containing('the process ended or lost its lock while only this event ran');
+    expect(await failing()).toMatchObject(bad.map((index) => ({ index, attempts: 1, error })));
+    expect(process.mostRuns).toBeLessThanOrEqual(5);
+    expect(process.calls.filter(({ attempt }) => attempt > 1)).toEqual([]);
+    expect(process.instance.errors).toEqual([error]);
+  });
+
+  test('is named if it runs far longer than the others', async () => {
+    await appendOrders(1500);
+    const process = new Supervisor((die, { index }) => (index === 2 ? sleep(1500).then(die) : sleep(20)), {
+      concurrency: 2,
+    });
+    await process.until(() => process.instance.errors.length > 0);
+    expect(process.callsOf(2).length).toBeLessThanOrEqual(4);
+  });
+
+  test('is named if it throws first', async () => {
+    await appendOrders(100);
+    const process = new Supervisor((die, { index }) => {
+      if (index !== 1) return sleep(200);
+      void sleep(100).then(die);
+      return fail();
+    });
+    await process.until(() => process.done.size === 99);
+    expect(await failing()).toMatchObject([{ index: 1, error: containing('the process ended') }]);
+    expect(process.mostRuns).toBeLessThanOrEqual(5);
+  });
+
+  test.each(['key', 'log'] as const)(
+    'lets its handler give up by attempt, with the order %s',
+    async (order) => {
+      await appendOrders(3);
+      const process = new Supervisor((die, { index }, { attempt }) => index === 2 && attempt < 3 && die(), {
+        order,
+        retryMs: 1,
+      });
+      await process.until(() => process.done.size === 3);
+      await pass(1100);
+      expect([process.callsOf(2).at(-1)?.attempt, await failing(), await work()]).toEqual([3, [], HEALTHY]);
+    },
+  );
+});
+
+describe('an event that was blamed for a crash', () => {
+  async function blamed(retryMs = 3000) {
+    await appendOrders(1);
+    const process = new Supervisor((die, { index }) => (index === 1 ? sleep(100).then(die) : sleep(1000)), {
+      retryMs,
+    });
+    await process.until(() => process.instance.errors.length > 0);
+    expect(process.calls.splice(0)).toHaveLength(3);
+    return process;
+  }
+
+  test('is retried alone after its pause, and repeats no other event', async () => {
+    const process = await blamed();
+    await pass(2700);
+    await node.append('a1 a2 b1');
+    await process.until(() => process.done.size === 3);
+    expect([process.callsOf(1), process.mostRuns]).toEqual([[{ index: 1, attempt: 2, atOnce: 1 }], 1]);
+    expect(await failing()).toMatchObject([{ attempts: 2 }]);
+  });
+
+  test.each([
+    [3000, 3000],
+    [1, 1000],
+  ])('with retryMs %d pauses for %d ms after another crash', async (retryMs, ms) => {
+    const process = await blamed(retryMs);
+    await process.restart();
+    await pass(ms - 50);
+    expect(process.calls).toEqual([]);
+    await pass(500);
+    expect(process.calls).toMatchObject([{ attempt: 2 }]);
+  });
+
+  test.each<[string, (process: Supervisor) => Promise<unknown>]>([
+    ['a clean stop', (process) => process.instance.stop().then(() => process.start())],
+    ['a retry', () => awaited(retryConsumer(node.log, 'c'))],
+    [
+      'a retry without an instance',
+      async (process) => {
+        await process.instance.crash();
+        await awaited(retryConsumer(node.log, 'c'));
+        process.start();
+      },
+    ],
+  ])('runs at once after %s, and pauses after its next crash', async (_, act) => {
+    const process = await blamed();
+    await act(process);
+    await pass(300);
+    await process.restart();
+    await pass(1500);
+    expect([process.calls, await failing()]).toMatchObject([[{ attempt: 2 }], [{ attempts: 2 }]]);
+  });
+
+  test('leaves no trace after a skip', async () => {
+    await blamed();
+    await awaited(skipEvent(node.log, 'c', 1));
+    await pass(2000);
+    expect([await failing(), await work()]).toEqual([[], HEALTHY]);
+  });
+});
+
+describe('after two crashes that no event has caused', () => {
+  test('the concurrency doubles from 1, and saves become rare long before the backlog ends', async () => {
+    await appendOrders(2000);
+    const process = new Supervisor(() => sleep(50));
+    for (const calls of [16, 32]) {
+      await process.until(() => process.calls.length >= calls);
+      await process.restart();
+    }
+    process.calls.length = 0;
+    await process.until(() => process.done.size === 2000);
+    const atOnce = process.calls.map((call) => call.atOnce);
+    expect([1, 3, 7, 15, 31].map((calls) => Math.max(...atOnce.slice(0, calls)))).toEqual([1, 2, 4, 8, 16]);
+    expect(await saves()).toBeLessThan(60);
+    expect(await failing()).toEqual([]);
+  });
+
+  test.each(['key', 'log'] as const)(
+    'an event that only waited in its pause begins no rounds, with the order %s',
+    async (order) => {
+      await node.append('a1 a2');
+      const process = new Supervisor(
+        (_, event, context) => (context.attempt < 3 ? fail() : hang(event, context)),
+        { order },
+      );
+      for (let crash = 0; crash < 3; crash++) {
+        await pass(1500);
+        await process.restart();
+      }
+      await pass(100);
+      expect(process.calls.map(({ attempt }) => attempt)).toEqual([1, 2, 3, 3]);
+    },
+  );
+
+  test('new events run at the full concurrency, if no event was unfinished under both locks', async () => {
+    const process = new Supervisor(() => sleep(1000));
+    for (const events of ['a1', 'b1 c1']) {
+      await pass(1100);
+      await node.append(events);
+      await process.restart();
+    }
+    await pass(100);
+    expect(process.instance.runs.sort()).toEqual(['b1', 'c1']);
+  });
+});
+
+test.each<[string, (process: Supervisor) => Promise<unknown>]>([
+  ['a stop that reaches its deadline', (process) => process.instance.stop(10).then(() => process.start())],
+  [
+    'a kill during a slow stop',
+    async (process) => {
+      void process.instance.consumer.stop();
+      await pass(100);
+      await process.restart();
+    },
+  ],
+  [
+    'a lock that is lost without a block',
+    () => awaited(node.log.kv(RECORDS).delete('lock')).then(() => pass(2000)),
+  ],
+])('%s uses up no attempt, even four times after two crashes', async (_, end) => {
+  await appendOrders(1);
+  const process = new Supervisor((_die, ...call) => hang(...call));
+  for (let lock = 1; lock <= 6; lock++) {
+    await process.until(() => process.calls.length === lock);
+    await (lock <= 2 ? process.restart() : end(process));
+  }
+  await pass(100);
+  expect(process.calls.map(({ attempt }) => attempt)).toEqual(Array(7).fill(1));
+});
+
+test('a healthy instance writes its progress once at its start, and once at its stop', async () => {
+  for (const writes of [2, 4]) {
+    const instance = await node.start();
+    await pass(6000);
+    await instance.stop();
+    expect(await saves()).toBe(writes);
+  }
+});
+
+test.each([7, null, { lock: 'x' }, { lock: 1, running: [-1] }, { lock: 1, running: [99], alone: [98] }])(
+  'a progress whose field work is %j stops no event',
+  async (field) => {
+    await (await node.start()).stop();
+    await node.change({ progress: { work: field } });
+    await node.append('a1');
+    expect(await node.start()).toMatchObject({ runs: ['a1'], errors: [] });
+  },
+);
+
+describe('calls that block the event loop after an await', () => {
+  const blockFor = (msOf: (index: number) => number) =>
+    new Supervisor(async (_, { index }, { signal }) => {
+      await sleep(10);
+      block(msOf(index));
+      signal.throwIfAborted();
+    });
+  const losses = ({ instance }: Supervisor) => instance.errors.filter((text) => text.includes('not renewed'));
+
+  test.each([
+    [300, 3],
+    [3000, 1],
+  ])('for %d ms lose two locks, and then run %d at once, also after a deploy', async (ms, slots) => {
+    await appendOrders(80);
+    const process = blockFor((index) => (index % 20 < 17 ? ms : 0));
+    await process.until(() => process.done.size >= 50);
+    expect(losses(process)).toHaveLength(2);
+    expect(process.instance.errors.slice(2)).toEqual([containing(`lowers its concurrency to ${slots}`)]);
+    await process.instance.stop();
+    process.start();
+    await process.until(() => process.done.size === 80);
+    expect([losses(process), await failing()]).toEqual([[], []]);
+  });
+
+  test('get their full concurrency back when they no longer block', async () => {
+    await appendOrders(20);
+    const process = blockFor((index) => (index <= 20 ? 400 : 0));
+    await process.until(() => process.done.size === 20);
+    await appendOrders(100);
+    await process.until(() => process.done.size === 120);
+    expect(Math.max(...process.calls.slice(-100).map(({ atOnce }) => atOnce))).toBe(2);
+    await pass(10_000);
+    await appendOrders(100);
+    await pass(2000);
+    expect([Math.max(...process.calls.slice(-50).map(({ atOnce }) => atOnce)), await work()]).toEqual([
+      16,
+      HEALTHY,
+    ]);
+  });
+
+  test('keep failing if one alone outlasts the lock, with its time and ttlMs', async () => {
+    await appendOrders(30);
+    const process = blockFor((index) => (index === 3 ? 6000 : 0));
+    await process.until(() => process.done.size === 29);
+    await awaited(retryConsumer(node.log, 'c'));
+    await pass(3000);
+    const error: unknown = expect.stringMatching(/blocked for 60\d\d ms .* ttlMs 5000/);
+    expect(await failing()).toMatchObject([{ index: 3, attempts: 2, error }]);
+    expect(process.mostRuns).toBeLessThanOrEqual(5);
+  });
+});
