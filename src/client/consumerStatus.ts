@@ -24,7 +24,10 @@ export interface ConsumerStatus {
   readonly keyPrefix: string | null;
   /** The instance that has the lock, as `host:pid`; null if none runs. */
   readonly instance: string | null;
-  /** The consumer's events that are not done, up to 10,000; null if that is not known. */
+  /**
+   * The consumer's events that are not done, up to 10,000; null if that is not known. While the node scans
+   * further logs, a count above 0 may be up to two minutes old.
+   */
   readonly waiting: number | null;
   /** Whether the count has ended at its limit. */
   readonly hasMoreWaiting: boolean;

@@ -1,5 +1,6 @@
+import { keyHashOf } from '../client/consumers/keyHash';
 import type { SavedConsumer } from '../client/consumers/SavedConsumer';
-import { WAITING_EVENTS_MAX } from '../limits/consumers';
+import { EARLIER_COUNT_MS_MAX, WAITING_EVENTS_MAX } from '../limits/consumers';
 
 export interface ScannedEvent {
   readonly index: number;
@@ -17,45 +18,78 @@ export class WaitingEvents {
   private last = 0;
   /** The indexes of the events before `next`. The scan ends once they exceed the limit. */
   private readonly indexes: number[] = [];
+  /** The {@link numberOf} each one's key. With it, a new progress shows which are done, without a read. */
+  private readonly keys: number[] = [];
+  private hashOf: (key: string) => string = () => '';
+  private updatedAt = -Infinity;
+  /** The number of events that the last complete scan found, and when it was asked for. */
+  private earlier: { readonly length: number; readonly at: number } | null = null;
 
-  constructor(private consumer: SavedConsumer) {}
+  constructor(
+    private consumer: SavedConsumer,
+    private readonly eventAt: (index: number) => ScannedEvent | null,
+  ) {}
 
   get keyPrefix(): string {
     return this.consumer.control?.keyPrefix ?? '';
   }
 
-  get hasMore(): boolean {
-    return this.indexes.length > WAITING_EVENTS_MAX;
+  get isScanned(): boolean {
+    return this.next > this.last || this.indexes.length > WAITING_EVENTS_MAX;
   }
 
-  /** null until the scan is done. */
+  get hasMore(): boolean {
+    return (this.length ?? 0) > WAITING_EVENTS_MAX;
+  }
+
+  /** null while it is unknown. */
   get count(): number | null {
-    return this.hasMore ? WAITING_EVENTS_MAX : this.next > this.last ? this.indexes.length : null;
+    const { length } = this;
+    return length === null ? null : Math.min(length, WAITING_EVENTS_MAX);
   }
 
   /**
-   * Takes the consumer's new records. Only the logs that their changes concern are scanned again. So a
-   * stopped consumer costs one scan, and so does a key that has been failing for days.
+   * While the scan reads further logs, the earlier count is reported. That needs an event that is known to
+   * wait, because programs and alerts rely on the difference between none and some.
    */
-  update(consumer: SavedConsumer, floor: number, last: number): void {
-    this.rescanFrom(firstChange(this.consumer, consumer));
+  private get length(): number | null {
+    const { earlier, indexes } = this;
+    if (this.isScanned) return indexes.length;
+    if (earlier === null || indexes.length === 0) return null;
+    return this.updatedAt - earlier.at > EARLIER_COUNT_MS_MAX
+      ? null
+      : Math.max(earlier.length, indexes.length);
+  }
+
+  /** Takes the consumer's new records. No log is scanned twice, unless they go back, as after a reset. */
+  update(consumer: SavedConsumer, floor: number, last: number, now: number): void {
+    const before = this.consumer;
+    if (this.isScanned) this.earlier = { length: this.indexes.length, at: this.updatedAt };
+    this.updatedAt = now;
     this.consumer = consumer;
     this.last = last;
+    if (consumer.control !== null) this.hashOf = keyHashOf(consumer.control);
+    this.rescanFrom(firstOnlyIn(consumer, before));
+    if (firstOnlyIn(before, consumer) < this.next) this.dropDone();
     this.beginAfter(floor);
   }
 
   beginAfter(floor: number): void {
-    const first = Math.max(floor + 1, this.consumer.needed ?? 0);
-    if (first === this.first) return;
-    this.rescanFrom(0);
-    this.first = this.next = first;
+    const before = this.first;
+    const first = (this.first = Math.max(floor + 1, this.consumer.needed ?? 0));
+    if (first < before) this.rescanFrom(first);
+    if (first > before) this.keepOnly((index) => index >= first);
+    this.passTo(first);
+    const [index] = this.indexes;
+    if (index !== this.oldest?.index) this.oldest = index === undefined ? null : this.eventAt(index);
   }
 
   /** Takes the scan's next event with the consumer's prefix. */
   take(event: ScannedEvent): void {
     if (event.index < this.next || !this.consumer.isWaiting(event.key, event.index)) return;
-    this.oldest ??= event;
+    if (this.indexes.length === 0) this.oldest = event;
     this.indexes.push(event.index);
+    this.keys.push(numberOf(this.hashOf(event.key)));
   }
 
   /** All events before this index were given to {@link take}. */
@@ -63,27 +97,55 @@ export class WaitingEvents {
     this.next = Math.max(this.next, next);
   }
 
-  private rescanFrom(index: number): void {
-    const { indexes } = this;
-    this.next = Math.max(this.first, Math.min(this.next, index));
-    indexes.length = indexes.findLastIndex((each) => each < this.next) + 1;
-    if (indexes.length === 0) this.oldest = null;
+  private rescanFrom(from: number): void {
+    if (from >= this.next) return;
+    if (from === ALL) this.earlier = null;
+    this.next = from;
+    this.keepOnly((index) => index < from);
+  }
+
+  /** Applies the rule of `SavedConsumer.isWaiting` to the counted events. */
+  private dropDone(): void {
+    const { consumer } = this;
+    const { next = Infinity, behind = {} } = consumer.progress ?? {};
+    const firsts = new Map(Object.entries(behind).map(([hash, index]) => [numberOf(hash), index]));
+    this.keepOnly(
+      (index, key) => !consumer.isSkipped(index) && (index >= next || index >= (firsts.get(key) ?? next)),
+    );
+  }
+
+  private keepOnly(isKept: (index: number, key: number) => boolean): void {
+    const { indexes, keys } = this;
+    let kept = 0;
+    indexes.forEach((index, at) => {
+      const key = keys[at] ?? 0;
+      if (!isKept(index, key)) return;
+      indexes[kept] = index;
+      keys[kept++] = key;
+    });
+    indexes.length = keys.length = kept;
   }
 }
 
-/** The first log that may be a waiting event by one of these records, and not by the other. */
-function firstChange(one: SavedConsumer, other: SavedConsumer): number {
+/** An index before all logs: the two records have nothing in common. */
+const ALL = 0;
+
+/** The first log that may be a waiting event by the first records, and not by the other ones. */
+function firstOnlyIn(one: SavedConsumer, other: SavedConsumer): number {
   const fixed = ['generation', 'keyPrefix', 'order'] as const;
-  if (fixed.some((field) => one.control?.[field] !== other.control?.[field])) return 0;
-  return Math.min(firstOnlyIn(one, other), firstOnlyIn(other, one));
+  if (fixed.some((field) => one.control?.[field] !== other.control?.[field])) return ALL;
+  if (one.progress === null || other.progress === null) return ALL;
+  const { next, behind } = other.progress;
+  let first = one.progress.next < next ? one.progress.next : Infinity;
+  for (const [hash, index] of Object.entries(one.progress.behind))
+    if (index < (behind[hash] ?? next)) first = Math.min(first, index);
+  for (const index of other.skipped) if (!one.skipped.has(index)) first = Math.min(first, index);
+  return first;
 }
 
-function firstOnlyIn({ progress, skipped }: SavedConsumer, other: SavedConsumer): number {
-  if (progress === null || other.progress === null) return 0;
-  const { next, behind } = other.progress;
-  let first = progress.next === next ? Infinity : progress.next;
-  for (const [hash, index] of Object.entries(progress.behind))
-    if (behind[hash] !== index) first = Math.min(first, index);
-  for (const index of skipped) if (!other.skipped.has(index)) first = Math.min(first, index);
-  return first;
+/** The hash of a key in 45 bits, which take a fifth of a text's memory. A collision only alters a count. */
+function numberOf(hash: string): number {
+  let number = 0;
+  for (let at = 0; at < hash.length; at++) number = (number * 131 + hash.charCodeAt(at)) % 2 ** 45;
+  return number;
 }

@@ -26,7 +26,7 @@ interface Count {
 
 /**
  * The one scan of the log that counts the waiting events of all consumers. It runs only while a count that
- * someone has asked for is unknown.
+ * someone has asked for is incomplete.
  */
 export class WaitingScan {
   /** By the consumers' names, in the order in which they were last asked for. */
@@ -41,7 +41,7 @@ export class WaitingScan {
     const { name } = consumer;
     const { counts, reads } = this;
     const askedAt = performance.now();
-    const events = counts.get(name)?.events ?? new WaitingEvents(consumer);
+    const events = counts.get(name)?.events ?? new WaitingEvents(consumer, (index) => this.eventAt(index));
     this.drop(name);
     for (const [other, count] of counts)
       if (askedAt - count.askedAt > COUNT_KEPT_MS) this.drop(other);
@@ -50,13 +50,18 @@ export class WaitingScan {
     if (consumer.progress === null || this.length + length > COUNTED_LENGTH_MAX) return null;
     this.length += length;
     counts.set(name, { events, length, askedAt });
-    events.update(consumer, reads.floor.logNumber, reads.committedLogNumber);
+    events.update(consumer, reads.floor.logNumber, reads.committedLogNumber, askedAt);
     return events;
   }
 
-  /** Resolves when all counts are known, or the log cannot be read. */
+  /** Resolves when all counts are complete, or the log cannot be read. */
   run(): Promise<void> {
     return this.scan.run();
+  }
+
+  private eventAt(index: number): ScannedEvent | null {
+    const [entry] = this.reads.readFrom(index, 1, 1);
+    return entry === undefined ? null : eventOf(entry);
   }
 
   private drop(name: string): void {
@@ -73,7 +78,7 @@ export class WaitingScan {
       const begunAt = performance.now();
       const all = [...this.counts.values()].map(({ events }) => events);
       for (const each of all) each.beginAfter(this.reads.floor.logNumber);
-      const open = all.filter(({ count }) => count === null);
+      const open = all.filter(({ isScanned }) => !isScanned);
       const inTurn = open[Math.floor(step / 2) % open.length];
       if (inTurn === undefined) return;
       this.step(step % 2 === 0 ? inTurn.next : Math.min(...open.map(({ next }) => next)), open);

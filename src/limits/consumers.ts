@@ -19,7 +19,7 @@ export const WAITING_EVENTS_MAX = 10_000;
 
 /**
  * The length of the records that all counts keep in memory. Beyond it, a count is unknown. Each count is
- * charged at least the second length, for its list of indexes.
+ * charged at least the second length, for its list of events.
  */
 export const COUNTED_LENGTH_MAX = 32 * MiB;
 export const COUNTED_LENGTH_MIN = COUNTED_LENGTH_MAX / (2 * LISTED_CONSUMERS_MAX);
@@ -49,6 +49,9 @@ export const RECENT_PAUSE_MS = 10_000;
 
 /** They take no list that is older, ms: two slow intervals of scrapes. A node may have been cut off. */
 export const RECENT_AGE_MS_MAX = 120_000;
+
+/** While the scan reads further logs, a count of up to this age is reported, ms. A scrape may be as old. */
+export const EARLIER_COUNT_MS_MAX = RECENT_AGE_MS_MAX;
 
 /** A consumer is reported as stuck when an event has waited this long, ms: a failing one's longest pause. */
 export const STUCK_MS = 300_000;

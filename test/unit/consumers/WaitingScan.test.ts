@@ -98,14 +98,53 @@ test('20 consumers share the scan, and the next one reads only the new logs', as
   expect(log.reads).toBe(7);
 });
 
-test('the save of a consumer with an old failing key scans only from its previous position', async () => {
+test('the save of a consumer with an old failing key reads no log again', async () => {
   const { log, scan, finish } = scanOf(3000);
   for (const next of [2901, 3001]) {
     log.reads = 0;
     scan.add(saved('c', '', next, [3]));
     await finish();
   }
-  expect(log.reads).toBe(100);
+  expect(log.reads).toBe(0);
+});
+
+test.each([
+  ['its main reader', (done: number) => saved('c', '', 1 + done)],
+  ['its keys', (done: number) => saved('c', '', 3001, [1 + done, 2 + done, 3 + done])],
+])('a consumer that lags by %s has its exact count at once after each save', async (_, after) => {
+  const { log, scan, finish } = scanOf(3000);
+  scan.add(after(0));
+  await finish();
+  log.reads = 0;
+  for (const done of [30, 31, 2000]) {
+    const events = scan.add(after(done));
+    expect([events?.count, events?.oldest?.index]).toEqual([3000 - done, 1 + done]);
+  }
+  expect(log.reads).toBe(3);
+});
+
+test('a count at its limit stays while the scan replaces the events that are done', async () => {
+  const { scan, finish } = scanOf(limits.WAITING_EVENTS_MAX + 1000);
+  scan.add(saved('c', '', 1));
+  await finish();
+  const events = scan.add(saved('c', '', 2001));
+  expect([events?.count, events?.hasMore]).toEqual([limits.WAITING_EVENTS_MAX, true]);
+  await finish();
+  expect([events?.count, events?.hasMore]).toEqual([limits.WAITING_EVENTS_MAX - 1000, false]);
+});
+
+test.each([
+  ['is reported', saved('c', '', 1), limits.EARLIER_COUNT_MS_MAX / 2, 100],
+  ['is not reported if it is old', saved('c', '', 1), limits.EARLIER_COUNT_MS_MAX + 1, null],
+  ['is not reported if all its events are done', saved('c', '', 101), 0, null],
+  ['is not reported for other events', saved('c', 'a', 1), 0, null],
+])('while new logs are scanned, the earlier count %s', async (_, later, ms, count) => {
+  const { log, scan, finish } = scanOf(100);
+  scan.add(saved('c', '', 1));
+  await finish();
+  log.committedLogNumber = 5000;
+  jest.advanceTimersByTime(ms);
+  expect(scan.add(later)?.count).toBe(count);
 });
 
 test('a long scan pauses between its steps, holds up no short count, and goes on after a trim', async () => {
