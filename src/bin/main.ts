@@ -20,6 +20,7 @@ const shell: Shell = {
   write: (text) => void stdout.write(text),
   err: (line) => void stderr.write(`${line}\n`),
   errIsTerminal: stderr.isTTY,
+  outIsTerminal: stdout.isTTY,
   progress: new ProgressLine(),
   drained: async (signal) => {
     if (stdout.writableNeedDrain) await once(stdout, 'drain', { signal });

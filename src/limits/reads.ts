@@ -34,6 +34,12 @@ export const LIST_BYTES_MAX = VALUE_BYTES_MAX;
 export const LIST_ENTRIES_DEFAULT = 10;
 
 /**
+ * The further pages that `list` and `tail` read at a terminal, in place of hidden records. They have about
+ * 10,000 small logs. More would keep a person waiting for many seconds.
+ */
+export const HIDING_PAGES_MAX = 16;
+
+/**
  * Bytes of entries in one page for a live reader. A stalled reader keeps only one page in memory, and there
  * may be thousands of readers.
  */

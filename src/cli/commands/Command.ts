@@ -111,6 +111,8 @@ export interface Command<Arguments = unknown, Result = unknown> {
   checkBeforeSending?(given: Arguments): void;
   /** A single line with exactly these arguments. A prompt sends it for a pasted value of several lines. */
   exactLine?(given: Arguments): string;
+  /** The keys of the pairs that the command puts or deletes. A terminal warns of consumers' records. */
+  changedPairs?(given: Arguments): readonly string[];
   /** Runs the command. Resolves with the `result` of the JSON answer. */
   run(context: CommandContext, given: Arguments): Promise<Result>;
   /**

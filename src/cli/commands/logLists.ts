@@ -69,6 +69,13 @@ export function bytesOf({ log }: LogEntry): number {
   return Buffer.byteLength(log.key) + Buffer.byteLength(log.value.value);
 }
 
+/** The floor of the error TRIMMED. @throws any other error */
+export function floorOf(thrown: unknown): number {
+  // The error may be the client's, which is of another class.
+  if (thrown instanceof Error && 'floor' in thrown && typeof thrown.floor === 'number') return thrown.floor;
+  throw thrown;
+}
+
 /** The source of the logs that a `tail` follows. */
 export interface TailedLog {
   /** Index of the last committed log. */
@@ -103,7 +110,7 @@ export async function followLogs(
 }
 
 /** The first logs, as many as fit into LIST_BYTES_MAX, but at least one. */
-async function fittingLogs(all: AsyncIterable<LogEntry>): Promise<LogEntry[]> {
+export async function fittingLogs(all: AsyncIterable<LogEntry>): Promise<LogEntry[]> {
   const logs: LogEntry[] = [];
   let bytes = 0;
   for await (const entry of all) {

@@ -6,7 +6,7 @@ import { RequestError } from '../../errors';
 import { PAGE_LOGS_MAX } from '../../limits';
 import { DURATION_FORMS } from '../../text/duration';
 import { renderEntry, renderPair } from '../render/render';
-import { renderPairs } from '../render/renderTables';
+import { hiddenNote, renderPairs, type WithHidden } from '../render/renderTables';
 import { toBase64 } from './addWords';
 import type { Command, CommandNode, LineOptions } from './Command';
 import { entryJson } from './entryJson';
@@ -29,6 +29,7 @@ export const kvPut: Command<PairWords, LogEntry> = {
   options: { ...OPTIONS, wordsBeforeValue: 1 },
   parse: (text) => parsePairLine('kv put', text),
   exactLine: (words) => exactPairLine('kv put', words),
+  changedPairs: ({ key }) => [key],
   run: ({ node }, words) => write(node, 'put', words),
   json: entryJson,
   render: renderEntry,
@@ -58,12 +59,13 @@ export const kvDelete: Command<PairWords, LogEntry> = {
   effect: 'write',
   options: OPTIONS,
   parse: (text) => parsePairLine('kv delete', text),
+  changedPairs: ({ key }) => [key],
   run: ({ node }, words) => write(node, 'delete', words),
   json: entryJson,
   render: renderEntry,
 };
 
-export const kvList: Command<PairWords, PairPage> = {
+export const kvList: Command<PairWords, PairPage & WithHidden> = {
   name: 'kv list',
   usage: 'kv list [PREFIX]',
   summary: 'show the pairs, sorted by key',
@@ -75,7 +77,10 @@ export const kvList: Command<PairWords, PairPage> = {
     pairsOf(node).page({ keyPrefix: key === '' ? undefined : key, after, limit }),
   render: ({ pairs, index }, style) =>
     pairs.length === 0 ? 'no pairs found' : renderPairs(pairs, index, style),
-  caveats: ({ next }) => (next === null ? [] : [`more pairs follow: ${afterOption(next)}`]),
+  caveats: (page) => [
+    ...hiddenNote(page),
+    ...(page.next === null ? [] : [`more pairs follow: ${afterOption(page.next)}`]),
+  ],
 };
 
 /**

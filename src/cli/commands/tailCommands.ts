@@ -3,12 +3,12 @@ import type { ClusterNode, LogHistory } from '../../api';
 import { RequestError } from '../../errors';
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
 import type { Style } from '../render/render';
-import { renderLogs, type LogList } from '../render/renderTables';
+import { hiddenNote, NO_OTHER_LOGS, renderLogs, type LogList } from '../render/renderTables';
 import { readKey, toBase64 } from './addWords';
 import type { Command, CommandContext } from './Command';
 import { listJson } from './entryJson';
 import { decodedKey, trimmedNote } from './keyCommands';
-import { oneByOne, parseCount, tailLogs } from './logLists';
+import { floorOf, oneByOne, parseCount, tailLogs } from './logLists';
 
 const KEY_USAGE = 'tail [N] --key KEY';
 
@@ -41,7 +41,7 @@ export const tail: Command<TailWords, TailedList> = {
     key === null ? tailLogs(context.node, count, context.logs) : tailOfKey(context, key, count),
   json: listJson,
   render: renderTail,
-  caveats: ({ floor }) => trimmedNote(floor),
+  caveats: (list) => [...trimmedNote(list.floor), ...hiddenNote(list)],
   follow: ({ next, key }) => ({ from: next, key }),
 };
 
@@ -109,13 +109,12 @@ async function historyBefore(
   try {
     return await node.getDb().getEntry().history(key, { limit, before });
   } catch (thrown) {
-    // The error may be the client's, which is of another class.
-    if (!(thrown instanceof Error && 'floor' in thrown && typeof thrown.floor === 'number')) throw thrown;
-    return { logs: [], next: null, floor: thrown.floor };
+    return { logs: [], next: null, floor: floorOf(thrown) };
   }
 }
 
-function renderTail({ logs, key }: TailedList, style: Style): string {
-  const none = key === undefined ? 'no log yet' : 'no logs found for this key';
-  return logs.length === 0 ? none : renderLogs(logs, style);
+function renderTail({ logs, key, hidden }: TailedList, style: Style): string {
+  if (logs.length > 0) return renderLogs(logs, style);
+  if (hidden !== undefined) return NO_OTHER_LOGS;
+  return key === undefined ? 'no log yet' : 'no logs found for this key';
 }

@@ -36,6 +36,7 @@ const check: Command<TransactionWords, { readonly index: number }> = {
 export const transaction: Command<TransactionWords, { readonly logs: readonly LogEntry[] }> = {
   ...SHARED,
   effect: 'write',
+  changedPairs: (given) => given.transaction.logs.filter(({ kv }) => kv !== undefined).map(({ key }) => key),
   variantFor: (given) => (given.transaction.logs.length === 0 ? check : null),
   run: async ({ node }, given) => ({
     logs: await requireTransactions(node.transactions).transact(given.transaction, given.options),

@@ -17,7 +17,7 @@ import { escapeControls } from '../../text/escapeControls';
 import { renderEntry } from '../render/render';
 import { renderFailing } from '../render/renderConsumers';
 import { badArgument } from '../shell/parseOptions';
-import type { Output, Shell } from '../shell/Program';
+import { isYes, type Output, type Shell } from '../shell/Program';
 import type { Change } from './consumerWords';
 import { countEvents, inWords, type EventCount } from './countEvents';
 
@@ -172,7 +172,7 @@ export class ConsumerChange {
     if (ask === undefined)
       throw badArgument(`this would ${action}; nothing was changed: to confirm, add --yes`);
     const answer = await ask(`This will ${action}. Continue? [y/N] `, new AbortController().signal);
-    if (!/^\s*y(es)?\s*$/i.test(answer)) throw badArgument('the answer was not yes; nothing was changed');
+    if (!isYes(answer)) throw badArgument('the answer was not yes; nothing was changed');
   }
 }
 

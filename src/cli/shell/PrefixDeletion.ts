@@ -4,16 +4,18 @@
 import type { NodeInfo, Pair, PairPage } from '../../api';
 import { hasFeature } from '../../client/answers/nodeFeatures';
 import { describeOneOfMany } from '../../client/answers/answers';
+import { parseRecordKey } from '../../client/consumers/records';
 import { NOTHING, onAbort, onTimeout } from '../../client/waits';
 import { ConditionFailedError, RequestError, toError } from '../../errors';
 import { DELETE_LAST_ANSWERS_MS } from '../../limits';
 import { escapeControls } from '../../text/escapeControls';
 import { findCommand } from '../commands/CommandTable';
+import { RECORD_RISK } from '../commands/recordWarning';
 import { NodeUnreachableError } from '../local/NodeClient';
 import { grouped } from '../process/ProgressLine';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import { badArgument } from './parseOptions';
-import type { Output, Shell } from './Program';
+import { isYes, type Output, type Shell } from './Program';
 import { PartialFailure } from './programFailure';
 import { pairCommand } from './shellPairs';
 import type { OneShot } from './shellWords';
@@ -40,6 +42,8 @@ interface Count {
  */
 export class PrefixDeletion {
   private counted = 0;
+  /** Counted pairs that are records of consumers. */
+  private records = 0;
   private deleted = 0;
   /** Pairs that were put after the count began. */
   private kept = 0;
@@ -83,6 +87,7 @@ export class PrefixDeletion {
     for await (const page of this.pages()) {
       count ??= { index: page.index, pairs: 0, withTtl: 0, firstKey: '', lastKey: '' };
       const pairs = putUpTo(count.index, page.pairs);
+      this.records += pairs.filter(({ key }) => parseRecordKey(key) !== null).length;
       count = {
         index: count.index,
         pairs: count.pairs + pairs.length,
@@ -102,8 +107,12 @@ export class PrefixDeletion {
     const subject = `${pairsInWords(pairs)} with the prefix ${quoted(this.prefix)} (${keys}${locks})`;
     if (ask === undefined) throw badArgument(`this would delete ${subject}: to confirm, add --yes`);
     progress.clear();
-    const answer = await ask(`Delete ${subject}? [y/N] `, this.interrupt);
-    if (!/^\s*y(es)?\s*$/i.test(answer)) throw badArgument('the answer was not yes');
+    const warning =
+      this.records === 0
+        ? ''
+        : `The prefix covers records of consumers: ${pairsInWords(this.records)}. ${RECORD_RISK}\n`;
+    const answer = await ask(`${warning}Delete ${subject}? [y/N] `, this.interrupt);
+    if (!isYes(answer)) throw badArgument('the answer was not yes');
   }
 
   private async deleteUpTo(index: number): Promise<void> {

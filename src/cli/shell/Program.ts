@@ -13,6 +13,8 @@ export interface Shell {
   readonly err: (line: string) => void;
   /** Whether `err` writes to a terminal, where a person reads it. */
   readonly errIsTerminal?: boolean;
+  /** Whether `out` writes to a terminal. */
+  readonly outIsTerminal?: boolean;
   readonly progress: ProgressLine;
   /** Resolves when `out` can take more. Rejects if `signal` is aborted first. */
   readonly drained: (signal: AbortSignal) => Promise<void>;
@@ -20,6 +22,11 @@ export interface Shell {
   readonly ask?: (question: string, signal: AbortSignal) => Promise<string>;
   /** After this call, Ctrl-C and SIGTERM abort the returned signal instead of ending the process. */
   readonly catchSignals: () => AbortSignal;
+}
+
+/** Whether an answer to {@link Shell.ask} agrees. */
+export function isYes(answer: string): boolean {
+  return /^\s*y(es)?\s*$/i.test(answer);
 }
 
 /** A program's final output and exit status. */

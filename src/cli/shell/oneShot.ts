@@ -30,6 +30,7 @@ import { pairCommand, printPairs, readPairWords } from './shellPairs';
 import { readTransaction } from './shellTransaction';
 import type { OneShot } from './shellWords';
 import { socketRunner } from './socketRunner';
+import { confirmRecordChange, terminalRunner } from './terminalRunner';
 import { checkedNode } from './urlVariable';
 import { valueFromInput } from './valueFromInput';
 
@@ -39,6 +40,8 @@ const ENDED_READ = 'interrupted before the node answered';
 interface OneShotEnvironment extends Shell {
   /** Ends a `tail` that follows, and every wait. */
   readonly signal: AbortSignal;
+  /** Whether the result is text for a terminal. Only then are the records of consumers hidden and guarded. */
+  readonly isForPerson: boolean;
 }
 
 /** Runs one command on a running node. `programs` are listed by its help. */
@@ -51,12 +54,14 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   // would do nothing.
   const chosen = chosenNode(shot.choice, shell.env);
   const transaction = name === TRANSACTION ? await readTransaction(shot) : null;
-  const environment = { ...shell, signal: shell.catchSignals() };
+  const isForPerson = shell.outIsTerminal === true && !shot.json;
+  const environment = { ...shell, isForPerson, signal: shell.catchSignals() };
   // Wrong options are reported before an add waits for its value on stdin.
   const deletedPrefix = name === 'kv delete' ? shot.prefix : undefined;
-  const runner = await runnerFor(chosen, shot, name === 'trim' || deletedPrefix !== undefined, environment);
+  const direct = await runnerFor(chosen, shot, name === 'trim' || deletedPrefix !== undefined, environment);
   if (deletedPrefix !== undefined)
-    return new PrefixDeletion(runner, deletedPrefix, shell, environment.signal).run(shot);
+    return new PrefixDeletion(direct, deletedPrefix, shell, environment.signal).run(shot);
+  const runner = environment.isForPerson ? terminalRunner(direct) : direct;
   if (transaction !== null) return answer(runner, transaction, shot, environment);
   if (isPairCommand(name)) return answerOfPairs(runner, name, shot, environment);
   const parsed = plain ?? (await parseAdd(shot, environment));
@@ -91,6 +96,7 @@ async function answer(
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const { command } = parsed;
+  if (environment.isForPerson) await confirmRecordChange(parsed, environment, environment.signal);
   const writer = command.effect === 'write' ? runner : null;
   const result = await waitFor((done) => runner.run(parsed, done), writer, environment);
   if (json) return { result };

@@ -6,6 +6,7 @@ import { kvList } from '../commands/pairCommands';
 import { exactPairLine, pairWords, type PairCommandName, type PairWords } from '../commands/pairWords';
 import { stdoutJson } from '../process/stdoutJson';
 import { requireOwnStdin } from '../remote/remoteCluster';
+import type { WithHidden } from '../render/renderTables';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import type { Shell } from './Program';
 import { ResultPrinter } from './ResultPrinter';
@@ -43,13 +44,17 @@ export async function printPairs(
 ): Promise<void> {
   const { json, out, drained } = shell;
   const printer = new ResultPrinter(shell, kvList.name);
+  let hidden: string | undefined;
   for (let { after } = given; ;) {
-    const result = (await runner.run(pairCommand('kv list', { ...given, after }), signal)) as PairPage;
+    const result = (await runner.run(pairCommand('kv list', { ...given, after }), signal)) as PairPage &
+      WithHidden;
     if (json) out(stdoutJson({ command: kvList.name, ok: true, result }));
     else if (result.pairs.length > 0 || after === given.after)
       printer.print((style) => kvList.render(result, style));
-    if (result.next === null) return;
+    hidden ??= result.hidden;
+    if (result.next === null) break;
     after = result.next;
     await drained(signal);
   }
+  if (hidden !== undefined) shell.err(hidden);
 }

@@ -44,13 +44,13 @@ export function socketRunner(directory: string): CommandRunner {
       }
     },
     follow: async ({ line }, following, signal) => {
-      const { from, prefix, show, notify } = following;
+      const { from, prefix, show, showFirst, notify } = following;
       const node = new FollowedNode(directory, notify, signal, following);
       try {
         const first: TailedList =
           from === null ? await node.logsOf(line) : { logs: [], next: await node.indexOf(from) };
         trimmedNote(first.floor).forEach((note) => notify(note));
-        if (prefix === undefined) await show(first.logs);
+        if (prefix === undefined) await (showFirst?.(first) ?? show(first.logs));
         const showSelected: typeof show = (logs) =>
           show(logs.filter(({ log }) => log.key.startsWith(prefix ?? '')));
         await followLogs(node, first.next, showSelected, signal);

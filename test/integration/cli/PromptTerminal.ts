@@ -21,12 +21,13 @@ const START = /^(\S*\/)?node .*mokkaCluster\.js start/;
 /** `npm start` in a terminal of a number of columns. */
 export class PromptTerminal {
   readonly #directory = mkdtempSync(join(tmpdir(), 'mokka-prompt-'));
+  readonly dataDirectory = join(this.#directory, 'data');
 
   private constructor(readonly port: number) {}
 
   static async open(columns: number, env = ''): Promise<PromptTerminal> {
     const terminal = new PromptTerminal(await freeStartPort());
-    const variables = `DATA_DIR=${terminal.#directory}/data START_PORT=${terminal.port} ${env}`;
+    const variables = `DATA_DIR=${terminal.dataDirectory} START_PORT=${terminal.port} ${env}`;
     const command = `${variables} npm start; echo ended with $?; exec sleep 600`;
     terminal.#tmux('new-session', '-d', '-x', `${columns}`, '-y', '50', '-c', REPOSITORY, command);
     terminal.#tmux('set-option', 'status', 'off');

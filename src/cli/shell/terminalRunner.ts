@@ -1,0 +1,50 @@
+import { once } from 'node:events';
+import { RecordFilter, withoutRecords } from '../commands/hiddenRecords';
+import { recordWarning } from '../commands/recordWarning';
+import type { LogList } from '../render/renderTables';
+import type { CommandRunner, ParsedCommand } from './CommandRunner';
+import { badArgument } from './parseOptions';
+import { isYes, type Shell } from './Program';
+
+/** A runner for a person: its lists hide the records of consumers. */
+export function terminalRunner(runner: CommandRunner): CommandRunner {
+  const shown = (parsed: ParsedCommand, result: unknown, signal: AbortSignal): Promise<unknown> =>
+    withoutRecords(parsed.command, parsed.given, result, (command, given, text) =>
+      runner.run({ command, given, line: `${command.name} ${text}` }, signal),
+    );
+  return {
+    run: async (parsed, signal) => shown(parsed, await runner.run(parsed, signal), signal),
+    info: (signal) => runner.info(signal),
+    follow: (tail, following, signal) => {
+      const filter = new RecordFilter(following.key ?? following.prefix, following.notify);
+      const show: typeof following.show = (logs) => following.show(filter.others(logs));
+      const showFirst = async (first: LogList): Promise<void> => {
+        const done = new AbortController();
+        const filled = shown(tail, first, done.signal) as Promise<LogList>;
+        const interrupted = once(signal, 'abort', { signal: done.signal }).then(() => first);
+        // Following outlasts a lost node, so it does without the earlier logs then.
+        const { logs, hidden } = await Promise.race([filled, interrupted])
+          .catch(() => first)
+          .finally(() => done.abort());
+        if (hidden !== undefined) filter.notifyOnce(hidden);
+        await show(logs);
+      };
+      return runner.follow(tail, { ...following, show, showFirst }, signal);
+    },
+  };
+}
+
+/** Asks before a command changes a consumer's record. @throws RequestError BAD_ARGUMENT without a yes */
+export async function confirmRecordChange(
+  { command, given }: ParsedCommand,
+  { ask, err }: Pick<Shell, 'ask' | 'err'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const warning = recordWarning(command, given);
+  if (warning === null || ask === undefined) return;
+  err(warning);
+  // A value that was typed for `-` has ended stdin, so no answer could come.
+  if (process.stdin.readableEnded) return;
+  if (!isYes(await ask('Change it anyway? [y/N] ', signal)))
+    throw badArgument('the answer was not yes; nothing was changed');
+}
