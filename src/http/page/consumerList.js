@@ -3,8 +3,9 @@ import * as api from './api.js';
 import { showConsumers, showFailing } from './consumerRows.js';
 import { failingSentence, listSentence } from './consumerWords.js';
 import { part, say } from './elements.js';
+import { whole } from './logLookUp.js';
 import { repeat } from './repeat.js';
-import { isInView } from './views.js';
+import { isInView, showView } from './views.js';
 import { shortKey } from './words.js';
 
 /** The consumer whose failing events are shown. @type {string | null} */
@@ -41,7 +42,7 @@ async function read(signal) {
   const [consumer] = chosen === null ? [] : (await api.consumers(chosen, signal)).consumers;
   say('consumers-problem', '');
   if (consumer === undefined) return;
-  showFailing(consumer.failing ?? []);
+  showFailing(consumer.failing ?? [], showLog);
   say('failing-note', failingSentence(consumer), 'hint');
 }
 
@@ -52,11 +53,19 @@ function choose(name) {
   pollConsumers();
 }
 
+/** @param {number} index */
+function showLog(index) {
+  showView('log');
+  // If the log is trimmed or forbidden, the reason appears below this field.
+  part('look-index').focus();
+  whole(index);
+}
+
 /** @param {string | null} name */
 function setChosen(name) {
   chosen = name;
   part('failing-section').hidden = name === null;
   say('failing-title', name === null ? '' : `Failing events of ${shortKey(name)}`);
   say('failing-note', 'Looking…', 'hint');
-  showFailing([]);
+  showFailing([], showLog);
 }

@@ -23,21 +23,33 @@ function problemRow({ name, problems }) {
   return newRow(cell);
 }
 
-/** @param {NonNullable<Consumer['failing']>} events */
-export function showFailing(events) {
+/**
+ * @param {NonNullable<Consumer['failing']>} events
+ * @param {(index: number) => void} showLog
+ */
+export function showFailing(events, showLog) {
   const rows = events.map(({ index, key, attempts, error }) =>
     newRow(
-      ...labelledCells({ index: `#${index}`, key: shortKey(key ?? 'unknown'), attempts: number(attempts) }),
+      ...labelledCells({
+        index: newButton(`#${index}`, 'key', () => showLog(index)),
+        key: shortKey(key ?? 'unknown'),
+        attempts: number(attempts),
+      }),
       newElement('td', visible(error), 'whole-line value'),
     ),
   );
   showRows('failing', rows);
 }
 
-/** A narrow screen shows the labels instead of the table's head. @param {Record<string, string>} texts */
-function labelledCells(texts) {
-  return Object.entries(texts).map(([label, text]) => {
-    const cell = newElement('td', text);
+/**
+ * A narrow screen shows the labels instead of the table's head.
+ *
+ * @param {Record<string, string | Node>} contents
+ */
+function labelledCells(contents) {
+  return Object.entries(contents).map(([label, content]) => {
+    const cell = newElement('td', '');
+    cell.append(content);
     cell.dataset['label'] = label;
     return cell;
   });
