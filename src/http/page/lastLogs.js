@@ -5,6 +5,7 @@ import { lookUpKey } from './keyHistory.js';
 import { whole } from './logLookUp.js';
 import { LOGS_SHOWN_MAX, showLogs } from './logRows.js';
 import { SEARCHED_LOGS_MAX, searchLast } from './prefixSearch.js';
+import { isReserved, selectsBoth } from './records.js';
 import { repeat } from './repeat.js';
 import { searchShown } from './shownSearch.js';
 import { isInView } from './views.js';
@@ -12,14 +13,12 @@ import { searchSentence } from './words.js';
 
 /** A list that lags by this number of logs skips to the latest ones: nobody could read them all. */
 const SKIP_LOGS = 1000;
-/** The keys of consumers' records begin with this, as in src/client/consumers/records.ts. */
-const RESERVED_PREFIX = '_mokka/';
 /** @type {import('./logRows.js').LogActions} */
 const ACTIONS = { whole, ofKey: (key) => void lookUpKey(key) };
 
 /** The list has only logs whose keys begin with this. */
 let prefix = '';
-/** Whether the prefix selects logs under RESERVED_PREFIX that nobody has asked for. */
+/** Whether the prefix selects records of consumers that nobody has asked for. */
 let hidesReserved = false;
 /** Index of the next log to show; 0: not known yet. */
 let next = 0;
@@ -92,9 +91,8 @@ function empty() {
 export function followLogs(keyPrefix) {
   forgetLogs();
   field('logs-prefix').value = prefix = keyPrefix;
-  const selectsBoth = RESERVED_PREFIX.startsWith(prefix) && prefix !== RESERVED_PREFIX;
-  part('logs-reserved-label').hidden = !selectsBoth;
-  hidesReserved = selectsBoth && !field('logs-reserved').checked;
+  part('logs-reserved-label').hidden = !selectsBoth(prefix);
+  hidesReserved = selectsBoth(prefix) && !field('logs-reserved').checked;
   listing = new AbortController();
   void repeat(listing.signal, followOnce, (thrown) =>
     say('logs-note', `Cannot receive new logs: ${api.reason(thrown)}.`, 'bad'),
@@ -154,7 +152,7 @@ async function search(first, last, signal) {
 
 /** @param {import('./words.js').Entry} entry */
 function isShown({ log }) {
-  return !hidesReserved || !log.key.startsWith(RESERVED_PREFIX);
+  return !hidesReserved || !isReserved(log.key);
 }
 
 /** Shows new logs as they come, once a frame. @param {AbortSignal} signal */

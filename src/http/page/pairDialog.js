@@ -8,6 +8,7 @@ import { enteredFields, fillFields, lockFields, refillFields, warnOfJson } from 
 import { showPair } from './pairRows.js';
 import { conflictSentence, holderWarning } from './pairWords.js';
 import { Push } from './Push.js';
+import { recordWarning } from './records.js';
 import { keyWords, number, shortKey } from './words.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
@@ -100,7 +101,7 @@ function draw({ action, key, pair, conflict }) {
   part('pair-fields').hidden = !puts;
   part('pair-key-field').hidden = action !== 'create';
   field('pair-key').required = action === 'create';
-  say('pair-warning', action === 'show' ? '' : holderWarning(pair), 'notice');
+  say('pair-warning', action === 'show' ? '' : recordWarning(key) || holderWarning(pair), 'notice');
   const submits = puts || (action === 'delete' && pair !== null);
   part('pair-submit').hidden = !submits;
   say('pair-cancel', submits ? 'Cancel' : 'Close', 'quiet');

@@ -78,6 +78,14 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
     expect(await page.isVisible('#failing-table')).toBe(false);
   });
 
+  test('the index of a failing event leads to its log, and Back returns', async () => {
+    await choose('mailer');
+    await page.locator('#failing-rows').getByRole('button', { name: '#1' }).click();
+    await says('look-entry', /order\/1.*placed/);
+    await page.goBack();
+    await says('failing-rows', 'mailbox unavailable');
+  });
+
   test('the log links to the consumers while one has a problem, and does not say that there is none', async () => {
     await page.getByRole('link', { name: 'A consumer has a problem.' }).click();
     await says('consumer-rows', 'broken');
@@ -124,7 +132,7 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
   test('the page asks for no consumers after another view is chosen', async () => {
     await choose('mailer');
     await page.click('#pairs-link');
-    await says('pair-rows', 'broken');
+    await says('pairs-note', 'as of');
     let polls = 0;
     page.on('request', (request) => void (polls += Number(request.url().includes('/v1/consumers'))));
     await polled(page);
@@ -161,7 +169,39 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
     expect(await keys()).toEqual(expected.slice(0, -1));
   });
 
+  test('the pairs have full pages without records, and show those with the checkbox or their prefix', async () => {
+    const names = Array.from({ length: 120 }, (_, at) => `${100 + at}`);
+    const own = ['A', ...names.slice(0, 60).map((name) => `a${name}`)];
+    const records = names.map((name) => `_mokka/consumers/old#failing/${name}`);
+    await Promise.all([...own, ...records].map((key) => log.kv().put(key, '{}')));
+    const listed = (): Promise<string[]> => page.locator('#pair-rows .key').allTextContents();
+    await page.click('#pairs-link');
+    await says('pairs-note', /^Page 1\. 50 pairs.*Records of consumers are hidden/);
+    expect(await listed()).toEqual(own.slice(0, 50));
+    await page.click('#pairs-next');
+    await says('pairs-note', 'Page 2');
+    expect(await listed()).toEqual(own.slice(50));
+    await page.check('#pairs-reserved');
+    await says('pair-rows', 'mailer#control');
+    await page.uncheck('#pairs-reserved');
+    await says('pairs-note', 'hidden');
+    await page.fill('#prefix', '_mokka/');
+    await page.keyboard.press('Enter');
+    await says('pair-rows', 'mailer#control');
+  });
+
+  test.each([/^Edit/, /^Delete/, /^New pair/])('%s warns of a record', async (name) => {
+    await page.click('#pairs-link');
+    await says('pairs-note', 'as of');
+    await page.fill('#prefix', '_mokka/consumers/mailer#control');
+    await page.keyboard.press('Enter');
+    await says('pairs-note', '1 pair with the prefix');
+    await page.getByRole('button', { name }).click();
+    await says('pair-warning', 'repeat or lose events');
+  });
+
   test('a node without a quorum still shows its last logs, and says why it lists no consumers', async () => {
+    await log.append('item/1', 'changed');
     await says('logs', 'item/1');
     for (const node of http.cluster.running.slice(1)) await node.kill();
     await says('leader', 'No leader');
