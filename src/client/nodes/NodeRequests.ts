@@ -1,7 +1,7 @@
 import { answerOf, keepOpenMsOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
 import { RequestError, type RequestErrorCode } from '../clientErrors';
 import { CLIENT_LOST_MS, CLIENT_PROBE_MS } from '../clientLimits';
-import type { Doubt } from '../errorParts';
+import { partsOf, type Doubt } from '../errorParts';
 import { HttpRequest } from '../transports/HttpRequest';
 import type { OutgoingRequest, Transport } from '../transports/Transport';
 import { AnswerTimes } from './AnswerTimes';
@@ -36,8 +36,8 @@ export interface RequestContent {
    */
   readonly doubt?: Doubt;
   /**
-   * The code of an error that reports the outcome of all tries together. That error is never turned into
-   * UNKNOWN_OUTCOME.
+   * The code of an error that reports the outcome of all tries together. That error is not turned into
+   * UNKNOWN_OUTCOME, unless it says that nothing was done, which holds only for its own try.
    */
   readonly finalCode?: RequestErrorCode;
 }
@@ -89,7 +89,8 @@ export class NodeRequests {
           onDoubt,
         });
       } catch (thrown) {
-        if (thrown instanceof RequestError && thrown.code === content.finalCode) throw thrown;
+        const hasFinalCode = thrown instanceof RequestError && thrown.code === content.finalCode;
+        if (hasFinalCode && partsOf(thrown).outcome === undefined) throw thrown;
         await deadline.pause(thrown, this.endpoints.retryAfter(), content.doubt).catch((last: unknown) => {
           throw last instanceof RequestError && signal?.aborted !== true
             ? this.endpoints.explain(last)

@@ -45,7 +45,7 @@ export class MemberReports {
   }
 
   /** A leader's last report about the logs that trims keep. */
-  trimsOf(member: string): Pick<SenderState, 'disksFull' | 'keepsLogs'> {
+  trimsOf(member: string): Pick<SenderState, 'disksFull' | 'keepsLogs' | 'trimsTo'> {
     return this.stores.get(member) ?? {};
   }
 

@@ -60,6 +60,7 @@ const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
  * - `loadsPairs`: set while it loads its pairs after its start. 0.6.0 does not send it.
  * - `disksFull`, `keepsLogs`: set by a leader whose trims pass every log, or may have to keep some. See
  *   KeptLogs. 0.6.0 sends neither.
+ * - `trimsTo`: with `keepsLogs`, the last log of the trims that the leader has begun. 0.7.0 does not send it.
  * - `clockPauseMs`: for how much longer it distrusts the clocks after a jump of the cluster's time. Left out
  *   if there is none. See ClockJumps.
  * - `clockPauseId`: identifies that period of distrust. 0.4.0 does not send it.
@@ -80,6 +81,7 @@ const senderState = {
   loadsPairs: z.boolean().optional(),
   disksFull: z.boolean().optional(),
   keepsLogs: z.boolean().optional(),
+  trimsTo: entryNumber.optional(),
   clockPauseMs: wholeNumber.optional(),
   clockPauseId: wholeNumber.optional(),
 };

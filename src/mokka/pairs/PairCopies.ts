@@ -39,6 +39,8 @@ export interface PairCopiesParts {
  * trim is cancelled.
  */
 export class PairCopies {
+  /** The number of the last log that the trims of this term remove; 0 after a cancelled one. */
+  wantedLogNumber = 0;
   private wantedFloor = 0;
   /** The floor of the next trim, on the way to `wantedFloor`. */
   private nextFloor = 0;
@@ -64,7 +66,9 @@ export class PairCopies {
     // Logs that were appended before the trim began show that users are active, but must not set the rate of
     // copying.
     if (!this.isTrimming) this.pushedBytes = Math.sign(this.pushedBytes);
-    this.wantedFloor = Math.max(this.wantedFloor, floorIndex);
+    if (floorIndex <= this.wantedFloor) return;
+    this.wantedFloor = floorIndex;
+    this.wantedLogNumber = this.parts.log.logNumberAt(floorIndex);
   }
 
   /**
@@ -119,6 +123,7 @@ export class PairCopies {
 
   private cancelTrim(now: number): void {
     this.wantedFloor = 0;
+    this.wantedLogNumber = 0;
     this.nextFloor = 0;
     this.failedAt = now;
   }

@@ -38,12 +38,20 @@ export class KeptLogs {
     this.floor = log.localLog.floor.logNumber;
   }
 
-  /** The flags that a leader sends in each heartbeat. */
-  get report(): Pick<SenderState, 'disksFull' | 'keepsLogs'> {
+  /** The fields that a leader sends in each heartbeat. */
+  get report(): Pick<SenderState, 'disksFull' | 'keepsLogs' | 'trimsTo'> {
     const { log, guard } = this;
     if (!log.leads || guard === null) return {};
     if (log.fullness === 'quorum') return { disksFull: true };
-    return log.readIndex === null || guard.mayKeepLogs ? { keepsLogs: true } : {};
+    if (log.readIndex !== null && !guard.mayKeepLogs) return {};
+    const { trimsTo } = this;
+    return trimsTo === 0 ? { keepsLogs: true } : { keepsLogs: true, trimsTo };
+  }
+
+  /** On a leader: the floor at which the trims that it has begun will end. */
+  private get trimsTo(): number {
+    const { localLog, leading } = this.log;
+    return Math.max(localLog.comingFloor, leading?.copies.wantedLogNumber ?? 0);
   }
 
   /** The leader's last {@link report}, a new object with each heartbeat; null unless this node follows. */
@@ -57,10 +65,15 @@ export class KeptLogs {
     return this.guard === null || this.log.fullness === 'quorum' ? Infinity : this.guard.firstKept();
   }
 
-  /** Whether a user's trim goes on, although the guard's check has failed or is late. */
-  get waivesCheck(): boolean {
-    const { disksFull, keepsLogs } = this.heardReport ?? this.report;
-    return disksFull === true || (this.isFullFollower && keepsLogs !== true);
+  /**
+   * Whether a user's trim up to this log goes on, although the guard's check has failed or is late.
+   *
+   * A trim that the leader has begun always does. On full disks its first file makes room. A client's second
+   * try would then be refused, while the first one removes the rest.
+   */
+  waivesCheck(logNumber: number): boolean {
+    const { disksFull, keepsLogs, trimsTo = 0 } = this.heardReport ?? this.report;
+    return logNumber <= trimsTo || disksFull === true || (this.isFullFollower && keepsLogs !== true);
   }
 
   /** Such a node may be unable to catch up, so that no read is ever confirmed there. */

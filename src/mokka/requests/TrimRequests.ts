@@ -161,7 +161,7 @@ export class TrimRequests implements TrimApi {
     const isDecided =
       refusal !== undefined && (refusal.report === null || refusal.report !== kept.heardReport);
     if (!isDecided && now - checkedAt < TRIM_CHECK_WAIT_MS) return false;
-    if (kept.waivesCheck) return true;
+    if (kept.waivesCheck(trim.logNumber)) return true;
     if (refusal !== undefined || kept.isFullFollower) this.reject(trim, refusal?.error ?? cannotCheck());
     return false;
   }
@@ -169,7 +169,8 @@ export class TrimRequests implements TrimApi {
   /** The next tick sends or refuses the trim, or checks it again if no read was confirmed. */
   private async check(trim: WaitingTrim, guard: TrimGuard): Promise<void> {
     const refusal = await guard.checkTrim(trim.logNumber).then(() => null, toError);
-    if (refusal === null || trim.isAllowed || this.kept?.waivesCheck === true) trim.isAllowed = true;
+    if (refusal === null || trim.isAllowed || this.kept?.waivesCheck(trim.logNumber) === true)
+      trim.isAllowed = true;
     else if (refusal instanceof RequestError && refusal.code === 'NO_LEADER') trim.checkedAt = null;
     else trim.refusal = { error: refusal, report: this.kept?.heardReport ?? null };
   }

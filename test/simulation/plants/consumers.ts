@@ -41,3 +41,15 @@ export const fullDisksWaitForConsumer: Plant = {
     kept.first = () => kept.guard?.firstKept() ?? null;
   },
 };
+
+export const begunTrimIsRefused: Plant = {
+  name: 'begun-trim-is-refused',
+  story: 'The second try of a trim is refused for a consumer, while the first try removes its logs.',
+  scenario: 'repeated-trim',
+  onStore,
+  onStart(mokka) {
+    const kept = mokka[KEPT_LOGS];
+    const waivesCheck = kept.waivesCheck.bind(kept);
+    kept.waivesCheck = () => waivesCheck(Infinity);
+  },
+};

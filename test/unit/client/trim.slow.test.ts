@@ -41,6 +41,16 @@ describe('trim', () => {
     expect(error.message).toContain('it is safe to try again');
   });
 
+  test.each([
+    ['this node’s disk is full; nothing was trimmed: trim at another node', 'UNKNOWN_OUTCOME'],
+    ['the trim up to log 17 has reached the floor 3, and its rest is cancelled', 'STORE_FULL'],
+  ])('after a lost try, "%s" is %s', async (detail, code) => {
+    const full = (answer: ServerResponse): void => respond(answer, 507, { code: 'STORE_FULL', detail });
+    const node = await fake(inOrder((answer) => answer.destroy(), full));
+    const error = await errorOf(clientOf([node]).trim(17));
+    expect([error.code, error.message.includes('nothing was')]).toEqual([code, false]);
+  });
+
   test('fails at its deadline with the last error, or with UNKNOWN_OUTCOME after a lost try', async () => {
     const busy = await fake((_, answer) => refuse(answer, 503, 'NO_LEADER'));
     // The longest pauses: from 1.6 to 3.2 s there is one, and the deadline falls into it, however busy the machine is.

@@ -2,6 +2,7 @@
 import type { Retain } from '../../../../src/api';
 import { formatRecord, recordKeysOf, type Progress } from '../../../../src/client/consumers/records';
 import { RequestError } from '../../../../src/errors';
+import type { Room } from '../../../../src/storage/LogStore';
 import { Random } from '../../../support/Random';
 import type { Scenario, ScenarioOptions } from '../Scenario';
 import { RETAINING } from './clocks';
@@ -50,11 +51,38 @@ export function trimsBesideConsumers(scenario: Scenario): boolean {
   scenario.wait(2000);
   const hasTrimmed = checks.trimmedTo > 0;
   isFull = true;
-  for (const { disk } of cluster.machines) disk.room = 'full';
+  setRoom(scenario, 'full');
   scenario.wait(1000);
   if (retain === null) scenario.trim(random.pick(scenario.nodes), firstNeeded(scenario));
   scenario.until('a trim on full disks passes a consumer', () => checks.trimmedTo >= firstNeeded(scenario));
   return hasTrimmed;
+}
+
+/** A trim past a consumer begins on full disks, and makes room. It is then repeated at each node. */
+export function repeatedTrim(scenario: Scenario): boolean {
+  const { cluster, nodes } = scenario;
+  const leader = scenario.leader();
+  save(scenario, leader, 'mailer', 1);
+  // Each file gets pairs, so the trim takes many steps.
+  for (let count = 0; count < 60; count++) scenario.expectAnswered(scenario.beginPut(leader, `k${count}`));
+  const last = cluster.checks.committedLogs.length;
+  setRoom(scenario, 'full');
+  scenario.wait(1000);
+  const tries = [beginTrim(scenario, leader, last, false)];
+  scenario.until('the first file is trimmed', () => cluster.checks.trimmedTo > 0);
+  setRoom(scenario, 'some');
+  scenario.until(
+    'the leader has room',
+    () => cluster.processAt(leader)?.mokka['replicatedLog'].fullness === null,
+  );
+  const isInFlight = cluster.checks.trimmedTo < last;
+  tries.push(...nodes.map((node) => beginTrim(scenario, node, last, false)));
+  scenario.until('all tries are answered', () => tries.every((isAnswered) => isAnswered()));
+  return isInFlight;
+}
+
+function setRoom({ cluster }: Scenario, room: Room): void {
+  for (const { disk } of cluster.machines) disk.room = room;
 }
 
 function playRound(scenario: Scenario, random: Random): void {
@@ -97,11 +125,12 @@ function save(scenario: Scenario, node: number, name: string, needed: number): v
 }
 
 /** Begins a trim, which may be refused only for a consumer. The result says whether it is answered. */
-function beginTrim(scenario: Scenario, node: number, index: number): () => boolean {
+function beginTrim(scenario: Scenario, node: number, index: number, mayBeRefused = true): () => boolean {
   const process = scenario.cluster.processAt(node);
   let isAnswered = false;
   const refused = (thrown: unknown): void => {
     if (!(
+      mayBeRefused &&
       thrown instanceof RequestError &&
       thrown.code === 'CHANGE_REFUSED' &&
       index >= firstNeeded(scenario)

@@ -9,7 +9,7 @@ import {
   RETAINING,
   RETAINING_SECONDS,
 } from './clocks';
-import { trimsBesideConsumers, withConsumers } from './consumers';
+import { repeatedTrim, trimsBesideConsumers, withConsumers } from './consumers';
 import {
   judgedByALostTail,
   judgedByAnOldLeader,
@@ -167,6 +167,7 @@ const stories = {
   'consumers-hold-logs': { size: 3, ...withConsumers({ logs: 3 }), play: trimsBesideConsumers },
   'consumers-hold-days': { size: 3, ...withConsumers({ days: 0.5 / 86_400 }), play: trimsBesideConsumers },
   'consumers-refuse-trims': { size: 3, ...withConsumers(null), play: trimsBesideConsumers },
+  'repeated-trim': { size: 3, ...withConsumers(null), play: repeatedTrim },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 

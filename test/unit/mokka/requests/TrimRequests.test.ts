@@ -252,6 +252,8 @@ describe('a trim at a node with a guard', () => {
   test.each([
     [{ disksFull: true }, 1],
     [{ keepsLogs: true }, 0],
+    [{ keepsLogs: true, trimsTo: 3 }, 1],
+    [{ keepsLogs: true, trimsTo: 2 }, 0],
   ])('awaits the next report after a refusal, and with %j is sent %i times', async (report, times) => {
     const { trims, pass, state, sent } = guarded(() => Promise.reject(new Error('needed')));
     trims.trim(3).catch(() => undefined);
@@ -306,6 +308,7 @@ describe('a trim at a node with a guard', () => {
     ['some', { disksFull: true }, true],
     ['full', {}, true],
     ['full', { keepsLogs: true }, false],
+    ['full', { keepsLogs: true, trimsTo: 3 }, true],
   ])(
     'with the room %s and the leader’s report %j outlasts a late check: %s',
     async (room, report, isSent) => {
@@ -325,7 +328,7 @@ describe('a trim at a node with a guard', () => {
     const { bus, kept } = trimsOf('a');
     kept.guard = guarded(jest.fn()).kept.guard;
     Object.defineProperty(bus.log('a'), 'fullness', { value: fullness });
-    expect([kept.first(), kept.report, kept.waivesCheck]).toEqual([first, report, first > 1]);
+    expect([kept.first(), kept.report, kept.waivesCheck(3)]).toEqual([first, report, first > 1]);
   });
 });
 
@@ -348,7 +351,7 @@ describe('KeptLogs', () => {
   test('does not take a full leader for a full follower', () => {
     const { kept, state } = trimsOf('a');
     Object.assign(state, { room: 'full' });
-    expect([kept.isFullFollower, kept.waivesCheck]).toEqual([false, false]);
+    expect([kept.isFullFollower, kept.waivesCheck(3)]).toEqual([false, false]);
   });
 
   test.each([
