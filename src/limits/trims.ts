@@ -87,3 +87,15 @@ export const RETAIN_EXCESS_POLL_MS = 100;
  * its restart. Each may be a read from disk.
  */
 export const TRIM_SEARCH_STEP_ENTRIES = 16;
+
+/**
+ * On full disks, retention waits this long for the first log to keep, ms. Adds fail meanwhile. The read
+ * usually takes one round trip.
+ */
+export const FIRST_KEPT_WAIT_MS = 5000;
+
+/**
+ * Disks that are still full this long after a trim, ms, need another one. Followers trim later than their
+ * leader, and measure their disks once a second.
+ */
+export const TRIM_EFFECT_WAIT_MS = 3000;

@@ -29,6 +29,7 @@ const DAY_MS = 86_400_000;
  * full disks, because disk space is short then.
  *
  * `logs` and `days` also stop before the first of the {@link KeptLogs}, and trim nothing until it is known.
+ * If the disks stay full, they go on by one file at a time.
  *
  * No trim frees the bytes of present pairs, so those bytes do not count towards `bytes`. Files that hold
  * little else stay until a later file makes copying their pairs worthwhile, or the store is full.
@@ -53,7 +54,10 @@ export class Retention {
     clusterTime: Clock,
     private readonly jumps: Pick<ClockJumps, 'trustedTime'>,
     private readonly limits: LogLimits,
-    private readonly kept: Pick<KeptLogs, 'first'> = { first: () => Infinity },
+    private readonly kept: Pick<KeptLogs, 'first' | 'mayPass'> = {
+      first: () => Infinity,
+      mayPass: () => false,
+    },
   ) {
     this.age = new LogAge(log.localLog, store, clusterTime);
   }
@@ -73,7 +77,11 @@ export class Retention {
     let floorIndex = this.due(parts, isFull, oldBefore);
     const firstKept = floorIndex > localLog.floor.index ? this.kept.first() : Infinity;
     this.awaitsFirstKept = firstKept === null;
-    if (firstKept !== Infinity) floorIndex = this.due(parts, isFull, oldBefore, firstKept ?? 0);
+    if (firstKept !== Infinity) {
+      const safeIndex = this.due(parts, isFull, oldBefore, firstKept ?? 0);
+      const needsMore = safeIndex <= localLog.floor.index && this.kept.mayPass();
+      floorIndex = needsMore ? Math.min(floorIndex, this.nextStep(parts, firstKept)) : safeIndex;
+    }
     if (floorIndex <= localLog.floor.index) return;
     this.log.leading?.proposeTrim(floorIndex);
     this.nextPollFloor = localLog.floor.index + 1;
@@ -137,6 +145,17 @@ export class Retention {
     }
     const staysFull = due === 0 && isFull && this.excess > 0;
     return staysFull ? this.dueToCloseFile(parts) : due;
+  }
+
+  /**
+   * The next floor for disks that no trim of whole safe files has relieved. The remaining safe logs go first,
+   * because a follower's file may end among them. After that it is the end of the first file.
+   */
+  private nextStep(parts: readonly LogPart[], firstKept: number | null): number {
+    const { localLog } = this.log;
+    const lastSafe = (firstKept ?? 0) - 1;
+    if (lastSafe > localLog.floor.logNumber) return localLog.indexOfCommitted(lastSafe);
+    return parts.find(({ last }) => last > localLog.floor.index)?.last ?? 0;
   }
 
   /** The bytes beyond `retain.bytes`, or the store's excess if that is more. */

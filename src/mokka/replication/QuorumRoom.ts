@@ -55,6 +55,12 @@ export class QuorumRoom {
     return this.hasQuorum(({ room }) => room !== 'none');
   }
 
+  /** Whether a quorum may have room once its disks have removed their trimmed files. */
+  get expectsRoom(): boolean {
+    const mayGetRoom = (disk: Disk): boolean => takesLogs(disk) || disk.space?.isFreeing === true;
+    return this.hasQuorum(mayGetRoom, mayGetRoom(this.own));
+  }
+
   /** Returns the followers whose disks have the best {@link Rank} among the given ones. */
   fittest(followers: readonly Progress[]): Progress[] {
     const best = Math.max(...followers.map(rankOf));

@@ -1,3 +1,5 @@
+import type { LogPoint } from '../../entry/LogPoint';
+import { FIRST_KEPT_WAIT_MS, TRIM_EFFECT_WAIT_MS } from '../../limits/trims';
 import type { LogStore } from '../../storage/LogStore';
 import type { ElectionLogger } from '../election/ElectionNode';
 import type { MemberReports } from '../election/MemberReports';
@@ -25,17 +27,23 @@ export interface GuardedNode {
   readonly dueLogNumber: () => number;
 }
 
-/** Decides when trims obey the node's {@link TrimGuard}. They do not while the cluster's disks are full. */
+/** Decides when trims obey the node's {@link TrimGuard}. Only full disks can overrule it. */
 export class KeptLogs {
   guard: TrimGuard | null = null;
-  private floor: number;
+  private floor: LogPoint;
+  /** The time of the last tick, monotonic ms. */
+  private now = 0;
+  /** When a trim was last in flight, or the node began to run; null before the first tick. */
+  private trimmedAt: number | null = null;
+  /** Since when {@link first} has been unknown on full disks; null if it is not. */
+  private unknownSince: number | null = null;
 
   constructor(
     private readonly log: ReplicatedLog,
     private readonly store: Pick<LogStore, 'room'>,
     private readonly reports: Pick<MemberReports, 'trimsOf'>,
   ) {
-    this.floor = log.localLog.floor.logNumber;
+    this.floor = log.localLog.floor;
   }
 
   /** The fields that a leader sends in each heartbeat. */
@@ -48,7 +56,7 @@ export class KeptLogs {
     return trimsTo === 0 ? { keepsLogs: true } : { keepsLogs: true, trimsTo };
   }
 
-  /** On a leader: the floor at which the trims that it has begun will end. */
+  /** The floor at which the begun trims will end. Only a leader knows all of them. */
   private get trimsTo(): number {
     const { localLog, leading } = this.log;
     return Math.max(localLog.comingFloor, leading?.copies.wantedLogNumber ?? 0);
@@ -62,7 +70,20 @@ export class KeptLogs {
 
   /** On a leader: see {@link TrimGuard.firstKept}. */
   first(): number | null {
-    return this.guard === null || this.log.fullness === 'quorum' ? Infinity : this.guard.firstKept();
+    const first = this.guard === null ? Infinity : this.guard.firstKept();
+    this.unknownSince = first === null ? (this.unknownSince ?? this.now) : null;
+    return first;
+  }
+
+  /**
+   * On a leader: whether retention may go beyond the last result of {@link first}. No consumer can save on
+   * full disks, so waiting would never end. But the last trim must have had its time to make room.
+   */
+  mayPass(): boolean {
+    const { log, now, trimmedAt, unknownSince } = this;
+    if (log.fullness !== 'quorum' || log.leading?.room.expectsRoom === true) return false;
+    if (now - (trimmedAt ?? now) < TRIM_EFFECT_WAIT_MS) return false;
+    return unknownSince === null || now - unknownSince >= FIRST_KEPT_WAIT_MS;
   }
 
   /**
@@ -82,9 +103,13 @@ export class KeptLogs {
   }
 
   /** Called every few ms. */
-  tick(): void {
-    const { logNumber } = this.log.localLog.floor;
-    if (logNumber > this.floor && this.log.leads) this.guard?.trimmedFrom(this.floor + 1);
-    this.floor = logNumber;
+  tick(now: number): void {
+    const { index, logNumber } = this.log.localLog.floor;
+    const isTrimming = index > this.floor.index || this.trimsTo > logNumber;
+    this.now = now;
+    if (isTrimming || this.trimmedAt === null) this.trimmedAt = now;
+    if (isTrimming || this.log.fullness !== 'quorum') this.unknownSince = null;
+    if (logNumber > this.floor.logNumber && this.log.leads) this.guard?.trimmedFrom(this.floor.logNumber + 1);
+    this.floor = this.log.localLog.floor;
   }
 }

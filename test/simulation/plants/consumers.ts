@@ -37,8 +37,7 @@ export const fullDisksWaitForConsumer: Plant = {
   scenario: 'consumers-hold-days',
   onStore,
   onStart(mokka) {
-    const kept = mokka[KEPT_LOGS];
-    kept.first = () => kept.guard?.firstKept() ?? null;
+    mokka[KEPT_LOGS].mayPass = () => false;
   },
 };
 
@@ -51,5 +50,25 @@ export const begunTrimIsRefused: Plant = {
     const kept = mokka[KEPT_LOGS];
     const waivesCheck = kept.waivesCheck.bind(kept);
     kept.waivesCheck = () => waivesCheck(Infinity);
+  },
+};
+
+export const passesBeforeRoomComes: Plant = {
+  name: 'passes-before-room-comes',
+  story: 'Retention passes a consumer right after a safe trim, whose room is not reported yet.',
+  scenario: 'retention-on-full-disks',
+  onStore,
+  onStart(mokka) {
+    mokka[KEPT_LOGS].mayPass = () => mokka['replicatedLog'].fullness === 'quorum';
+  },
+};
+
+export const passesAllFiles: Plant = {
+  name: 'passes-all-files',
+  story: 'On full disks, retention removes all files that a consumer needs, where one would do.',
+  scenario: 'retention-on-full-disks',
+  onStore,
+  onStart({ retention }) {
+    if (retention !== undefined) retention['nextStep'] = () => Infinity;
   },
 };

@@ -30,6 +30,7 @@ class Retained {
     },
   };
   readonly first = jest.fn<number | null, []>(() => Infinity);
+  readonly mayPass = jest.fn(() => false);
   readonly retention: Retention;
   private now = 0;
 
@@ -214,6 +215,16 @@ describe('the first log to keep', () => {
     retained.first.mockReturnValueOnce(null);
     expect([retained.look(), retained.look(RETAIN_EXCESS_POLL_MS), retained.look()]).toEqual([0, 50, 50]);
     expect(retained.first).toHaveBeenCalledTimes(2);
+  });
+
+  test.each([
+    [25, [20, 25, 30, 40, 50, 50]],
+    [null, [10, 20, 30, 40, 50, 50]],
+  ])('is passed last, by one file at a time and within the settings, if it is %s', (first, floors) => {
+    const retained = new Retained({ logs: 45 });
+    retained.first.mockReturnValue(first);
+    retained.mayPass.mockReturnValue(true);
+    expect(floors.map(() => retained.look())).toEqual(floors);
   });
 
   test.each([1, null])('does not stop retain.bytes if it is %s', (first) => {

@@ -2,6 +2,7 @@
 import type { Retain } from '../../../../src/api';
 import { formatRecord, recordKeysOf, type Progress } from '../../../../src/client/consumers/records';
 import { RequestError } from '../../../../src/errors';
+import { TRIM_EFFECT_WAIT_MS } from '../../../../src/limits';
 import type { Room } from '../../../../src/storage/LogStore';
 import { Random } from '../../../support/Random';
 import type { Scenario, ScenarioOptions } from '../Scenario';
@@ -79,6 +80,33 @@ export function repeatedTrim(scenario: Scenario): boolean {
   tries.push(...nodes.map((node) => beginTrim(scenario, node, last, false)));
   scenario.until('all tries are answered', () => tries.every((isAnswered) => isAnswered()));
   return isInFlight;
+}
+
+/** Disks get room a second after a safe trim. Later they are full again, until one needed file is trimmed. */
+export function retentionOnFullDisks(scenario: Scenario): boolean {
+  const { cluster } = scenario;
+  const { checks, onStep } = cluster;
+  const leader = scenario.leader();
+  const needed = 20;
+  const fillUntilTrimOf = (logNumber: number, allowedTo: number): void => {
+    cluster.onStep = (process) => {
+      onStep(process);
+      if (checks.trimmedTo > allowedTo)
+        cluster.violated(`retention trims up to ${checks.trimmedTo}, where ${allowedTo} makes room`);
+    };
+    setRoom(scenario, 'full');
+    scenario.until(`log ${logNumber} is trimmed`, () => checks.trimmedTo >= logNumber);
+    scenario.wait(1000);
+    setRoom(scenario, 'some');
+    scenario.wait(2 * TRIM_EFFECT_WAIT_MS);
+  };
+  save(scenario, leader, 'mailer', needed);
+  for (let count = 0; count < 60; count++) scenario.push(leader);
+  const { disk } = cluster.machine(leader);
+  const fileEnds = disk.trimmable().map(({ last }) => disk.entryAt(last)?.logNumber ?? 0);
+  fillUntilTrimOf(1, needed - 1);
+  fillUntilTrimOf(needed, fileEnds.find((end) => end >= needed) ?? 0);
+  return true;
 }
 
 function setRoom({ cluster }: Scenario, room: Room): void {

@@ -9,7 +9,7 @@ import {
   RETAINING,
   RETAINING_SECONDS,
 } from './clocks';
-import { repeatedTrim, trimsBesideConsumers, withConsumers } from './consumers';
+import { repeatedTrim, retentionOnFullDisks, trimsBesideConsumers, withConsumers } from './consumers';
 import {
   judgedByALostTail,
   judgedByAnOldLeader,
@@ -168,6 +168,13 @@ const stories = {
   'consumers-hold-days': { size: 3, ...withConsumers({ days: 0.5 / 86_400 }), play: trimsBesideConsumers },
   'consumers-refuse-trims': { size: 3, ...withConsumers(null), play: trimsBesideConsumers },
   'repeated-trim': { size: 3, ...withConsumers(null), play: repeatedTrim },
+  'retention-on-full-disks': {
+    size: 3,
+    ...withConsumers({ logs: 3 }),
+    // All pushes are remembered, so only full disks cause a trim.
+    limits: { REMEMBERED_PUSHES_MAX: 1000 },
+    play: retentionOnFullDisks,
+  },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 

@@ -1,5 +1,11 @@
 import { RequestError } from '../../../../src/errors';
-import { READ_CONFIRM_RETRY_MS, TRIM_CHECK_WAIT_MS, TRIMS_WAITING_MAX } from '../../../../src/limits';
+import {
+  FIRST_KEPT_WAIT_MS,
+  READ_CONFIRM_RETRY_MS,
+  TRIM_EFFECT_WAIT_MS,
+  TRIM_CHECK_WAIT_MS,
+  TRIMS_WAITING_MAX,
+} from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { ConfirmedReads } from '../../../../src/mokka/requests/ConfirmedReads';
 import { KeptLogs } from '../../../../src/mokka/requests/KeptLogs';
@@ -321,14 +327,14 @@ describe('a trim at a node with a guard', () => {
   );
 
   test.each([
-    [null, 1, { keepsLogs: true }],
-    ['leader', 1, { keepsLogs: true }],
-    ['quorum', Infinity, { disksFull: true }],
-  ] as const)('keeps, with the fullness %s, the logs from %s on', (fullness, first, report) => {
+    [null, false, { keepsLogs: true }],
+    ['leader', false, { keepsLogs: true }],
+    ['quorum', true, { disksFull: true }],
+  ] as const)('with the fullness %s goes on without its check: %s', (fullness, isWaived, report) => {
     const { bus, kept } = trimsOf('a');
     kept.guard = guarded(jest.fn()).kept.guard;
     Object.defineProperty(bus.log('a'), 'fullness', { value: fullness });
-    expect([kept.first(), kept.report, kept.waivesCheck(3)]).toEqual([first, report, first > 1]);
+    expect([kept.first(), kept.report, kept.waivesCheck(3)]).toEqual([1, report, isWaived]);
   });
 });
 
@@ -348,6 +354,55 @@ describe('KeptLogs', () => {
     expect(kept.report).toEqual({ keepsLogs: true });
   });
 
+  describe('lets retention pass', () => {
+    function fullLeader(first: number | null) {
+      const { bus, kept, carryOut } = trimsOf('a');
+      kept.guard = { ...guardOf(true), firstKept: () => first };
+      const setRoom = (room: 'some' | 'full'): void => {
+        for (const name of bus.names) bus.store(name).room = room;
+        for (const name of bus.names) bus.log(name).tick(bus.now);
+        bus.settle('a');
+      };
+      let now = 0;
+      const after = (ms: number): boolean => {
+        kept.tick((now += ms));
+        kept.first();
+        return kept.mayPass();
+      };
+      setRoom('full');
+      expect(after(0)).toBe(false);
+      return { bus, carryOut, setRoom, after };
+    }
+
+    test('only when the last trim has had its time to make room', () => {
+      const { bus, carryOut, after } = fullLeader(4);
+      bus.leader('a').proposeTrim(4);
+      expect(after(TRIM_EFFECT_WAIT_MS)).toBe(false);
+      carryOut();
+      expect([1, TRIM_EFFECT_WAIT_MS - 1, 1].map(after)).toEqual([false, false, true]);
+    });
+
+    test('an unknown log only after a wait on full disks', () => {
+      const { setRoom, after } = fullLeader(null);
+      setRoom('some');
+      expect(after(FIRST_KEPT_WAIT_MS)).toBe(false);
+      setRoom('full');
+      expect([FIRST_KEPT_WAIT_MS - 1, 1].map(after)).toEqual([false, true]);
+    });
+
+    test.each([
+      [['a', 'b'], false],
+      [['b'], true],
+    ])('while %j still remove trimmed files: %s', (names, mayPass) => {
+      const { bus, setRoom, after } = fullLeader(4);
+      const value = { freeBytes: 1000, keptBytes: 0, isFreeing: true };
+      setRoom('some');
+      for (const name of names) Object.defineProperty(bus.log(name).localLog, 'space', { value });
+      setRoom('full');
+      expect(after(TRIM_EFFECT_WAIT_MS)).toBe(mayPass);
+    });
+  });
+
   test('does not take a full leader for a full follower', () => {
     const { kept, state } = trimsOf('a');
     Object.assign(state, { room: 'full' });
@@ -363,7 +418,7 @@ describe('KeptLogs', () => {
     carryOut();
     for (const each of [kept, new KeptLogs(bus.log(name), state, { trimsOf: () => ({}) })]) {
       each.guard = guard;
-      each.tick();
+      each.tick(0);
     }
     expect(guard.trimmedFrom.mock.calls).toEqual(calls);
   });
