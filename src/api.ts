@@ -23,6 +23,7 @@ export type {
   NodeInfo,
   NodePair as Pair,
   PairPage,
+  PassedConsumers,
   PeerInfo,
   Trimmed,
 } from './client/contract';

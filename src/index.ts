@@ -39,6 +39,7 @@ export type {
   LogReader,
   MemberStatus,
   PageOptions,
+  PassedConsumers,
   PeerInfo,
   PushApi,
   PushOptions,

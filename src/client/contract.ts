@@ -108,6 +108,20 @@ export interface TrimOptions extends RequestOptions {
 export interface Trimmed {
   /** Index of the last trimmed log: the log begins after it. */
   readonly floor: number;
+  /**
+   * Missing if the trim has passed no consumer, and at nodes of 0.7.0 or earlier. null: the node could not
+   * read the consumers.
+   */
+  readonly passed?: PassedConsumers | null;
+}
+
+/** The consumers that, by their last saves, need logs up to the index of a trim. */
+export interface PassedConsumers {
+  readonly count: number;
+  /** At most ten names, beginning with the consumer that is furthest back. */
+  readonly names: readonly string[];
+  /** Index of the first log that one of them needs. */
+  readonly needed: number;
 }
 
 /**

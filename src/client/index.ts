@@ -48,6 +48,7 @@ export type {
   OrOwnIdentity,
   PageOptions,
   PairWrite,
+  PassedConsumers,
   PeerInfo,
   RequestOptions,
   ScanOptions,

@@ -1,25 +1,31 @@
+import type { PassedConsumers } from '../api';
 import { theConsumer } from '../client/consumers/consumerErrors';
 import { CONSUMERS_PREFIX } from '../client/consumers/records';
 import { RequestError } from '../errors';
-import { NAMED_CONSUMERS_MAX, NEEDED_AGE_MS_MAX } from '../limits/consumers';
+import { NEEDED_AGE_MS_MAX } from '../limits/consumers';
 import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
 import { noSuchLog } from '../mokka/requests/TrimRequests';
 import { BackgroundRead } from './BackgroundRead';
+import { nameConsumers, readPassed, readPassedInTime } from './passedConsumers';
 import { readConsumers } from './readConsumers';
+import { RecentNeeded } from './RecentNeeded';
 
-/** Keeps trims from removing the logs that consumers need. It reads their pairs only when a trim is due. */
+/** Keeps trims from removing the logs that consumers need. It reads their pairs only on demand. */
 export class ConsumerGuard implements TrimGuard {
+  readonly recent: RecentNeeded;
   /** The result of `search`, until retention has taken it. */
   private found: { readonly needed: number; readonly at: number } | null = null;
   private readonly search = new BackgroundRead(async () => {
-    const { needed } = await this.earliest();
+    const { needed } = await readPassed(this.node.reads, Infinity);
     this.found = { needed, at: performance.now() };
   });
   /** The first trimmed log for which `warnings` has not run. If its read fails, the next trim retries. */
   private unreported = Infinity;
   private readonly warnings = new BackgroundRead(() => this.logPassed());
 
-  constructor(private readonly node: GuardedNode) {}
+  constructor(private readonly node: GuardedNode) {
+    this.recent = new RecentNeeded(node.reads);
+  }
 
   get mayKeepLogs(): boolean {
     return this.node.reads.pairs.mayHave(CONSUMERS_PREFIX);
@@ -35,40 +41,27 @@ export class ConsumerGuard implements TrimGuard {
   }
 
   async checkTrim(logNumber: number): Promise<void> {
-    const names: string[] = [];
-    let count = 0;
-    const earliest = await this.earliest((name, needed) => {
-      if (needed <= logNumber && ++count <= NAMED_CONSUMERS_MAX) names.push(JSON.stringify(name));
-    });
+    const passed = await readPassed(this.node.reads, logNumber);
     const { floor, committedLogNumber } = this.node.reads;
-    const safe = Math.max(floor.logNumber, earliest.needed - 1);
+    const safe = Math.max(floor.logNumber, passed.needed - 1);
     if (logNumber <= safe) return;
     if (logNumber > committedLogNumber) throw noSuchLog(logNumber);
-    const rest = count > names.length ? ', …' : '';
-    const all = count === 1 ? '' : `, which passes ${count} consumers (${names.join(', ')}${rest})`;
+    const [name = ''] = passed.names;
+    const all = passed.count === 1 ? '' : `, which passes ${nameConsumers(passed)}`;
     throw new RequestError(
       'CHANGE_REFUSED',
-      `${theConsumer(earliest)} still needs log ${safe + 1}, so nothing was trimmed; the highest safe index is ${safe}: let the consumer catch up, remove it, or trim with force${all}`,
+      `${theConsumer({ name })} still needs log ${safe + 1}, so nothing was trimmed; the highest safe index is ${safe}: let the consumer catch up, remove it, or trim with force${all}`,
     );
+  }
+
+  passedBy(logNumber: number): Promise<PassedConsumers | null> {
+    return readPassedInTime(this.node.reads, logNumber);
   }
 
   trimmedFrom(logNumber: number): void {
     if (!this.mayKeepLogs) return;
     this.unreported = Math.min(this.unreported, logNumber);
     void this.warnings.run();
-  }
-
-  /** @param visit gets each consumer that needs a log */
-  private async earliest(
-    visit?: (name: string, needed: number) => void,
-  ): Promise<{ readonly name: string; readonly needed: number }> {
-    let earliest = { name: '', needed: Infinity };
-    for await (const { name, needed } of readConsumers(this.node.reads, CONSUMERS_PREFIX)) {
-      if (needed === null) continue;
-      visit?.(name, needed);
-      if (needed < earliest.needed) earliest = { name, needed };
-    }
-    return earliest;
   }
 
   private async logPassed(): Promise<void> {

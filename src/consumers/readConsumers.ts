@@ -2,7 +2,7 @@ import type { Pair, PairReader } from '../api';
 import { SavedConsumer } from '../client/consumers/SavedConsumer';
 import { RECORDS_A_PAGE } from '../limits/consumers';
 
-interface Reads {
+export interface Reads {
   readonly pairs: PairReader;
   /** Resolves in a later turn of the event loop. */
   turn(): Promise<void>;

@@ -5,7 +5,7 @@ import { MiB } from './bytes';
 /** The consumers in a list, and so in the metrics. A team has dozens. Trims wait for any number. */
 export const LISTED_CONSUMERS_MAX = 500;
 
-/** The consumers that a refused trim names. More would bury its advice. */
+/** The consumers that a trim names. More would bury its advice. */
 export const NAMED_CONSUMERS_MAX = 10;
 
 /** The lists that a node makes at once. People and pages ask every few seconds, and each takes up to one. */
@@ -41,7 +41,7 @@ export const COUNT_PAUSE_MS_MAX = 50;
 /** A list waits this long for the scan, ms. That is short for a person. */
 export const COUNT_WAIT_MS = 1000;
 
-/** A scrape or `status` waits this long for a new list, ms. Both must work without a leader. */
+/** A scrape, `status` or `info` waits this long for a new read, ms. They need no leader. */
 export const RECENT_WAIT_MS = 250;
 
 /** If that list takes longer, the next one is read only after this pause, ms. Pages ask each second. */
@@ -56,5 +56,14 @@ export const EARLIER_COUNT_MS_MAX = RECENT_AGE_MS_MAX;
 /** A consumer is reported as stuck when an event has waited this long, ms: a failing one's longest pause. */
 export const STUCK_MS = 300_000;
 
-/** Retention takes the first needed log only this long after it was read, ms. A reset may lower it. */
+/** Retention and `info` use the first needed log only this long after its read, ms. A reset may lower it. */
 export const NEEDED_AGE_MS_MAX = 1000;
+
+/**
+ * A trim's question or result waits this long for the names of the consumers, ms. That covers an election. A
+ * follower with a full disk may never get them.
+ */
+export const PASSED_WAIT_MS = 3000;
+
+/** A shell waits this long for a node's question about a trim, ms: its read, and the time to connect. */
+export const TRIM_QUESTION_MS_MAX = PASSED_WAIT_MS + 2000;

@@ -188,12 +188,12 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const intake = (this.intake = new PushIntake(log, logApi, this.leaderAnswers, limits));
 
     const reads = (this.reads = new ConfirmedReads(context, log, log.localLog, election));
+    const kept = (this[KEPT_LOGS] = new KeptLogs(log, store, this.memberReports));
     const view = (this.view = this.newView());
     const onDamage = (error: Error): void => this.failed(error);
     this.nodeReads = new NodeReads({ gate, log, reads, answered, view, lagRequests, flushes, onDamage });
 
     const handover = (this.handover = this.newHandover());
-    const kept = (this[KEPT_LOGS] = new KeptLogs(log, store, this.memberReports));
     const trims = (this.trims = new TrimRequests(context, log, gate, reads, kept));
     const renewals = (this[RENEWAL_REQUESTS] = new RenewalRequests({
       ...context,
@@ -504,6 +504,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       clocks: this.clocks,
       loadsPairs: (member) =>
         member === this.publicKey ? this[PAIR_LOADING].isLoading : this.memberReports.loadsPairs(member),
+      kept: this[KEPT_LOGS],
       warnings: this.warnings,
       ...this.timing,
     });

@@ -1,16 +1,19 @@
 /** The command `trim`. */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
-import type { Pair, PairReader, Trimmed } from '../../api';
+import type { Pair, PairReader, PassedConsumers, Trimmed } from '../../api';
 import { CONSUMERS_PREFIX, recordKeysOf } from '../../client/consumers/records';
+import { nameConsumers, readPassedInTime } from '../../consumers/passedConsumers';
 import { readConsumers } from '../../consumers/readConsumers';
 import { ConditionFailedError, RequestError } from '../../errors';
 import { TRIM_SAVES_MS_MAX, TRIM_SAVES_PAUSE_MS } from '../../limits';
+import { escapeControls } from '../../text/escapeControls';
 import type { Command, CommandNode } from './Command';
 import { wholeNumber } from './wholeNumber';
 
 export interface TrimWords {
   readonly index: number;
   readonly force: boolean;
+  readonly yes: boolean;
 }
 
 export const trim: Command<TrimWords, Trimmed> = {
@@ -18,12 +21,13 @@ export const trim: Command<TrimWords, Trimmed> = {
   usage: 'trim INDEX --yes',
   summary: 'permanently remove the logs up to this index, on all nodes',
   details:
-    'Later logs keep their indexes, and pairs stay. Reading a removed log fails with TRIMMED. Without --yes, trim only says what it would remove. If a consumer needs some of the logs, it fails with CHANGE_REFUSED, unless you add --force.',
+    'Later logs keep their indexes, and pairs stay. Reading a removed log fails with TRIMMED. Without --yes, trim only says what it would remove, and which consumers it would pass. If a consumer needs some of the logs, it fails with CHANGE_REFUSED, unless you add --force or the disks are full.',
   effect: 'control',
   options: { flags: ['--yes', '--force'], comeLast: true },
   parse: parseTrim,
-  run: ({ node }, { index, force }) => (force ? node.trim(index, { force }) : trimAfterSaves(node, index)),
+  run: ({ node }, words) => runTrim(node, words),
   render: ({ floor }) => `the log begins with ${floor + 1}`,
+  caveats: passedNote,
 };
 
 function parseTrim(text: string): TrimWords {
@@ -33,12 +37,38 @@ function parseTrim(text: string): TrimWords {
   const force = options.includes('--force');
   if (index === null || options.length > Number(yes) + Number(force))
     throw new RequestError('BAD_ARGUMENT', `trim needs the index of a log: ${trim.usage}`);
-  if (!yes)
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      `this would permanently remove all logs up to ${index}, on every node; nothing was done: to confirm, run trim ${index} --yes${force ? ' --force' : ''}`,
-    );
-  return { index, force };
+  return { index, force, yes };
+}
+
+/** The refusal of a trim without --yes. `passed` is null if the consumers could not be read. */
+export function trimQuestion({ index, force }: TrimWords, passed: PassedConsumers | null): RequestError {
+  return new RequestError(
+    'BAD_ARGUMENT',
+    `this would permanently remove all logs up to ${index}, on every node${passingClause(passed)}; nothing was done: to confirm, run trim ${index} --yes${force ? ' --force' : ''}`,
+  );
+}
+
+function passingClause(passed: PassedConsumers | null): string {
+  if (passed === null) return ' (whether a consumer needs them could not be checked)';
+  if (passed.count === 0) return '';
+  return `, and pass ${nameConsumers(passed)}, which may lose events from log ${passed.needed} on`;
+}
+
+function passedNote({ passed }: Trimmed): string[] {
+  if (passed === undefined) return [];
+  const note =
+    passed === null
+      ? 'this node could not check whether the trim has passed a consumer'
+      : `the trim has passed ${nameConsumers(passed)}, which may have lost events from log ${passed.needed} on`;
+  return [escapeControls(`${note}: see mokka-cluster consumers`)];
+}
+
+async function runTrim(node: CommandNode, words: TrimWords): Promise<Trimmed> {
+  const { index, force, yes } = words;
+  if (yes) return force ? node.trim(index, { force }) : trimAfterSaves(node, index);
+  const { pairs } = node;
+  const passed = pairs === undefined ? null : await readPassedInTime({ pairs, turn: nextTurn }, index);
+  throw trimQuestion(words, passed);
 }
 
 /** A quiet consumer's last save may be old. So a refused trim asks for saves, and is tried again. */

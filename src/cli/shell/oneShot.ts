@@ -2,6 +2,8 @@ import type { Pair } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { encodePayload } from '../../entry/payload';
 import { RequestError } from '../../errors';
+import { TRIM_QUESTION_MS_MAX } from '../../limits/consumers';
+import { waitAtMost } from '../../system/waitAtMost';
 import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';
 import { NodeUnreachableError } from '../local/NodeClient';
 import { stdoutJson } from '../process/stdoutJson';
@@ -20,6 +22,7 @@ import {
 import { isPairCommand, KV, type PairCommandName } from '../commands/pairWords';
 import { exactTailLine } from '../commands/tailCommands';
 import { TRANSACTION } from '../commands/transactionWords';
+import { trim, trimQuestion, type TrimWords } from '../commands/trimCommand';
 import { chosenNode, type ChosenNode } from './chosenNode';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import { PrefixDeletion } from './PrefixDeletion';
@@ -50,6 +53,7 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   const plain =
     storesItsWords(name) || isPairCommand(name) || name === TRANSACTION ? null : parseCommand(shot);
   if (plain?.command.name === 'help') return helpHere(plain, shell, programs);
+  if (plain?.command === trim && !(plain.given as TrimWords).yes) throw await questionOf(plain, shot, shell);
   // The next two calls read files, and may block on a pipe. So signals are caught only afterwards, or Ctrl-C
   // would do nothing.
   const chosen = chosenNode(shot.choice, shell.env);
@@ -66,6 +70,28 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   if (isPairCommand(name)) return answerOfPairs(runner, name, shot, environment);
   const parsed = plain ?? (await parseAdd(shot, environment));
   return (shot.follow ? follow : answer)(runner, parsed, shot, environment);
+}
+
+/**
+ * The refusal of a trim without --yes. It comes from a node, which knows the consumers. If no node answers,
+ * it still has the same exit status.
+ */
+async function questionOf(parsed: ParsedCommand, shot: OneShot, shell: Shell): Promise<RequestError> {
+  const done = new AbortController();
+  let question = trimQuestion(parsed.given as TrimWords, null);
+  const request = async (): Promise<void> => {
+    const { signal } = done;
+    const runner = await runnerFor(chosenNode(shot.choice, shell.env), shot, true, { ...shell, signal });
+    await runner.run(parsed, signal).catch((thrown: unknown) => {
+      if (thrown instanceof RequestError && thrown.code === 'BAD_ARGUMENT') question = thrown;
+    });
+  };
+  await waitAtMost(
+    TRIM_QUESTION_MS_MAX,
+    request().catch(() => undefined),
+  );
+  done.abort();
+  return question;
 }
 
 const ONE_KEY_NOTE = 'note: this deletes only that one key: for all that begin with a text, use --prefix';
@@ -109,7 +135,7 @@ async function runnerFor(
   unchecked: ChosenNode,
   { choice, follow }: OneShot,
   isIrreversible: boolean,
-  { env, signal }: OneShotEnvironment,
+  { env, signal }: Pick<OneShotEnvironment, 'env' | 'signal'>,
 ): Promise<CommandRunner> {
   const chosen = await checkedNode(choice, env, isIrreversible, signal, unchecked).finally(() => {
     if (signal.aborted && !follow)

@@ -66,7 +66,7 @@ ${ANY_KEY}`,
 Without logs, the conditions are only checked. So {"conditions":[]} shows the last index.
 Take that index before you read a missing pair or a key’s last log, and give it as "ifNoLogAfter".`,
   trim: `Without --yes, nothing is removed.
---force  also remove logs that a consumer still needs. Without it, such a trim fails with CHANGE_REFUSED`,
+--force  also remove logs that a consumer still needs. Without it, such a trim fails with CHANGE_REFUSED, unless the disks are full`,
   tail: `N is ${LIST_ENTRIES_DEFAULT} by default.
 --key KEY       show only the logs of this key, oldest first
 --follow        keep printing new logs until Ctrl-C, even if the node restarts

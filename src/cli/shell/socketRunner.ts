@@ -29,7 +29,7 @@ export function socketRunner(directory: string): CommandRunner {
           );
         // For earlier releases: a node of 0.6.0 does not know --force, and trims past consumers without it.
         const isRefused = thrown instanceof RequestError && thrown.code === 'BAD_ARGUMENT';
-        if (isRefused && command === trim && (given as TrimWords).force)
+        if (isRefused && command === trim && isForced(given as TrimWords))
           return shared.request(line.replace(' --force', ''));
         throw explainRefusal(thrown, featuresOf(command, given));
       }
@@ -61,6 +61,10 @@ export function socketRunner(directory: string): CommandRunner {
       }
     },
   };
+}
+
+function isForced({ yes, force }: TrimWords): boolean {
+  return yes && force;
 }
 
 /** For earlier releases: the features that a command needs of a node. */

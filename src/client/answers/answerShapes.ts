@@ -6,6 +6,7 @@ import type {
   NodeInfo,
   NodePair,
   PairPage,
+  PassedConsumers,
   PeerInfo,
   Trimmed,
 } from '../contract';
@@ -103,7 +104,9 @@ export const isPairResults = objectOf<PairResultsAnswer>(
 
 export const isRenewed = objectOf<{ results: readonly string[] }>({ results: listOf(text) }, ['results']);
 
-export const isTrimmed = objectOf<Trimmed>({ floor: whole }, ['floor']);
+const isPassed = objectOf<PassedConsumers>({ count: whole, names: listOf(text), needed: whole });
+
+export const isTrimmed = objectOf<Trimmed>({ floor: whole, passed: optional(nullable(isPassed)) }, ['floor']);
 
 const isPeer = objectOf<PeerInfo>({
   node: whole,

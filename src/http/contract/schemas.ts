@@ -164,7 +164,18 @@ export const trimSchema = z
   .describe('How far to trim the log.');
 
 export const trimmedSchema = z
-  .object({ floor: z.int().min(1).describe('index of the last trimmed log') })
+  .object({
+    floor: z.int().min(1).describe('index of the last trimmed log'),
+    passed: z
+      .object({
+        count: z.int(),
+        names: z.array(z.string()).describe('at most ten, beginning with the one that is furthest back'),
+        needed: z.int().describe('index of the first log that one of them needs'),
+      })
+      .nullable()
+      .optional()
+      .describe('only if consumers need logs up to the given index; null: the node could not read them'),
+  })
   .describe('The result of a trim. The log now begins at floor + 1.');
 
 function logText(name: 'key' | 'value', example = '{"key":"…","value":"…"}'): z.ZodString {

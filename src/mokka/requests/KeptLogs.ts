@@ -1,3 +1,4 @@
+import type { PassedConsumers, Trimmed } from '../../api';
 import type { LogPoint } from '../../entry/LogPoint';
 import { FIRST_KEPT_WAIT_MS, TRIM_EFFECT_WAIT_MS } from '../../limits/trims';
 import type { LogStore } from '../../storage/LogStore';
@@ -11,12 +12,23 @@ import type { NodeReads } from './NodeReads';
 export interface TrimGuard {
   /** false if this node's committed pairs show that no log must be kept. */
   readonly mayKeepLogs: boolean;
+  readonly recent: RecentFirstKept;
   /** On a leader: the number of that log, or Infinity. null: it is being read, so call again soon. */
   firstKept(): number | null;
   /** Rejects unless a confirmed read shows that the logs up to this one may be trimmed. */
   checkTrim(logNumber: number): Promise<void>;
+  /** Who needs a log up to this one; null if no read is confirmed soon. */
+  passedBy(logNumber: number): Promise<PassedConsumers | null>;
   /** On a leader: the logs from this one up to the floor have just been trimmed. */
   trimmedFrom(logNumber: number): void;
+}
+
+/** The first log to keep, for advice at any node. No trim relies on it. */
+export interface RecentFirstKept {
+  /** The number of that log by a recent read, or Infinity. Without one it begins a read, and returns null. */
+  request(): number | null;
+  /** Resolves when that read has ended or is late; null from then on. */
+  readonly pending: Promise<void> | null;
 }
 
 /** The parts of a node that a {@link TrimGuard} gets. */
@@ -95,6 +107,29 @@ export class KeptLogs {
   waivesCheck(logNumber: number): boolean {
     const { disksFull, keepsLogs, trimsTo = 0 } = this.heardReport ?? this.report;
     return logNumber <= trimsTo || disksFull === true || (this.isFullFollower && keepsLogs !== true);
+  }
+
+  /** The result of a finished trim up to this log. It is read afterwards, so each try of a trim gets it. */
+  async resultOf(logNumber: number): Promise<Trimmed> {
+    const floor = this.log.localLog.floor.logNumber;
+    if (this.guard === null || !this.mayExist) return { floor };
+    const passed = await this.guard.passedBy(logNumber);
+    return passed?.count === 0 ? { floor } : { floor, passed };
+  }
+
+  /** For `info`: see {@link RecentFirstKept.request}. */
+  requestRecent(): number | null {
+    return this.guard === null || !this.mayExist ? Infinity : this.guard.recent.request();
+  }
+
+  /** See {@link RecentFirstKept.pending}. */
+  get pendingRecent(): Promise<void> | null {
+    return this.guard?.recent.pending ?? null;
+  }
+
+  /** Whether logs may have to be kept. A follower's own pairs may be too old to show that. */
+  private get mayExist(): boolean {
+    return this.guard?.mayKeepLogs === true || this.heardReport?.keepsLogs === true;
   }
 
   /** Such a node may be unable to catch up, so that no read is ever confirmed there. */

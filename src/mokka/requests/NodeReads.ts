@@ -78,7 +78,7 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
       },
     }),
     getState: () => ({
-      getInfo: () => this.whenUpToDate(() => this.parts.view.info()),
+      getInfo: () => this.info(),
       getStatus: async () => {
         const lags = await this.leaderLags();
         return this.whenUpToDate(() => this.parts.view.status(lags));
@@ -333,6 +333,14 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     const { gate, answered } = this.parts;
     if (gate.isNotYetOpen) return Promise.resolve(read());
     return this.reading(() => answered.held()).then(() => this.reading(read));
+  }
+
+  private async info(): Promise<NodeStatus['info']> {
+    const { view } = this.parts;
+    const first = await this.whenUpToDate(() => ({ info: view.info(), pending: view.pendingAdvice }));
+    if (first.pending === null) return first.info;
+    await first.pending;
+    return this.whenUpToDate(() => view.info());
   }
 
   private reading<T>(read: () => T | Promise<T>): Promise<T> {

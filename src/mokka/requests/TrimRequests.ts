@@ -17,7 +17,7 @@ interface WaitingTrim {
   readonly logNumber: number;
   /** When the request times out, monotonic ms. Each new copy of pairs postpones this. */
   deadlineAt: number;
-  readonly resolve: (trimmed: Trimmed) => void;
+  readonly resolve: (trimmed: Trimmed | Promise<Trimmed>) => void;
   readonly reject: (error: Error) => void;
   /** Whether the trim may be sent. It stays so, even if a log must be kept from then on. */
   isAllowed: boolean;
@@ -88,7 +88,8 @@ export class TrimRequests implements TrimApi {
       for (const trim of this.waiting) trim.deadlineAt = now + this.context.limits.READ_DEADLINE_MS;
     this.lastCopy = lastCopy;
     const floor = this.log.localLog.floor.logNumber;
-    for (const { resolve } of this.waiting.take(({ logNumber }) => logNumber <= floor)) resolve({ floor });
+    for (const trim of this.waiting.take(({ logNumber }) => logNumber <= floor))
+      trim.resolve(this.kept?.resultOf(trim.logNumber) ?? { floor });
     for (const { sentAt, checkedAt, reject } of this.waiting.takeOverdue(now))
       reject(sentAt > -Infinity ? notSeen() : checkedAt === null ? neverSent() : notChecked());
     for (const trim of [...this.waiting])

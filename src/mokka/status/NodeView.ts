@@ -134,6 +134,8 @@ export interface NodeViewOptions {
   readonly clocks: Pick<MemberClocks, 'offsetOf' | 'apart'>;
   /** Whether a member still loads its pairs, as far as this node knows: see `PairLoading`. */
   readonly loadsPairs: (member: string) => boolean;
+  /** The first log that a consumer needs: see `KeptLogs`. */
+  readonly kept: { requestRecent(): number | null; readonly pendingRecent: Promise<void> | null };
   /** Warnings of other parts around the node. Each returns null while there is nothing to warn of. */
   readonly warnings: readonly (() => string | null)[];
   /** The configured interval of heartbeats, ms. `electionTimeout` is in ms too. */
@@ -150,7 +152,7 @@ const GREETED_WITHIN_MS = 2000;
  */
 const SILENT_TIMEOUTS = 4;
 
-/** `info` and `status`: a node's report about itself and its peers. It changes nothing. */
+/** `info` and `status`: a node's report about itself and its peers. It stores nothing. */
 export class NodeView {
   private readonly downSince = new Map<string, number>();
   private readonly startedAt: number;
@@ -174,6 +176,11 @@ export class NodeView {
   /** A member's INDEX. */
   private memberIndex(publicKey: string): number {
     return this.options.members.numberOf(publicKey);
+  }
+
+  /** Set briefly while {@link info} lacks the safe index for a trim. Call that again when this resolves. */
+  get pendingAdvice(): Promise<void> | null {
+    return this.options.kept.pendingRecent;
   }
 
   info(): NodeInfo {
@@ -438,6 +445,8 @@ export class NodeView {
       shortage: missingBytes > 0 ? { missingBytes, firstKey: replicatedLog.pairs.firstKey } : null,
       pairs: replicatedLog.pairs.index,
       fileBytes: () => store.trimmable().reduce((sum, { bytes }) => sum + bytes, 0),
+      floor: replicatedLog.localLog.floor.logNumber,
+      firstKept: () => this.options.kept.requestRecent(),
     });
   }
 

@@ -168,6 +168,10 @@ export interface DiskRoom {
   readonly pairs: PairSize;
   /** Bytes of the files that a trim could remove. */
   readonly fileBytes: () => number;
+  /** The number of the last trimmed log. */
+  readonly floor: number;
+  /** The first log that a consumer needs, or Infinity; null if that is not known. */
+  readonly firstKept: () => number | null;
 }
 
 const MAKE_ROOM =
@@ -192,10 +196,20 @@ export function describeRoom(room: DiskRoom): string | null {
       shortage === null
         ? `reads, elections and trims still work. ${roomAdvice(room)}`
         : `reads and elections still work. A trim ${spaceAdvice(shortage, 'this node’s disk')}.`;
-    return `No space for more logs on ${list(full)}: ${effect}; ${rest}`;
+    return `No space for more logs on ${list(full)}: ${effect}; ${rest}${consumerAdvice(room)}`;
   }
   if (fill < FILLS_UP_FROM) return null;
-  return `${place} uses ${Math.floor(100 * fill)} % of its allowed disk space. ${roomAdvice(room)}`;
+  return `${place} uses ${Math.floor(100 * fill)} % of its allowed disk space. ${roomAdvice(room)}${consumerAdvice(room)}`;
+}
+
+/** The advice names no consumer, because probes and tokens with prefixes get it too. */
+function consumerAdvice({ floor, firstKept }: DiskRoom): string {
+  const first = firstKept();
+  if (first === Infinity) return '';
+  if (first === null)
+    return ' Consumers may still need logs, and this node cannot confirm which: see info at another node, or try again.';
+  const safe = first - 1 > floor ? `the highest safe index for a trim is ${first - 1}` : 'no trim is safe';
+  return ` A consumer still needs log ${first}, so ${safe}: see mokka-cluster consumers.`;
 }
 
 function roomAdvice({ pairs, fileBytes }: DiskRoom): string {

@@ -183,14 +183,26 @@ test('a trim past a stopped consumer needs --force at each input, and skip --tri
     const to = await append('lost/a');
     const stderr = having(env === npm ? 'npm took --force' : '"lost"');
     expect(await run(`trim ${to} --yes`, env)).toMatchObject({ status: 18, stderr });
-    expect(await run(`trim ${to} --force`, env)).toMatchObject({ status: 2 });
-    expect(await run(`trim --force ${to} --yes`, env)).toMatchObject({ status: 0 });
+    expect(await run(`trim ${to} --force`, env)).toMatchObject({
+      status: 2,
+      stderr: expect.stringMatching(/pass the consumer "lost".* --yes --force/) as string,
+    });
+    expect(await run(`trim --force ${to} --yes`, env)).toMatchObject({
+      status: 0,
+      stdout: `the log begins with ${to + 1}\n`,
+      stderr: having('has passed the consumer "lost"'),
+    });
     for (const node of http.cluster.running) await eventually(async () => (await node.info()).floor === to);
     expect(await run(line)).toMatchObject({ status: 2, stderr: having(`to ${to}; nothing was changed`) });
     expect(await resultOf(`${line} --yes`)).toMatchObject({ lost: { to } });
   }
   const floor = await append('lost/a');
-  expect(await http.cluster.node(1).expectOk(`trim ${floor} --force --yes`)).toMatchObject({ floor });
+  const prompt = http.cluster.node(1);
+  expect(await prompt.command(`trim ${floor}`)).toMatchObject({ error: { message: having('"lost"') } });
+  expect(await prompt.expectOk(`trim ${floor} --force --yes`)).toMatchObject({
+    floor,
+    passed: { names: ['lost'] },
+  });
 });
 
 test('trim passes a quiet consumer, after it has asked for a save', async () => {

@@ -1,4 +1,4 @@
-/** A consumer cannot save on full disks, so no trim waits for it then. */
+/** A consumer cannot save on full disks, so trims may pass it then. */
 import { statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { listConsumers, removeConsumer } from '../../../src/client';
@@ -81,7 +81,7 @@ mounting('on full disks, a follower removes a consumer, and trims past another w
   await expect(log.trim(last)).rejects.toMatchObject({ code: 'CHANGE_REFUSED' });
   await fillAll(mailers);
   expect(await removeConsumer(log, 'forgotten')).toBe(true);
-  expect(await log.trim(last)).toEqual({ floor: last });
+  expect(await log.trim(last)).toMatchObject({ floor: last, passed: { names: ['mailer'] } });
   await nodes.loggedPass('mailer');
   expect((await listConsumers(log)).consumers).toMatchObject([{ name: 'mailer', isPassedByTrim: true }]);
 });
@@ -107,5 +107,7 @@ mounting('the only full follower does not trim past a consumer, which can still 
     body: JSON.stringify({ index: last }),
   });
   expect(await answer.text()).toMatch(/disk is full.*nothing was trimmed.*another node/);
+  await problemOf(cluster, follower.options.index, /Consumers may still need logs/);
+  await problemOf(cluster, (await cluster.leader()).options.index, /highest safe index/);
   expect((await cluster.infos()).map(({ floor }) => floor)).toEqual([0, 0, 0]);
 });

@@ -26,7 +26,10 @@ test('a follower that was frozen while a consumer began refuses a trim past it, 
   follower.signalGroup('SIGCONT');
   await expect(trimmed).rejects.toMatchObject(REFUSED);
   await nodes.shows('mailer', { isPassedByTrim: false, waiting: KEYS });
-  expect(await nodes.at(follower).trim(last, { force: true })).toEqual({ floor: last });
+  expect(await nodes.at(follower).trim(last, { force: true })).toMatchObject({
+    floor: last,
+    passed: { names: ['mailer'] },
+  });
   await nodes.shows('mailer', { isPassedByTrim: true });
 });
 

@@ -3,7 +3,7 @@ import type { Change } from '../../../src/cli/consumers/consumerWords';
 import { countEvents } from '../../../src/cli/consumers/countEvents';
 import { CONSUMER_QUESTION_MS_MAX } from '../../../src/limits';
 import { awaited, containing, fail, TestedNode } from '../client/consumers/TestedNode';
-import { stoppedConsumer } from '../consumers/stoppedConsumer';
+import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';
 
 const node = new TestedNode();
 const EVENTS = { keyPrefix: '', from: 1, to: 3 };

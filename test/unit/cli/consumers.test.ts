@@ -6,7 +6,7 @@ import type { ConsumerStatus } from '../../../src/client/consumerStatus';
 import { ConditionFailedError, RequestError } from '../../../src/errors';
 import { runInProcess } from '../../support/processes/runInProcess';
 import { ConsumerRecords } from '../../../src/cli/transfer/ConsumerRecords';
-import { stoppedConsumer } from '../consumers/stoppedConsumer';
+import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';
 
 jest.mock('node:timers/promises', () => ({
   ...jest.requireActual<object>('node:timers/promises'),
@@ -55,7 +55,7 @@ test('a refused trim that cannot ask for saves ends with its refusal', async () 
   const refusal = new RequestError('CHANGE_REFUSED', 'a consumer needs log 1');
   const pairs = { page: () => Promise.reject(new RequestError('FORBIDDEN', 'no reads')) };
   const node = { trim: () => Promise.reject(refusal), pairs } as unknown as CommandNode;
-  await expect(trim.run({ node }, { index: 1, force: false })).rejects.toBe(refusal);
+  await expect(trim.run({ node }, { index: 1, force: false, yes: true })).rejects.toBe(refusal);
 });
 
 test.each([
@@ -72,7 +72,9 @@ test.each([
       pairs: { page: () => ({ pairs, next: null }), get: () => ({ ...pairs[0], index: 7 }) },
       logApi: { push },
     };
-    await expect(trim.run({ node } as never, { index: 3, force: false })).rejects.toMatchObject({ code });
+    await expect(trim.run({ node } as never, { index: 3, force: false, yes: true })).rejects.toMatchObject({
+      code,
+    });
     expect(node.trim).toHaveBeenCalledTimes(tries);
     expect(push.mock.calls.map((call) => call[2])).toEqual(Array(puts).fill({ kv: 'put', ifIndex: 7 }));
   },

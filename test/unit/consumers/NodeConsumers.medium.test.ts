@@ -26,7 +26,7 @@ import {
   RECORDS,
   TestedNode,
 } from '../client/consumers/TestedNode';
-import { stoppedConsumer } from './stoppedConsumer';
+import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';
 
 const node = new TestedNode();
 const shown = async () => (await awaited(listConsumers(node.log, { name: 'c' }))).consumers[0];
@@ -147,7 +147,7 @@ describe('a list', () => {
       { name: 'y', problems: [containing('holds retention back at log 5')] },
     ]);
     await expect(trim(8)).rejects.toThrow('"y" still needs log 5');
-    await expect(trim(900)).rejects.toThrow(/passes 504 consumers \(("a\d+", ){10}…\)$/);
+    await expect(trim(900)).rejects.toThrow(/passes 504 consumers \("y", "\w", ("a\d+", ){8}…\)$/);
     const unheld = consumersOf().consumers;
     expect((await awaited(unheld.recent())).unlisted).toBe(4);
     expect(await awaited(unheld.recent({ prefixes: ['x'] }))).toEqual({ consumers: [], unlisted: 0 });
@@ -223,13 +223,13 @@ describe('a trim', () => {
     await expect(trim(3)).rejects.toMatchObject({ code: 'CHANGE_REFUSED' });
     await expect(trim(3)).rejects.toThrow(/with force$/);
     await expect(trim(4)).rejects.toThrow(
-      /"c" still needs log 3.* safe index is 2.* passes 2 consumers \("b", "c"\)$/,
+      /"c" still needs log 3.* safe index is 2.* passes 2 consumers \("c", "b"\)$/,
     );
     await expect(trim(5)).rejects.toMatchObject({ code: 'NOT_FOUND' });
     expect([await trim(2), await trim(3, true), await trim(3)]).toEqual([
       { floor: 2 },
-      { floor: 3 },
-      { floor: 3 },
+      { floor: 3, passed: { count: 1, names: ['c'], needed: 3 } },
+      { floor: 3, passed: { count: 1, names: ['c'], needed: 3 } },
     ]);
     await expect(trim(4)).rejects.toThrow('safe index is 3');
   });
@@ -281,6 +281,37 @@ test('retention gets the first needed log from a new read for each trim, and onl
   await pass(20);
   jump(limits.NEEDED_AGE_MS_MAX + 1);
   expect(guard.firstKept()).toBeNull();
+});
+
+test('a trim succeeds although the consumers cannot be read, and says so', async () => {
+  await node.appendMany(stoppedConsumer('c', 1));
+  const { page } = consumersOf();
+  page.mockRejectedValueOnce(new RequestError('BUSY', '')).mockImplementation(never);
+  expect(await trim(1, true)).toEqual({ floor: 1, passed: null });
+  const late = node.mokka.trim(1);
+  await pass(limits.PASSED_WAIT_MS + 100, 50);
+  expect(await late).toEqual({ floor: 1, passed: null });
+});
+
+describe('the info of a store that fills up', () => {
+  const problem = async () => (await awaited(node.mokka.getDb().getState().getInfo())).problem;
+  beforeEach(async () => {
+    await node.appendMany(stoppedConsumer('c', 2));
+    Object.defineProperty(node.mokka['store'], 'fill', { value: 0.9 });
+  });
+
+  test('has the safe index at its first call, and reads it again when it is old', async () => {
+    expect(await problem()).toContain('the highest safe index for a trim is 1:');
+    await awaited(resetConsumer(node.log, 'c', { from: 1 }));
+    await pass(limits.NEEDED_AGE_MS_MAX + 100, 50);
+    expect(await problem()).toContain('no trim is safe');
+  });
+
+  test('waits only once for a read that hangs', async () => {
+    consumersOf().page.mockImplementation(never);
+    expect(await problem()).toContain('cannot confirm');
+    expect((await node.mokka.getDb().getState().getInfo()).problem).toContain('cannot confirm');
+  });
 });
 
 test('a cluster with pairs but no consumers reads nothing for retention or metrics', async () => {

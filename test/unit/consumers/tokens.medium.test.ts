@@ -2,7 +2,7 @@ import { consume, listConsumers, skipEvent, type LogClient } from '../../../src'
 import { confinedContext } from '../../../src/http/confinedContext';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { until } from '../../support/until';
-import { stoppedConsumer } from './stoppedConsumer';
+import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';
 
 let node: ServedNode;
 let billing: LogClient;

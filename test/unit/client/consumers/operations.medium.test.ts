@@ -16,7 +16,7 @@ import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { PairClient } from '../../../../src/client/pairs/PairClient';
 import { LogPages } from '../../../../src/client/reads/LogPages';
 import { all } from '../../../support/all';
-import { stoppedConsumer } from '../../consumers/stoppedConsumer';
+import { stoppedConsumer } from '../../../support/consumers/stoppedConsumer';
 import {
   awaited,
   containing,

@@ -222,6 +222,15 @@ test('a leader reports that copies do not fit only to a follower that knows that
   expect(send.mock.calls).toEqual([['c', { type: 'trimFailed', logNumber: 3, floor: 0, missingBytes: 100 }]]);
 });
 
+const guardOf = (mayKeepLogs: boolean) => ({
+  mayKeepLogs,
+  recent: { request: jest.fn(), pending: null },
+  checkTrim: jest.fn(),
+  firstKept: jest.fn(),
+  passedBy: jest.fn(),
+  trimmedFrom: jest.fn(),
+});
+
 describe('a trim at a node with a guard', () => {
   /** Requests a trim at the follower, and returns how often it is sent in three periods of retries. */
   async function sends({ trims, sent, pass }: ReturnType<typeof trimsOf>): Promise<number> {
@@ -235,7 +244,7 @@ describe('a trim at a node with a guard', () => {
 
   function guarded(checkTrim: () => Promise<void>) {
     const follower = trimsOf('b');
-    follower.kept.guard = { checkTrim, mayKeepLogs: true, firstKept: () => 1, trimmedFrom: jest.fn() };
+    follower.kept.guard = { ...guardOf(true), checkTrim, firstKept: () => 1 };
     return follower;
   }
 
@@ -339,13 +348,6 @@ describe('a trim at a node with a guard', () => {
 });
 
 describe('KeptLogs', () => {
-  const guardOf = (mayKeepLogs: boolean) => ({
-    mayKeepLogs,
-    checkTrim: jest.fn(),
-    firstKept: jest.fn(),
-    trimmedFrom: jest.fn(),
-  });
-
   test('reports kept logs without consumers only at a leader that does not know its pairs yet', () => {
     const [leader, { kept, bus }] = [trimsOf('a').kept, trimsOf('b')];
     leader.guard = kept.guard = guardOf(false);

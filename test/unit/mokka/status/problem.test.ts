@@ -115,6 +115,8 @@ describe('the room on disks', () => {
     refusesAdds: false,
     shortage: null,
     pairs: { count: 0, bytes: 0 },
+    floor: 0,
+    firstKept: () => Infinity,
     fileBytes: () => 0,
   };
 
