@@ -57,4 +57,32 @@ describe.each([RELEASED, TODAY])('at nodes of $version', ({ node }) => {
       await mailers.expectStoredOnce();
     },
   );
+
+  test('an event that has crashed today’s instances is shown and kept, and an instance of 0.7.0 retries it', async () => {
+    const mailers = new Mailers(http, 'blamed');
+    const options = { ttlMs: 2000, retryMs: NEVER_MS };
+    const last = await mailers.append(KEYS);
+    const { child } = await mailers.supervise({ crashesAt: 7, options }, KEYS - 1);
+    await expect(mailers.log.trim(last)).rejects.toThrow('"blamed"');
+    child.kill('SIGKILL');
+    await mailers.start({ module: RELEASED.client, options });
+    await mailers.sent(KEYS);
+    expect(mailers.mails.find(({ value }) => value === 7)).toMatchObject({ attempt: 2 });
+  });
+
+  test('an instance of 0.7.0 repeats no event whose mark has replaced a save', async () => {
+    const mailers = new Mailers(http, 'marked');
+    await mailers.append(KEYS - 1);
+    const { child } = await mailers.start({ failsBelow: KEYS - 1, options: { retryMs: NEVER_MS } });
+    await mailers.printed(/no address/);
+    const haveFailed = async () => (await mailers.status())?.failingKeys === KEYS - 1 || undefined;
+    await until(SERVES_WITHIN_MS, 'the failures are saved', haveFailed);
+    await mailers.append(1);
+    const mark = async () => (await mailers.log.latest('_mokka/consumers/marked#marks')) ?? undefined;
+    await until(SERVES_WITHIN_MS, 'a mark', mark);
+    child.kill('SIGKILL');
+    await mailers.append(KEYS);
+    await mailers.start({ module: RELEASED.client });
+    await mailers.expectMailedOnce();
+  });
 });

@@ -202,7 +202,9 @@ export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void
   if (own.includes('deadline') && deadline !== undefined) msOf(deadline);
 }
 
-/** Checks the options of `consume`, and warns of all others. With an ignored filter, a mailer gets all keys. */
+/**
+ * Checks the options of `consume`, and warns of all others. With an ignored filter, a mailer gets all keys.
+ */
 export function checkConsumeOptions(options: object): void {
   checkOptions('consume', options);
   const { own } = OPTIONS.consume;

@@ -63,9 +63,10 @@ export class Blocking {
   /** @param isWatched whether to measure this call although no limit applies */
   callStarts(isWatched: boolean): void {
     this.running++;
-    if (!isWatched && !this.isLimiting) return this.stopTimer();
-    this.sample.mostAtOnce = Math.max(this.sample.mostAtOnce, this.running);
-    if (this.cancelTimer === null) this.startTimer();
+    if (isWatched || this.isLimiting) {
+      this.sample.mostAtOnce = Math.max(this.sample.mostAtOnce, this.running);
+      if (this.cancelTimer === null) this.startTimer();
+    } else this.stopTimer();
   }
 
   /** @param isSuspect whether this call may begin a limit. Other code of a healthy process blocks too. */

@@ -98,8 +98,8 @@ export class ConsumerWork {
   }
 
   /**
-   * An aborted call may still clean up, and would undo its successor's work. A stop waits for it as long as for
-   * the last save, and then lets the lock expire. An instance that goes on waits only briefly.
+   * An aborted call may still clean up, and would undo its successor's work. A stop waits for it as long as
+   * for the last save, and then lets the lock expire. An instance that goes on waits only briefly.
    */
   private async awaitAbortedCalls(): Promise<void> {
     const { lock, scheduler, instance } = this;

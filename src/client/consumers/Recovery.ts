@@ -90,7 +90,9 @@ export class Recovery {
     if (this.lostCalls > 0 && !isFirstRetry) this.lostCalls--;
   }
 
-  /** An event has failed or is trimmed, and the lock has outlasted that. Returns whether this needs a save. */
+  /**
+   * An event has failed or is trimmed, and the lock has outlasted that. Returns whether this needs a save.
+   */
   acquit(index: number): boolean {
     const isNew = this.followsCrash && !this.tried.has(index);
     if (isNew) this.tried.add(index);

@@ -69,8 +69,8 @@ export class Saves {
   eventDone(key: BehindKey): void {
     const { backlog } = this.parts;
     if (this.change === 'other' || backlog.failures.has(key.first) || !this.isMarkSmaller)
-      return this.progressChanged();
-    if (!backlog.hasMark(key)) this.unmarked.set(key.hash, key.first);
+      this.change = 'other';
+    else if (!backlog.hasMark(key)) this.unmarked.set(key.hash, key.first);
     this.logsPassed();
   }
 

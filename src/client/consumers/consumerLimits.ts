@@ -24,7 +24,9 @@ export const NAME_LENGTH_MAX = 256;
 /** With this many failing keys, a consumer takes no new events. Its target is probably down. */
 export const FAILING_KEYS_MAX = 1000;
 
-/** At that limit, one key is probed this often, ms. Five probes fit into 10 s, since some keys never succeed. */
+/**
+ * At that limit, one key is probed this often, ms. Five probes fit into 10 s, since some keys never succeed.
+ */
 export const PROBE_INTERVAL_MS = 2000;
 
 /**
@@ -66,13 +68,21 @@ export const SAVE_INTERVAL_MS = 1000;
 /** After a quiet time a save waits this long, ms, so that it covers a whole burst of events. */
 export const SAVE_DELAY_MS = 20;
 
-/** A mark replaces a save if this many keys are behind for each of its events. It then has a quarter of the size. */
+/**
+ * A mark replaces a save if this many keys are behind for each of its events. It then has a quarter of the
+ * size.
+ */
 export const BEHIND_KEYS_A_MARKED_EVENT = 8;
 
-/** The progress is saved this long after such a mark, ms. Nodes read no marks, and should know within 30 s. */
+/**
+ * The progress is saved this long after such a mark, ms. Nodes read no marks, and should know within 30 s.
+ */
 export const REPLACED_SAVE_MS = 28_000;
 
-/** After a crash, a save allows at least this many calls for each slot. With fewer, calls would wait for saves. */
+/**
+ * After a crash, a save allows at least this many calls for each slot. With fewer, calls would wait for
+ * saves.
+ */
 export const UNSAVED_CALLS_A_SLOT = 4;
 
 /** The calls of one round. After a crash, each of them runs alone. */
@@ -90,7 +100,9 @@ export const CRASH_PAUSE_MS_MIN = 1000;
 /** The ended locks that an instance remembers. In an outage, several can end before one has saved. */
 export const OWN_LOCKS_MAX = 16;
 
-/** Calls may block the event loop for this fraction of `ttlMs`. A renewal can wait behind three such blocks. */
+/**
+ * Calls may block the event loop for this fraction of `ttlMs`. A renewal can wait behind three such blocks.
+ */
 export const BLOCK_SHARE_MAX = 0.2;
 
 /** After a crash, a timer with this interval, ms, measures blocks. Their lengths are exact to that much. */
@@ -117,7 +129,10 @@ export const STOP_OVERRUN_MS = LAST_SAVE_MS + 500;
 /** After an error or a reset, aborted calls get this time to clean up, ms. A reset must act within 2 s. */
 export const CLEAN_UP_MS = 1000;
 
-/** An instance checks this often, ms, whether it waits for its own process. A program may stop the old one last. */
+/**
+ * An instance checks this often, ms, whether it waits for its own process. A program may stop the old one
+ * last.
+ */
 export const OWN_PROCESS_CHECK_MS = 1000;
 
 /** A consumer without events checks this often, ms, whether its saved progress has become old. */

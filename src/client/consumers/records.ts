@@ -48,7 +48,9 @@ export interface Progress extends OfGeneration {
   readonly work?: SavedWork | undefined;
 }
 
-/** What the next lock needs to find an event that ends processes or locks. It makes no event count as done. */
+/**
+ * What the next lock needs to find an event that ends processes or locks. It makes no event count as done.
+ */
 export interface SavedWork {
   /** The index of the lock that has saved it. The saves of an instance that is ending have none. */
   readonly lock?: number | undefined;

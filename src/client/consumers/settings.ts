@@ -2,7 +2,7 @@
 import { checkKey, isDate, wholeNumberIn, wrongType } from '../arguments/checkArguments';
 import { checkConsumeOptions } from '../arguments/checkOptions';
 import { warnOnce } from '../arguments/warnOnce';
-import { callerContext, type InContext } from '../callerContext';
+import { callerContext, type InContext } from '../calls/callerContext';
 import { badArgument, RequestError } from '../clientErrors';
 import { TIMER_MS_MAX } from '../clientLimits';
 import type { EventHandler, HandlerContext, HandlingOptions } from '../consumerContract';

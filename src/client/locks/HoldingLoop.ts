@@ -1,4 +1,4 @@
-import { callerContext } from '../callerContext';
+import { callerContext } from '../calls/callerContext';
 import { RequestError } from '../clientErrors';
 import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
 import type { KeepHoldingOptions } from '../pairContract';

@@ -1,6 +1,6 @@
 /** Programs with a consumer that are killed, frozen or busy, at three real nodes. */
 import { HttpCluster } from '../../support/cluster/HttpCluster';
-import { Mailers } from '../../support/consumers/Mailers';
+import { KEYS, Mailers, NEVER_MS } from '../../support/consumers/Mailers';
 
 const options = { ttlMs: 2000 };
 
@@ -66,4 +66,46 @@ test('40 ms of synchronous work for each event keep the lock through a backlog o
   await mailers.expectMailedOnce();
   await mailers.stop();
   expect(instance.stderr).toBe('');
+});
+
+test.each([
+  ['has an unhandled rejection', { crashesAt: 7 }, /the process ended/],
+  [
+    'blocks for longer than the lock',
+    { computes: { at: 7, ms: 2500 } },
+    /blocked for \d{4,} ms .* ttlMs 2000/,
+  ],
+])('an event that %s is shown as failing, and all other keys go on', async (name, behaviour, error) => {
+  const mailers = new Mailers(http, name);
+  await mailers.append(5 * KEYS);
+  await mailers.supervise(
+    { ...behaviour, waitsMs: 20, options: { ...options, retryMs: NEVER_MS } },
+    5 * (KEYS - 1),
+  );
+  expect((await mailers.status())?.failing).toMatchObject([
+    { key: `${name}/order/7`, attempts: 1, error: expect.stringMatching(error) as unknown },
+  ]);
+  expect(mailers.mostMails).toBeLessThanOrEqual(5);
+});
+
+test('calls that compute after an await, and together outlast the lock, all get done', async () => {
+  const mailers = new Mailers(http, 'computing');
+  await mailers.append(2 * KEYS);
+  await mailers.start({ computes: { ms: 300 }, options: { ttlMs: 3000 } });
+  await mailers.sent(2 * KEYS);
+  await mailers.stop();
+  expect(mailers.mostMails).toBeLessThanOrEqual(5);
+  expect(mailers.mails.filter(({ attempt }) => attempt > 1)).toEqual([]);
+});
+
+test('a stop with a call that ignores its signal lets the lock expire, and the process exits', async () => {
+  const mailers = new Mailers(http, 'deaf');
+  await mailers.append(KEYS);
+  await mailers.start({ hangsAt: 0 });
+  await mailers.sent(KEYS - 1);
+  await mailers.stop();
+  await mailers.start();
+  await mailers.expectMailedOnce();
+  const { logs } = await mailers.log.entries({ key: '_mokka/consumers/deaf#lock' });
+  expect(logs[1]).toMatchObject({ expired: true });
 });

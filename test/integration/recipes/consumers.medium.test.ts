@@ -30,7 +30,7 @@ const valuesOf = async (key: string) =>
   (await all(node.log.scan({ from: 2, key }))).map((entry) => entry.log.value.value);
 
 const consumeWithShortPauses: typeof consume = (log, name, options, handler) => {
-  const consumer = consume(log, name, { retryMs: 1, onError: () => undefined, ...options }, handler);
+  const consumer = consume(log, name, { retryMs: [1, 1], onError: () => undefined, ...options }, handler);
   consumers.push(consumer);
   return consumer;
 };
@@ -63,11 +63,14 @@ test('the read model has counted an order after handled, also at a second instan
   expect(console.log.mock.calls).toEqual([[1], [2]]);
 });
 
-test('the mailer that gives up notes an order once, after four failures', async () => {
-  const sendMail = jest.fn().mockRejectedValue(new Error('no such mailbox'));
+test.each([
+  ['NO_SUCH_MAILBOX', 1],
+  ['ECONNREFUSED', 19],
+])('the mailer that gives up notes an order once, after the error %s in %d calls', async (code, calls) => {
+  const sendMail = jest.fn().mockRejectedValue(Object.assign(new Error('refused'), { code }));
   await run('Failures', { sendMail });
   await handled(await node.log.append('order/1', ORDER));
-  expect(sendMail).toHaveBeenCalledTimes(4);
+  expect(sendMail).toHaveBeenCalledTimes(calls);
   expect(await valuesOf('unsent')).toEqual(['order/1']);
 });
 

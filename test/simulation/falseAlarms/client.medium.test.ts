@@ -65,7 +65,7 @@ test.each([
     const request = { index: 1, key: RECORDS.control, tag: '', kv: 'put', runEnd: 1, at: 0 } as const;
     jest.spyOn(world.logs, 'all', 'get').mockReturnValue([request]);
     world.cluster.runUntil(afterMs * MS);
-    const worker = new Worker(program, new ConsumerChecks(world, { ...PLAN, isSlow }), NOTHING);
+    const worker = new Worker(program, new ConsumerChecks(world, { ...PLAN, isSlow }), NOTHING, NOTHING);
     worker['reported'](String(lastSaveLate({ name: NAME } as Settings)));
   });
   expect(broken).toEqual(rules);
@@ -94,7 +94,13 @@ test('a handler that must always fail throws when it wakes before its timeout', 
     jest.spyOn(random, 'perMille').mockReturnValue(true);
     const context = { signal: new AbortController().signal, attempt: 1 } as Parameters<EventHandler>[1];
     const event = { index: 1, value: '<1>' } as ConsumedEvent;
-    const handler = handlerOf(program, checks, new InstanceChecks(program, 1), 300);
+    const handler = handlerOf(
+      program,
+      checks,
+      new InstanceChecks(program, 1),
+      { timeoutMs: 300, ttlMs: 1000 },
+      jest.fn(),
+    );
     process.handle(() => void Promise.resolve(handler(event, context)).catch(failed));
     world.cluster.runUntil(1000 * MS);
   });

@@ -1,6 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect, type ConsumeOptions, type LogClient } from '../../../src/client';
+import {
+  connect,
+  listConsumers,
+  type ConsumeOptions,
+  type ConsumerStatus,
+  type LogClient,
+} from '../../../src/client';
 import { SERVES_WITHIN_MS } from '../cluster/Cluster';
 import type { HttpCluster } from '../cluster/HttpCluster';
 import { StartedProgram } from '../processes/StartedProgram';
@@ -21,6 +27,12 @@ interface Behaviour {
   readonly module?: string;
   /** The event with this value always fails. */
   readonly failsAt?: number;
+  /** All events with lower values always fail. */
+  readonly failsBelow?: number;
+  /** The event with this value ends the process, by an unhandled rejection. */
+  readonly crashesAt?: number;
+  /** Each call blocks the event loop for this long after an await; or only that of the event `at`. */
+  readonly computes?: { readonly ms: number; readonly at?: number };
   /** The first attempt of the event with this value never ends. */
   readonly hangsAt?: number;
   /** Each call blocks the event loop for this long. */
@@ -134,6 +146,29 @@ export class Mailers {
       `${count} events have a mail`,
       () => new Set(this.mails.map(({ value }) => value)).size >= count,
     );
+  }
+
+  /** Starts instances as a supervisor does, until `count` different events have a mail and one is failing. */
+  async supervise(behaviour: Behaviour, count: number): Promise<StartedProgram> {
+    let instance = await this.start(behaviour);
+    await this.until(`${count} events have a mail, and one is failing`, async () => {
+      if (instance.child.exitCode !== null) instance = await this.start(behaviour);
+      return (
+        new Set(this.mails.map(({ value }) => value)).size >= count &&
+        (await this.status())?.failingKeys === 1
+      );
+    });
+    return instance;
+  }
+
+  async status(): Promise<ConsumerStatus | undefined> {
+    return (await listConsumers(this.log, { name: this.name })).consumers[0];
+  }
+
+  /** The most mails for one event. */
+  get mostMails(): number {
+    const { mails } = this;
+    return Math.max(...this.values.map((value) => mails.filter((mail) => mail.value === value).length));
   }
 
   /** Sends SIGTERM to the instances that no signal has killed, and expects them to exit by themselves. */

@@ -8,16 +8,25 @@ const GATE_POLL_MS = 50;
 const log = connect(client);
 let calls = 0;
 
+const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
 async function handle({ id, key, value }, { tx, signal, attempt }) {
   while (value >= Number(readFileSync(files.gate, 'utf8'))) await delay(GATE_POLL_MS, null, { signal });
   if (++calls === behaviour.gets?.atCall) {
     writeSync(process.stdout.fd, `${behaviour.gets.signal}\n`);
     process.kill(process.pid, behaviour.gets.signal);
   }
-  if (value === behaviour.failsAt) throw new Error(`no address at attempt ${attempt}`);
+  if (value === behaviour.crashesAt) return void Promise.reject(new Error('in the background'));
+  if (behaviour.computes && value === (behaviour.computes.at ?? value)) {
+    await log.kv().get(`${name}/template`);
+    block(behaviour.computes.ms);
+    signal.throwIfAborted();
+  }
+  if (value === behaviour.failsAt || value < behaviour.failsBelow)
+    throw new Error(`no address at attempt ${attempt}`);
   if (value === behaviour.hangsAt && attempt === 1)
     await new Promise(() => signal.addEventListener('abort', () => console.log('aborted')));
-  if (behaviour.blocksMs) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, behaviour.blocksMs);
+  if (behaviour.blocksMs) block(behaviour.blocksMs);
   appendFileSync(files.mails, `${JSON.stringify({ pid: process.pid, id, value, attempt })}\n`);
   if (behaviour.waitsMs) await delay(behaviour.waitsMs);
   if (!behaviour.usesTx) return;

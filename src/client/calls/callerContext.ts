@@ -1,4 +1,4 @@
-import { runtime } from './transports/Transport';
+import { runtime } from '../transports/Transport';
 
 /** Calls a function at once, in the context of `AsyncLocalStorage` that was captured. */
 export type InContext = <Result>(call: () => Result) => Result;
