@@ -93,7 +93,7 @@ export class ConsumerWork {
   };
 
   private async finishCalls(): Promise<void> {
-    await this.scheduler?.callsEnded();
+    if (this.scheduler !== null) await this.scheduler.stop();
     this.ending.abort(ENDED);
   }
 

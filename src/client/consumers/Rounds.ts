@@ -63,13 +63,12 @@ export class Rounds {
   /** Whether the first waiting key may start. */
   get isReady(): boolean {
     const key = this.queue[0];
-    if (key === undefined || !this.parts.blocking.allowsStart) return false;
-    if (this.listedCount > 0) return this.confirmedCount > 0;
-    return this.started < this.startsMax && !this.mustList(key);
+    return key !== undefined && this.mayStart(key);
   }
 
   /** Whether the progress should be saved at once. */
   get needsSave(): boolean {
+    if (!this.isOutdated && this.queue.length === 0 && this.isHealthy) return false;
     // A slow stop may be killed. That must not look like one more crash.
     if (this.parts.stopping.aborted) return !this.isHealthy;
     if (this.isOutdated) return true;
@@ -78,19 +77,18 @@ export class Rounds {
     return this.mustList(key) ? this.fitsRound(key) : this.started >= this.startsMax && !this.hasLoneCall;
   }
 
-  add(key: BehindKey): void {
-    this.queue.push(key);
+  /** Returns true if the key's call must begin now. Otherwise the key waits for {@link takeReady}. */
+  enter(key: BehindKey): boolean {
+    const starts = this.queue.length === 0 && this.mayStart(key);
+    if (starts) this.countStart();
+    else this.queue.push(key);
+    return starts;
   }
 
-  /** Returns the first waiting key, if it may start. Its call must begin at once. */
-  start(): BehindKey | undefined {
+  /** Returns the first waiting key, if it may start. Its call must begin now. */
+  takeReady(): BehindKey | undefined {
     if (!this.isReady) return undefined;
-    if (this.listedCount > 0) {
-      this.listedCount--;
-      this.confirmedCount--;
-    }
-    this.started++;
-    this.parts.blocking.callStarts(!this.isHealthy);
+    this.countStart();
     return this.queue.shift();
   }
 
@@ -137,6 +135,22 @@ export class Rounds {
   saved(): void {
     this.confirmedCount = this.listedCount;
     this.startsMax = this.nextStartsMax;
+  }
+
+  /** @param key the next one to start */
+  private mayStart(key: BehindKey): boolean {
+    if (!this.parts.blocking.allowsStart) return false;
+    if (this.listedCount > 0) return this.confirmedCount > 0;
+    return this.started < this.startsMax && !this.mustList(key);
+  }
+
+  private countStart(): void {
+    if (this.listedCount > 0) {
+      this.listedCount--;
+      this.confirmedCount--;
+    }
+    this.started++;
+    this.parts.blocking.callStarts(!this.isHealthy);
   }
 
   /** Lists as many of the waiting keys as fit. Returns whether no other call may start. */

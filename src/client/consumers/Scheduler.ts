@@ -14,8 +14,6 @@ import { without } from './without';
 
 interface SchedulerParts extends CallParts, FailingParts {
   readonly rounds: Rounds;
-  /** Aborted when no more calls may start. */
-  readonly stopping: AbortSignal;
 }
 
 /**
@@ -35,6 +33,8 @@ export class Scheduler {
   /** The slots of calls, and of keys that read their events. */
   private usedSlots = 0;
   private readonly slices = new TimeSlices(() => this.fillSlots());
+  /** Whether a stop has begun, or the work has ended. Reading a signal for each call would slow a backlog. */
+  private isEnding = false;
   private limitReportedAt = -Infinity;
   private wakeReader = NOTHING;
   private onLastCall = NOTHING;
@@ -73,12 +73,15 @@ export class Scheduler {
     const { rounds, saves } = this.parts;
     this.admitRetries();
     while ((rounds.isReady || this.hasSlotToGive) && this.prepareStart()) {
-      if (this.hasSlotToGive) this.giveSlot();
-      const key = rounds.start();
+      const key = rounds.takeReady();
       if (key !== undefined) void this.useSlot(key);
+      else if (this.hasSlotToGive) this.giveSlot();
     }
     saves.roundsChanged();
-    if (this.hasCapacity) this.wakeReader();
+    if (!this.hasCapacity) return;
+    this.wakeReader();
+    // Resolving a promise again takes Node.js a microsecond.
+    this.wakeReader = NOTHING;
   }
 
   /** Carries out the skips and the retry that an operator has put into the control record. */
@@ -96,8 +99,9 @@ export class Scheduler {
     this.stopped.resume().catch(fail);
   }
 
-  /** Call it at a stop. Resolves when no call runs. */
-  async callsEnded(): Promise<void> {
+  /** Starts no more calls. Resolves when none runs. */
+  async stop(): Promise<void> {
+    this.isEnding = true;
     this.parts.saves.roundsChanged();
     if (this.calls.size > 0) await new Promise<void>((resolve) => (this.onLastCall = resolve));
   }
@@ -120,10 +124,10 @@ export class Scheduler {
 
   /** Ends an overdue lock, and enters a time slice. Returns whether a handler may start now. */
   private prepareStart(): boolean {
-    const { lock, stopping, signal, saves } = this.parts;
+    const { lock, saves } = this.parts;
     // No timer has ended the lock if the process was suspended or blocked.
     lock.check();
-    return !stopping.aborted && !signal.aborted && !saves.isStuck && this.slices.enter();
+    return !this.isEnding && !saves.isStuck && this.slices.enter();
   }
 
   private admitRetries(): void {
@@ -131,14 +135,14 @@ export class Scheduler {
     for (let key = retries.admit(); key !== undefined; key = retries.admit()) this.keys.add(key);
   }
 
-  /** The next ready key reads its events, passes one that needs no call, or waits to start its call. */
+  /** The next ready key reads its events, passes one that needs no call, or begins or awaits its call. */
   private giveSlot(): void {
     const { backlog, store, rounds } = this.parts;
     const key = this.keys.take();
     if (key === undefined) return;
     if (key.event === undefined) void this.useSlot(key);
     else if (backlog.isMarked(key) || store.isSkipped(key.first)) this.done(key);
-    else rounds.add(key);
+    else if (rounds.enter(key)) void this.useSlot(key);
   }
 
   private async useSlot(key: BehindKey): Promise<void> {
@@ -224,6 +228,7 @@ export class Scheduler {
   }
 
   private abort(reason: unknown): void {
+    this.isEnding = true;
     this.failing.close();
     const calls = [...this.calls.values()];
     for (const call of calls) call.abort(reason);
