@@ -51,13 +51,13 @@ export type { ClientPlant };
  * - Taken: a hold fails with CONDITION_FAILED only if it has seen a pair of its key.
  * - Work ends first: `keepHolding` releases no lock while its work runs.
  * - Every event: a consumer's handler succeeds for each event, unless a trim is reported or an operator skips
- *   it. No progress passes an event before that. Stopped keys go on when their loss is accepted.
+ *   it. No progress or mark passes an event before that. Stopped keys go on when their loss is accepted.
  * - Key's order: an event runs only after the previous one of its key has succeeded.
  * - Writes once: an event's writes through `tx` are stored once. Then neither it nor an earlier event of its
  *   key runs again. None are stored after its skip, or for the generation before a reset.
  * - No repeat: an event runs after its success only if that instance has crashed, or has reported trouble.
  * - Other keys: events that crash or block their process get a rising `attempt`, and all others get done.
- *   Without faults, none of those runs under more than five locks for each bad event.
+ *   Without faults, none of those runs under more than five locks for each bad event, or beside its retry.
  * - Starts: no handler starts while a save is overdue, after a stop, or beyond `concurrency`.
  * - Handled: `handled` resolves at each instance, and only when the events have succeeded.
  */

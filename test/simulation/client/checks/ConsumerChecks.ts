@@ -1,5 +1,5 @@
 import { TrimmedError, type ConsumedEvent } from '../../../../src/client';
-import type { Control, Progress } from '../../../../src/client/consumers/records';
+import type { Control, Mark, Progress } from '../../../../src/client/consumers/records';
 import { Random } from '../../../support/Random';
 import { BadEvents } from '../consumers/BadEvents';
 import { RECORDS, type ConsumerPlan } from '../consumers/plan';
@@ -159,6 +159,7 @@ export class ConsumerChecks {
     for (const generation of new Set([this.present, ...this.generations.values()])) generation.add(log);
     if (key === RECORDS.lock && kv === 'put') this.lock = index;
     if (key === RECORDS.control) this.controlPut(JSON.parse(this.world.logs.valueAt(index)) as Control);
+    if (key === RECORDS.marks) this.marked(JSON.parse(this.world.logs.valueAt(index)) as Mark);
     if (key === RECORDS.progress)
       this.progressPut(JSON.parse(this.world.logs.valueAt(index)) as Progress, index);
   }
@@ -182,6 +183,14 @@ export class ConsumerChecks {
     if (isReset) for (const log of world.logs.all.slice(progress.next - 1, index)) present.add(log);
     present.saved = progress;
     this.expectDone(progress.needed - 1, `Every event: the progress has reached ${progress.needed}`);
+  }
+
+  private marked({ done }: Mark): void {
+    for (const { index } of done) {
+      const event = this.present.events.get(index);
+      if (event === undefined || !isDone(event))
+        this.violated(`Every event: ${index} has a mark, but is not done`);
+    }
   }
 
   private written(run: Run): void {

@@ -26,13 +26,17 @@ export class BadEvents {
     this.ordinals = Array.from({ length: hasAny ? random.between(1, 2) : 0 }, () => random.below(40));
   }
 
-  begins({ event }: Run): void {
+  begins({ event, instance }: Run): void {
     const { bad, plan, world } = this;
     if (event.runs.length === 1 && this.ordinals.includes(this.firstRuns++)) bad.push(event);
     // Faults repeat events too.
-    if (plan.harm === null || world.profile.faults !== 'none' || bad.includes(event)) return;
+    if (plan.harm === null || world.profile.faults !== 'none') return;
+    const { live } = instance;
+    const blamed = live.find((run) => bad.includes(run.event) && run.attempt === 2);
+    if (blamed !== undefined && live.length > 1)
+      world.cluster.violated(`Other keys: the bad event ${blamed.event.log.index} is not retried alone`);
     const locks = new Set(event.runs.map(({ lock }) => lock)).size;
-    if (locks > RUNS_MAX * Math.max(1, bad.length))
+    if (!bad.includes(event) && locks > RUNS_MAX * Math.max(1, bad.length))
       world.cluster.violated(`Other keys: event ${event.log.index} has run under ${locks} locks`);
   }
 

@@ -27,7 +27,7 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
   },
   {
     name: 'bad-event-has-company',
-    story: 'An event that has run at a crash runs beside others again, and without a pause.',
+    story: 'An event that has run at a crash runs beside others again.',
     rule: 'Other keys',
     plant: () => wrap(Recovery.prototype, 'runsAlone', () => false),
   },
@@ -38,13 +38,14 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     plant: () => wrap(Blocking.prototype, 'close', (close) => (close(), 0)),
   },
   {
-    name: 'mark-covers-next-event',
-    story: 'A mark that replaces a save covers all events of its key that the main reader has passed.',
-    rule: "Key's order",
+    name: 'mark-covers-unfinished',
+    story: 'A mark that replaces a save also lists the first events of the keys that are behind.',
+    rule: 'Every event',
     plant: () =>
       wrap(Saves.prototype, 'eventDone', (eventDone, saves, key) => {
         eventDone(key);
-        saves['unmarked'].set(key.hash, key['events'].at(-1)?.index ?? key.first);
+        for (const { hash, first } of saves['parts'].backlog.behind.values())
+          saves['unmarked'].set(hash, first);
       }),
   },
   {
