@@ -23,7 +23,9 @@ export class Blocking {
   private sample = emptySample();
   /** `callMs` does not fall before this time. */
   private keptUntil = 0;
-  private checkedAt = 0;
+  /** When the timer was set, and how much of the time since then the samples have counted, ms. */
+  private tickedAt = 0;
+  private countedMs = 0;
   private blockEndedAt = -Infinity;
   /** The last block that exceeded the budget. */
   private longBlock = { ms: 0, endedAt: -Infinity };
@@ -102,19 +104,21 @@ export class Blocking {
     report(callsBlock(settings, Math.round(ms), this.slots));
   }
 
+  /** Only the timer ends a block. Many calls may end within one. */
   private check(): void {
     const now = performance.now();
-    const ms = now - this.checkedAt;
-    this.checkedAt = now;
+    const ms = now - this.tickedAt;
     if (ms < BLOCK_MS_MIN) return;
     this.blockEndedAt = now;
-    this.sample.totalMs += ms;
+    this.sample.totalMs += ms - this.countedMs;
+    this.countedMs = ms;
     this.sample.longestMs = Math.max(this.sample.longestMs, ms);
     if (ms > this.budgetMs) this.longBlock = { ms, endedAt: now };
   }
 
   private startTimer(): void {
-    this.checkedAt = performance.now();
+    this.tickedAt = performance.now();
+    this.countedMs = 0;
     this.cancelTimer = inBackground(BLOCK_CHECK_MS, () => {
       this.check();
       this.startTimer();

@@ -57,12 +57,14 @@ export class FailingKeys {
 
   /** Takes a key that has failed under an earlier lock. A deploy may have mended it, so it seldom pauses. */
   inherit(key: BehindKey): void {
-    const { settings, recovery } = this.parts;
-    const attempts = this.attemptsOf(key);
-    const pauses = recovery.pausesFirst && recovery.wasBlamed(key.first);
-    // With equal pauses, the same event would always crash first.
-    const ms = Math.max(spread(CRASH_PAUSE_MS_MIN), pauseMsAfter(attempts, settings.retryMs));
-    this.retries.add(key, { attempts, callMs: 0, dueAt: pauses ? performance.now() + ms : 0 });
+    const { recovery } = this.parts;
+    const ms = this.inheritedPauseMs(key);
+    if (ms > 0 && !recovery.runsAlone(key.first)) recovery.acquit(key.first);
+    this.retries.add(key, {
+      attempts: this.attemptsOf(key),
+      callMs: 0,
+      dueAt: ms > 0 ? performance.now() + ms : 0,
+    });
   }
 
   /** The attempt that a call of the key's first event would be now. */
@@ -84,7 +86,8 @@ export class FailingKeys {
     const now = performance.now();
     const last = backlog.failures.get(key.first);
     const dueAt = isEarly ? this.retries.dueAtOf(key) : now + pauseMsAfter(attempts, settings.retryMs);
-    backlog.failed(key, isEarly && last !== undefined ? last : { attempts, error: describeError(thrown) });
+    const failure = { attempts, error: describeError(thrown), failedAt: Date.now() };
+    backlog.failed(key, isEarly ? (last ?? failure) : failure);
     if (last === undefined) saves.progressChanged();
     else saves.failuresChanged();
     this.retries.endTurn(key);
@@ -96,6 +99,16 @@ export class FailingKeys {
   close(): void {
     this.retries.close();
     this.probes.close();
+  }
+
+  private inheritedPauseMs(key: BehindKey): number {
+    const { settings, backlog, recovery } = this.parts;
+    const ms = pauseMsAfter(this.attemptsOf(key), settings.retryMs);
+    // With equal pauses, the same event would always crash first.
+    if (recovery.wasBlamed(key.first))
+      return recovery.pausesFirst ? Math.max(spread(CRASH_PAUSE_MS_MIN), ms) : 0;
+    if (!recovery.keepsPauses || recovery.runsAlone(key.first)) return 0;
+    return ms - Math.max(0, Date.now() - (backlog.failures.get(key.first)?.failedAt ?? 0));
   }
 
   private attemptsOf({ first }: BehindKey): number {

@@ -33,7 +33,7 @@ export interface CallParts {
  */
 export class HandlerCall {
   /** Resolves when the code of the last run has ended, even after an abort. Only this class sets it. */
-  returned: Promise<void> | null = null;
+  returned = Promise.resolve();
   private run: HandlerRun | null = null;
   /** Whether the last run has ended well, so that its commit may have been sent. */
   private isCommitting = false;

@@ -23,6 +23,8 @@ export class Recovery {
   readonly blamed: BehindKey | null = null;
   /** Whether the events that were blamed begin with their pauses. */
   readonly pausesFirst: boolean = false;
+  /** Whether other failing events go on with their pauses. Each restart would otherwise use up an attempt. */
+  readonly keepsPauses: boolean = false;
   /** The unfinished events before this index have seen one crash; 0 when the instance is past them. */
   private crashedOnceBefore = 0;
   /** Those before this index have seen two. */
@@ -44,10 +46,11 @@ export class Recovery {
     // An instance of 0.7.0 may have saved the progress since.
     for (const index of backlog.failures.keys()) if (this.wasBlamed(index)) this.alone.add(index);
     this.retries = store.retries;
-    if (previous === lock.index) return;
+    if (previous >= lock.index) return;
 
     this.retries = saved.retries ?? 0;
     this.pausesFirst = this.retries === store.retries;
+    this.keepsPauses = this.pausesFirst && running.length > 0;
     this.crashedOnceBefore = lock.index;
     this.crashedTwiceBefore = previous;
     this.lostCalls = saved.lostCalls ?? 0;
@@ -91,7 +94,7 @@ export class Recovery {
   }
 
   /**
-   * An event has failed or is trimmed, and the lock has outlasted that. Returns whether this needs a save.
+   * An event only waits in its pause, or is trimmed. Returns whether this needs a save.
    */
   acquit(index: number): boolean {
     const isNew = this.followsCrash && !this.tried.has(index);

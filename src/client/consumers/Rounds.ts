@@ -92,6 +92,13 @@ export class Rounds {
     return this.queue.shift();
   }
 
+  /** Removes a waiting key, unless a save has listed it. Returns whether it has. */
+  cancel(key: BehindKey): boolean {
+    const at = this.queue.indexOf(key, this.listedCount);
+    if (at >= 0) this.queue.splice(at, 1);
+    return at >= 0;
+  }
+
   /** The call of this event has ended, and the event is done. */
   succeeded(index: number): void {
     this.parts.blocking.callEnded(this.listed.has(index));
@@ -99,14 +106,14 @@ export class Rounds {
   }
 
   /**
-   * The call of this event has failed. Its other tasks may still end the process, so the event stays a
+   * The call of this event has failed. Its other tasks may still end the process, so a listed event stays a
    * suspect for a moment. Resolves after that, with whether the progress has changed.
    */
   async failed(index: number): Promise<boolean> {
     const { recovery, blocking, signal } = this.parts;
     const isListed = this.listed.has(index);
     blocking.callEnded(isListed);
-    if (!isListed && this.isHealthy) return false;
+    if (!isListed) return recovery.acquit(index);
     await wait(LATE_CRASH_MS, signal);
     if (signal.aborted) return false;
     this.unlist(index);

@@ -1,9 +1,9 @@
 import { RequestError, TrimmedError } from '../clientErrors';
 import type { LogEntry } from '../contract';
-import { NOTHING, onAbort } from '../waits';
+import { NOTHING, onAbort, waitAtMost } from '../waits';
 import type { BehindKey } from './BehindKey';
 import { skipped, theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
-import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, WARNINGS_INTERVAL_MS } from './consumerLimits';
+import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, LAST_SAVE_MS, WARNINGS_INTERVAL_MS } from './consumerLimits';
 import { FailingKeys, type FailingParts } from './FailingKeys';
 import { HandlerCall, type CallParts } from './HandlerCall';
 import { ReadyKeys } from './ReadyKeys';
@@ -22,8 +22,8 @@ interface SchedulerParts extends CallParts, FailingParts {
  * its events never overlap.
  */
 export class Scheduler {
-  /** Resolves when the handlers that the work's end has aborted have returned. Only this class sets it. */
-  abortedCalls: Promise<unknown> = Promise.resolve();
+  /** Resolves when the aborted handlers have returned. Only this class sets it. */
+  abortedCalls: Promise<void> = Promise.resolve();
   private readonly keys = new ReadyKeys();
   private readonly failing: FailingKeys;
   private readonly stopped: StoppedKeys;
@@ -86,14 +86,14 @@ export class Scheduler {
 
   /** Carries out the skips and the retry that an operator has put into the control record. */
   obeyControl(): void {
-    const { backlog, store, fail } = this.parts;
+    const { backlog, store, rounds, fail } = this.parts;
     const retriesAll = store.retries !== this.retries;
     this.retries = store.retries;
     for (const key of backlog.behind.values())
       if (store.isSkipped(key.first)) {
         this.calls.get(key)?.abort(skipped(key.first));
-        // A skipped event waits for no other key's retry.
-        if (this.failing.retries.cancel(key)) this.keys.add(key);
+        // A skipped event waits for no other key's call.
+        if (this.failing.retries.cancel(key) || rounds.cancel(key)) this.keys.add(key);
       } else if (retriesAll) this.failing.retries.endPause(key);
     this.fillSlots();
     this.stopped.resume().catch(fail);
@@ -177,7 +177,7 @@ export class Scheduler {
   }
 
   private async handle(key: BehindKey, event: LogEntry): Promise<void> {
-    const { store, rounds, signal } = this.parts;
+    const { lock, store, rounds, signal } = this.parts;
     const { failing, retries } = this;
     const index = key.first;
     const attempt = failing.attemptOf(key);
@@ -188,6 +188,8 @@ export class Scheduler {
       if (!store.isSkipped(index)) await call.start();
     } catch (thrown) {
       if (!store.isSkipped(index)) failure = { thrown };
+      // After a timeout or a skip, a call may run on for ever. It must not hold up each later stop.
+      this.awaitAtEnd(waitAtMost(LAST_SAVE_MS, call.returned, lock.signal));
     }
     this.calls = without(this.calls, key);
     if (signal.aborted) return;
@@ -219,6 +221,10 @@ export class Scheduler {
     this.fillSlots();
   }
 
+  private awaitAtEnd(returned: Promise<void>): void {
+    this.abortedCalls = this.abortedCalls.then(() => returned);
+  }
+
   private reportLimit(what: string): void {
     const { settings, report } = this.parts;
     if (performance.now() < this.limitReportedAt + WARNINGS_INTERVAL_MS) return;
@@ -230,9 +236,10 @@ export class Scheduler {
   private abort(reason: unknown): void {
     this.isEnding = true;
     this.failing.close();
-    const calls = [...this.calls.values()];
-    for (const call of calls) call.abort(reason);
-    this.abortedCalls = Promise.all(calls.flatMap(({ returned }) => returned ?? []));
+    for (const call of this.calls.values()) {
+      call.abort(reason);
+      this.awaitAtEnd(call.returned);
+    }
     this.wakeReader();
   }
 }

@@ -3,7 +3,7 @@
  * A release that changes the meaning of any record raises the version of the control record.
  */
 import { parse } from '../answers/answers';
-import { listOf, objectOf, optional, text, whole, type Shape } from '../answers/shapes';
+import { flag, listOf, objectOf, optional, text, whole, type Shape } from '../answers/shapes';
 import type { LogEntry } from '../contract';
 import type { Pair } from '../pairContract';
 import { KEY_BYTES_MAX } from '../sharedLimits';
@@ -71,8 +71,12 @@ export interface SavedWork {
 export interface Failure {
   readonly attempts: number;
   readonly error: string;
-  /** true if it was the only event to run when a lock ended without a last save. Release 0.7.0 ignores it. */
-  readonly endedLock?: unknown;
+  /**
+   * When it last failed, by that instance's clock: ms since 1970. Release 0.7.0 saves neither of these two.
+   */
+  readonly failedAt?: number | undefined;
+  /** Whether it was the only event to run when a lock ended without a last save. */
+  readonly endedLock?: boolean | undefined;
 }
 
 /** Says that these events are done, and so are all earlier events of their keys. */
@@ -119,10 +123,12 @@ export const isProgress = objectOf<Omit<Progress, 'work'>>({
   marksFrom: positive,
   needed: positive,
 });
-export const isFailure = objectOf<Omit<Failure, 'endedLock'> & OfGeneration>({
+export const isFailure = objectOf<Failure & OfGeneration>({
   generation: text,
   attempts: positive,
   error: text,
+  failedAt: optional(whole),
+  endedLock: optional(flag),
 });
 export const isMark = objectOf<Mark>({
   generation: text,

@@ -109,6 +109,20 @@ describe('an event that ends the process', () => {
     expect(process.callsOf(2).length).toBeLessThanOrEqual(4);
   });
 
+  test('long after it has thrown lets all others get done', async () => {
+    await appendOrders(10);
+    const process = new Supervisor(
+      (die, { index }) => {
+        if (index !== 1) return sleep(600);
+        void sleep(500).then(die);
+        return fail();
+      },
+      { concurrency: 1, retryMs: 1000 },
+    );
+    await process.until(() => process.done.size === 9);
+    expect(process.mostRuns).toBeLessThanOrEqual(5);
+  });
+
   test('is named if it throws first', async () => {
     await appendOrders(100);
     const process = new Supervisor((die, { index }) => {
@@ -139,9 +153,16 @@ describe('an event that ends the process', () => {
 describe('an event that was blamed for a crash', () => {
   async function blamed(retryMs = 3000) {
     await appendOrders(1);
-    const process = new Supervisor((die, { index }) => (index === 1 ? sleep(100).then(die) : sleep(1000)), {
-      retryMs,
-    });
+    const process = new Supervisor(
+      (die, event, context) => {
+        if (event.key === 'f') fail();
+        if (event.key === 'h') return hang(event, context);
+        return event.index === 1 ? sleep(100).then(die) : sleep(1000);
+      },
+      {
+        retryMs,
+      },
+    );
     await process.until(() => process.instance.errors.length > 0);
     expect(process.calls.splice(0)).toHaveLength(3);
     return process;
@@ -186,6 +207,29 @@ describe('an event that was blamed for a crash', () => {
     await process.restart();
     await pass(1500);
     expect([process.calls, await failing()]).toMatchObject([[{ attempt: 2 }], [{ attempts: 2 }]]);
+  });
+
+  test('uses up no attempt of another failing key by its crashes', async () => {
+    const process = await blamed(20_000);
+    const index = await node.append('f1');
+    await pass(1100);
+    await process.instance.stop();
+    process.start();
+    await process.until(() => process.callsOf(1).length === 1);
+    await process.restart();
+    await pass(1000);
+    expect(process.callsOf(index)).toHaveLength(1);
+  });
+
+  test('no longer holds up other keys after a skip, while it waits for a long call', async () => {
+    const process = await blamed();
+    await node.append('h1');
+    await pass(3500);
+    const index = await node.append('a1');
+    expect(process.callsOf(index)).toEqual([]);
+    await awaited(skipEvent(node.log, 'c', 1));
+    await pass(100);
+    expect(process.callsOf(index)).toHaveLength(1);
   });
 
   test('leaves no trace after a skip', async () => {
@@ -307,6 +351,21 @@ describe('calls that block the event loop after an await', () => {
     process.start();
     await process.until(() => process.done.size === 80);
     expect([losses(process), await failing()]).toEqual([[], []]);
+  });
+
+  test('all get done if each ends before the next one continues', async () => {
+    await appendOrders(40);
+    let turn = Promise.resolve();
+    const process = new Supervisor(async (_die, _event, { signal }) => {
+      await sleep(10);
+      await (turn = turn.then(async () => {
+        for (let step = 0; step < 30; step++) await Promise.resolve();
+        block(500);
+      }));
+      signal.throwIfAborted();
+    });
+    await process.until(() => process.done.size === 40);
+    expect(losses(process)).toHaveLength(2);
   });
 
   test('get their full concurrency back when they no longer block', async () => {

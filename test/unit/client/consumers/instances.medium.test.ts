@@ -58,8 +58,11 @@ describe('an instance that is stopped', () => {
     expect((await node.start()).runs.sort()).toEqual(['a1', 'a2', 'b2']);
   });
 
-  test('keeps its lock until its aborted calls have cleaned up', async () => {
-    const old = await node.start({}, (...call) => hang(...call).then(() => sleep(3500)));
+  test.each([
+    ['the stop', 60_000],
+    ['timeoutMs', 280],
+  ])('keeps its lock until the calls that %s has aborted have cleaned up', async (_, timeoutMs) => {
+    const old = await node.start({ timeoutMs }, (...call) => hang(...call).then(() => sleep(3500)));
     const next = await node.start();
     void old.consumer.stop({ deadline: 100 });
     await pass(3500);
