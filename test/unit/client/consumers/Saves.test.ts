@@ -1,0 +1,109 @@
+import type { LogContent } from '../../../../src/client/appends/appendRequests';
+import { RequestError } from '../../../../src/client/clientErrors';
+import type { Rounds } from '../../../../src/client/consumers/Rounds';
+import { Saves } from '../../../../src/client/consumers/Saves';
+import { FAILED, keyAt, partsWith, upTo, useFakeTime } from './parts';
+
+useFakeTime();
+
+function start(behindKeys = 100) {
+  const parts = partsWith(upTo(behindKeys));
+  const { backlog, store } = parts;
+  const written: string[] = [];
+  const write = ({ key }: LogContent) => written.push(key.slice(key.indexOf('#') + 1));
+  const commit = jest.fn(() => Promise.resolve(1));
+  Object.assign(store, { transact: (_: unknown, work: (tx: object) => void) => (work({ write }), commit()) });
+  const rounds = {
+    isHealthy: true,
+    needsSave: false,
+    prepareSave: () => ({}),
+    saved: (): void => void (rounds.needsSave = false),
+  };
+  const { signal } = new AbortController();
+  const saves = new Saves({ ...parts, rounds: rounds as unknown as Rounds }, new Map(), signal);
+  void saves.run(signal);
+  const finish = (index: number, { usesTx = false } = {}) => {
+    const key = keyAt(index);
+    if (usesTx) backlog.beginCommit(key);
+    saves.eventDone(key);
+    backlog.close(key);
+    backlog.behind.delete(key.hash);
+  };
+  const askForRound = () => {
+    rounds.needsSave = true;
+    saves.roundsChanged();
+  };
+  /** Lets time pass, and returns the names of the records that were sent meanwhile. */
+  const writesIn = async (ms: number) => {
+    await jest.advanceTimersByTimeAsync(ms);
+    return written.splice(0);
+  };
+  return { backlog, rounds, commit, finish, askForRound, writesIn };
+}
+
+describe('a finished event', () => {
+  test.each([
+    [15, 'progress'],
+    [16, 'marks'],
+  ])('with %d other keys behind is saved in the %s', async (others, record) => {
+    const { finish, writesIn } = start(others + 1);
+    finish(2);
+    expect(await writesIn(20)).toEqual([record]);
+  });
+
+  test('is saved in the progress if it has held retention back, and the next one in a mark', async () => {
+    const { finish, writesIn } = start();
+    finish(1);
+    expect(await writesIn(20)).toEqual(['progress']);
+    finish(3);
+    expect(await writesIn(1000)).toEqual(['marks']);
+  });
+
+  test('is saved in the progress if it has failed before', async () => {
+    const { backlog, finish, writesIn } = start();
+    backlog.failures.set(2, FAILED);
+    finish(2);
+    expect(await writesIn(20)).toEqual(['progress']);
+  });
+
+  test('is saved in the progress after a crash', async () => {
+    const { rounds, finish, writesIn } = start();
+    rounds.isHealthy = false;
+    finish(2);
+    expect(await writesIn(20)).toEqual(['progress']);
+  });
+
+  test('that has committed its own mark causes only one save, after 28 s', async () => {
+    const { finish, writesIn } = start();
+    finish(2, { usesTx: true });
+    expect(await writesIn(28_019)).toEqual([]);
+    expect(await writesIn(1)).toEqual(['progress']);
+    expect(await writesIn(60_000)).toEqual([]);
+  });
+});
+
+describe('the save of a round', () => {
+  test('waits for a timer, so that an unhandled rejection ends the process first', async () => {
+    const { commit, askForRound, writesIn } = start();
+    askForRound();
+    for (let microtask = 0; microtask < 100; microtask++) await Promise.resolve();
+    expect(commit).not.toHaveBeenCalled();
+    expect(await writesIn(1)).toEqual(['progress']);
+  });
+
+  test('does not delay the save of the next finished event', async () => {
+    const { finish, askForRound, writesIn } = start();
+    askForRound();
+    await writesIn(1);
+    finish(1);
+    expect(await writesIn(20)).toEqual(['progress']);
+  });
+
+  test('is repeated only after a second, if the store is full', async () => {
+    const { commit, askForRound, writesIn } = start();
+    commit.mockRejectedValueOnce(new RequestError('STORE_FULL', 'no space'));
+    askForRound();
+    expect(await writesIn(999)).toEqual(['progress']);
+    expect(await writesIn(2)).toEqual(['progress']);
+  });
+});
