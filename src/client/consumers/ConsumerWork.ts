@@ -8,6 +8,7 @@ import { CLEAN_UP_MS, IDLE_CHECK_MS, LAST_SAVE_MS } from './consumerLimits';
 import type { ConsumerStart } from './ConsumerStart';
 import { ConsumerStore, GenerationEnded } from './ConsumerStore';
 import { EventReads } from './EventReads';
+import { FailureRecords } from './FailureRecords';
 import { keyHashOf } from './keyHash';
 import type { OwnLocks } from './OwnLocks';
 import { listAsWorking } from './ownProcess';
@@ -138,7 +139,8 @@ export class ConsumerWork {
     const recovery = new Recovery(parts, work);
     const blocking = new Blocking(parts, work.blockMs ?? 0);
     const rounds = new Rounds({ ...parts, recovery, blocking }, work.lock === lock.index);
-    const saves = new Saves({ ...parts, rounds }, failures, this.givingUp.signal);
+    const failureRecords = new FailureRecords(settings, store.generation, failures);
+    const saves = new Saves({ ...parts, rounds }, failureRecords, this.givingUp.signal);
     const commits = new SharedCommits(settings);
     const scheduler = new Scheduler({ ...parts, reads, recovery, rounds, saves, commits });
     onAbort(signal, () =>
@@ -149,7 +151,7 @@ export class ConsumerWork {
     // Each put of the control pair is also a request to save, which a trim may wait for.
     const obey = (index: number): void => {
       scheduler.obeyControl();
-      reads.passOtherLogs(index).then(() => saves.progressChanged(), fail);
+      reads.passOtherLogs(index).then(() => saves.requested(), fail);
     };
     scheduler.fillSlots();
     this.follow(reads, scheduler, parts, saves).catch(fail);

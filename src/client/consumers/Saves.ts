@@ -13,7 +13,8 @@ import {
   SAVE_LATE_MS,
 } from './consumerLimits';
 import type { ConsumerStore } from './ConsumerStore';
-import { formatRecord, type Failure } from './records';
+import type { FailureRecords, FailureWrite } from './FailureRecords';
+import { formatRecord } from './records';
 import type { Report } from './reports';
 import type { Rounds } from './Rounds';
 import type { Settings } from './settings';
@@ -51,18 +52,24 @@ export class Saves {
 
   constructor(
     private readonly parts: SaveParts,
-    private readonly savedFailures: Map<number, Failure | null>,
+    private readonly failureRecords: FailureRecords,
     /** Gives up the save in flight. */
     private readonly givingUp: AbortSignal,
   ) {
     this.savedNext = parts.backlog.next;
     this.savedNeeded = parts.backlog.needed;
-    if (savedFailures.size > 0) this.failuresChanged();
+    if (failureRecords.hasAny) this.failuresChanged();
   }
 
   progressChanged(): void {
     this.change = 'other';
     this.failuresChanged();
+  }
+
+  /** An operator has put the control pair, and will look for the present progress and errors. */
+  requested(): void {
+    this.failureRecords.refillBudget();
+    this.progressChanged();
   }
 
   /** Call it before the backlog learns that the key's first event is done. */
@@ -100,6 +107,7 @@ export class Saves {
       // An unhandled rejection of the last call ends the process now, before the next call can be blamed.
       if (isUrgent) await wait(0, ended);
       isLast = ended.aborted;
+      if (isLast) this.failureRecords.refillBudget();
       if (isLast || isUrgent || performance.now() >= this.progressDueAt) this.change = 'other';
       await this.save(() => ended.aborted && !isLast);
       if (!isUrgent || this.isStuck) earliestAt = performance.now() + SAVE_INTERVAL_MS;
@@ -127,7 +135,8 @@ export class Saves {
 
   private async untilDue(earliestAt: number, ended: AbortSignal): Promise<void> {
     while (!ended.aborted && !this.isUrgent) {
-      const ms = Math.max(earliestAt, Math.min(this.dueAt, this.progressDueAt)) - performance.now();
+      const dueAt = Math.min(this.dueAt, this.progressDueAt, this.failureRecords.dueAt);
+      const ms = Math.max(earliestAt, dueAt) - performance.now();
       if (ms <= 0) return;
       const timer = ms < Infinity ? setTimeout(() => this.wake(), Math.ceil(ms)) : undefined;
       await new Promise<void>((wake) => (this.wake = wake));
@@ -138,7 +147,7 @@ export class Saves {
   /** @param isHurried whether the last save waits for this one. The failures are then left to it. */
   private async save(isHurried: () => boolean): Promise<void> {
     const cancelTimer = onTimeout(SAVE_LATE_MS, () => (this.isStuck = true));
-    const failures = new Map(this.parts.backlog.failures);
+    const failures = this.failureRecords.prepareWrites(this.parts.backlog.failures);
     let isProgressSaved = false;
     this.dueAt = Infinity;
     try {
@@ -187,29 +196,12 @@ export class Saves {
   }
 
   /** These pairs are written apart, so that the progress is saved even at a cluster's limit of pairs. */
-  private async saveFailures(
-    failures: ReadonlyMap<number, Failure>,
-    isHurried: () => boolean,
-  ): Promise<void> {
-    const { savedFailures: saved } = this;
-    const all = new Set([...saved.keys(), ...failures.keys()]);
-    const changed = [...all].filter((index) => saved.get(index) !== failures.get(index));
-    while (changed.length > 0 && !isHurried()) {
-      const some = changed
-        .splice(0, FAILURES_A_WRITE_MAX)
-        .map((index) => [index, failures.get(index)] as const);
-      await this.write(some.map(([index, failure]) => this.logOf(index, failure)));
-      for (const [index, failure] of some)
-        if (failure === undefined) saved.delete(index);
-        else saved.set(index, failure);
+  private async saveFailures(writes: FailureWrite[], isHurried: () => boolean): Promise<void> {
+    while (writes.length > 0 && !isHurried()) {
+      const some = writes.splice(0, FAILURES_A_WRITE_MAX);
+      await this.write(some.map(({ log }) => log));
+      for (const write of some) this.failureRecords.written(write);
     }
-  }
-
-  private logOf(index: number, failure: Failure | undefined): LogContent {
-    const { settings, store } = this.parts;
-    const key = `${settings.keys.failing}${index}`;
-    if (failure === undefined) return { key, value: '', kv: 'delete' };
-    return { key, value: formatRecord({ generation: store.generation, ...failure }), kv: 'put' };
   }
 
   private async write(logs: readonly LogContent[]): Promise<void> {

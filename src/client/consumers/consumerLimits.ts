@@ -151,6 +151,15 @@ export const ERROR_LENGTH_MAX = 1000;
 /** Records of failures in one transaction. It stays below 1 MiB if JSON escapes each of their characters. */
 export const FAILURES_A_WRITE_MAX = 128;
 
+/**
+ * The budget for failures that replace earlier ones of their events: 35 MB a day. That covers 500 keys with
+ * short errors at the longest default pause. Beyond it, the stored attempts and errors lag.
+ */
+export const REWRITE_BYTES_A_SECOND = 400;
+
+/** The most of that budget that is saved up. It covers 20 attempts of 1,000 keys with short errors. */
+export const REWRITE_BURST_BYTES = 4 * 1024 * 1024;
+
 /** A read is retried this long, ms, before the consumer reports it and begins again. */
 export const READ_DEADLINE_MS = 60_000;
 

@@ -1,5 +1,6 @@
 import type { LogContent } from '../../../../src/client/appends/appendRequests';
 import { RequestError } from '../../../../src/client/clientErrors';
+import { FailureRecords } from '../../../../src/client/consumers/FailureRecords';
 import type { Rounds } from '../../../../src/client/consumers/Rounds';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { FAILED, keyAt, partsWith, upTo, useFakeTime } from './parts';
@@ -20,7 +21,8 @@ function start(behindKeys = 100) {
     saved: (): void => void (rounds.needsSave = false),
   };
   const { signal } = new AbortController();
-  const saves = new Saves({ ...parts, rounds: rounds as unknown as Rounds }, new Map(), signal);
+  const failures = new FailureRecords(parts.settings, 'g', new Map());
+  const saves = new Saves({ ...parts, rounds: rounds as unknown as Rounds }, failures, signal);
   void saves.run(signal);
   const finish = (index: number, { usesTx = false } = {}) => {
     const key = keyAt(index);

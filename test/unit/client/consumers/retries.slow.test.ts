@@ -166,3 +166,30 @@ describe('with 500 failing keys', () => {
     expect(await saves()).toBe(before + 1);
   });
 });
+
+describe('100 keys that have failed 16 times with long errors', () => {
+  const storedAttempts = async () => {
+    const { consumers } = await awaited(listConsumers(node.log, { name: 'c' }));
+    return consumers[0]?.failing?.map(({ attempts }) => attempts);
+  };
+
+  test.each<[string, (instance: { stop(deadline: number): Promise<void> }) => Promise<unknown>]>([
+    ['at a stop', (instance) => instance.stop(0)],
+    ['at a put of the control pair', () => node.change({ control: {} }).then(() => pass(1500))],
+    ['within 15 minutes', () => pass(900_000, 1000)],
+  ])('have fewer stored attempts, which catch up %s', async (_, act) => {
+    await appendKeys(100, 'bad');
+    const instance = await node.start(
+      { concurrency: 200, retryMs: [1000, 1000], timeoutMs: Infinity },
+      (event, context) => {
+        if (context.attempt <= 16) throw new Error('語'.repeat(1000));
+        return hang(event, context);
+      },
+    );
+    while (instance.runs.length < 1700) await pass(1000, 50);
+    await pass(2000, 50);
+    expect(await storedAttempts()).not.toEqual(Array(100).fill(16));
+    await act(instance);
+    expect(await storedAttempts()).toEqual(Array(100).fill(16));
+  });
+});

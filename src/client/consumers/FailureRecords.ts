@@ -1,0 +1,73 @@
+import type { LogContent } from '../appends/appendRequests';
+import { REWRITE_BURST_BYTES, REWRITE_BYTES_A_SECOND } from './consumerLimits';
+import { formatRecord, type Failure } from './records';
+import type { Settings } from './settings';
+
+/** The put or delete of one event's failure. */
+export interface FailureWrite {
+  readonly index: number;
+  /** undefined for a delete. */
+  readonly failure: Failure | undefined;
+  readonly log: LogContent;
+}
+
+const MS_A_BYTE = 1000 / REWRITE_BYTES_A_SECOND;
+
+/**
+ * Decides which failures a save writes. A new or ended failure is always written. A repeated one has a
+ * budget, because each write repeats its error, and failing keys hold retention back. It sends nothing.
+ */
+export class FailureRecords {
+  /** When the next deferred failure may be written, monotonic ms. Only this class sets it. */
+  dueAt = Infinity;
+  /** The budget is used up until this time, monotonic ms. */
+  private spentUntil = -Infinity;
+
+  constructor(
+    private readonly settings: Settings,
+    private readonly generation: string,
+    /** The stored failures, the one that was written last at the end. null is a pair of no use. */
+    private readonly stored: Map<number, Failure | null>,
+  ) {}
+
+  get hasAny(): boolean {
+    return this.stored.size > 0;
+  }
+
+  refillBudget(): void {
+    this.spentUntil = -Infinity;
+  }
+
+  /** The writes that bring the stored failures up to date, as far as the budget allows. */
+  prepareWrites(failures: ReadonlyMap<number, Failure>): FailureWrite[] {
+    const now = performance.now();
+    const writes: FailureWrite[] = [];
+    this.spentUntil = Math.max(this.spentUntil, now - REWRITE_BURST_BYTES * MS_A_BYTE);
+    this.dueAt = Infinity;
+    for (const index of new Set([...this.stored.keys(), ...failures.keys()])) {
+      const stored = this.stored.get(index);
+      const failure = failures.get(index);
+      if (stored === failure) continue;
+      const isRepeated = stored != null && failure !== undefined;
+      if (isRepeated && this.spentUntil > now) {
+        this.dueAt = this.spentUntil;
+        continue;
+      }
+      const log = this.logOf(index, failure);
+      if (isRepeated) this.spentUntil += new TextEncoder().encode(log.key + log.value).length * MS_A_BYTE;
+      writes.push({ index, failure, log });
+    }
+    return writes;
+  }
+
+  written({ index, failure }: FailureWrite): void {
+    this.stored.delete(index);
+    if (failure !== undefined) this.stored.set(index, failure);
+  }
+
+  private logOf(index: number, failure: Failure | undefined): LogContent {
+    const key = `${this.settings.keys.failing}${index}`;
+    if (failure === undefined) return { key, value: '', kv: 'delete' };
+    return { key, value: formatRecord({ generation: this.generation, ...failure }), kv: 'put' };
+  }
+}
