@@ -10,19 +10,27 @@ const RESOURCE = 'mokka-cluster';
  * Captures the caller's context for its callbacks. Timers and connections are shared, so a callback would
  * otherwise begin with the tenant or the trace of any other task.
  *
- * Nothing is captured in a browser, before Node.js 20.16, and where a runtime has only a stub that throws.
+ * Nothing is captured in a browser, and where a runtime has only a stub that throws.
  */
 export function callerContext(): InContext {
   try {
-    const { AsyncResource } = runtime().getBuiltinModule?.(
-      'node:async_hooks',
-    ) as typeof import('node:async_hooks');
-    const captured = new AsyncResource(RESOURCE);
+    const newResource = resourceFactory();
+    const captured = newResource();
     // Each call gets a copy, because `enterWith` changes the resource in which it runs.
-    const copy = (): typeof captured => new AsyncResource(RESOURCE);
-    const inContext: InContext = (call) => captured.runInAsyncScope(copy).runInAsyncScope(call);
+    const inContext: InContext = (call) => captured.runInAsyncScope(newResource).runInAsyncScope(call);
     return inContext(() => inContext);
   } catch {
     return (call) => call();
   }
+}
+
+/** The client imports no module of Node.js, because bundlers for browsers would fail at it. */
+function resourceFactory(): () => import('node:async_hooks').AsyncResource {
+  const hooks = runtime().getBuiltinModule?.('node:async_hooks') as
+    typeof import('node:async_hooks') | undefined;
+  if (hooks !== undefined) return () => new hooks.AsyncResource(RESOURCE);
+  // Before Node.js 20.16 there is only this way: `process` inherits from EventEmitter.
+  const emitter = Object.getPrototypeOf(Object.getPrototypeOf(runtime())) as object;
+  const { EventEmitterAsyncResource } = emitter.constructor as typeof import('node:events');
+  return () => new EventEmitterAsyncResource({ name: RESOURCE }).asyncResource;
 }

@@ -1,16 +1,14 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { keepHolding } from '../../../../src/client';
-import { unless } from '../../../support/processes/disturbances';
 import { awaited, containing, fail, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
-const withContexts = unless('getBuiltinModule' in process ? null : 'contexts, which need Node.js 20.16');
 
 describe('the context of AsyncLocalStorage', () => {
   const scope = new AsyncLocalStorage<string>();
   afterEach(() => scope.disable());
 
-  withContexts.each([
+  test.each([
     ['run', (name: string, work: () => unknown) => scope.run(name, work)],
     ['enterWith', (name: string, work: () => unknown) => (scope.enterWith(name), work())],
   ])(
@@ -35,7 +33,7 @@ describe('the context of AsyncLocalStorage', () => {
     },
   );
 
-  withContexts('is that of keepHolding in each run of its work, and in its onError', async () => {
+  test('is that of keepHolding in each run of its work, and in its onError', async () => {
     const seen: unknown[] = [];
     const stop = new AbortController();
     const options = { ttlMs: 1000, signal: stop.signal, onError: () => seen.push(scope.getStore()) };
