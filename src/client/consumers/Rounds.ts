@@ -5,6 +5,7 @@ import { LATE_CRASH_MS, ROUND_CALLS_MAX, UNSAVED_CALLS_A_SLOT } from './consumer
 import type { SavedWork } from './records';
 import type { Recovery } from './Recovery';
 import type { Settings } from './settings';
+import { CRASHED } from './uncaughtExceptions';
 
 interface RoundsParts {
   readonly settings: Settings;
@@ -41,6 +42,8 @@ export class Rounds {
   private nextStartsMax: number;
   /** Whether the saved progress is that of another lock, or lists a call that has ended. */
   private isOutdated: boolean;
+  /** What the last save before the end has allowed; null if this lock has allowed no call. */
+  private allowed: SavedWork | null;
 
   /** @param hasSavedLock whether this lock has begun the consumer, and so has saved already */
   constructor(
@@ -49,6 +52,7 @@ export class Rounds {
   ) {
     this.startsMax = this.nextStartsMax = hasSavedLock ? Infinity : 0;
     this.isOutdated = !hasSavedLock;
+    this.allowed = hasSavedLock ? { lock: parts.lock.index } : null;
   }
 
   get waitingCount(): number {
@@ -128,6 +132,8 @@ export class Rounds {
     recovery.update();
     if (stopping.aborted || signal.aborted) {
       this.nextStartsMax = Infinity;
+      // The next lock must find what a real crash would have left.
+      if (stopping.reason === CRASHED && this.allowed !== null) return this.allowed;
       return { alone: recovery.record().alone, blockMs };
     }
     const otherCalls = this.chooseRound() ? 0 : this.callsUntilNextSave();
@@ -136,7 +142,8 @@ export class Rounds {
     this.startsMax = Math.min(this.startsMax, this.nextStartsMax);
     this.lastListed = this.isHealthy ? [] : [...this.listed];
     const calls = this.isHealthy ? {} : { running: this.lastListed, otherCalls };
-    return { lock: lock.index, ...calls, ...recovery.record(), blockMs };
+    this.allowed = { lock: lock.index, ...calls, ...recovery.record(), blockMs };
+    return this.allowed;
   }
 
   saved(): void {

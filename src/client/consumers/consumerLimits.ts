@@ -94,6 +94,9 @@ export const ALONE_EVENTS_MAX = FAILING_KEYS_MAX + ROUND_CALLS_MAX;
 /** A failed call can be blamed for a crash for this long, ms. A second promise of it may reject unhandled. */
 export const LATE_CRASH_MS = 250;
 
+/** A stop this soon after an uncaught exception counts as a crash, ms. Servers may be closed first. */
+export const CRASH_STOP_MS = 10_000;
+
 /** The shortest pause of an event that has ended a lock, ms. Other keys go on only during that pause. */
 export const CRASH_PAUSE_MS_MIN = 1000;
 

@@ -49,10 +49,11 @@ export interface Progress extends OfGeneration {
 }
 
 /**
- * What the next lock needs to find an event that ends processes or locks. It makes no event count as done.
+ * The calls that an instance may be running. After a crash, the next lock searches them for its cause. No
+ * event counts as done by these fields.
  */
 export interface SavedWork {
-  /** The index of the lock that has saved it. The saves of an instance that is ending have none. */
+  /** The index of the lock that has saved it. The saves of a clean end have none. */
   readonly lock?: number | undefined;
   /** The events that may run until the next save, and how many other calls may start. No number: any. */
   readonly running?: readonly number[] | undefined;

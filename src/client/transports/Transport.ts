@@ -50,6 +50,7 @@ export class NotSent extends Error {
 /** The part of Node's `process` that the client uses. Browsers have none. */
 interface Runtime {
   readonly getBuiltinModule?: (name: string) => unknown;
+  readonly on?: (event: string, listener: () => void) => unknown;
   readonly pid?: number;
   readonly versions?: Readonly<Record<string, string | undefined>>;
 }

@@ -17,7 +17,7 @@ export interface TrimGuard {
   firstKept(): number | null;
   /** Rejects unless a confirmed read shows that the logs up to this one may be trimmed. */
   checkTrim(logNumber: number): Promise<void>;
-  /** Who needs a log up to this one; null if no read is confirmed soon. */
+  /** The consumers that a trim up to this log passes; null if no quorum confirms their read in time. */
   passedBy(logNumber: number): Promise<PassedConsumers | null>;
   /** On a leader: the logs from this one up to the floor have just been trimmed. */
   trimmedFrom(logNumber: number): void;

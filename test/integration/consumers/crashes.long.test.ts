@@ -70,6 +70,7 @@ test('40 ms of synchronous work for each event keep the lock through a backlog o
 
 test.each([
   ['has an unhandled rejection', { crashesAt: 7 }, /the process ended/],
+  ['has an uncaught exception, at which the program stops', { throwsInCallbackAt: 7 }, /the process ended/],
   [
     'blocks for longer than the lock',
     { computes: { at: 7, ms: 2500 } },

@@ -31,6 +31,8 @@ interface Behaviour {
   readonly failsBelow?: number;
   /** The event with this value ends the process, by an unhandled rejection. */
   readonly crashesAt?: number;
+  /** The event with this value throws in a callback, and never ends. The program then stops in order. */
+  readonly throwsInCallbackAt?: number;
   /** Each call blocks the event loop for this long after an await; or only that of the event `at`. */
   readonly computes?: { readonly ms: number; readonly at?: number };
   /** The first attempt of the event with this value never ends. */

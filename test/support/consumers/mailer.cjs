@@ -17,6 +17,8 @@ async function handle({ id, key, value }, { tx, signal, attempt }) {
     process.kill(process.pid, behaviour.gets.signal);
   }
   if (value === behaviour.crashesAt) return void Promise.reject(new Error('in the background'));
+  if (value === behaviour.throwsInCallbackAt)
+    await new Promise(() => process.nextTick(() => JSON.parse('no JSON')));
   if (behaviour.computes && value === (behaviour.computes.at ?? value)) {
     await log.kv().get(`${name}/template`);
     block(behaviour.computes.ms);
@@ -36,6 +38,8 @@ async function handle({ id, key, value }, { tx, signal, attempt }) {
 
 const mailer = consume(log, name, { ...options, codec: JSON }, handle);
 process.once('SIGTERM', () => mailer.stop());
+if (behaviour.throwsInCallbackAt !== undefined)
+  process.once('uncaughtException', () => mailer.stop({ deadline: 200 }).then(() => process.exit(1)));
 mailer.done.catch((error) => {
   console.error(`done: ${error.code}: ${error.message}`);
   process.exitCode = 1;

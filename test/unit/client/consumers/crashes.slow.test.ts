@@ -19,6 +19,8 @@ import {
 } from './TestedNode';
 
 const node = new TestedNode();
+// Each test's clock begins anew, so the time of an earlier test's exception would lie ahead.
+afterEach(() => Reflect.deleteProperty(globalThis, Symbol.for('mokka-cluster:last uncaught exception')));
 
 /** Each event has its own key. Its value is its index. */
 const appendOrders = (count: number) =>
@@ -308,6 +310,23 @@ test.each<[string, (process: Supervisor) => Promise<unknown>]>([
   }
   await pass(100);
   expect(process.calls.map(({ attempt }) => attempt)).toEqual(Array(7).fill(1));
+});
+
+test.each([
+  [10_000, [1, 1, 1, 2]],
+  [10_001, [1, 1, 1, 1]],
+])('stops that come %d ms after an uncaught exception lead to the attempts %j', async (ms, attempts) => {
+  await appendOrders(1);
+  const supervisor = new Supervisor((_die, ...call) => hang(...call), { retryMs: 1 });
+  for (let lock = 1; lock < 4; lock++) {
+    await supervisor.until(() => supervisor.calls.length === lock);
+    process.emit('uncaughtExceptionMonitor', new Error('in a callback'));
+    await pass(ms);
+    await supervisor.instance.stop(10);
+    supervisor.start();
+  }
+  await pass(11_000);
+  expect(supervisor.calls.map(({ attempt }) => attempt)).toEqual(attempts);
 });
 
 test('a healthy instance writes its progress once at its start, and once at its stop', async () => {
