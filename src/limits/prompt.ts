@@ -185,6 +185,9 @@ export const REMOTE_DEADLINE_MS = 35_000;
  */
 export const DELETE_LAST_ANSWERS_MS = 2000;
 
+/** A shell changes a consumer's record this many ms after its warning. That is the time to read it. */
+export const RECORD_WARNING_MS = 8000;
+
 /**
  * How long a refused `trim` waits for consumers to save, and the pause between its tries, ms. An
  * instance saves within about a second.

@@ -33,7 +33,7 @@ import { pairCommand, printPairs, readPairWords } from './shellPairs';
 import { readTransaction } from './shellTransaction';
 import type { OneShot } from './shellWords';
 import { socketRunner } from './socketRunner';
-import { confirmRecordChange, terminalRunner } from './terminalRunner';
+import { terminalRunner, warnOfRecordChange } from './terminalRunner';
 import { checkedNode } from './urlVariable';
 import { valueFromInput } from './valueFromInput';
 
@@ -122,7 +122,7 @@ async function answer(
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const { command } = parsed;
-  if (environment.isForPerson) await confirmRecordChange(parsed, environment, environment.signal);
+  if (environment.isForPerson) await warnOfRecordChange(parsed, environment, environment.signal);
   const writer = command.effect === 'write' ? runner : null;
   const result = await waitFor((done) => runner.run(parsed, done), writer, environment);
   if (json) return { result };

@@ -1,10 +1,12 @@
 import { once } from 'node:events';
+import { wait } from '../../client/waits';
+import { RECORD_WARNING_MS } from '../../limits';
 import { RecordFilter, withoutRecords } from '../commands/hiddenRecords';
 import { recordWarning } from '../commands/recordWarning';
 import type { LogList } from '../render/renderTables';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import { badArgument } from './parseOptions';
-import { isYes, type Shell } from './Program';
+import type { Shell } from './Program';
 
 /** A runner for a person: its lists hide the records of consumers. */
 export function terminalRunner(runner: CommandRunner): CommandRunner {
@@ -34,17 +36,20 @@ export function terminalRunner(runner: CommandRunner): CommandRunner {
   };
 }
 
-/** Asks before a command changes a consumer's record. @throws RequestError BAD_ARGUMENT without a yes */
-export async function confirmRecordChange(
+/**
+ * Warns before a command changes a consumer's record, and leaves time for Ctrl-C. A question would stop the
+ * scripts that run at a terminal.
+ *
+ * @throws RequestError BAD_ARGUMENT if it is interrupted
+ */
+export async function warnOfRecordChange(
   { command, given }: ParsedCommand,
   { ask, err }: Pick<Shell, 'ask' | 'err'>,
   signal: AbortSignal,
 ): Promise<void> {
   const warning = recordWarning(command, given);
   if (warning === null || ask === undefined) return;
-  err(warning);
-  // A value that was typed for `-` has ended stdin, so no answer could come.
-  if (process.stdin.readableEnded) return;
-  if (!isYes(await ask('Change it anyway? [y/N] ', signal)))
-    throw badArgument('the answer was not yes; nothing was changed');
+  err(`${warning}\nIt will be changed in ${RECORD_WARNING_MS / 1000} s. Press Ctrl-C to keep it.`);
+  await wait(RECORD_WARNING_MS, signal);
+  if (signal.aborted) throw badArgument('the command was interrupted; nothing was changed');
 }

@@ -84,27 +84,38 @@ describe.each(['the socket', 'HTTP'])('at a shell, over %s', (way) => {
     expect([keysIn(stdout), stdout.split(HIDDEN).length]).toEqual([['User/1', 'user/2', 'user/3'], 2]);
   });
 
-  withScript('each change of a record warns, and needs a yes', async () => {
-    for (const words of [
-      `kv delete '${control}'`,
-      `kv put '${control}' new`,
-      `transaction '${DELETION}'`,
-      'kv delete --prefix _',
-    ]) {
-      await log.kv().put(control, 'old');
-      for (const typed of ['\n', 'y\n']) {
-        const change = start(words);
-        await change.shows('[y/N]');
-        change.type(typed);
-        const { status, stdout } = await change.ended;
-        expect(stdout).toContain('repeat or lose events');
-        const isKept = (await log.kv().get(control))?.value === 'old';
-        expect([status, isKept]).toEqual(typed === '\n' ? [2, true] : [0, false]);
-      }
+  withScript('each change of a record warns, and Ctrl-C keeps the record', async () => {
+    await log.kv().put(control, 'old');
+    for (const words of [`kv delete '${control}'`, `kv put '${control}' new`, `transaction '${DELETION}'`]) {
+      const change = start(words);
+      await change.shows('Press Ctrl-C');
+      change.type('\x03');
+      const { status, stdout } = await change.ended;
+      expect(stdout).toMatch(/repeat or lose events[^]*nothing was changed/);
+      expect([status, (await log.kv().get(control))?.value]).toEqual([2, 'old']);
     }
   });
 
-  withScript('a change in a pipe, with JSON or without input neither warns nor asks', async () => {
+  withScript('a script at a terminal changes a record without any input', async () => {
+    await log.kv().put(control, 'old');
+    expect(await start(`kv delete '${control}'`).ended).toMatchObject({ status: 0 });
+    expect(await log.kv().get(control)).toBeNull();
+  });
+
+  withScript('the question about a prefix warns of its records', async () => {
+    await log.kv().put(control, 'old');
+    for (const typed of ['\n', 'y\n']) {
+      const change = start('kv delete --prefix _');
+      await change.shows('[y/N]');
+      change.type(typed);
+      const { status, stdout } = await change.ended;
+      expect(stdout).toContain('repeat or lose events');
+      const isKept = (await log.kv().get(control))?.value === 'old';
+      expect([status, isKept]).toEqual(typed === '\n' ? [2, true] : [0, false]);
+    }
+  });
+
+  withScript('a change in a pipe, with JSON or without input does not warn', async () => {
     for (const rest of ['| cat', '--json', '< /dev/null']) {
       await log.kv().put(control, 'old');
       expect(await printed(`kv delete '${control}' ${rest}`)).not.toContain('lose events');
@@ -112,7 +123,7 @@ describe.each(['the socket', 'HTTP'])('at a shell, over %s', (way) => {
     }
   });
 
-  withScript('a put whose typed value has ended the input warns, and waits for no answer', async () => {
+  withScript('a put whose typed value has ended the input warns, and is stored', async () => {
     const put = start(`kv put '${control}' -`);
     put.type('typed\n\x04');
     expect((await put.ended).stdout).toContain('lose events');
