@@ -68,7 +68,7 @@ export class NodeConsumers implements ConsumerApi {
       if (name !== undefined && rows.length === 0)
         throw new RequestError('NOT_FOUND', noSuchConsumer(name).message);
       await waitAtMost(COUNT_WAIT_MS, this.scan.run());
-      return { consumers: rows.map((row) => statusOf(row, prefixes)), unlisted };
+      return { consumers: rows.map((row) => statusOf(row, this.node.areDisksFull(), prefixes)), unlisted };
     } finally {
       this.lists--;
     }
@@ -84,7 +84,7 @@ export class NodeConsumers implements ConsumerApi {
     const { rows, unlisted } = performance.now() - this.last.at <= RECENT_AGE_MS_MAX ? this.last : NONE;
     const own = rows.filter(({ status }) => isWithin(status.name, prefixes));
     return {
-      consumers: own.map((row) => statusOf(row, prefixes)),
+      consumers: own.map((row) => statusOf(row, this.node.areDisksFull(), prefixes)),
       unlisted: prefixes === undefined ? unlisted : 0,
     };
   }
@@ -142,7 +142,11 @@ export class NodeConsumers implements ConsumerApi {
 }
 
 /** A token gets no count of events beyond its prefixes. By trying prefixes, it could spell out their keys. */
-function statusOf({ status, fault, events: all, readAt }: Row, prefixes?: readonly string[]): ConsumerStatus {
+function statusOf(
+  { status, fault, events: all, readAt }: Row,
+  areDisksFull: boolean,
+  prefixes?: readonly string[],
+): ConsumerStatus {
   const events = all !== null && isWithin(all.keyPrefix, prefixes) ? all : null;
   const oldest = events?.oldest ?? null;
   const counted = {
@@ -151,7 +155,7 @@ function statusOf({ status, fault, events: all, readAt }: Row, prefixes?: readon
     hasMoreWaiting: events?.hasMore ?? false,
     oldest: oldest && { index: oldest.index, key: oldest.key, ageMs: Math.max(0, readAt - oldest.createdAt) },
   };
-  return { ...counted, problems: problemsOf(counted, fault) };
+  return { ...counted, problems: problemsOf(counted, fault, areDisksFull) };
 }
 
 function isWithin(text: string, prefixes: readonly string[] = ['']): boolean {

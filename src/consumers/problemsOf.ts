@@ -5,7 +5,11 @@ import type { ConsumerStatus } from '../client/consumerStatus';
 import { STUCK_MS } from '../limits/consumers';
 
 /** A consumer's troubles, the worst first, each with its way out. */
-export function problemsOf(status: Omit<ConsumerStatus, 'problems'>, fault: RecordFault | null): string[] {
+export function problemsOf(
+  status: Omit<ConsumerStatus, 'problems'>,
+  fault: RecordFault | null,
+  areDisksFull: boolean,
+): string[] {
   const { name, needed, failingKeys, instance, oldest } = status;
   const problems: string[] = [];
   if (fault !== null) problems.push(`needs an operator, because ${faultAdvice(name, fault)}`);
@@ -30,6 +34,11 @@ export function problemsOf(status: Omit<ConsumerStatus, 'problems'>, fault: Reco
   if (status.holdsRetention)
     problems.push(
       `holds retention back at log ${needed}: let it catch up, or run ${commandFor('remove', name)}`,
+    );
+  // Without room, most of the advice above fails.
+  if (areDisksFull && problems.length > 0)
+    problems.push(
+      'cannot save, because the disks are full: make room as mokka-cluster info says; until then retry, skip and reset fail',
     );
   return problems;
 }

@@ -279,6 +279,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       reads,
       logger,
       dueLogNumber: () => reads.readNow(() => retention?.dueLogNumber() ?? 0),
+      areDisksFull: () => this[KEPT_LOGS].areDisksFull,
     });
     this[KEPT_LOGS].guard = part.guard;
     return part;

@@ -113,7 +113,8 @@ export class Scheduler {
   private get hasCapacity(): boolean {
     const { settings, backlog } = this.parts;
     if (settings.order === 'log') return backlog.behind.size === 0;
-    if (backlog.failures.size >= FAILING_KEYS_MAX || backlog.behind.size >= BEHIND_KEYS_MAX) return false;
+    if (backlog.failures.size >= settings.failingKeysMax || backlog.behind.size >= BEHIND_KEYS_MAX)
+      return false;
     return this.keys.newCount < settings.concurrency;
   }
 

@@ -37,6 +37,8 @@ export interface GuardedNode {
   readonly logger: ElectionLogger;
   /** The last log that `retain.days` or `retain.logs` would trim now, if none had to be kept; or 0. */
   readonly dueLogNumber: () => number;
+  /** Whether full disks keep the cluster from storing logs, as its leader says. */
+  readonly areDisksFull: () => boolean;
 }
 
 /** Decides when trims obey the node's {@link TrimGuard}. Only full disks can overrule it. */
@@ -80,6 +82,10 @@ export class KeptLogs {
     return leader === null ? null : this.reports.trimsOf(leader);
   }
 
+  get areDisksFull(): boolean {
+    return (this.heardReport ?? this.report).disksFull === true;
+  }
+
   /** On a leader: see {@link TrimGuard.firstKept}. */
   first(): number | null {
     const first = this.guard === null ? Infinity : this.guard.firstKept();
@@ -105,8 +111,8 @@ export class KeptLogs {
    * try would then be refused, while the first one removes the rest.
    */
   waivesCheck(logNumber: number): boolean {
-    const { disksFull, keepsLogs, trimsTo = 0 } = this.heardReport ?? this.report;
-    return logNumber <= trimsTo || disksFull === true || (this.isFullFollower && keepsLogs !== true);
+    const { keepsLogs, trimsTo = 0 } = this.heardReport ?? this.report;
+    return logNumber <= trimsTo || this.areDisksFull || (this.isFullFollower && keepsLogs !== true);
   }
 
   /** The result of a finished trim up to this log. It is read afterwards, so each try of a trim gets it. */

@@ -446,6 +446,10 @@ export class NodeView {
       pairs: replicatedLog.pairs.index,
       fileBytes: () => store.trimmable().reduce((sum, { bytes }) => sum + bytes, 0),
       floor: replicatedLog.localLog.floor.logNumber,
+      firstFileEnd: () => {
+        const [file] = store.trimmable();
+        return file === undefined ? Infinity : replicatedLog.localLog.logNumberAt(file.last);
+      },
       firstKept: () => this.options.kept.requestRecent(),
     });
   }

@@ -170,6 +170,8 @@ export interface DiskRoom {
   readonly fileBytes: () => number;
   /** The number of the last trimmed log. */
   readonly floor: number;
+  /** The number of the last log in the oldest file that a trim could remove; Infinity if there is none. */
+  readonly firstFileEnd: () => number;
   /** The first log that a consumer needs, or Infinity; null if that is not known. */
   readonly firstKept: () => number | null;
 }
@@ -203,13 +205,15 @@ export function describeRoom(room: DiskRoom): string | null {
 }
 
 /** The advice names no consumer, because probes and tokens with prefixes get it too. */
-function consumerAdvice({ floor, firstKept }: DiskRoom): string {
+function consumerAdvice({ floor, firstFileEnd, firstKept }: DiskRoom): string {
   const first = firstKept();
   if (first === Infinity) return '';
   if (first === null)
     return ' Consumers may still need logs, and this node cannot confirm which: see info at another node, or try again.';
-  const safe = first - 1 > floor ? `the highest safe index for a trim is ${first - 1}` : 'no trim is safe';
-  return ` A consumer still needs log ${first}, so ${safe}: see mokka-cluster consumers.`;
+  const hasSafeTrim = first - 1 > floor;
+  const safe = hasSafeTrim ? `the highest safe index for a trim is ${first - 1}` : 'no trim is safe';
+  const inVain = hasSafeTrim && first <= firstFileEnd() ? ' That trim frees no file on this node.' : '';
+  return ` A consumer still needs log ${first}, so ${safe}: see mokka-cluster consumers.${inVain}`;
 }
 
 function roomAdvice({ pairs, fileBytes }: DiskRoom): string {

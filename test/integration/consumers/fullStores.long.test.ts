@@ -64,9 +64,16 @@ test('info gives the safe index, and each try of a trim without force names the 
       .put(`pair/${count}`, '')
       .catch(() => undefined);
   for (const node of [0, 1, 2])
-    await problemOf(cluster, node, new RegExp(`safe index for a trim is ${NEEDED - 1}:`));
+    await problemOf(cluster, node, new RegExp(`safe index for a trim is ${NEEDED - 1}: .*consumers\\.$`));
   const leader = await cluster.leader();
   await problemOf(cluster, leader.options.index, /nothing can be added/);
+  await until(SERVES_WITHIN_MS, 'each node names the full disks for the consumer', async () => {
+    const lists = [0, 1, 2].map(async (node) => {
+      const headers = { authorization: `Bearer ${http.token}` };
+      return (await fetch(`http://127.0.0.1:${http.portOf(node)}/v1/consumers`, { headers })).text();
+    });
+    return (await Promise.all(lists)).every((list) => list.includes('the disks are full')) || undefined;
+  });
   const { committedIndex: last } = await leader.info();
   const first = leader.expectOk(`trim ${last} --yes`);
   const followers = cluster.running.filter((node) => node !== leader);

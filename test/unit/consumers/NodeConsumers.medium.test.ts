@@ -35,7 +35,12 @@ const trim = (index: number, force = false) => awaited(node.log.trim(index, { fo
 /** Another NodeConsumers on the node's reads. Retention would trim up to the log `due`. */
 function consumersOf(due = 0) {
   const [reads, warn] = [node.mokka['nodeReads'], jest.fn<unknown, [object]>()];
-  const consumers = new NodeConsumers({ reads, logger: { ...console, warn }, dueLogNumber: () => due });
+  const consumers = new NodeConsumers({
+    reads,
+    logger: { ...console, warn },
+    dueLogNumber: () => due,
+    areDisksFull: () => false,
+  });
   return { consumers, guard: consumers.guard, warn, page: jest.spyOn(reads.pairs, 'page') };
 }
 

@@ -13,7 +13,14 @@ test.each<[Partial<ConsumerStatus>, string[]]>([
   [{ oldest: { index: 1, key: 'a', ageMs: STUCK_MS }, failingKeys: 1 }, ['retry c']],
 ])('a consumer with %j has only the problems %j', (fields, texts) => {
   const fault = 'fault' in fields ? ({ record: 'progress', flaw: 'malformed' } as const) : null;
-  expect(problemsOf({ ...IDLE, ...fields }, fault)).toEqual(
+  expect(problemsOf({ ...IDLE, ...fields }, fault, false)).toEqual(
     texts.map((text): unknown => expect.stringContaining(text)),
   );
+});
+
+test('full disks are named after the advice that they make fail, and not for a consumer without trouble', () => {
+  expect(problemsOf({ ...IDLE, failingKeys: 1 }, null, true).join('\n')).toMatch(
+    /retry c.*\n.*disks are full/,
+  );
+  expect(problemsOf(IDLE, null, true)).toEqual([]);
 });

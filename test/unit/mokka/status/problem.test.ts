@@ -116,6 +116,7 @@ describe('the room on disks', () => {
     shortage: null,
     pairs: { count: 0, bytes: 0 },
     floor: 0,
+    firstFileEnd: () => 20,
     firstKept: () => Infinity,
     fileBytes: () => 0,
   };
@@ -133,6 +134,16 @@ describe('the room on disks', () => {
     );
     expect(describeRoom({ ...roomy, fullFollowers: ['node 1', 'node 2'], refusesAdds: true })).toMatch(
       /^No space for more logs on node 1, node 2: nothing can be added;/,
+    );
+  });
+
+  test.each([
+    [1, 'no trim is safe: see mokka-cluster consumers.'],
+    [20, 'is 19: see mokka-cluster consumers. That trim frees no file on this node.'],
+    [21, 'is 20: see mokka-cluster consumers.'],
+  ])('with a consumer at log %d, and a file up to log 20, ends with "%s"', (needed, ending) => {
+    expect(describeRoom({ ...roomy, isFull: true, firstKept: () => needed })?.slice(-ending.length)).toBe(
+      ending,
     );
   });
 
