@@ -95,7 +95,8 @@ const OPTIONS = {
       ...['onInvalid', 'onError'],
     ],
     foreign: [...REQUEST, 'key', ...OF_RANGES, ...OF_WAITS, 'graceMs', 'attempts', 'maxAttempts', 'retries'],
-    instead: 'stop() ends a consumer, and a handler gives up an event by returning',
+    instead:
+      'keyPrefix selects events, timeoutMs limits a call, stop() ends a consumer, and a handler gives up an event by returning',
   },
   stop: { own: ['deadline'], foreign: ['signal', 'graceMs', ...OF_WAITS] },
   handled: { own: [...REQUEST], foreign: OF_WAITS },

@@ -106,6 +106,13 @@ describe('consume', () => {
     ]);
   });
 
+  test.each([
+    ['timeout', 100, 'timeoutMs limits a call'],
+    ['key', 'a', 'keyPrefix selects events'],
+  ])('refuses the option %s, and names the right one', (name, value, advice) => {
+    expect(() => node.startAtOnce({ [name]: value })).toThrow(advice);
+  });
+
   test('warns of a from in the future, and not of the present', async () => {
     await node.start({ name: 'now', from: new Date() });
     await node.start({ from: new Date(Date.now() + 60_000) });
