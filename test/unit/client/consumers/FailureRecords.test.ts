@@ -1,4 +1,5 @@
 import { FailureRecords } from '../../../../src/client/consumers/FailureRecords';
+import type { Failure } from '../../../../src/client/consumers/records';
 import { partsWith, upTo, useFakeTime } from './parts';
 
 useFakeTime();
@@ -6,7 +7,8 @@ useFakeTime();
 /** Each of 500 events has a stored failure. */
 function start(error: string) {
   const failures = new Map(upTo(500).map((index) => [index, { attempts: 1, error }]));
-  const records = new FailureRecords(partsWith([]).settings, 'g'.repeat(32), new Map(failures));
+  const stored = new Map<number, Failure | null>(failures);
+  const records = new FailureRecords(partsWith([]).settings, 'g'.repeat(32), stored);
   const fail = (index: number) =>
     failures.set(index, { attempts: (failures.get(index)?.attempts ?? 0) + 1, error });
   const save = () => {
@@ -17,7 +19,7 @@ function start(error: string) {
   /** Lets all fail, and saves. Returns the number of writes. */
   const failAll = () => (upTo(500).forEach(fail), save().length);
   const useUpBudget = () => expect(upTo(20).map(failAll).at(-1)).toBe(0);
-  return { failures, records, fail, save, failAll, useUpBudget };
+  return { failures, stored, records, fail, save, failAll, useUpBudget };
 }
 
 test('500 short errors are all written: 30 times at once, and then every five minutes', () => {
@@ -45,6 +47,12 @@ test.each(['x', '語'])(
   },
 );
 
+test('the end of a failure is written only once', () => {
+  const { failures, save } = start('down');
+  failures.delete(7);
+  expect([save().length, save().length]).toEqual([1, 0]);
+});
+
 describe('without a budget', () => {
   test('a new failure and the end of an old one are still written', () => {
     const { failures, fail, save, useUpBudget } = start('x'.repeat(1000));
@@ -55,6 +63,23 @@ describe('without a budget', () => {
       [7, 'delete'],
       [501, 'put'],
     ]);
+  });
+
+  test('a new failure does not delay the repeated ones', () => {
+    const { records, fail, save, useUpBudget } = start('x'.repeat(1000));
+    useUpBudget();
+    const { dueAt } = records;
+    fail(501);
+    save();
+    expect([save(), records.dueAt]).toEqual([[], dueAt]);
+  });
+
+  test('a failure that replaces a pair of no use is still written', () => {
+    const { stored, fail, save, useUpBudget } = start('x'.repeat(1000));
+    useUpBudget();
+    stored.set(501, null);
+    fail(501);
+    expect(save().map(({ index }) => index)).toEqual([501]);
   });
 
   test('repeated failures take turns, each when it is due', () => {

@@ -1,13 +1,14 @@
 import type { LogContent } from '../../../../src/client/appends/appendRequests';
 import { RequestError } from '../../../../src/client/clientErrors';
 import { FailureRecords } from '../../../../src/client/consumers/FailureRecords';
+import type { Failure } from '../../../../src/client/consumers/records';
 import type { Rounds } from '../../../../src/client/consumers/Rounds';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { FAILED, keyAt, partsWith, upTo, useFakeTime } from './parts';
 
 useFakeTime();
 
-function start(behindKeys = 100) {
+function start(behindKeys = 100, stored = new Map<number, Failure | null>()) {
   const parts = partsWith(upTo(behindKeys));
   const { backlog, store } = parts;
   const written: string[] = [];
@@ -21,7 +22,7 @@ function start(behindKeys = 100) {
     saved: (): void => void (rounds.needsSave = false),
   };
   const { signal } = new AbortController();
-  const failures = new FailureRecords(parts.settings, 'g', new Map());
+  const failures = new FailureRecords(parts.settings, 'g', stored);
   const saves = new Saves({ ...parts, rounds: rounds as unknown as Rounds }, failures, signal);
   void saves.run(signal);
   const finish = (index: number, { usesTx = false } = {}) => {
@@ -40,7 +41,7 @@ function start(behindKeys = 100) {
     await jest.advanceTimersByTimeAsync(ms);
     return written.splice(0);
   };
-  return { backlog, rounds, commit, finish, askForRound, writesIn };
+  return { saves, failures, backlog, rounds, commit, finish, askForRound, writesIn };
 }
 
 describe('a finished event', () => {
@@ -101,6 +102,14 @@ describe('the save of a round', () => {
     expect(await writesIn(20)).toEqual(['progress']);
   });
 
+  test('does not refill the budget of repeated failures', async () => {
+    const { failures, askForRound, writesIn } = start();
+    const refill = jest.spyOn(failures, 'refillBudget');
+    askForRound();
+    expect(await writesIn(1)).toEqual(['progress']);
+    expect(refill).not.toHaveBeenCalled();
+  });
+
   test('is repeated only after a second, if the store is full', async () => {
     const { commit, askForRound, writesIn } = start();
     commit.mockRejectedValueOnce(new RequestError('STORE_FULL', 'no space'));
@@ -108,4 +117,9 @@ describe('the save of a round', () => {
     expect(await writesIn(999)).toEqual(['progress']);
     expect(await writesIn(2)).toEqual(['progress']);
   });
+});
+
+test('a stored failure whose event no longer fails is deleted at the start, without any other change', async () => {
+  const { writesIn } = start(100, new Map([[200, FAILED]]));
+  expect(await writesIn(20)).toEqual(['failing/200']);
 });

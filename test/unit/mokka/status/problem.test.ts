@@ -147,6 +147,12 @@ describe('the room on disks', () => {
     );
   });
 
+  test('names no safe trim if a consumer needs the first log after the floor', () => {
+    expect(describeRoom({ ...roomy, isFull: true, floor: 10, firstKept: () => 11 })).toMatch(
+      /needs log 11, so no trim is safe: see mokka-cluster consumers\.$/,
+    );
+  });
+
   test('does not say that trims work if their copies do not fit', () => {
     expect(describeRoom({ ...roomy, isFull: true, shortage: { missingBytes: 700, firstKey: 'a' } })).toMatch(
       /; reads and elections still work\. A trim must copy pairs, and needs 2100 more bytes .* with "a"\.$/,
