@@ -19,6 +19,7 @@ import { Saves } from './Saves';
 import { Scheduler } from './Scheduler';
 import type { Settings } from './settings';
 import { SharedCommits } from './SharedCommits';
+import { onUncaught } from './uncaughtExceptions';
 
 /** The parts of an instance that outlast its locks. */
 interface InstanceParts {
@@ -143,9 +144,11 @@ export class ConsumerWork {
     const saves = new Saves({ ...parts, rounds }, failureRecords, this.givingUp.signal);
     const commits = new SharedCommits(settings);
     const scheduler = new Scheduler({ ...parts, reads, recovery, rounds, saves, commits });
-    onAbort(signal, () =>
-      instance.ownLocks.add({ lock: lock.index, blockedMs: blocking.close(), running: rounds.lastListed }),
-    );
+    const cancelMonitor = onUncaught(() => rounds.exceptionThrown());
+    onAbort(signal, () => {
+      cancelMonitor();
+      instance.ownLocks.add({ lock: lock.index, blockedMs: blocking.close(), running: rounds.lastListed });
+    });
     this.backlog = backlog;
     this.scheduler = scheduler;
     // Each put of the control pair is also a request to save, which a trim may wait for.

@@ -46,9 +46,9 @@ export class FailingKeys {
 
   /** Counts the last crash as a failure of this key's event, at once. Resolves when that is reported. */
   async blame(key: BehindKey): Promise<void> {
-    const { settings, backlog, reads, saves, ownLocks } = this.parts;
+    const { settings, backlog, reads, saves, recovery, ownLocks } = this.parts;
     const error = endedLock(settings, ownLocks.blockedMsOf(key.first));
-    const attempts = this.attemptsOf(key) + 1;
+    const attempts = Math.max(this.attemptsOf(key), recovery.blamedAttempt);
     backlog.failed(key, { attempts, error: describeError(error), endedLock: true });
     // The save comes first, because `onError` may end the process too.
     const [event] = await Promise.all([reads.eventAt(key.first), saves.first]);

@@ -13,7 +13,6 @@ import { OwnLocks } from './OwnLocks';
 import { formatRecord } from './records';
 import { reportOf, type Report } from './reports';
 import type { Settings } from './settings';
-import { CRASHED, watchUncaught } from './uncaughtExceptions';
 
 /** One call of `consume`. It works whenever it has the lock, until it is stopped or a person is needed. */
 export class Instance {
@@ -23,7 +22,6 @@ export class Instance {
   private work: ConsumerWork | null = null;
   private readonly stopping = new AbortController();
   private readonly ownLocks = new OwnLocks();
-  private readonly followsUncaught = watchUncaught();
   private readonly report: Report;
   private readonly start: ConsumerStart;
   /** The listeners, and the timers of stops; null when the instance has ended. */
@@ -66,7 +64,7 @@ export class Instance {
       onTimeout(ms, () => this.work?.cutShort(callsLate(this.settings, ms))),
       onTimeout(ms + STOP_OVERRUN_MS, this.end),
     );
-    this.stopping.abort(this.followsUncaught() ? CRASHED : ENDED);
+    this.stopping.abort(ENDED);
   }
 
   private get isStopped(): boolean {

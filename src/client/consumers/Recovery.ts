@@ -21,6 +21,8 @@ interface RecoveryParts {
 export class Recovery {
   /** The key whose event was the only one to run at the last crash. */
   readonly blamed: BehindKey | null = null;
+  /** The number of that call. Its failure may be stored already, and must not count twice. */
+  readonly blamedAttempt: number;
   /** Whether the events that were blamed begin with their pauses. */
   readonly pausesFirst: boolean = false;
   /** Whether other failing events go on with their pauses. Each restart would otherwise use up an attempt. */
@@ -42,6 +44,7 @@ export class Recovery {
   ) {
     const { settings, lock, store, backlog, ownLocks } = parts;
     const { lock: previous = lock.index, running = [], otherCalls = 0 } = saved;
+    this.blamedAttempt = (saved.attempts ?? 0) + 1;
     this.alone = new Set(saved.alone);
     // An instance of 0.7.0 may have saved the progress since.
     for (const index of backlog.failures.keys()) if (this.wasBlamed(index)) this.alone.add(index);

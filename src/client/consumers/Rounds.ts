@@ -1,15 +1,16 @@
 import { wait } from '../waits';
+import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
 import type { Blocking } from './Blocking';
-import { LATE_CRASH_MS, ROUND_CALLS_MAX, UNSAVED_CALLS_A_SLOT } from './consumerLimits';
+import { CRASH_STOP_MS, LATE_CRASH_MS, ROUND_CALLS_MAX, UNSAVED_CALLS_A_SLOT } from './consumerLimits';
 import type { SavedWork } from './records';
 import type { Recovery } from './Recovery';
 import type { Settings } from './settings';
-import { CRASHED } from './uncaughtExceptions';
 
 interface RoundsParts {
   readonly settings: Settings;
   readonly lock: { readonly index: number };
+  readonly backlog: Backlog;
   readonly recovery: Recovery;
   readonly blocking: Blocking;
   /** Aborted at a stop, and at the end of the work. */
@@ -31,8 +32,11 @@ export class Rounds {
   /** How many of the first keys in the queue are listed, and how many of those by a confirmed save. */
   private listedCount = 0;
   private confirmedCount = 0;
-  /** The events that the next save lists. They run, are about to, or have just failed. */
-  private readonly listed = new Set<number>();
+  /**
+   * The events that the next save lists. They run, are about to, or have just failed. Each has its number of
+   * failed attempts from before that call.
+   */
+  private readonly listed = new Map<number, number>();
   /** The most listed events. Each call that ends adds one, so it doubles with each round. */
   private roundSize = 1;
   private started = 0;
@@ -44,6 +48,8 @@ export class Rounds {
   private isOutdated: boolean;
   /** What the last save before the end has allowed; null if this lock has allowed no call. */
   private allowed: SavedWork | null;
+  /** What a crash at the last uncaught exception would have left, and when that was, monotonic ms. */
+  private uncaught: { readonly work: SavedWork; readonly at: number } | null = null;
 
   /** @param hasSavedLock whether this lock has begun the consumer, and so has saved already */
   constructor(
@@ -124,6 +130,21 @@ export class Rounds {
     return recovery.acquit(index);
   }
 
+  /** The process has an uncaught exception. If a stop follows soon, its saves will show a crash. */
+  exceptionThrown(): void {
+    const { allowed, queue } = this;
+    if (allowed === null || this.parts.stopping.aborted) return;
+    const hasStarted = allowed.running?.some((index) => !queue.some(({ first }) => first === index));
+    this.uncaught = {
+      work: hasStarted === false ? { ...allowed, running: [] } : allowed,
+      at: performance.now(),
+    };
+  }
+
+  stopBegins(): void {
+    if (this.uncaught !== null && performance.now() - this.uncaught.at > CRASH_STOP_MS) this.uncaught = null;
+  }
+
   /** Chooses the calls that a save allows, and returns its field. Call {@link saved} once it is stored. */
   prepareSave(): SavedWork {
     const { lock, recovery, blocking, stopping, signal } = this.parts;
@@ -132,16 +153,16 @@ export class Rounds {
     recovery.update();
     if (stopping.aborted || signal.aborted) {
       this.nextStartsMax = Infinity;
-      // The next lock must find what a real crash would have left.
-      if (stopping.reason === CRASHED && this.allowed !== null) return this.allowed;
+      if (stopping.aborted && this.uncaught !== null) return this.uncaught.work;
       return { alone: recovery.record().alone, blockMs };
     }
     const otherCalls = this.chooseRound() ? 0 : this.callsUntilNextSave();
     this.startedAtSave = this.started;
     this.nextStartsMax = this.started + otherCalls;
     this.startsMax = Math.min(this.startsMax, this.nextStartsMax);
-    this.lastListed = this.isHealthy ? [] : [...this.listed];
-    const calls = this.isHealthy ? {} : { running: this.lastListed, otherCalls };
+    this.lastListed = this.isHealthy ? [] : [...this.listed.keys()];
+    const [attempts] = this.lastListed.length === 1 ? this.listed.values() : [];
+    const calls = this.isHealthy ? {} : { running: this.lastListed, attempts, otherCalls };
     this.allowed = { lock: lock.index, ...calls, ...recovery.record(), blockMs };
     return this.allowed;
   }
@@ -169,10 +190,10 @@ export class Rounds {
 
   /** Lists as many of the waiting keys as fit. Returns whether no other call may start. */
   private chooseRound(): boolean {
-    const { recovery } = this.parts;
+    const { backlog, recovery } = this.parts;
     for (const key of this.queue.slice(this.listedCount)) {
       if (!this.mustList(key) || !this.fitsRound(key)) break;
-      this.listed.add(key.first);
+      this.listed.set(key.first, backlog.failures.get(key.first)?.attempts ?? 0);
       this.listedCount++;
       recovery.chosen(key.first);
     }
@@ -199,7 +220,7 @@ export class Rounds {
   }
 
   private get hasLoneCall(): boolean {
-    const [first = 0] = this.listed;
+    const [first = 0] = this.listed.keys();
     return this.parts.recovery.runsAlone(first);
   }
 

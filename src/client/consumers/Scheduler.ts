@@ -102,6 +102,7 @@ export class Scheduler {
   /** Starts no more calls. Resolves when none runs. */
   async stop(): Promise<void> {
     this.isEnding = true;
+    this.parts.rounds.stopBegins();
     this.parts.saves.roundsChanged();
     if (this.calls.size > 0) await new Promise<void>((resolve) => (this.onLastCall = resolve));
   }

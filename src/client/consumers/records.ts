@@ -58,6 +58,8 @@ export interface SavedWork {
   /** The events that may run until the next save, and how many other calls may start. No number: any. */
   readonly running?: readonly number[] | undefined;
   readonly otherCalls?: number | undefined;
+  /** If `running` has one event: its failed attempts before that call. */
+  readonly attempts?: number | undefined;
   /** How many more calls must be listed in `running` before they start. */
   readonly lostCalls?: number | undefined;
   /** The events that were listed at a crash, and have not ended a call since. Each runs alone. */
@@ -112,6 +114,7 @@ const isWork = objectOf<SavedWork>({
   lock: optional(positive),
   running: optional(listOf(positive)),
   otherCalls: optional(whole),
+  attempts: optional(whole),
   lostCalls: optional(positive),
   alone: optional(listOf(positive)),
   retries: optional(positive),

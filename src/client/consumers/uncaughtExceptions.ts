@@ -3,28 +3,21 @@
  * the event that has caused the exception is never found.
  */
 import { runtime } from '../transports/Transport';
-import { CRASH_STOP_MS } from './consumerLimits';
+import type { Cancel } from '../waits';
 
-/** The abort reason of such a stop. */
-export const CRASHED = 'crashed';
+/** All copies of this package share one monitor, since Node.js warns of more than ten. */
+const LISTENERS = Symbol.for('mokka-cluster:listeners for uncaught exceptions');
 
-/** All copies of this package share one listener, since Node.js warns of more than ten. Keep the field. */
-const LAST = Symbol.for('mokka-cluster:last uncaught exception');
-
-interface LastException {
-  /** Monotonic ms. */
-  at: number;
-}
-
-/** Begins to watch. The result says whether the process has just had an uncaught exception. */
-export function watchUncaught(): () => boolean {
-  const last = ((globalThis as { [LAST]?: LastException })[LAST] ??= listen());
-  return () => performance.now() - last.at <= CRASH_STOP_MS;
+/** Calls `listener` at each uncaught exception, before the program's own listeners. */
+export function onUncaught(listener: () => void): Cancel {
+  const listeners = ((globalThis as { [LISTENERS]?: Set<() => void> })[LISTENERS] ??= startMonitor());
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
 }
 
 /** A monitor does not change whether the process ends. Unhandled rejections have no monitor of their own. */
-function listen(): LastException {
-  const last = { at: -Infinity };
-  runtime().on?.('uncaughtExceptionMonitor', () => (last.at = performance.now()));
-  return last;
+function startMonitor(): Set<() => void> {
+  const listeners = new Set<() => void>();
+  runtime().on?.('uncaughtExceptionMonitor', () => listeners.forEach((listener) => listener()));
+  return listeners;
 }

@@ -2,22 +2,22 @@ import { Blocking } from '../../../../src/client/consumers/Blocking';
 import type { SavedWork } from '../../../../src/client/consumers/records';
 import { Recovery } from '../../../../src/client/consumers/Recovery';
 import { Rounds } from '../../../../src/client/consumers/Rounds';
-import { keyAt, partsWith, PREVIOUS, upTo, useFakeTime } from './parts';
+import { keyAt, LOCK, partsWith, PREVIOUS, upTo, useFakeTime } from './parts';
 
 useFakeTime();
 
 const ONE_CRASH = { lock: PREVIOUS };
 const TWO_CRASHES = { lock: PREVIOUS, otherCalls: 1000 };
 
-/** Takes a lock with the events 1 to 600 unfinished, and makes its first save. */
-function start(work: SavedWork) {
+/** Takes a lock with the events 1 to 600 unfinished. */
+function takeLock(work: SavedWork) {
   const parts = partsWith(upTo(600));
   const [stop, end] = [new AbortController(), new AbortController()];
   const recovery = new Recovery(parts, work);
   const blocking = new Blocking(parts, work.blockMs ?? 0);
   const rounds = new Rounds(
     { ...parts, recovery, blocking, stopping: stop.signal, signal: end.signal },
-    false,
+    work.lock === LOCK,
   );
   /** Returns the events that start at once. */
   const enter = (...events: number[]) => events.filter((index) => rounds.enter(keyAt(index)));
@@ -35,8 +35,14 @@ function start(work: SavedWork) {
     for (const index of started) rounds.succeeded(index);
     return started.length;
   };
-  save();
   return { rounds, blocking, stop, end, enter, save, round };
+}
+
+/** Takes the lock, and makes its first save. */
+function start(work: SavedWork) {
+  const taken = takeLock(work);
+  taken.save();
+  return taken;
 }
 
 describe('a round', () => {
@@ -163,3 +169,44 @@ test.each(['stop', 'end'] as const)(
     expect(work.rounds.prepareSave()).toEqual({ alone: [1], blockMs: 301 });
   },
 );
+
+describe('a stop after an uncaught exception, before the first save,', () => {
+  test('keeps the lock that has begun the consumer, since its calls need no save', () => {
+    const { rounds, stop, enter } = takeLock({ lock: LOCK });
+    expect(enter(1)).toEqual([1]);
+    rounds.exceptionThrown();
+    stop.abort();
+    expect(rounds.prepareSave()).toEqual({ lock: LOCK });
+  });
+
+  test('keeps only the suspects at a later lock, since no call has run', () => {
+    const { rounds, stop, enter } = takeLock({ alone: [2] });
+    expect(enter(1)).toEqual([]);
+    rounds.exceptionThrown();
+    stop.abort();
+    expect(rounds.prepareSave()).toEqual({ alone: [2] });
+  });
+});
+
+describe('the save of a stop after an uncaught exception in a round', () => {
+  test('lists the call of that moment, and not a later one', () => {
+    const { rounds, stop, enter, save } = start(TWO_CRASHES);
+    enter(1, 2);
+    save();
+    rounds.exceptionThrown();
+    rounds.succeeded(1);
+    expect(save()).toEqual([2]);
+    stop.abort();
+    rounds.exceptionThrown();
+    expect(rounds.prepareSave().running).toEqual([1]);
+  });
+
+  test('lists no event that still waited for its save', () => {
+    const { rounds, stop, enter } = start(TWO_CRASHES);
+    enter(1);
+    expect(rounds.prepareSave().running).toEqual([1]);
+    rounds.exceptionThrown();
+    stop.abort();
+    expect(rounds.prepareSave()).toMatchObject({ running: [], otherCalls: 0 });
+  });
+});

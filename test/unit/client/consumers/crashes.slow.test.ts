@@ -19,8 +19,6 @@ import {
 } from './TestedNode';
 
 const node = new TestedNode();
-// Each test's clock begins anew, so the time of an earlier test's exception would lie ahead.
-afterEach(() => Reflect.deleteProperty(globalThis, Symbol.for('mokka-cluster:last uncaught exception')));
 
 /** Each event has its own key. Its value is its index. */
 const appendOrders = (count: number) =>
@@ -135,6 +133,20 @@ describe('an event that ends the process', () => {
     await process.until(() => process.done.size === 99);
     expect(await failing()).toMatchObject([{ index: 1, error: containing('the process ended') }]);
     expect(process.mostRuns).toBeLessThanOrEqual(5);
+  });
+
+  test('counts one attempt for a call whose failure is saved before its crash', async () => {
+    await appendOrders(1);
+    const process = new Supervisor(
+      (die, _, { attempt }) => {
+        if (attempt === 1) return die();
+        void sleep(200).then(die);
+        return fail();
+      },
+      { retryMs: [1000, 1000] },
+    );
+    await process.until(() => process.calls.length === 7);
+    expect(process.calls.map(({ attempt }) => attempt)).toEqual([1, 1, 1, 2, 3, 4, 5]);
   });
 
   test.each(['key', 'log'] as const)(
