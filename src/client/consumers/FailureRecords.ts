@@ -9,6 +9,8 @@ export interface FailureWrite {
   /** undefined for a delete. */
   readonly failure: Failure | undefined;
   readonly log: LogContent;
+  /** The time for which it uses up the budget, ms. */
+  readonly costMs: number;
 }
 
 const MS_A_BYTE = 1000 / REWRITE_BYTES_A_SECOND;
@@ -43,24 +45,28 @@ export class FailureRecords {
     const now = performance.now();
     const writes: FailureWrite[] = [];
     this.spentUntil = Math.max(this.spentUntil, now - REWRITE_BURST_BYTES * MS_A_BYTE);
+    let { spentUntil } = this;
     this.dueAt = Infinity;
     for (const index of new Set([...this.stored.keys(), ...failures.keys()])) {
       const stored = this.stored.get(index);
       const failure = failures.get(index);
       if (stored === failure) continue;
       const isRepeated = stored != null && failure !== undefined;
-      if (isRepeated && this.spentUntil > now) {
-        this.dueAt = this.spentUntil;
+      if (isRepeated && spentUntil > now) {
+        this.dueAt = spentUntil;
         continue;
       }
       const log = this.logOf(index, failure);
-      if (isRepeated) this.spentUntil += new TextEncoder().encode(log.key + log.value).length * MS_A_BYTE;
-      writes.push({ index, failure, log });
+      const costMs = isRepeated ? new TextEncoder().encode(log.key + log.value).length * MS_A_BYTE : 0;
+      spentUntil += costMs;
+      writes.push({ index, failure, log, costMs });
     }
     return writes;
   }
 
-  written({ index, failure }: FailureWrite): void {
+  /** Call it when a write is stored. A refused one uses no budget. */
+  written({ index, failure, costMs }: FailureWrite): void {
+    this.spentUntil += costMs;
     this.stored.delete(index);
     if (failure !== undefined) this.stored.set(index, failure);
   }

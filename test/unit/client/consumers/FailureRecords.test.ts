@@ -101,3 +101,10 @@ describe('without a budget', () => {
     expect([save().length, records.dueAt]).toEqual([500, Infinity]);
   });
 });
+
+test('writes that a full store refuses use no budget', () => {
+  const { failures, records, fail, save } = start('x'.repeat(1000));
+  upTo(500).forEach(fail);
+  for (let refusal = 0; refusal < 20; refusal++) records.prepareWrites(failures);
+  expect(save()).toHaveLength(500);
+});
