@@ -446,10 +446,7 @@ export class NodeView {
       pairs: replicatedLog.pairs.index,
       fileBytes: () => store.trimmable().reduce((sum, { bytes }) => sum + bytes, 0),
       floor: replicatedLog.localLog.floor.logNumber,
-      firstFileEnd: () => {
-        const [file] = store.trimmable();
-        return file === undefined ? Infinity : replicatedLog.localLog.logNumberAt(file.last);
-      },
+      firstFileEnd: () => replicatedLog.localLog.logNumberAt(store.trimmable()[0]?.last ?? 0),
       firstKept: () => this.options.kept.requestRecent(),
     });
   }

@@ -170,14 +170,14 @@ export interface DiskRoom {
   readonly fileBytes: () => number;
   /** The number of the last trimmed log. */
   readonly floor: number;
-  /** The number of the last log in the oldest file that a trim could remove; Infinity if there is none. */
+  /** The number of the last log in the oldest file that a trim could remove; without one, `floor`. */
   readonly firstFileEnd: () => number;
   /** The first log that a consumer needs, or Infinity; null if that is not known. */
   readonly firstKept: () => number | null;
 }
 
 const MAKE_ROOM =
-  'Trim the log (trim INDEX --yes, or settings.retain), free disk space, or raise settings.storeBytesMax.';
+  'Trim the log (trim INDEX --yes, or settings.retain), free disk space, or raise settings.storeBytesMax and restart the node.';
 
 /**
  * Pairs are named as a cause of a full store from this share of its files on. Below it, a trim frees most of
@@ -210,15 +210,25 @@ function consumerAdvice({ floor, firstFileEnd, firstKept }: DiskRoom): string {
   if (first === Infinity) return '';
   if (first === null)
     return ' Consumers may still need logs, and this node cannot confirm which: see info at another node, or try again.';
-  const hasSafeTrim = first - 1 > floor;
-  const safe = hasSafeTrim ? `the highest safe index for a trim is ${first - 1}` : 'no trim is safe';
-  const inVain = hasSafeTrim && first <= firstFileEnd() ? ' That trim frees no file on this node.' : '';
-  return ` A consumer still needs log ${first}, so ${safe}: see mokka-cluster consumers.${inVain}`;
+  return ` ${safeTrim(first, floor)}: see mokka-cluster consumers.${usefulTrim(first, floor, firstFileEnd())}`;
+}
+
+function safeTrim(needed: number, floor: number): string {
+  if (needed <= floor)
+    return `A consumer needs log ${needed}, which is trimmed, and a further trim may remove more of its events`;
+  const safe = needed - 1 > floor ? `the highest safe index for a trim is ${needed - 1}` : 'no trim is safe';
+  return `A consumer still needs log ${needed}, so ${safe}`;
+}
+
+/** If no safe trim frees a file, says which trim does. An operator would otherwise lose events by guessing. */
+function usefulTrim(needed: number, floor: number, firstFileEnd: number): string {
+  if (firstFileEnd < needed || firstFileEnd <= floor) return '';
+  return ` A trim frees a file on this node only if its index is at least ${firstFileEnd}.`;
 }
 
 function roomAdvice({ pairs, fileBytes }: DiskRoom): string {
   if (pairs.bytes < MiB || pairs.bytes < PAIRS_FILL_FROM * fileBytes()) return MAKE_ROOM;
-  return `Pairs hold ${Math.floor(pairs.bytes / MiB)} MiB, which no trim frees: delete pairs, then trim up to the last delete. Otherwise free disk space, or raise settings.storeBytesMax.`;
+  return `Pairs hold ${Math.floor(pairs.bytes / MiB)} MiB, which no trim frees: delete pairs, then trim up to the last delete. Otherwise free disk space, or raise settings.storeBytesMax and restart the node.`;
 }
 
 /**

@@ -137,9 +137,11 @@ describe('the room on disks', () => {
     );
   });
 
+  const FREES_FROM_20 = 'A trim frees a file on this node only if its index is at least 20.';
+
   test.each([
-    [1, 'no trim is safe: see mokka-cluster consumers.'],
-    [20, 'is 19: see mokka-cluster consumers. That trim frees no file on this node.'],
+    [1, `no trim is safe: see mokka-cluster consumers. ${FREES_FROM_20}`],
+    [20, `is 19: see mokka-cluster consumers. ${FREES_FROM_20}`],
     [21, 'is 20: see mokka-cluster consumers.'],
   ])('with a consumer at log %d, and a file up to log 20, ends with "%s"', (needed, ending) => {
     expect(describeRoom({ ...roomy, isFull: true, firstKept: () => needed })?.slice(-ending.length)).toBe(
@@ -149,8 +151,14 @@ describe('the room on disks', () => {
 
   test('names no safe trim if a consumer needs the first log after the floor', () => {
     expect(describeRoom({ ...roomy, isFull: true, floor: 10, firstKept: () => 11 })).toMatch(
-      /needs log 11, so no trim is safe: see mokka-cluster consumers\.$/,
+      /needs log 11, so no trim is safe: see mokka-cluster consumers\./,
     );
+  });
+
+  test('says that a trim has passed a consumer, and names no file that is trimmed already', () => {
+    const passed = { ...roomy, isFull: true, firstKept: () => 10 };
+    expect(describeRoom({ ...passed, floor: 10 })).toMatch(/log 10, which is trimmed.* at least 20\.$/);
+    expect(describeRoom({ ...passed, floor: 20 })).toMatch(/log 10, which is trimmed.* consumers\.$/);
   });
 
   test('does not say that trims work if their copies do not fit', () => {
