@@ -49,7 +49,9 @@ export async function warnOfRecordChange(
 ): Promise<void> {
   const warning = recordWarning(command, given);
   if (warning === null || ask === undefined) return;
-  err(`${warning}\nIt will be changed in ${RECORD_WARNING_MS / 1000} s. Press Ctrl-C to keep it.`);
+  err(
+    `${warning}\nThe command runs in ${RECORD_WARNING_MS / 1000} s, or at once with --json. Press Ctrl-C to cancel it.`,
+  );
   await wait(RECORD_WARNING_MS, signal);
   if (signal.aborted) throw badArgument('the command was interrupted; nothing was changed');
 }
