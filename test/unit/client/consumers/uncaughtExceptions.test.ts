@@ -16,7 +16,7 @@ describe('the monitor of uncaught exceptions', () => {
   });
 
   test('does not fail in a browser, which has no process', () => {
-    const replaced = jest.replaceProperty(globalThis as { process: unknown }, 'process', undefined);
+    const replaced = jest.replaceProperty<{ process: unknown }, 'process'>(globalThis, 'process', undefined);
     try {
       expect(onUncaught(jest.fn())).not.toThrow();
     } finally {
