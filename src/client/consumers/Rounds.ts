@@ -46,9 +46,9 @@ export class Rounds {
   private nextStartsMax: number;
   /** Whether the saved progress is that of another lock, or lists a call that has ended. */
   private isOutdated: boolean;
-  /** What the last save before the end has allowed; null if this lock has allowed no call. */
+  /** The `work` of the last save before the stop; null before this lock's first save. */
   private allowed: SavedWork | null;
-  /** What a crash at the last uncaught exception would have left, and when that was, monotonic ms. */
+  /** The `work` at the last uncaught exception, and the time of that exception, monotonic ms. */
   private uncaught: { readonly work: SavedWork; readonly at: number } | null = null;
 
   /** @param hasSavedLock whether this lock has begun the consumer, and so has saved already */
@@ -141,6 +141,7 @@ export class Rounds {
     };
   }
 
+  /** A stop long after the last exception is a clean one. */
   stopBegins(): void {
     if (this.uncaught !== null && performance.now() - this.uncaught.at > CRASH_STOP_MS) this.uncaught = null;
   }

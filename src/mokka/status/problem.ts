@@ -220,7 +220,7 @@ function safeTrim(needed: number, floor: number): string {
   return `A consumer still needs log ${needed}, so ${safe}`;
 }
 
-/** If no safe trim frees a file, says which trim does. An operator would otherwise lose events by guessing. */
+/** If no safe trim frees a file, says which trim does. An operator who guesses would lose events in vain. */
 function usefulTrim(needed: number, floor: number, firstFileEnd: number): string {
   if (firstFileEnd < needed || firstFileEnd <= floor) return '';
   return ` A trim frees a file on this node only if its index is at least ${firstFileEnd}.`;
