@@ -33,8 +33,8 @@ const layers = [
   ...['errors.ts', 'limits', 'text', 'system', 'collections', 'entry', 'api.ts'],
   ...within('config', ['input', 'members', '']),
   ...within('http', ['page', 'answers', 'access', 'contract', 'requests', 'lines', 'routes', '']),
-  ...within('storage', ['', 'directory', 'room', 'keys', 'segments', 'archive', 'journal', 'receipts']),
-  ...within('storage', ['earlier', 'durable', 'watch', 'backup']),
+  ...within('storage', ['', 'directory', 'keys', 'segments', 'search', 'room', 'archive', 'journal']),
+  ...within('storage', ['receipts', 'earlier', 'durable', 'watch', 'backup']),
   ...within('transport', ['tls', '']),
   ...within('mokka', [
     'messages',

@@ -64,7 +64,11 @@ async function verifyDirectories(directories: readonly string[], progress: Progr
     `whole: ${found.entries} entries, ${logsInWords(found)}, ${describeRead(found.bytes, seconds())}`,
     `head hash ${found.headHash}`,
   ];
-  return { lines, warnings: pairWarnings(found) };
+  return { lines, warnings: [...pairWarnings(found), ...found.wrongIndexes.map(indexWarning)] };
+}
+
+function indexWarning(fault: string): string {
+  return `a search index cannot be used, and no log is affected: ${fault}; remove that file, and the node builds it again`;
 }
 
 /** Describes the logs in archived files. `first` is the number of the first one. */

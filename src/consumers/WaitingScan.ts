@@ -12,6 +12,7 @@ import {
   COUNTED_LENGTH_MAX,
   COUNTED_LENGTH_MIN,
 } from '../limits/consumers';
+import { CANDIDATES_MAX } from '../limits/reads';
 import type { GuardedNode } from '../mokka/requests/KeptLogs';
 import { waitAtMost } from '../system/waitAtMost';
 import { BackgroundRead } from './BackgroundRead';
@@ -81,15 +82,32 @@ export class WaitingScan {
       const open = all.filter(({ isScanned }) => !isScanned);
       const inTurn = open[Math.floor(step / 2) % open.length];
       if (inTurn === undefined) return;
-      this.step(step % 2 === 0 ? inTurn.next : Math.min(...open.map(({ next }) => next)), open);
+      const furthest = open.reduce((one, other) => (other.next < one.next ? other : one));
+      this.step(step % 2 === 0 ? inTurn : furthest, open);
       await waitAtMost(
         Math.min(COUNT_PAUSE_MS_MAX, Math.ceil(COUNT_PAUSE_FACTOR * (performance.now() - begunAt))),
       );
     }
   }
 
-  private step(from: number, open: readonly WaitingEvents[]): void {
-    const logs = this.reads.readFrom(from, COUNT_STEP_BYTES, COUNT_STEP_LOGS);
+  /** Reads the next logs that may have the prefix of one count. All counts of that prefix skip the others. */
+  private step(chosen: WaitingEvents, open: readonly WaitingEvents[]): void {
+    const endsAt = performance.now() + COUNT_STEP_MS;
+    const prefix = Buffer.from(chosen.keyPrefix);
+    const alike = open.filter(({ keyPrefix, next }) => keyPrefix === chosen.keyPrefix && next >= chosen.next);
+    do {
+      const { first, count } = this.reads.candidates(prefix, chosen.next);
+      for (const each of alike) each.passTo(first);
+      if (count >= CANDIDATES_MAX) {
+        this.read(first, COUNT_STEP_LOGS, open);
+        return;
+      }
+      if (count > 0) this.read(first, count, open);
+    } while (!chosen.isScanned && performance.now() < endsAt);
+  }
+
+  private read(from: number, count: number, open: readonly WaitingEvents[]): void {
+    const logs = this.reads.readFrom(from, COUNT_STEP_BYTES, count);
     const reached = open.filter(({ next }) => next >= from && next < from + logs.length);
     const byPrefix = new PrefixMap<WaitingEvents[]>();
     for (const each of reached) {

@@ -100,6 +100,12 @@ export const KEY_STEP_BYTES = 16 * KiB;
 export const KEY_STEP_ENTRIES = 16;
 
 /**
+ * Logs in a row that a store names as candidates for a prefix. Where so many match, a reader scans the log,
+ * which is then quicker than a search.
+ */
+export const CANDIDATES_MAX = 8;
+
+/**
  * Entries that a page with a `keyPrefix` scans in one turn of the event loop: a tenth of a ms of work. A
  * concurrent write takes several turns, and the scan delays each.
  */

@@ -272,6 +272,13 @@ export class NodeMetrics {
       ({ storeFill }) => storeFill,
     );
     metrics.gauge(
+      {
+        name: 'mokka_store_unindexed_segments',
+        help: 'Closed files of the log that lack a search index. Searches by key or prefix are slow there.',
+      },
+      ({ unindexedSegments = 0 }) => unindexedSegments,
+    );
+    metrics.gauge(
       { name: 'mokka_disk_free_bytes', help: 'Free space available to this node on the disk of the log.' },
       ({ freeBytes }) => freeBytes,
     );

@@ -17,7 +17,9 @@ import type {
 import type { LogEntry } from '../entry/Entry';
 import { IDENTITY_BYTES } from '../entry/LogPoint';
 import type { RequestError, StartError } from '../errors';
+import { SEARCH } from '../storage/LogStore';
 import { ArchiveLog } from '../storage/watch/ArchiveLog';
+import { Indexer } from '../storage/watch/Indexer';
 import { PROTOCOL_VERSION } from '../transport/hello';
 import { Handover } from './changes/Handover';
 import { changedOf, JoinedMembers } from './changes/JoinedMembers';
@@ -213,6 +215,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       ? [new Retention(retain, log, store, clocks, this.clockJumps, limits, kept)]
       : [];
     const archiveLog = new ArchiveLog(store, this.log);
+    const indexing = store[SEARCH]?.indexing;
+    const indexer = indexing
+      ? [new Indexer(indexing, { store, logger: this.log, clock, isRunning: () => gate.isOpen })]
+      : [];
     this.timed = [
       log,
       logApi,
@@ -226,6 +232,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       memberRequests,
       kept,
       ...retention,
+      ...indexer,
     ];
     this.earlyTicks = new EarlyTicks([logApi, reads], clock);
     this[FLUSHER] = this[NEW_FLUSHER]();
@@ -331,6 +338,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return {
       ...nodeReads.status(),
       storeFill: this.store.fill,
+      unindexedSegments: this.store[SEARCH]?.indexing.lacking ?? 0,
       leaderChanges,
       adds,
       writes,

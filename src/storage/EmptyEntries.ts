@@ -41,6 +41,11 @@ export class EmptyEntries {
     this.before = index - logNumber;
   }
 
+  /** The number of the first log from an index on, which must be above the floor. */
+  logNumberFrom(index: number): number {
+    return index - this.before - countLeading(this.indexes, (at) => at < index);
+  }
+
   /** The Raft index of the user's log with this number. That entry must exist, and must not be trimmed. */
   indexOfLog(logNumber: number): number {
     const { before, indexes } = this;

@@ -52,6 +52,55 @@ export type OnDurable = (failure: StartError | null) => void;
  */
 export const SPACE = 'mokka-cluster:space';
 
+/** @internal The property key of a store's {@link StoreSearch}. It has a prefix, as {@link SPACE} has. */
+export const SEARCH = 'mokka-cluster:search';
+
+/** The result of one step of a search for a prefix. */
+export interface Candidates {
+  /** No log from the step's beginning to before this one has the prefix. */
+  readonly first: number;
+  /**
+   * The number of logs from `first` on that may have it; 0: the search must go on at `first`. CANDIDATES_MAX
+   * means that many or more.
+   */
+  readonly count: number;
+}
+
+/** The search indexes of a store (docs/storage.md). */
+export interface StoreSearch {
+  /**
+   * One step of a search for the logs whose keys begin with a prefix (UTF-8, not empty). The search begins at
+   * a stored log. All positions are log numbers, and those in the result may be uncommitted.
+   *
+   * @throws StartError DATA_DAMAGED when data on disk have a wrong hash.
+   */
+  candidates(prefix: Buffer, logNumber: number): Candidates;
+  readonly indexing: IndexingWork;
+}
+
+/** The background work on a store's search indexes. The store does none of it by itself. */
+export interface IndexingWork {
+  /** The number of closed segments that are searched without such an index. */
+  readonly lacking: number;
+  /** What the next step does: it reads or removes a file, or continues a build. null: nothing. */
+  readonly work: 'files' | 'build' | null;
+  /** Does a fraction of a ms of work. It never throws. */
+  step(): void;
+  /** Compares each index on disk with its segment's entries, and yields what is wrong with it, or null. */
+  verify(): Iterable<string | null>;
+  onProblem: (problem: IndexingProblem) => void;
+}
+
+export interface IndexingProblem {
+  /**
+   * - `unusable`: an index is damaged, foreign or unreadable, and will be built again.
+   * - `damaged`: a segment is damaged, and gets no index.
+   * - `failed`: a build got an error of the system, and will be repeated.
+   */
+  readonly kind: 'unusable' | 'damaged' | 'failed';
+  readonly error: Error;
+}
+
 /** The smallest part of the Raft log that a trim can remove: a file. */
 export interface LogPart {
   /** The index of the last entry in the file. */
@@ -293,6 +342,9 @@ export interface LogStore {
    * @throws StartError DATA_DAMAGED when data on disk have a wrong hash.
    */
   firstOfKey?(key: Buffer, from: number): Entry | number;
+
+  /** @internal If left out, a search for a prefix scans the log. */
+  readonly [SEARCH]?: StoreSearch | undefined;
 
   /**
    * Closes the files and releases the lock. Only `close` may be called afterwards, and then does nothing.

@@ -6,6 +6,7 @@ import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
 import { firstOfKey } from './firstOfKey';
 import {
+  SEARCH,
   SPACE,
   type HardState,
   type LogPart,
@@ -14,6 +15,7 @@ import {
   type Room,
   type Space,
   type StoredReceipts,
+  type StoreSearch,
   type OnDurable,
 } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
@@ -210,6 +212,11 @@ export class ObservedStore implements LogStore {
 
   firstOfKey(key: Buffer, from: number): Entry | number {
     return firstOfKey(this.store, key, from);
+  }
+
+  /** @internal */
+  get [SEARCH](): StoreSearch | undefined {
+    return this.store[SEARCH];
   }
 
   close(): void {

@@ -53,6 +53,18 @@ export const CLOSING_PACE = 8;
  */
 export const BLOCK_BYTES = 8 * KiB;
 
+/** The filters of segments that one step of a search for a key tests. That takes as long as one read. */
+export const FILTERS_A_STEP = 256;
+
+/** Bytes of the keys in memory that one step of a search for a prefix compares: some 20 µs of work. */
+export const RECENT_KEYS_STEP_BYTES = 256 * KiB;
+
+/**
+ * Bytes of the matches of prefixes in segments that stay in memory, at least. A match takes one byte for each
+ * entry of its segment, so this serves some 40 readers at different positions.
+ */
+export const KEPT_MATCHES_BYTES = 2 * MiB;
+
 /**
  * Segments that a store keeps open. Most reads concern few segments, and a process may only open some 1,000
  * files.

@@ -1,5 +1,6 @@
 import { invariant } from '../../errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
+import { CANDIDATES_MAX } from '../../limits/reads';
 import { AMPLE_SPACE_BYTES } from '../../limits/trims';
 import { encodeCopy, type StoredPair } from '../../entry/copy';
 import {
@@ -21,7 +22,15 @@ import { restoredIdentity } from '../../entry/RestoredEnd';
 import { continuesRun, endsRun, runEnd, wholeLength } from '../../entry/run';
 import { encodeTrim } from '../../entry/trim';
 import { firstOfKey } from '../../storage/firstOfKey';
-import { SPACE, type LogStore, type Room, type Space, type OnDurable } from '../../storage/LogStore';
+import {
+  SEARCH,
+  SPACE,
+  type Candidates,
+  type LogStore,
+  type Room,
+  type Space,
+  type OnDurable,
+} from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import type { LogLimits } from '../context';
 import { PAIRS, saveLevel, TRANSACTIONS } from '../members/ClusterLevel';
@@ -246,6 +255,20 @@ export class LocalLog {
    */
   firstOfKey(key: Buffer, from: number): Entry | number {
     return firstOfKey(this.store, key, from);
+  }
+
+  /**
+   * One step of a search for a prefix among the committed logs: see {@link StoreSearch.candidates}. The log
+   * number must be above the floor.
+   */
+  candidates(prefix: Buffer, logNumber: number): Candidates {
+    const end = this.committedLogNumber + 1;
+    if (logNumber >= end) return { first: logNumber, count: 0 };
+    // A leader's followers may have committed entries that it has only staged.
+    const isStored = logNumber <= (this.store.last?.logNumber ?? 0);
+    const found = isStored ? this.store[SEARCH]?.candidates(prefix, logNumber) : undefined;
+    if (found === undefined) return { first: logNumber, count: CANDIDATES_MAX };
+    return found.first < end ? found : { first: end, count: 0 };
   }
 
   /**

@@ -1,6 +1,6 @@
 import { Deque } from '../../collections/Deque';
 import { RecentValues } from '../../collections/RecentValues';
-import { hasKeyPrefix, type Entry } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
 import {
   FOLLOW_PAGE_BYTES_MAX,
   FOLLOW_PAGE_ENTRIES_MAX,
@@ -9,7 +9,8 @@ import {
   FOLLOW_TURN_BYTES_MAX,
   FOLLOW_TURN_PAGES_MAX,
 } from '../../limits';
-import type { KeyFilter, Selected } from './keyFilter';
+import type { Candidates } from '../../storage/LogStore';
+import { searchPrefix, type KeyFilter, type Selected } from './keyFilter';
 
 /** The committed logs of a node, as far as reads may return them. */
 export interface FollowedLogs {
@@ -27,6 +28,11 @@ export interface FollowedLogs {
    * knows no such log yet. The errors are those of {@link readFrom}.
    */
   readOfKey(key: Buffer, logNumber: number): Selected;
+  /**
+   * One step of a search for a prefix among the committed logs: see {@link StoreSearch.candidates}. The errors
+   * are those of {@link readFrom}.
+   */
+  candidates(prefix: Buffer, logNumber: number): Candidates;
 }
 
 /**
@@ -44,7 +50,7 @@ export class FollowedPages {
   private isRefillDue = false;
   private readonly waiting = new Deque<() => void>();
 
-  constructor(private readonly logs: Pick<FollowedLogs, 'readFrom' | 'readOfKey'>) {}
+  constructor(private readonly logs: Omit<FollowedLogs, 'committedLogNumber'>) {}
 
   /**
    * Returns null if the caller may read now, or else a promise that resolves when it may. The caller must
@@ -58,10 +64,10 @@ export class FollowedPages {
   /** Returns the next selected logs from this one on. `next` is `from` if there is no such log yet. */
   select(from: number, filter: KeyFilter | null): Selected {
     try {
-      if (filter?.isPrefix === false) return this.search(filter.bytes, from);
-      const page = this.read(from);
-      const entries = filter === null ? page : page.filter((entry) => hasKeyPrefix(entry, filter.bytes));
-      return { entries, next: from + page.length };
+      if (filter !== null)
+        return filter.isPrefix ? this.ofPrefix(filter.bytes, from) : this.ofKey(filter.bytes, from);
+      const entries = this.read(from);
+      return { entries, next: from + entries.length };
     } finally {
       this.pass();
     }
@@ -83,7 +89,15 @@ export class FollowedPages {
     return known ?? read;
   }
 
-  private search(key: Buffer, from: number): Selected {
+  private ofPrefix(prefix: Buffer, from: number): Selected {
+    const { bytesLeft } = this;
+    const found = searchPrefix(this.logs, prefix, from, (first) => this.read(first));
+    // A scanned page is paid for already. The steps of a search take as long as a page.
+    if (found.next > from && this.bytesLeft === bytesLeft) this.spend(costOf(found.entries));
+    return found;
+  }
+
+  private ofKey(key: Buffer, from: number): Selected {
     const found = this.logs.readOfKey(key, from);
     // Logs that are far apart are read from the disk one by one, which takes as long as a page each.
     if (found.next > from) this.spend(costOf(found.entries) + found.entries.length * FOLLOW_PAGE_BYTES_MAX);

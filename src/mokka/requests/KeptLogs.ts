@@ -33,7 +33,10 @@ export interface RecentFirstKept {
 
 /** The parts of a node that a {@link TrimGuard} gets. */
 export interface GuardedNode {
-  readonly reads: Pick<NodeReads, 'pairs' | 'readFrom' | 'turn' | 'floor' | 'committedLogNumber'>;
+  readonly reads: Pick<
+    NodeReads,
+    'pairs' | 'readFrom' | 'candidates' | 'turn' | 'floor' | 'committedLogNumber'
+  >;
   readonly logger: ElectionLogger;
   /** The last log that `retain.days` or `retain.logs` would trim now, if none had to be kept; or 0. */
   readonly dueLogNumber: () => number;

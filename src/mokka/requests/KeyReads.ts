@@ -11,11 +11,11 @@ import {
   SCAN_TURN_ENTRIES_MAX,
 } from '../../limits';
 import type { HistoryOptions, LatestLog, StoredHistory, StoredPage } from '../../api';
-import { hasKeyPrefix, type Entry } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
 import type { LogPoint } from '../../entry/LogPoint';
 import { checkIndex, checkLimit, checkObject } from './checkRead';
-import type { KeyFilter, Selected } from './keyFilter';
+import { searchPrefix, type KeyFilter, type Selected } from './keyFilter';
 import type { FollowedLogs } from './FollowedPages';
 
 /** The committed logs of a node, with the parts that a search needs. */
@@ -159,7 +159,9 @@ export class KeyReads {
     let next = from;
     do {
       await this.logs.turn();
-      const step = filter.isPrefix ? this.scan(filter.bytes, next) : this.logs.readOfKey(filter.bytes, next);
+      const step = filter.isPrefix
+        ? this.ofPrefix(filter.bytes, next)
+        : this.logs.readOfKey(filter.bytes, next);
       for (const entry of step.entries) {
         bytes += entry.bytes.length;
         if (entries.length > 0 && bytes > LIST_BYTES_MAX)
@@ -174,9 +176,11 @@ export class KeyReads {
     return { entries, next, upToDate: next > end };
   }
 
-  private scan(prefix: Buffer, from: number): Selected {
-    const read = this.logs.readFrom(from, SCAN_TURN_BYTES_MAX, SCAN_TURN_ENTRIES_MAX);
-    return { entries: read.filter((entry) => hasKeyPrefix(entry, prefix)), next: from + read.length };
+  private ofPrefix(prefix: Buffer, from: number): Selected {
+    const { logs } = this;
+    return searchPrefix(logs, prefix, from, (first) =>
+      logs.readFrom(first, SCAN_TURN_BYTES_MAX, SCAN_TURN_ENTRIES_MAX),
+    );
   }
 
   /** The answer when no log was found: null, or an error if there may have been one that is trimmed. */

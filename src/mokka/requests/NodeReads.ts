@@ -2,6 +2,7 @@ import { RequestError, StartError, toError, TrimmedError } from '../../errors';
 import {
   BACKUP_PAGE_BYTES_MAX,
   BACKUP_PAGE_ENTRIES_MAX,
+  CANDIDATES_MAX,
   FOLLOW_TURN_BYTES_MAX,
   LIST_BYTES_MAX,
   PAGE_LOGS_MAX,
@@ -18,6 +19,7 @@ import type {
   StoredLogs,
   StoredPage,
 } from '../../api';
+import type { Candidates } from '../../storage/LogStore';
 import { checkIndex, checkLimit, checkObject, noNumber } from './checkRead';
 import { ConditionReads } from './ConditionReads';
 import { Subscriptions } from './Subscriptions';
@@ -187,6 +189,16 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
       if (logNumber > localLog.committedLogNumber) return { entries: [], next: logNumber };
       const to = Math.min(localLog.commitIndex, sharedIndex ?? Infinity);
       return searchForwards(localLog, key, localLog.indexOfCommitted(logNumber), to);
+    });
+  }
+
+  candidates(prefix: Buffer, logNumber: number): Candidates {
+    return this.readNow(() => {
+      const { localLog, sharedIndex } = this.parts.log;
+      this.checkReadable(logNumber);
+      // A scan stops at the first log about which the members disagree.
+      const isScanned = sharedIndex !== null || prefix.length === 0;
+      return isScanned ? { first: logNumber, count: CANDIDATES_MAX } : localLog.candidates(prefix, logNumber);
     });
   }
 

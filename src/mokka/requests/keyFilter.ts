@@ -1,9 +1,10 @@
 /** Forward reads that return only the logs of a key, or of the keys with a prefix. */
 import type { KeyOptions } from '../../api';
-import type { Entry } from '../../entry/Entry';
+import { hasKeyPrefix, type Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
 import { RequestError } from '../../errors';
-import { KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits';
+import { CANDIDATES_MAX, KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits';
+import type { Candidates } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import { badArgument } from '../pushes/checkPush';
 
@@ -58,4 +59,39 @@ export function searchForwards(
   const searchedTo = Math.min(at - 1, to);
   const last = entries.at(-1);
   return { entries, next: (last?.index === searchedTo ? last.logNumber : log.logNumberAt(searchedTo)) + 1 };
+}
+
+/** The reads that a search for a prefix needs. Their positions are log numbers. */
+export interface PrefixedLogs {
+  candidates(prefix: Buffer, logNumber: number): Candidates;
+  readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[];
+}
+
+/**
+ * Searches for the logs with a prefix from a log number on, for one turn of the event loop. `next` is `from`
+ * only if this node knows no such log yet.
+ *
+ * @param scan reads a page of logs, where the store names too many candidates to read them one by one
+ */
+export function searchPrefix(
+  logs: PrefixedLogs,
+  prefix: Buffer,
+  from: number,
+  scan: (from: number) => readonly Entry[],
+): Selected {
+  const entries: Entry[] = [];
+  let next = from;
+  for (let left = KEY_STEPS_A_TURN, bytes = 0; left > 0 && bytes < KEY_STEP_BYTES; left--) {
+    const { first, count } = logs.candidates(prefix, next);
+    const isScanned = count >= CANDIDATES_MAX;
+    const read = isScanned ? scan(first) : count === 0 ? [] : logs.readFrom(first, KEY_STEP_BYTES, count);
+    for (const entry of read) {
+      bytes += entry.bytes.length;
+      if (hasKeyPrefix(entry, prefix)) entries.push(entry);
+    }
+    const isEnd = first + read.length === next;
+    next = first + read.length;
+    if (isScanned || isEnd) break;
+  }
+  return { entries, next };
 }

@@ -38,6 +38,8 @@ export interface NodeStatus {
 export interface NodeVitals extends NodeStatus {
   /** The part of its allowed disk space that the store uses, 0 to 1. */
   readonly storeFill: number;
+  /** The closed segments of the store that lack a search index. */
+  readonly unindexedSegments?: number;
   /** How often the node had a new leader. The same leader in another term counts again. */
   readonly leaderChanges: number;
   readonly adds: AddCounts;

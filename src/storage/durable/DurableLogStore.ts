@@ -18,6 +18,7 @@ import { entryRoomOf, type JournalState } from '../journal/Journal';
 import { recordPieces } from '../journal/recordPieces';
 import { UnsyncedAppends, type AppendingStore } from '../journal/UnsyncedAppends';
 import {
+  SEARCH,
   SPACE,
   type HardState,
   type LogPart,
@@ -25,6 +26,7 @@ import {
   type PairSupport,
   type Room,
   type Space,
+  type StoreSearch,
   type OnDurable,
 } from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
@@ -33,6 +35,8 @@ import { ReceiptFiles } from '../receipts/ReceiptFiles';
 import type { SegmentArchive } from '../segments/TrimmedSegments';
 import { freeBytes, releaseReserveIfFull, DiskSpaceMonitor } from '../room/DiskSpaceMonitor';
 import { StoreRoom, type DiskLook } from '../room/StoreRoom';
+import { SearchFolder } from '../search/SearchFolder';
+import { SearchIndexes } from '../search/SearchIndexes';
 import { SEGMENTS_FOLDER } from '../segments/Segments';
 import type { StoreDisk } from '../StoreDisk';
 import { SPARE_DESCRIPTORS, STORE_LIMITS, type StoreLimits } from '../StoreLimits';
@@ -57,6 +61,7 @@ import { type Loaded, openParts, type Parts } from './openParts';
 import {
   FINISH_APPENDS,
   FREE_SPACE,
+  INDEXES,
   MAKE_ROOM,
   SYNCED,
   SYNCED_COMMIT_INDEX,
@@ -100,6 +105,9 @@ export class DurableLogStore implements LogStore {
   private [SYNCED_COMMIT_INDEX]: number;
   private readonly entries: CheckedEntries;
   private readonly keys: KeySearch;
+  private readonly [INDEXES]: SearchIndexes;
+  /** @internal */
+  readonly [SEARCH]: StoreSearch;
   private readonly checkpoint: CheckpointFile;
   readonly receipts: KeptReceipts;
   readonly pairs: PairSupport;
@@ -132,7 +140,23 @@ export class DurableLogStore implements LogStore {
     };
     this[UNSYNCED] = new UnsyncedAppends(parts.journal, appending, limits);
     this.entries = new CheckedEntries(parts.segments, loaded.tail, loaded);
-    this.keys = new KeySearch(parts.segments, this.entries, loaded);
+    const indexing = (this[INDEXES] = new SearchIndexes(
+      new SearchFolder(disk, (bytes) => storeRoom.freed(bytes)),
+      {
+        segments: parts.segments,
+        entries: this.entries,
+        floorIndex: () => loaded.floor.index,
+        spareSegments: () => storeRoom.spareOf(this.takenBytes) / limits.SEGMENT_BYTES,
+      },
+    ));
+    this.keys = new KeySearch(parts.segments, this.entries, indexing, loaded);
+    this[SEARCH] = {
+      indexing,
+      candidates: (prefix, logNumber) => {
+        this.checkUsable();
+        return this.keys.candidates(prefix, logNumber);
+      },
+    };
     this.checkpoint = new CheckpointFile(disk, {
       hasRoomFor: (bytes) => storeRoom.of(this.takenBytes + bytes) === 'some',
     });
@@ -290,11 +314,10 @@ export class DurableLogStore implements LogStore {
    */
   lookedAt(disk: DiskLook): number {
     // The measurement does not include the space that the journal's entries will take in segments.
-    return this.storeRoom.update(
-      disk,
-      this.takenBytes - this.loaded.tail.bytes,
-      this.parts.segments.isRemoving,
-    );
+    const takenBytes = this.takenBytes - this.loaded.tail.bytes;
+    const reserve = this.storeRoom.update(disk, takenBytes, this.parts.segments.isRemoving);
+    this[INDEXES].giveWay();
+    return reserve;
   }
 
   setMembership(membership: Membership): void {
@@ -350,6 +373,7 @@ export class DurableLogStore implements LogStore {
       this.remember(piece, committed);
       this[UNSYNCED].add(piece, committed);
     }
+    this[INDEXES].giveWay();
     this.writing(() => (onDurable === undefined ? this[UNSYNCED].finish() : this[UNSYNCED].begin()));
     this.writeCommittedSoon();
     if (onDurable !== undefined) this[UNSYNCED].reportWhenSynced(onDurable);
@@ -368,6 +392,7 @@ export class DurableLogStore implements LogStore {
     this.writing(() => this.parts.journal.saveFloor({ ...this.state, floor }));
     this.loaded.floor = floor;
     this.loaded.empties.trimTo(floor);
+    this[INDEXES].trim();
     this.trimSegments(floor);
     if (this.room !== 'some') this[FREE_SPACE]();
   }
@@ -394,6 +419,7 @@ export class DurableLogStore implements LogStore {
     empties.cutFrom(1);
     empties.trimTo(floor);
     tail.beginAt(floor.index);
+    this[INDEXES].trim();
     this.remember(first, commitIndex);
     this[SYNCED](commitIndex);
     for (const piece of rest) this.append(piece, commitIndex);
@@ -701,6 +727,7 @@ export class DurableLogStore implements LogStore {
     this.parts.segments.close();
     this.receipts.close();
     this.checkpoint.close();
+    this[INDEXES].close();
   }
 
   private checkUsable(): void {

@@ -1,24 +1,40 @@
-import { hasKey, type Entry } from '../../entry/Entry';
-import type { LogPoint } from '../../entry/LogPoint';
+import { RecentMap } from '../../collections/RecentMap';
+import { hasKey, hasKeyPrefix, type Entry } from '../../entry/Entry';
+import { CANDIDATES_MAX } from '../../limits/reads';
+import type { Candidates } from '../LogStore';
+import type { Fingerprint } from '../search/BloomFilter';
+import type { SearchIndex } from '../search/SearchIndex';
+import type { SearchIndexes, Slot } from '../search/SearchIndexes';
 import type { Segments } from '../segments/Segments';
+import { FILTERS_A_STEP, KEPT_MATCHES_BYTES, RECENT_KEYS_STEP_BYTES } from '../StoreLimits';
 import type { CheckedEntries } from './CheckedEntries';
+import type { Loaded } from './openParts';
+
+const NO_MATCHES = new Uint8Array(0);
 
 /**
- * Finds logs by key, in steps. A step searches one closed segment, or all entries that no closed segment has.
- * The index by key has only hashes, so the entry that it names may have another key.
+ * Finds logs by key or by prefix, in steps. A step passes the closed segments whose filters exclude a key, or
+ * searches one closed segment, or the entries that no closed segment has. The index by key has only hashes,
+ * so the entry that it names may have another key.
  */
 export class KeySearch {
+  /** For a segment and a prefix: a 1 at each ordinal that matches. A reader needs that for many steps. */
+  private readonly kept = new RecentMap<string, Uint8Array>(KEPT_MATCHES_BYTES);
+
   constructor(
     private readonly segments: Segments,
     private readonly entries: CheckedEntries,
-    /** Has the log's current floor. */
-    private readonly start: { readonly floor: LogPoint },
+    private readonly indexes: SearchIndexes,
+    /** Has the log's current floor and empty entries. */
+    private readonly start: Pick<Loaded, 'floor' | 'empties'>,
   ) {}
 
   /** One step of a backward search for a key, with the result of {@link LogStore.lastOfKey}. */
   last(key: Buffer, below: number): Entry | number {
-    const { index, searchedTo } = this.segments.lastOfKey(key, below);
     const first = this.start.floor.index + 1;
+    const passed = this.pass(key, below - 1, -1);
+    if (passed !== null) return Math.max(passed.segment.first, first);
+    const { index, searchedTo } = this.segments.lastOfKey(key, below);
     if (index < first) return Math.max(searchedTo, first);
     const entry = this.entries.entryAt(index);
     return hasKey(entry, key) ? entry : index;
@@ -26,9 +42,103 @@ export class KeySearch {
 
   /** One step of a forward search for a key, with the result of {@link LogStore.firstOfKey}. */
   first(key: Buffer, from: number): Entry | number {
+    const passed = this.pass(key, from, 1);
+    if (passed !== null) return passed.segment.last + 1;
     const { index, searchedTo } = this.segments.firstOfKey(key, from);
     if (index === 0) return searchedTo;
     const entry = this.entries.entryAt(index);
     return hasKey(entry, key) ? entry : index + 1;
   }
+
+  /** One step of a search for a prefix, with the result of {@link StoreSearch.candidates}. */
+  candidates(prefix: Buffer, logNumber: number): Candidates {
+    const { empties } = this.start;
+    const from = empties.indexOfLog(logNumber);
+    const { first, count } =
+      from < this.segments.recentKeys.first
+        ? this.closedCandidates(prefix, from)
+        : this.recentCandidates(prefix, from);
+    return { first: empties.logNumberFrom(first), count };
+  }
+
+  /** The positions are Raft's indexes, here and in {@link recentCandidates}. */
+  private closedCandidates(prefix: Buffer, from: number): Candidates {
+    const { indexes } = this;
+    const slot = indexes.slots[indexes.positionOf(from)];
+    const index = slot?.index ?? null;
+    const matches = slot === undefined || index === null ? null : this.matchesIn(slot, index, prefix);
+    if (slot === undefined || index === null || matches === null)
+      return { first: from, count: CANDIDATES_MAX };
+    const ordinal = matches.indexOf(1, from - index.first);
+    if (ordinal === -1) return { first: slot.segment.last + 1, count: 0 };
+    return { first: index.first + ordinal, count: runLength((at) => matches[ordinal + at] === 1) };
+  }
+
+  /**
+   * Passes segments whose filters exclude a key, from the one with an entry on. Returns the last of them; null
+   * if that first segment has to be searched.
+   */
+  private pass(key: Buffer, from: number, direction: 1 | -1): Slot | null {
+    const { indexes } = this;
+    const begin = indexes.positionOf(from);
+    let passed: Slot | null = null;
+    let seed: string | undefined;
+    let fingerprint: Fingerprint | undefined;
+    for (let count = 0, at = begin; at >= 0 && count < FILTERS_A_STEP; count++, at += direction) {
+      const slot = indexes.slots[at];
+      const index = slot?.index ?? null;
+      if (slot === undefined || index === null) break;
+      if (fingerprint === undefined || index.seed !== seed) {
+        ({ seed } = index);
+        fingerprint = indexes.hashOf(seed).of(key, 0, key.length);
+      }
+      if (index.filter.mayHave(fingerprint)) break;
+      passed = slot;
+    }
+    return passed;
+  }
+
+  private recentCandidates(prefix: Buffer, from: number): Candidates {
+    const { first, keys } = this.segments.recentKeys;
+    let ordinal = from - first;
+    const end = keys.startOf(ordinal) + RECENT_KEYS_STEP_BYTES;
+    for (; ordinal < keys.count && keys.startOf(ordinal) < end; ordinal++) {
+      if (!keys.hasPrefix(ordinal, prefix)) continue;
+      const found = ordinal;
+      const count = runLength((at) => found + at < keys.count && keys.hasPrefix(found + at, prefix));
+      return { first: first + found, count };
+    }
+    return { first: first + ordinal, count: 0 };
+  }
+
+  /** Returns null if the segment is better scanned, or its index cannot be used. */
+  private matchesIn(slot: Slot, index: SearchIndex, prefix: Buffer): Uint8Array | null {
+    if (index.isCommon(prefix)) return null;
+    const name = `${index.first} ${prefix.toString('latin1')}`;
+    const known = this.kept.get(name);
+    if (known !== undefined) return known;
+    const found = this.indexes.matches(slot, index, prefix);
+    if (found === null) return null;
+    const { certain, possible } = found;
+    const ordinals =
+      certain.length > 0 || !this.hasPrefix(index, possible.at(-1), prefix) ? certain : possible;
+    if (ordinals.length === 0) return NO_MATCHES;
+    const matches = new Uint8Array(slot.segment.last + 1 - index.first);
+    for (const ordinal of ordinals) matches[ordinal] = 1;
+    this.kept.set(name, matches, matches.length + name.length);
+    return matches;
+  }
+
+  /** Whether an entry exists, is not trimmed, and has a key with the prefix. */
+  private hasPrefix({ first }: SearchIndex, ordinal: number | undefined, prefix: Buffer): boolean {
+    if (ordinal === undefined || first + ordinal <= this.start.floor.index) return false;
+    return hasKeyPrefix(this.entries.entryAt(first + ordinal), prefix);
+  }
+}
+
+/** The number of matches in a row, up to CANDIDATES_MAX. The one at 0 is known to match. */
+function runLength(matches: (at: number) => boolean): number {
+  let count = 1;
+  while (count < CANDIDATES_MAX && matches(count)) count++;
+  return count;
 }

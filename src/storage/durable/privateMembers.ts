@@ -9,4 +9,5 @@ export const FINISH_APPENDS = 'mokka-cluster:finishAppends';
 export const MAKE_ROOM = 'mokka-cluster:makeRoom';
 export const SYNCED = 'mokka-cluster:synced';
 export const FREE_SPACE = 'mokka-cluster:freeSpace';
+export const INDEXES = 'mokka-cluster:indexes';
 export const WRITE_RECEIPTS_AGAIN = 'mokka-cluster:writeReceiptsAgain';

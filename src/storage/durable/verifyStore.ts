@@ -12,7 +12,7 @@ import { DirectoryDisk } from '../directory/DirectoryDisk';
 import { earlierFormat } from '../directory/earlierFormats';
 import { MARKER_NAME, readStoreOwner } from '../directory/MarkerFile';
 import { findEarlierStore } from '../earlier/findEarlierStore';
-import { PAIRS_LEVEL } from '../LogStore';
+import { PAIRS_LEVEL, SEARCH } from '../LogStore';
 import { PairCheck, type CheckedPairs } from '../PairCheck';
 import { KEEP_TRIMMED } from '../segments/TrimmedSegments';
 import { segmentName } from '../segments/Segment';
@@ -35,6 +35,8 @@ export interface VerifiedStore extends CheckedPairs {
   readonly bytes: number;
   /** The number of archived files, and the number of the last log in them; null when no archive was given. */
   readonly archived: { readonly files: number; readonly lastLog: number } | null;
+  /** Why search indexes of the store cannot be used. They are derived, so that is no damage of the log. */
+  readonly wrongIndexes: readonly string[];
 }
 
 /** The progress of a check: the number of entries read, the number of all entries, and the bytes read. */
@@ -155,7 +157,17 @@ async function walk(
     bytes,
     archived: archived.length === 0 ? null : { files: archived.length, lastLog },
     ...pairs.result,
+    wrongIndexes: store === null ? [] : await wrongIndexesOf(store),
   };
+}
+
+async function wrongIndexesOf(store: DurableLogStore): Promise<string[]> {
+  const faults: string[] = [];
+  for (const fault of store[SEARCH].indexing.verify()) {
+    if (fault !== null) faults.push(fault);
+    await nextTurn();
+  }
+  return faults;
 }
 
 /**

@@ -16,7 +16,6 @@ export class KeyHash {
   /** A factor for each byte of the longest key, and the initial value of the sum. */
   private readonly factors: Int32Array;
 
-  /** @param seed 32 hex digits */
   constructor(readonly seed: string) {
     const count = KEY_BYTES_MAX + 1;
     const stream = createHash('shake256', { outputLength: 4 * count })
@@ -32,11 +31,16 @@ export class KeyHash {
 
   /** Hashes the key in this range of bytes: a whole number of KEY_HASH_BITS bits. */
   of(bytes: Buffer, from: number, to: number): number {
+    return this.sumOf(bytes, from, to) >>> UNUSED_BITS;
+  }
+
+  /** All 32 bits of the sum. */
+  sumOf(bytes: Buffer, from: number, to: number): number {
     const { factors } = this;
     let sum = factors[KEY_BYTES_MAX] ?? 0;
     // One is added to each byte. Otherwise zeros at the end of a key would not change its hash.
     for (let at = from; at < to; at++)
       sum = (sum + Math.imul(factors[at - from] ?? 0, (bytes[at] ?? 0) + 1)) | 0;
-    return sum >>> UNUSED_BITS;
+    return sum;
   }
 }

@@ -1,6 +1,7 @@
 import { invariant } from '../../errors';
 import { EntryKind, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { KEY_HASH_BITS, type KeyHash } from './KeyHash';
+import { KeyList } from './KeyList';
 
 /** Used instead of a hash for an entry without a key. */
 export const NO_KEY = 2 ** KEY_HASH_BITS;
@@ -10,12 +11,12 @@ const INITIAL_CAPACITY = 1024;
 
 /**
  * Finds entries by key at the end of the Raft log, in the part that no closed segment has: a few ten thousand
- * entries. Each entry of the log passes here, so only the hash of its key is kept. A search reads all of
- * these hashes, which is quicker than a read from disk.
+ * entries. A search for a key reads the hashes of all their keys, and a search for a prefix reads the keys.
+ * Both are quicker than a read from disk.
  */
 export class RecentKeys {
   private hashes = new Int32Array(INITIAL_CAPACITY);
-  private count = 0;
+  private list = new KeyList();
 
   /** @param from the index that the first entry will have */
   constructor(
@@ -33,23 +34,34 @@ export class RecentKeys {
     return this.from + this.count;
   }
 
+  /** The keys, from that of the entry {@link first} on. */
+  get keys(): KeyList {
+    return this.list;
+  }
+
+  private get count(): number {
+    return this.list.count;
+  }
+
   /** Adds the entry after the last one. */
-  add({ kind, index, bytes }: Entry): void {
-    const slot = this.count++;
-    invariant(index === this.from + slot, () => `key of entry ${index} after ${this.end - 2}`);
+  add(entry: Entry): void {
+    const { kind, index, bytes } = entry;
+    const slot = this.count;
+    invariant(index === this.from + slot, () => `key of entry ${index} after ${this.end - 1}`);
+    this.list.add(entry);
     if (slot === this.hashes.length) this.grow();
     this.hashes[slot] = kind === EntryKind.Log ? this.hash.of(bytes, KEY_AT, keyEnd(bytes)) : NO_KEY;
   }
 
   /** Removes the entries from an index on. */
   cutFrom(index: number): void {
-    this.count = Math.min(this.count, Math.max(0, index - this.from));
+    this.list.cutTo(Math.max(0, index - this.from));
   }
 
   /** Removes all entries. The next entry is the one after this index. */
   beginAt(index: number): void {
     this.from = index + 1;
-    this.count = 0;
+    this.list.cutTo(0);
   }
 
   /** The hashes of the entries up to an index. */
@@ -57,12 +69,14 @@ export class RecentKeys {
     return this.hashes.slice(0, index + 1 - this.from);
   }
 
-  /** Removes the entries up to an index, which must be that of an entry kept here. */
-  trimTo(index: number): void {
+  /** Removes the entries up to an index, which must be that of an entry kept here. Returns their keys. */
+  trimTo(index: number): KeyList {
+    const { list } = this;
     const trimmed = index + 1 - this.from;
     this.hashes.copyWithin(0, trimmed, this.count);
     this.from += trimmed;
-    this.count -= trimmed;
+    this.list = list.splitAt(trimmed);
+    return list;
   }
 
   /** The last entry below `below` whose key has this hash, as an index; 0: there is none. */

@@ -2,7 +2,9 @@ import { randomFillSync } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { open, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorOf } from '../../system/systemErrors';
 import type { Room } from '../LogStore';
+import { SEARCH_FOLDER } from '../search/SearchFolder';
 import { RESERVE_AFTER_MS, RESERVE_STEP_MS, DISK_POLL_MS } from '../StoreLimits';
 import { FILE_MODE, sizeOf } from '../directory/durableFile';
 import { diskSpace, diskSpaceNow } from './diskSpace';
@@ -79,12 +81,14 @@ export function freeBytes(directory: string): number {
 }
 
 /**
- * Removes the file that reserves disk space, if the disk has no space for a start. Call this before opening
- * the store.
+ * Removes the file that reserves disk space and the search indexes, if the disk has no space for a start. Call
+ * this before opening the store.
  */
 export function releaseReserveIfFull(directory: string): void {
   const disk = diskSpaceNow(directory);
-  if (disk.freeBytes < reserveOf(disk.sizeBytes)) new ReserveFile(directory).removeNow();
+  if (disk.freeBytes >= reserveOf(disk.sizeBytes)) return;
+  new ReserveFile(directory).removeNow();
+  errorOf(() => rmSync(join(directory, SEARCH_FOLDER), { recursive: true, force: true }));
 }
 
 /** The name of the file that reserves disk space, in a data directory. */

@@ -105,6 +105,16 @@ export class StoreRoom {
     this.trimmedBytes += bytes;
   }
 
+  /** Notes that files which the store does not count have freed disk space, or taken some (negative). */
+  freed(bytes: number): void {
+    this.diskEnd += bytes;
+  }
+
+  /** The disk space that is left before the store is full. The limit in its settings does not count. */
+  spareOf(takenBytes: number): number {
+    return this.usersEnd - this.reserve - takenBytes - this.keptBytes - this.trimmedBytes;
+  }
+
   of(takenBytes: number): Room {
     const { bytesMax, usersEnd } = this;
     const used = takenBytes + this.keptBytes;

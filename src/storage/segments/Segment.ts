@@ -3,6 +3,7 @@ import { EntryKind, entryHashHex, isPairEntry, parseEntry, isRunOrTtl, type Entr
 import type { LogPoint } from '../../entry/LogPoint';
 import { encodeEntries, LENGTH_BYTES, readEntryLength, entryBounds } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
+import type { KeyList } from '../keys/KeyList';
 import { keyPagesBytes, type KeyPagesInfo } from '../keys/KeyPages';
 import type { RecentKeys } from '../keys/RecentKeys';
 import { PAIRS_RELEASE, refuseStamped, STAMP_BYTES, TRANSACTIONS_RELEASE } from '../laterVersion';
@@ -231,11 +232,11 @@ export class SegmentClosing {
     return this.pages.step(part);
   }
 
-  /** Does the rest of the work, and closes the segment. */
-  end(file: StoreFile): void {
+  /** Does the rest of the work, and closes the segment. Returns the keys of its entries. */
+  end(file: StoreFile): KeyList {
     const { bytes, info } = this.pages.end();
     this.segment.close(file, bytes, info);
-    this.keys.trimTo(this.segment.last);
+    return this.keys.trimTo(this.segment.last);
   }
 }
 

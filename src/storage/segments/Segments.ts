@@ -4,6 +4,7 @@ import { parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { countLeading } from '../countLeading';
 import { KeyHash } from '../keys/KeyHash';
+import type { KeyList } from '../keys/KeyList';
 import { RecentKeys } from '../keys/RecentKeys';
 import { damagedSegment } from '../storeErrors';
 import { EntryBlock, Segment, segmentName, SegmentClosing, type StoredExtent } from './Segment';
@@ -28,6 +29,8 @@ export class Segments {
    * segments yet.
    */
   readonly recentKeys: RecentKeys;
+  /** Gets each segment when it is closed, with the keys of its entries. */
+  onClosed: (segment: Segment, keys: KeyList) => void = () => undefined;
   private readonly closedKeys = new SegmentKeys();
   private readonly block = new EntryBlock();
   /** The open files. The last used one is at the end. */
@@ -94,6 +97,11 @@ export class Segments {
   /** The index of the last written entry. */
   get lastIndex(): number {
     return this.list.at(-1)?.last ?? this.extent.index;
+  }
+
+  /** The segments that have their footers. */
+  get closed(): readonly Segment[] {
+    return this.list.filter(({ first }) => first < this.recentKeys.first);
   }
 
   /** Indexes of the entries that are not logs, ascending. */
@@ -464,9 +472,11 @@ export class Segments {
   private endClosing(): void {
     const { closing } = this;
     if (closing === null) return;
-    closing.end(this.fileOf(closing.segment.name));
-    this.unsynced.add(closing.segment);
+    const { segment } = closing;
+    const keys = closing.end(this.fileOf(segment.name));
+    this.unsynced.add(segment);
     this.closing = null;
+    this.onClosed(segment, keys);
   }
 
   /** Closes and syncs all segments. Nothing may be appended afterwards. */

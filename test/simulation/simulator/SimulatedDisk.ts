@@ -7,6 +7,7 @@ import { wholeLength } from '../../../src/entry/run';
 import type { Membership } from '../../../src/api';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
 import {
+  SEARCH,
   SPACE,
   type HardState,
   type LogPart,
@@ -14,6 +15,7 @@ import {
   type Room,
   type Space,
   type StoredReceipts,
+  type StoreSearch,
   type OnDurable,
 } from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
@@ -273,6 +275,10 @@ export class SimulatedDisk implements LogStore {
 
   firstOfKey(key: Buffer, from: number): Entry | number {
     return firstOfKey(this.visible, key, from);
+  }
+
+  get [SEARCH](): StoreSearch | undefined {
+    return this.visible[SEARCH];
   }
 
   /** µs that the next sync beside the thread takes. */

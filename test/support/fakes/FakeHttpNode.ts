@@ -33,6 +33,7 @@ import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/ope
 import { READERS_MAX } from '../../../src/limits';
 import type { FollowedLogs } from '../../../src/mokka/requests/FollowedPages';
 import { keyFilterOf } from '../../../src/mokka/requests/keyFilter';
+import { allCandidates } from './allCandidates';
 import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
 import { CALM_INFO } from './calmInfo';
 
@@ -75,6 +76,7 @@ export class FakeHttpNode implements HttpNode {
       const all = this.stored.slice(index - 1, index - 1 + count);
       return all.filter((entry, at) => (bytes += entry.bytes.length) <= maxBytes || at === 0);
     },
+    candidates: allCandidates,
     readOfKey: (key, index) => {
       this.checkFloor(index);
       const step = this.stored.slice(index - 1, index - 1 + STEP_LOGS);

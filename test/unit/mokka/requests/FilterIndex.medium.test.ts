@@ -14,6 +14,7 @@ import { Matches } from '../../../../src/mokka/requests/FilterIndex';
 import type { FollowedLogs } from '../../../../src/mokka/requests/FollowedPages';
 import type { Selected } from '../../../../src/mokka/requests/keyFilter';
 import { Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
+import { allCandidates } from '../../../support/fakes/allCandidates';
 import { ownSeed } from '../../../support/ownSeed';
 import { runs } from '../../../support/runs';
 
@@ -21,6 +22,7 @@ import { runs } from '../../../support/runs';
 class ModelNode implements FollowedLogs {
   readonly subscriptions = new Subscriptions(this);
   readonly keys: string[] = [];
+  readonly candidates = allCandidates;
   floor = 0;
   refusal: RequestError | null = null;
   reads = 0;

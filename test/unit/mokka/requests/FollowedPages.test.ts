@@ -7,14 +7,14 @@ const PAGE = buildLog(logs(1));
 
 test('a shared page is not returned once its logs may not be read', () => {
   let readable = PAGE;
-  const pages = new FollowedPages({ readFrom: () => readable, readOfKey: jest.fn() });
+  const pages = new FollowedPages({ readFrom: () => readable, readOfKey: jest.fn(), candidates: jest.fn() });
   expect(pages.select(1, null).entries).toBe(PAGE);
   readable = [];
   expect(pages.select(1, null).entries).toEqual([]);
 });
 
 test('a new reader waits behind earlier ones, even if the turn has bytes left', async () => {
-  const pages = new FollowedPages({ readFrom: () => PAGE, readOfKey: jest.fn() });
+  const pages = new FollowedPages({ readFrom: () => PAGE, readOfKey: jest.fn(), candidates: jest.fn() });
   for (let count = 0; count < FOLLOW_TURN_PAGES_MAX; count++) pages.select(1, null);
   expect([pages.turn(), pages.turn()]).not.toContain(null);
   await nextTurn();
@@ -23,7 +23,11 @@ test('a new reader waits behind earlier ones, even if the turn has bytes left', 
 
 test('each log that is found by key counts as a page, so that few are read from the disk in a turn', () => {
   const entries = buildLog(logs(FOLLOW_TURN_BYTES_MAX / FOLLOW_PAGE_BYTES_MAX));
-  const pages = new FollowedPages({ readFrom: jest.fn(), readOfKey: () => ({ entries, next: 1000 }) });
+  const pages = new FollowedPages({
+    readFrom: jest.fn(),
+    readOfKey: () => ({ entries, next: 1000 }),
+    candidates: jest.fn(),
+  });
   pages.select(1, { bytes: Buffer.from('key'), isPrefix: false });
   expect(pages.turn()).not.toBeNull();
 });

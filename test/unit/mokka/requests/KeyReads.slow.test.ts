@@ -14,11 +14,13 @@ import { KeyReads, type SearchedLogs } from '../../../../src/mokka/requests/KeyR
 import { searchForwards, type KeyFilter, type Selected } from '../../../../src/mokka/requests/keyFilter';
 import { firstOfKey } from '../../../../src/storage/firstOfKey';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
+import { allCandidates } from '../../../support/fakes/allCandidates';
 import { buildLog, empty, KEYS, logs, type EntrySpec } from '../../../support/storage/logFixture';
 
 /** A node that knows of some of its entries to be committed, and of all once the leader was asked. */
 class FakeLogs implements SearchedLogs {
   readonly store = new MemoryLogStore();
+  readonly candidates = allCandidates;
   confirmations = 0;
   turns = 0;
   stepsInTurn = 0;

@@ -12,6 +12,7 @@ import { buildEntry, toLogEntry, type Entry } from '../../../../src/entry/Entry'
 import { encodePayload } from '../../../../src/entry/payload';
 import type { FollowedLogs } from '../../../../src/mokka/requests/FollowedPages';
 import { Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
+import { allCandidates } from '../../../support/fakes/allCandidates';
 
 /** A log of so many entries, that counts what is read of it. */
 class CountedLogs implements FollowedLogs {
@@ -20,6 +21,7 @@ class CountedLogs implements FollowedLogs {
   returned = 0;
   stopped = false;
   readonly readOfKey = jest.fn();
+  readonly candidates = allCandidates;
 
   get committedLogNumber(): number {
     return this.last;

@@ -1,0 +1,77 @@
+import { errorOf } from '../../system/systemErrors';
+import type { ReadableFile, StoreDisk, StoreFile } from '../StoreDisk';
+import { inSteps, type Steps } from './steps';
+
+/** The folder of the search indexes in a data directory. */
+export const SEARCH_FOLDER = 'search';
+
+/** The bytes that one step writes. */
+const STEP_BYTES = 256 * 1024;
+
+/** The files of the search indexes. Each is named by the first index of its segment. */
+export class SearchFolder {
+  /** @param onSpace gets the bytes that a write has taken (negative), or a removal has freed */
+  constructor(
+    private readonly disk: StoreDisk,
+    private readonly onSpace: (bytes: number) => void,
+  ) {}
+
+  /** The segments that have a file. A folder that cannot be read counts as empty. */
+  list(): number[] {
+    try {
+      const names = this.disk.names(SEARCH_FOLDER);
+      return names.filter((name) => /^\d{20}$/.test(name)).map(Number);
+    } catch {
+      return [];
+    }
+  }
+
+  /** Opens a file for one call of `read`. Returns null if it is missing. @throws the system's errors */
+  reading<Result>(first: number, read: (file: ReadableFile) => Result): Result | null {
+    const file = this.disk.open(pathOf(first));
+    if (file === null) return null;
+    try {
+      return read(file);
+    } finally {
+      file.close();
+    }
+  }
+
+  /** Writes a file. An unfinished one is removed. @throws the system's errors */
+  *write(first: number, content: Buffer): Steps<void> {
+    const file = this.create(first);
+    let written = 0;
+    const writePart = (from: number, to: number): void => {
+      file.write(content.subarray(from), from, to - from);
+      this.onSpace(from - to);
+      written = to;
+    };
+    try {
+      yield* inSteps(content.length, writePart, STEP_BYTES);
+    } finally {
+      errorOf(() => file.close());
+      if (written < content.length) this.remove(first);
+    }
+  }
+
+  /** Removes a file, and ignores errors. A file that stays is checked before any use. */
+  remove(first: number): void {
+    let bytes = 0;
+    errorOf(() => (bytes = this.reading(first, ({ size }) => size) ?? 0));
+    if (errorOf(() => this.disk.remove(pathOf(first))) === null) this.onSpace(bytes);
+  }
+
+  private create(first: number): StoreFile {
+    try {
+      return this.disk.create(pathOf(first));
+    } catch {
+      // The folder is made only now, because that takes a sync. A person may have removed it at any time.
+      this.disk.makeFolder(SEARCH_FOLDER);
+      return this.disk.create(pathOf(first));
+    }
+  }
+}
+
+function pathOf(first: number): string {
+  return `${SEARCH_FOLDER}/${String(first).padStart(20, '0')}`;
+}
