@@ -5,6 +5,7 @@ import { WaitingScan } from '../../../src/consumers/WaitingScan';
 import { buildEntry } from '../../../src/entry/Entry';
 import { encodePayload } from '../../../src/entry/payload';
 import * as limits from '../../../src/limits/consumers';
+import { allCandidates } from '../../support/fakes/allCandidates';
 import { Random } from '../../support/Random';
 
 beforeEach(() => jest.useFakeTimers());
@@ -20,12 +21,22 @@ const ENTRIES = KEYS.map((key) =>
 );
 const keyAt = (index: number) => KEYS[index % KEYS.length] ?? '';
 
-/** A scan of a log whose keys repeat those of KEYS. */
-function scanOf(committedLogNumber: number) {
+/** A scan of a log whose keys repeat those of KEYS. With `isIndexed`, its store names each candidate. */
+function scanOf(committedLogNumber: number, isIndexed = false) {
   const log = {
     floor: { logNumber: 0 },
     committedLogNumber,
     reads: 0,
+    searches: 0,
+    candidates: (prefix: Buffer, from: number) => {
+      expect(from).toBeGreaterThan(log.floor.logNumber);
+      log.searches++;
+      if (!isIndexed || prefix.length === 0) return allCandidates(prefix, from);
+      const end = Math.min(from + 100, log.committedLogNumber + 1);
+      for (let first = from; first < end; first++)
+        if (keyAt(first).startsWith(String(prefix))) return { first, count: 1 };
+      return { first: end, count: 0 };
+    },
     readFrom: (from: number, _: number, count: number) => {
       expect(from).toBeGreaterThan(log.floor.logNumber);
       const length = Math.min(count, log.committedLogNumber - from + 1);
@@ -52,31 +63,34 @@ function saved(name: string, keyPrefix: string, next: number, firsts: number[] =
   return consumer;
 }
 
-test('a count equals a plain count after any change of the records, the floor and the log', async () => {
-  const random = new Random(1, 'records');
-  const upTo = (max: number) => 1 + Math.floor(random.fraction() * max);
-  const { log, scan, finish } = scanOf(600);
-  let [keyPrefix, next, first, skipped] = ['a', 400, 301, 1];
-  const changes = [
-    () => (keyPrefix = keyPrefix === 'a' ? '' : 'a'),
-    () => (next = 400 + upTo(200)),
-    () => (first = 1 + 3 * upTo(130)),
-    () => (skipped = upTo(600)),
-    () => log.floor.logNumber++,
-    () => log.committedLogNumber++,
-  ];
-  for (let round = 0; round < 200; round++) {
-    changes[upTo(changes.length) - 1]?.();
-    const events = scan.add(saved('c', keyPrefix, next, [12, first], [skipped]));
-    await finish();
-    const waiting = Array.from({ length: log.committedLogNumber + 1 }, (_, index) => index)
-      .filter(
-        (index) => index > log.floor.logNumber && index !== skipped && keyAt(index).startsWith(keyPrefix),
-      )
-      .filter((index) => index >= ([12, first][index % 3] ?? next));
-    expect([events?.count, events?.oldest?.index]).toEqual([waiting.length, waiting[0]]);
-  }
-});
+test.each([false, true])(
+  'a count equals a plain count after any change of the records, the floor and the log; indexed: %s',
+  async (isIndexed) => {
+    const random = new Random(1, 'records');
+    const upTo = (max: number) => 1 + Math.floor(random.fraction() * max);
+    const { log, scan, finish } = scanOf(600, isIndexed);
+    let [keyPrefix, next, first, skipped] = ['a', 400, 301, 1];
+    const changes = [
+      () => (keyPrefix = keyPrefix === 'a' ? '' : 'a'),
+      () => (next = 400 + upTo(200)),
+      () => (first = 1 + 3 * upTo(130)),
+      () => (skipped = upTo(600)),
+      () => log.floor.logNumber++,
+      () => log.committedLogNumber++,
+    ];
+    for (let round = 0; round < 200; round++) {
+      changes[upTo(changes.length) - 1]?.();
+      const events = scan.add(saved('c', keyPrefix, next, [12, first], [skipped]));
+      await finish();
+      const waiting = Array.from({ length: log.committedLogNumber + 1 }, (_, index) => index)
+        .filter(
+          (index) => index > log.floor.logNumber && index !== skipped && keyAt(index).startsWith(keyPrefix),
+        )
+        .filter((index) => index >= ([12, first][index % 3] ?? next));
+      expect([events?.count, events?.oldest?.index]).toEqual([waiting.length, waiting[0]]);
+    }
+  },
+);
 
 test.each([0, 1, 50_000])('a count of %i events beyond the limit ends there', async (more) => {
   const { log, scan, finish } = scanOf(limits.WAITING_EVENTS_MAX + more);
@@ -96,6 +110,24 @@ test('20 consumers share the scan, and the next one reads only the new logs', as
   addAll();
   await finish();
   expect(log.reads).toBe(7);
+});
+
+test('with a search index, consumers read only their events, and those of one prefix share the search', async () => {
+  const { log, scan, finish } = scanOf(3000, true);
+  const counts = ['x', 'b'].flatMap((prefix) =>
+    [1, 1, 1501].map((next, at) => scan.add(saved(prefix + String(at), prefix, next))),
+  );
+  await finish();
+  expect(counts.map((events) => events?.count)).toEqual([0, 0, 0, 1000, 1000, 500]);
+  expect([log.reads, log.searches].map((count) => count < 1100)).toEqual([true, true]);
+});
+
+test('a search that finds no candidates pauses when its time is up', () => {
+  const { log, scan } = scanOf(1_000_000, true);
+  jest.spyOn(performance, 'now').mockImplementation(() => log.searches / 8);
+  const events = scan.add(saved('c', 'x', 1));
+  void scan.run();
+  expect(events?.next).toBe(1 + 100 * 8 * limits.COUNT_STEP_MS);
 });
 
 test('the save of a consumer with an old failing key reads no log again', async () => {

@@ -1,5 +1,6 @@
 import type { Segments } from '../../../../src/storage/segments/Segments';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
+import { INDEXES } from '../../../../src/storage/durable/privateMembers';
 import type { Plant } from '../../simulator/Plant';
 
 export const skipJournalSync: Plant = {
@@ -32,6 +33,20 @@ export const skipMarkerName: Plant = {
     'The marker is renamed into its place, and its directory is not synced: a crash brings back the one before.',
   onStore(_store, files) {
     files.skipsSync = (name) => name === '';
+  },
+};
+
+export const filterLacksKeys: Plant = {
+  name: 'filter-lacks-keys',
+  story:
+    'The filter of a segment is used as a crash may leave it, all zeros. So a search passes the logs of its key.',
+  onStore(store) {
+    const indexes = store[INDEXES];
+    const step = indexes.step.bind(indexes);
+    indexes.step = () => {
+      step();
+      for (const { index } of indexes.slots) index?.filter.bytes.fill(0);
+    };
   },
 };
 

@@ -1,0 +1,286 @@
+import type { Entry } from '../../../../src/entry/Entry';
+import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
+import { SEARCH, type IndexingProblem } from '../../../../src/storage/LogStore';
+import { StoreRoom } from '../../../../src/storage/room/StoreRoom';
+import { FILTERS_A_STEP } from '../../../../src/storage/StoreLimits';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { buildLog, indexesOfKey } from '../../../support/storage/logFixture';
+import { SMALL_STEPS } from '../../../support/storage/openOn';
+import { OWNER } from '../../../support/storage/owner';
+import { scannedPrefix, searchedPrefix, workOn } from '../../../support/storage/searchFixture';
+
+const LIMITS = {
+  JOURNAL_BYTES: 32_768,
+  JOURNAL_FILES_MAX: 4,
+  SEGMENT_BYTES: 10_000,
+  BLOCK_BYTES: 1000,
+  ...SMALL_STEPS,
+};
+const keyAt = (at: number) => (at % 250 === 7 ? `refund/${at}` : `order/${at}`);
+
+function open(disk: CrashingDisk, limits = LIMITS, bytesMax: number | null = null) {
+  const store = DurableLogStore.openOn(
+    disk,
+    OWNER,
+    { release: () => undefined },
+    limits,
+    null,
+    new StoreRoom(bytesMax, limits),
+  );
+  const { indexing } = store[SEARCH];
+  const problems: IndexingProblem[] = [];
+  indexing.onProblem = (problem) => problems.push(problem);
+  const append = (count: number, keyOf = keyAt) => {
+    for (let left = count; left > 0; left -= 10) {
+      const first = store.last?.index ?? 0;
+      store.append(
+        buildLog(
+          Array.from({ length: 10 }, (_, at) => ({ term: 1, key: keyOf(first + at) })),
+          store.last,
+        ),
+        first + 10,
+      );
+      disk.endLater();
+    }
+  };
+  return { disk, store, indexing, problems, append, files: () => disk.names('search').sort().map(Number) };
+}
+
+function filled(count = 1000, limits = LIMITS, keyOf = keyAt) {
+  const opened = open(new CrashingDisk(), limits);
+  opened.store.setMembership('voter');
+  opened.append(count, keyOf);
+  return opened;
+}
+
+function indexed() {
+  const opened = filled();
+  workOn(opened.store);
+  return opened;
+}
+
+function flip(disk: CrashingDisk, name: string, at: number): void {
+  const bytes = Buffer.from(disk.bytesOf(name));
+  bytes.writeUInt8((bytes.at(at) ?? 0) ^ 1, (at + bytes.length) % bytes.length);
+  disk.replace(name, bytes);
+}
+
+const FIRST = 'search/00000000000000000001';
+const FIRST_SEGMENT = 'log/00000000000000000001.seg';
+const REFUNDS = [8, 258, 508, 758];
+
+afterEach(() => jest.restoreAllMocks());
+
+test('a search for a rare prefix reads only its logs once the indexes are built, also in the open segment', () => {
+  const { store, indexing, files } = filled(1020);
+  expect([indexing.lacking, files()]).toEqual([9, []]);
+  expect(searchedPrefix(store, 'refund/').read).toBeGreaterThan(800);
+  workOn(store);
+  expect([indexing.lacking, files().length]).toEqual([0, 9]);
+  expect(searchedPrefix(store, 'refund/')).toEqual({ numbers: [...REFUNDS, 1008], read: 5 });
+});
+
+test('a prefix that only begins like a shortened key reads none of that key’s logs', () => {
+  const { store } = filled(1000, LIMITS, (at) => (at % 2 === 0 ? 'account/7' : `order/${at}`));
+  workOn(store);
+  expect(searchedPrefix(store, 'audit/')).toEqual({ numbers: [], read: 0 });
+  expect(searchedPrefix(store, 'account/').numbers).toHaveLength(500);
+});
+
+test('a reader of a prefix reads a segment’s index once', () => {
+  const { store, disk } = filled(1000, LIMITS, (at) => `${at % 5}/${at}`);
+  workOn(store);
+  const opened = jest.spyOn(disk, 'open');
+  expect(searchedPrefix(store, '3/').numbers).toHaveLength(200);
+  expect(opened.mock.calls.filter(([name]) => name === FIRST)).toHaveLength(1);
+});
+
+test('one step of a search for a key passes FILTERS_A_STEP segments, in both directions', () => {
+  const { store, files } = filled(3000, { ...LIMITS, SEGMENT_BYTES: 900 });
+  workOn(store);
+  const firsts = files();
+  // With ten keys in a filter of 32 bytes, one of 300 filters accepts a key once in 100 runs.
+  const steps = ['x', 'y', 'z'].map((key) => [
+    store.firstOfKey(Buffer.from(key), 1),
+    store.lastOfKey(Buffer.from(key), firsts.at(-1) ?? 0),
+  ]);
+  expect(steps).toContainEqual([firsts[FILTERS_A_STEP], firsts.at(-1 - FILTERS_A_STEP)]);
+});
+
+test('a segment that was just closed is indexed from memory, and the newest comes first', () => {
+  const { store, files } = filled();
+  const read = jest.spyOn(store['entries'], 'read');
+  while (files().length < 4) workOn(store, 1);
+  expect([files().includes(1), read.mock.calls.length]).toEqual([false, 0]);
+  workOn(store);
+  expect(read).toHaveBeenCalled();
+});
+
+test('a start reads no index, its steps read them all, and new indexes get the seed of the old ones', () => {
+  const { disk, files } = indexed();
+  const opened = jest.spyOn(disk, 'open');
+  const created = jest.spyOn(disk, 'create');
+  const { store, indexing, append } = open(disk.restart());
+  expect([indexing.lacking, indexing.work]).toEqual([files().length, 'files']);
+  expect(opened).not.toHaveBeenCalledWith(FIRST);
+  workOn(store);
+  expect(created).not.toHaveBeenCalledWith(FIRST);
+  append(300);
+  workOn(store);
+  expect([indexing.lacking, store['mokka-cluster:indexes']['hashes'].size]).toEqual([0, 1]);
+});
+
+test('indexes with different seeds find their keys', () => {
+  const { disk } = indexed();
+  const other = indexed();
+  disk.replace(FIRST, other.disk.bytesOf(FIRST));
+  const { store, problems } = open(disk.restart());
+  workOn(store);
+  expect([store['mokka-cluster:indexes']['hashes'].size, problems]).toEqual([2, []]);
+  expect([0, 500].map((at) => indexesOfKey(store, keyAt(at)))).toEqual([[1], [501]]);
+});
+
+test.each([
+  ['head, at a start', 20, true],
+  ['page, at a search', -40, false],
+])('an index with a damaged %s, is reported once and built again', (_, at, restarts) => {
+  const before = indexed();
+  const whole = Buffer.from(before.disk.bytesOf(FIRST));
+  flip(before.disk, FIRST, at);
+  const { store, problems, disk } = restarts ? open(before.disk.restart()) : before;
+  workOn(store);
+  expect(searchedPrefix(store, 'refund/').numbers).toEqual(REFUNDS);
+  workOn(store);
+  expect(problems).toMatchObject([
+    { kind: 'unusable', error: { message: expect.stringContaining(FIRST) as string } },
+  ]);
+  expect(disk.bytesOf(FIRST).equals(whole)).toBe(true);
+});
+
+test('a damaged segment gets no index and is reported once, and the store goes on', () => {
+  const { disk } = filled();
+  flip(disk, FIRST_SEGMENT, 5040);
+  const { store, indexing, problems, append, files } = open(disk.restart());
+  workOn(store);
+  append(200);
+  workOn(store);
+  expect(problems).toMatchObject([{ kind: 'damaged', error: { code: 'DATA_DAMAGED' } }]);
+  expect([indexing.lacking, files().includes(1), store.failedWrite]).toEqual([1, false, null]);
+});
+
+test('damage below the floor does not keep a segment from its index', () => {
+  const { disk, store: before } = filled();
+  before.trimTo(before.entryAt(80) as Entry);
+  disk.endLater();
+  flip(disk, FIRST_SEGMENT, 40);
+  const { store, indexing, problems } = open(disk.restart());
+  workOn(store);
+  expect([indexing.lacking, problems]).toEqual([0, []]);
+  expect(searchedPrefix(store, 'order/8').numbers).toEqual(scannedPrefix(store, 'order/8'));
+});
+
+test('a failed write leaves no file, does not fail the store, and is repeated after the other segments', () => {
+  const { store, disk, indexing, problems, files } = filled();
+  let failed = '';
+  disk.beforeChange = (what) => {
+    if (!what.startsWith('write') || (failed !== '' && !what.endsWith(failed))) return;
+    failed = what.slice(-20);
+    throw new Error('EIO');
+  };
+  while (problems.length < 2) workOn(store, 1);
+  expect([problems.map(({ kind }) => kind), indexing.lacking]).toEqual([['failed', 'failed'], 1]);
+  expect(files()).not.toContain(Number(failed));
+  disk.beforeChange = () => undefined;
+  workOn(store);
+  expect([indexing.lacking, store.failedWrite]).toEqual([0, null]);
+});
+
+test('a trim removes the indexes of its segments, and ends a build of one', () => {
+  const { store, files, indexing, problems, disk } = filled();
+  while (indexing.lacking > 2) workOn(store, 1);
+  workOn(store, 1);
+  const [, second = 0, ...later] = files();
+  store.trimTo(store.entryAt(second + 5) as Entry);
+  disk.endLater();
+  workOn(store);
+  expect([files(), indexing.lacking, problems]).toEqual([[second, ...later], 0, []]);
+});
+
+test('a start removes the indexes without a segment, and leaves other files', () => {
+  const { disk, files } = indexed();
+  const before = files();
+  disk.replace('search/00000000000000000002', Buffer.from('orphan'));
+  disk.replace('search/notes.txt', Buffer.from('of a person'));
+  workOn(open(disk.restart()).store);
+  expect(files()).toEqual([...before, NaN]);
+});
+
+test('a closed store does no more work', () => {
+  const { store, indexing } = filled();
+  workOn(store, 1);
+  store.close();
+  expect(indexing.work).toBeNull();
+});
+
+test('verify names an index whose hashes are right, but which does not match its entries', () => {
+  const { store, disk } = filled();
+  const keys = store['mokka-cluster:indexes'].slots.at(-1)?.keys;
+  keys?.bytes.write('x');
+  workOn(store);
+  flip(disk, FIRST, -40);
+  const faults = [...open(disk.restart()).indexing.verify()];
+  expect(faults.map((fault) => fault !== null)).toEqual(
+    faults.map((_, at) => at === 0 || at === faults.length - 1),
+  );
+  expect(faults[0]).toContain(FIRST);
+});
+
+describe('disk space', () => {
+  /** The number of appends that a store takes until it is full. */
+  function appendsUntilFull(builds: boolean, sizeBytes: number, bytesMax: number | null) {
+    const { store, disk, append, files } = open(new CrashingDisk(), LIMITS, bytesMax);
+    store.setMembership('voter');
+    let [appends, mostFiles] = [0, 0];
+    for (; store.room === 'some'; appends++) {
+      if (appends % 50 === 0) store.lookedAt({ freeBytes: sizeBytes - disk.bytes, sizeBytes });
+      append(10);
+      if (builds) workOn(store);
+      mostFiles = Math.max(mostFiles, files().length);
+    }
+    return { appends, mostFiles, files: files().length, excess: store.excess };
+  }
+
+  test('a short disk takes as many logs with indexes as without, because they are removed first', () => {
+    const { appends, mostFiles, files } = appendsUntilFull(true, 400_000, null);
+    expect(mostFiles).toBeGreaterThan(10);
+    expect([appends, files]).toEqual([appendsUntilFull(false, 400_000, null).appends, 0]);
+  });
+
+  test('indexes do not count towards storeBytesMax', () => {
+    const { appends, excess, files } = appendsUntilFull(true, 1e9, 200_000);
+    expect(files).toBeGreaterThan(5);
+    expect({ appends, excess }).toEqual({
+      ...appendsUntilFull(false, 1e9, 200_000),
+      files: undefined,
+      mostFiles: undefined,
+    });
+  });
+
+  test('when another file fills the disk, the oldest indexes go, as many as needed, and return with the space', () => {
+    const { store, files, indexing, disk } = indexed();
+    const before = files();
+    // A tenth of the disk is reserved, and the store is full at 1.25 times that.
+    const short = 125_000 + 2 * LIMITS.SEGMENT_BYTES + store['loaded'].tail.bytes;
+    store.lookedAt({ freeBytes: short - disk.bytesOf(FIRST).length - 1, sizeBytes: 1_000_000 });
+    expect([files(), store.room, indexing.lacking, indexing.work]).toEqual([
+      before.slice(2),
+      'some',
+      2,
+      null,
+    ]);
+    expect(searchedPrefix(store, 'refund/').numbers).toEqual(REFUNDS);
+    store.lookedAt({ freeBytes: 500_000, sizeBytes: 1_000_000 });
+    workOn(store);
+    expect(files()).toEqual(before);
+  });
+});
