@@ -18,6 +18,7 @@ import { identityOfLog } from './arguments/laterOptions';
 import { namedSession, randomSession } from './arguments/sessions';
 import { atCaller } from './atCaller';
 import { ClientCalls } from './calls/ClientCalls';
+import { TrimmedReads, type ClientMaker } from './calls/TrimmedReads';
 import { badArgument } from './clientErrors';
 import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX } from './clientLimits';
 import type {
@@ -108,13 +109,13 @@ export class LogClient {
   constructor(options: ConnectArguments);
   /**
    * @internal For the command-line programs and `startNode`, which send requests through a NodeRequests of
-   * their own.
+   * their own. Only with a `maker` do errors advise an option.
    */
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- the build leaves this one out of the declarations
-  constructor(options: ConnectArguments, requests: NodeRequests);
-  constructor(options: ConnectArguments, requests?: NodeRequests) {
+  constructor(options: ConnectArguments, requests: NodeRequests, maker?: ClientMaker);
+  constructor(options: ConnectArguments, requests?: NodeRequests, maker: ClientMaker = null) {
     checkOptions('connect', options);
-    const { token, session, fetch: fetcher } = options;
+    const { token, session, fetch: fetcher, trimmedAsMissing = false } = options;
     const { deadline = CLIENT_DEADLINE_MS, idle = CLIENT_IDLE_MS, underWay = CLIENT_IN_FLIGHT_MAX } = options;
     if (!(deadline > 0) || !(idle > 0)) throw badArgument('deadline and idle must be numbers of ms above 0');
     if (!Number.isSafeInteger(underWay) || underWay < 1)
@@ -122,6 +123,8 @@ export class LogClient {
     if (session === '') throw badArgument('session must be a non-empty string');
     if (fetcher !== undefined && typeof fetcher !== 'function')
       throw wrongType('fetch must be a function', fetcher);
+    if (typeof trimmedAsMissing !== 'boolean')
+      throw wrongType('trimmedAsMissing must be true or false', trimmedAsMissing);
     const endpoints = new Endpoints(options.endpoints);
     const bearer = token === undefined ? undefined : headerText('token', token);
     const nodes =
@@ -136,6 +139,7 @@ export class LogClient {
       underWay,
       session,
       isStrict: requests !== undefined,
+      trimmed: new TrimmedReads(trimmedAsMissing, requests === undefined ? 'connect' : maker),
     });
     this[GETS] = new GetQueue(this[CALLS]);
     this[TRANSACTIONS] = new Transactions(this[CALLS], this[GETS]);
@@ -202,17 +206,18 @@ export class LogClient {
    * The last log of a key; null when a quorum confirmed that there is none.
    *
    * @throws TrimmedError if the log is trimmed and the key has no later log; RequestError; the signal's
-   * reason.
+   * reason. With `trimmedAsMissing` the result is null instead, and a key's events may lack their beginning.
    */
   async latest(key: string, options: RequestOptions = {}): Promise<LogEntry | null> {
     this[CALLS].check('latest', options);
-    return this[CALLS].readLog(keyPathOf(key), options, key);
+    return this[CALLS].readLatest(key, options);
   }
 
   /**
    * Some logs of a key, the latest first. Pass `before: next` to get more.
    *
-   * @throws RequestError; the signal's reason.
+   * @throws TrimmedError as `latest` does, or if all logs before `before` are trimmed; RequestError; the
+   * signal's reason.
    */
   async history(key: string, options: HistoryOptions = {}): Promise<LogHistory> {
     this[CALLS].check('history', options);
@@ -221,7 +226,9 @@ export class LogClient {
     const range = before === undefined ? '' : `&before=${below}`;
     const path = `${keyPathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`;
     try {
-      return await this[CALLS].request({ path }, options, (answer) => historyIn(answer, below));
+      return await this[CALLS].request({ path }, options, (answer) =>
+        historyIn(answer, below, this[CALLS].trimmed),
+      );
     } catch (thrown) {
       throw atCaller(thrown, options.signal, key);
     }

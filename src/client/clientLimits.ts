@@ -31,6 +31,12 @@ export const CLIENT_PAUSE_MS = 50;
 export const CLIENT_PAUSE_MS_MAX = 500;
 
 /**
+ * How often a read without `from` begins, with `trimmedAsMissing`. The first try finds the floor, and each
+ * trim during a try costs another. The limit ends a read at nodes that refuse every position.
+ */
+export const CLIENT_START_TRIES_MAX = 16;
+
+/**
  * The longest pause for a Retry-After, ms. Proxies count requests by the minute at most, and a wrong date
  * must not stop a client.
  */

@@ -250,6 +250,15 @@ export interface ConnectOptions {
    * `node:http`.
    */
   readonly fetch?: typeof fetch;
+  /**
+   * Treats trimmed logs as missing; false by default. A read without `from` begins at the first log that
+   * exists. A key with no log after the floor has no latest log, and an empty history. So a key's events may
+   * lack their beginning.
+   *
+   * A given position that is trimmed still fails with a TrimmedError. So do a reader that a trim overtakes,
+   * and `ifKeyLast: 0`. See docs/client.md.
+   */
+  readonly trimmedAsMissing?: boolean | undefined;
 }
 
 /**
@@ -282,7 +291,7 @@ export interface AppendOptions extends RequestOptions {
    * Appends only if the last log of the same key has this index; 0: only if the key has no log yet. Otherwise
    * it fails with a ConditionFailedError, which has the index of the key's last log. If the log was trimmed
    * and the key has no log left, it fails with a TrimmedError. Pass that error's `floor` here to append
-   * nevertheless.
+   * nevertheless. Only a pair keeps a key unique for ever.
    */
   readonly ifKeyLast?: number;
   /**

@@ -17,7 +17,7 @@ export class DirectClient implements Input {
   constructor(mokka: ReplicatedMokka, options: ClientOptions, unexpected: (error: Error) => void) {
     this.server = new DirectServer(mokka, unexpected);
     const requests = new DirectRequests(this.server, mokka);
-    this.log = new LogClient({ endpoints: requests.endpoints.urls, ...options }, requests);
+    this.log = new LogClient({ endpoints: requests.endpoints.urls, ...options }, requests, 'startNode');
   }
 
   /**

@@ -3,12 +3,12 @@ import { z } from 'zod';
 import type { ConnectOptions } from '../client/contract';
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';
 import { LOG_LEVELS, type LogLevel } from '../config/environment';
-import { badConfig, strictFields, toFaults } from '../config/input/faults';
+import { badConfig, strictFields, toFaults, type Fault } from '../config/input/faults';
 import { StartError } from '../errors';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 
 /** The options of `connect` that `node.log` has too. */
-export type ClientOptions = Pick<ConnectOptions, 'deadline' | 'session' | 'underWay'>;
+export type ClientOptions = Pick<ConnectOptions, 'deadline' | 'session' | 'underWay' | 'trimmedAsMissing'>;
 
 /**
  * The options of `startNode`. An option overrides the environment variable with the same meaning: see
@@ -68,6 +68,13 @@ const path = z.string('must be a path, as a string');
  */
 const number = z.union([z.number(), z.string()], 'must be a number');
 
+const CLIENT_FIELDS = {
+  deadline: z.custom((ms) => typeof ms === 'number' && ms > 0, 'must be a number of ms above 0'),
+  session: z.string('must be a non-empty string').min(1),
+  underWay: z.int('must be a whole number of at least 1').min(1),
+  trimmedAsMissing: z.boolean('must be true or false'),
+} satisfies Record<keyof ClientOptions, z.ZodType>;
+
 const schema = strictFields({
   memory: z.boolean('must be true or false'),
   index: number,
@@ -83,24 +90,27 @@ const schema = strictFields({
     (logger) => isObject(logger) && LOGGER_METHODS.every((name) => typeof logger[name] === 'function'),
     `must have the methods ${LOGGER_METHODS.join(', ')}`,
   ),
-  client: strictFields({
-    deadline: z.custom((ms) => typeof ms === 'number' && ms > 0, 'must be a number of ms above 0'),
-    session: z.string('must be a non-empty string').min(1),
-    underWay: z.int('must be a whole number of at least 1').min(1),
-  }).partial(),
+  client: strictFields(CLIENT_FIELDS).partial(),
 } satisfies Record<keyof StartOptions, z.ZodType>).partial();
 
 /** @throws StartError BAD_CONFIG */
 export function checkStartOptions(options: StartOptions): void {
   const source = 'options of startNode';
   const { error } = schema.safeParse(options);
-  if (error !== undefined) throw badConfig(source, toFaults(error));
+  if (error !== undefined) throw badConfig(source, toFaults(error).map(withClientAdvice));
   if (options.memory !== true) return;
   // If the options of a node on disk were ignored, a program could believe that its logs are on disk.
   const faults = givenIn(options)
     .filter(([option]) => option !== 'logLevel')
     .map(([option]) => ({ path: option, message: 'must be left out with memory: true' }));
   if (faults.length > 0) throw badConfig(source, faults);
+}
+
+/** Says where an option of `node.log` belongs, if it was given among those of the node. */
+function withClientAdvice(fault: Fault): Fault {
+  const { path: name } = fault;
+  if (!Object.hasOwn(CLIENT_FIELDS, name)) return fault;
+  return { path: name, message: `is an option of node.log: write client: { ${name} }` };
 }
 
 /** Reads the configuration of a node on disk. @throws StartError BAD_CONFIG or BAD_KEY */

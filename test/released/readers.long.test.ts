@@ -80,4 +80,20 @@ describe.each([...unpackReleases(), TODAY])('nodes of $version', (nodes) => {
     }
     expect((await start('tail', '--follow', '--from', '7d').ended).status).toBe(15);
   });
+
+  test('with trimmedAsMissing, reads without from begin after the floor, and a trimmed key is missing', async () => {
+    const client = connect({ endpoints: url, token, trimmedAsMissing: true });
+    const { floor } = await client.trim((await client.append('old', '')).index);
+    const first = await client.append('order/1', 'tea');
+    for (const keys of [{}, { key: 'order/1' }, { keyPrefix: 'order/' }]) {
+      expect((await client.entries(keys)).logs).toEqual([first]);
+      expect((await client.scan(keys).next()).value).toEqual(first);
+      expect((await client.follow(keys).next()).value).toEqual(first);
+    }
+    expect(await client.latest('old')).toBeNull();
+    expect(await client.history('old')).toEqual({ logs: [], next: null, floor });
+    expect((await client.history('order/1', { before: first.index + 1 })).logs).toEqual([first]);
+    await expect(client.entries({ from: 1 })).rejects.toMatchObject({ code: 'TRIMMED', floor });
+    await client.close();
+  });
 });

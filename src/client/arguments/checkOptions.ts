@@ -51,7 +51,7 @@ interface CallOptions {
 
 const OPTIONS = {
   connect: {
-    own: ['endpoints', 'token', 'session', 'deadline', 'idle', 'underWay', 'fetch'],
+    own: ['endpoints', 'token', 'session', 'deadline', 'idle', 'underWay', 'fetch', 'trimmedAsMissing'],
     foreign: [...CONDITIONS, 'idempotencyKey'],
     doubtful: ['session'],
     missing: OF_CONNECT,

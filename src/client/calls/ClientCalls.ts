@@ -8,6 +8,7 @@ import type { AppendSender } from '../appends/AppendSender';
 import {
   headerText,
   idempotencyKeyOf,
+  keyPathOf,
   msOf,
   textOf,
   ttlMsOf,
@@ -16,7 +17,7 @@ import {
 import { checkOptions, checkSession } from '../arguments/checkOptions';
 import { identityOf } from '../arguments/laterOptions';
 import { randomSession } from '../arguments/sessions';
-import { badArgument, RequestError } from '../clientErrors';
+import { badArgument, RequestError, TrimmedError } from '../clientErrors';
 import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';
 import type { AppendOptions, LogEntry, RequestOptions } from '../contract';
 import { requestError } from '../errorParts';
@@ -28,6 +29,7 @@ import { NOTHING, onAbort, onTimeout, type Cancel } from '../waits';
 import { atCaller } from '../atCaller';
 import { OwnWrites } from './OwnWrites';
 import { RequestSlots, tooManyWait } from './RequestSlots';
+import type { TrimmedReads } from './TrimmedReads';
 
 type WriteOptions = AppendOptions & PutOptions;
 
@@ -38,6 +40,7 @@ interface CallSettings {
   readonly session: string | undefined;
   /** Whether a response with missing fields is refused. */
   readonly isStrict: boolean;
+  readonly trimmed: TrimmedReads;
 }
 
 /** Why an embedded node closes its client, `node.log`. */
@@ -53,6 +56,7 @@ export class ClientCalls {
   readonly appends: AppendQueue;
   readonly deadline: number;
   readonly isStrict: boolean;
+  readonly trimmed: TrimmedReads;
   /** A slot for each request in flight, except appends, streams and long polls. */
   readonly slots: RequestSlots;
   readonly ownWrites = new OwnWrites();
@@ -85,6 +89,7 @@ export class ClientCalls {
     this.appends = new AppendQueue(requests.endpoints, sender);
     this.deadline = settings.deadline;
     this.isStrict = settings.isStrict;
+    this.trimmed = settings.trimmed;
     this.slots = new RequestSlots(settings.underWay);
   }
 
@@ -277,10 +282,20 @@ export class ClientCalls {
     if (--this.waitingAppends === 0) this.onLastAppend();
   }
 
-  /** Reads one log; null if there is none. An error names the key, if one is given. */
-  async readLog(path: string, options: RequestOptions, key?: string): Promise<LogEntry | null> {
+  /** Reads one log; null if there is none. */
+  async readLog(path: string, options: RequestOptions): Promise<LogEntry | null> {
     try {
       return await this.request({ path }, options, logIn);
+    } catch (thrown) {
+      throw atCaller(thrown, options.signal);
+    }
+  }
+
+  /** Reads the last log of a key; null if there is none. An error names the key. */
+  async readLatest(key: string, options: RequestOptions): Promise<LogEntry | null> {
+    const path = keyPathOf(key);
+    try {
+      return await this.request({ path }, options, (answer) => latestIn(answer, this.trimmed));
     } catch (thrown) {
       throw atCaller(thrown, options.signal, key);
     }
@@ -370,7 +385,15 @@ export class ClientCalls {
       isInDoubt: false,
       hasEnded: false,
       resolve,
-      reject,
+      reject: ifKeyLast === 0 ? this.explainingTrim(reject, signal) : reject,
+    };
+  }
+
+  /** The `reject` of an append with `ifKeyLast: 0`. */
+  private explainingTrim(reject: Append['reject'], signal: AbortSignal | undefined): Append['reject'] {
+    return (reason) => {
+      const isTrimmed = reason instanceof TrimmedError && reason !== signal?.reason;
+      reject(isTrimmed ? this.trimmed.errorOfFirstLog(reason) : reason);
     };
   }
 
@@ -395,6 +418,17 @@ function logIn(answer: NodeAnswer): LogEntry | null {
   } catch (thrown) {
     if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
     throw thrown;
+  }
+}
+
+/** The last log of a key in an answer; null if it is missing. @throws RequestError or Fault */
+function latestIn(answer: NodeAnswer, trimmed: TrimmedReads): LogEntry | null {
+  try {
+    return logIn(answer);
+  } catch (thrown) {
+    if (!(thrown instanceof TrimmedError)) throw thrown;
+    trimmed.checkMissing(thrown);
+    return null;
   }
 }
 

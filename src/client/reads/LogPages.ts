@@ -1,8 +1,9 @@
-import { contentOf, identityIn, noAnswer, unreachable, type NodeAnswer } from '../answers/answers';
+import { contentOf, identityIn, noAnswer, refusalOf, unreachable, type NodeAnswer } from '../answers/answers';
 import { isHistory, isPage, type PageAnswer } from '../answers/answerShapes';
 import { checkIdentity } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { RequestError } from '../clientErrors';
+import type { TrimmedReads } from '../calls/TrimmedReads';
+import { RequestError, TrimmedError } from '../clientErrors';
 import type { LogHistory, LogPage, RequestOptions, StreamOptions } from '../contract';
 import type { RequestContent } from '../nodes/NodeRequests';
 import { PAGE_LOGS_MAX, PAGE_WAIT_S_MAX } from '../sharedLimits';
@@ -18,7 +19,7 @@ const STALLED_PAGES_MAX = 3;
 export class LogPages {
   /** The cluster of the pages so far; null until a node has named it. Only this class sets it. */
   cluster: string | null = null;
-  /** The node of the last page. */
+  /** The node of the last page; empty before the first. */
   private url = '';
   private readonly filter: KeyFilter;
   /** The identity that the caller requires of the cluster; null: none. */
@@ -60,6 +61,24 @@ export class LogPages {
       left = endsAt - performance.now();
       if (page.logs.length > 0 || left <= 0) return page;
       next = page.next;
+    }
+  }
+
+  /**
+   * Returns the first page of a call without `from`, as {@link read} does. Once a node has sent a page, even
+   * an empty one, a trim has overtaken the reader.
+   */
+  async readFromStart(to: number, limit: number, wait = 0): Promise<LogPage> {
+    const endsAt = performance.now() + wait;
+    for (let from = 1, left = wait, tries = 1; ; tries++) {
+      try {
+        return await this.read(from, to, limit, left);
+      } catch (thrown) {
+        const isOfNode = thrown instanceof TrimmedError && thrown !== this.options.signal?.reason;
+        if (!isOfNode || this.url !== '' || to <= thrown.floor) throw thrown;
+        from = this.calls.trimmed.nextStart(thrown, tries);
+        left = Math.max(0, endsAt - performance.now());
+      }
     }
   }
 
@@ -132,7 +151,13 @@ function pageRequest(path: string, seconds: number): RequestContent {
  *
  * @throws RequestError or Fault
  */
-export function historyIn(answer: NodeAnswer, before: number): LogHistory {
+export function historyIn(answer: NodeAnswer, before: number, trimmed: TrimmedReads): LogHistory {
+  const refusal = answer.status >= 400 ? refusalOf(answer) : null;
+  // If no log before `before` exists, the caller has given a trimmed position.
+  if (refusal instanceof TrimmedError && before > refusal.floor + 1) {
+    trimmed.checkMissing(refusal);
+    return { logs: [], next: null, floor: refusal.floor };
+  }
   const history = contentOf(answer, isHistory);
   if (answer.isStrict === true && history.next !== null && history.next >= before)
     throw stalled(answer.url, before);

@@ -10,7 +10,8 @@ import {
   unreachable,
 } from '../answers/answers';
 import { isEntry, isListedEntry } from '../answers/answerShapes';
-import { Fault, ForbiddenKeyError, RequestError } from '../clientErrors';
+import type { TrimmedReads } from '../calls/TrimmedReads';
+import { Fault, ForbiddenKeyError, RequestError, TrimmedError } from '../clientErrors';
 import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from '../clientLimits';
 import type { LogEntry } from '../contract';
 import { AnswerTimes } from '../nodes/AnswerTimes';
@@ -25,6 +26,8 @@ interface Position {
   readonly next: number;
   /** The cluster that the logs before `next` were read from; null: not known. */
   readonly identity: string | null;
+  /** Only if the caller gave no `from`: says where to begin if `next` is trimmed. */
+  readonly trimmed?: TrimmedReads | null;
 }
 
 /** A log, the position after skipped logs, or the error that ends the stream. */
@@ -51,6 +54,10 @@ export class LogStream {
   private readonly isNamed: boolean;
   /** Whether `next` has moved since the start. */
   private hasMoved = false;
+  /** The `trimmed` of the position; null after a lost connection, on which the reader may have waited. */
+  private trimmed: TrimmedReads | null;
+  /** How often a trim has moved the start. */
+  private restarts = 0;
   /** The log before `next`; null if it was not received. */
   private last: Pick<LogEntry, 'index' | 'hash'> | null = null;
   /**
@@ -64,13 +71,14 @@ export class LogStream {
     private readonly deadline: Deadline,
     private readonly signal: AbortSignal | undefined,
     private readonly filter: KeyFilter,
-    { next, identity }: Position,
+    { next, identity, trimmed = null }: Position,
     /** Whether no field of a log may be missing. */
     private readonly isStrict: boolean,
   ) {
     this.next = next;
     this.identity = identity;
     this.isNamed = identity !== null;
+    this.trimmed = trimmed;
   }
 
   /**
@@ -107,7 +115,7 @@ export class LogStream {
         const entry = line === null || line === '' ? null : this.entryOf(line, this.connection?.node ?? '');
         if (entry !== null && this.filter.selects(entry)) return entry;
       } catch (thrown) {
-        await this.recover(thrown);
+        if (!this.beginAgain(thrown)) await this.recover(thrown);
       }
     }
   }
@@ -119,6 +127,20 @@ export class LogStream {
 
   private get ended(): boolean {
     return this.signal?.aborted === true;
+  }
+
+  /**
+   * Moves the start behind the floor, if the error is TRIMMED and nothing was read yet. Returns whether it
+   * did. A busy node sends that error only after the status 200.
+   *
+   * @throws TrimmedError
+   */
+  private beginAgain(thrown: unknown): boolean {
+    if (!(thrown instanceof TrimmedError) || this.trimmed === null || this.hasMoved || this.ended)
+      return false;
+    this.close();
+    this.next = this.trimmed.nextStart(thrown, ++this.restarts);
+    return true;
   }
 
   /**
@@ -143,6 +165,7 @@ export class LogStream {
    */
   private lose(): void {
     if (this.connection !== null && !this.isFailing) this.deadline.restart(this.connection.timedOutMs);
+    if (this.connection !== null) this.trimmed = null;
     this.isFailing = true;
     this.close();
   }

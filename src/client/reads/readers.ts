@@ -19,7 +19,7 @@ type Logs = AsyncGenerator<LogEntry, void, undefined>;
 /** Implements {@link LogClient.entries}: reads one page of logs. */
 export async function readPage(calls: ClientCalls, options: PageOptions): Promise<LogPage> {
   calls.check('entries', options);
-  const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0, identity, deadline = calls.deadline } = options;
+  const { from, limit = PAGE_LOGS_DEFAULT, wait = 0, identity, deadline = calls.deadline } = options;
   if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait must be a number of ms', wait);
   const count = wholeNumber('limit', limit);
   const to = toOf('entries', options);
@@ -29,7 +29,10 @@ export async function readPage(calls: ClientCalls, options: PageOptions): Promis
   const read = async (signal: AbortSignal | undefined): Promise<LogPage> => {
     const request = { deadline, ...(signal && { signal }) };
     const pages = new LogPages(calls, options, request);
-    const page = await pages.read(await firstIndex(calls, from, request), to, count, wait);
+    const page =
+      from === undefined
+        ? await pages.readFromStart(to, count, wait)
+        : await pages.read(await firstIndex(calls, from, request), to, count, wait);
     return hasIdentity ? { ...page, identity: identity ?? pages.cluster } : page;
   };
   if (wait === 0) return read(options.signal);
@@ -52,7 +55,10 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
   // A program may abandon a scan between two logs. To leak no listener, the scan has abort listeners only
   // while it waits for a node.
   let page = await calls.linked(stop, signal, async () => {
-    const first = await pages.read(await firstIndex(calls, from ?? 1, request), to, PAGE_LOGS_MAX);
+    const first =
+      from == null
+        ? await pages.readFromStart(to, PAGE_LOGS_MAX)
+        : await pages.read(await firstIndex(calls, from, request), to, PAGE_LOGS_MAX);
     // For earlier releases: a program's mock may answer nothing but pages. Unlike a node, it sends no
     // identity, and then the end of the log is not searched.
     if (!first.upToDate && pages.cluster !== null)
@@ -131,7 +137,7 @@ async function streamOf(
       new Deadline(deadline, signal),
       signal,
       filter,
-      { next, identity },
+      { next, identity, trimmed: options.from === undefined ? calls.trimmed : null },
       calls.isStrict,
     );
   } catch (thrown) {

@@ -3,6 +3,7 @@ import { isCheckResult, isEntry } from '../answers/answerShapes';
 import { explainTransactionRefusal, withoutTransactions } from '../answers/explainRefusals';
 import { keyPathOf, wholeNumberIn } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
+import type { TrimmedReads } from '../calls/TrimmedReads';
 import { RequestError, TrimmedError } from '../clientErrors';
 import { CLIENT_DISCARD_SHARE_OF_DEADLINE } from '../clientLimits';
 import type { LogEntry } from '../contract';
@@ -117,7 +118,7 @@ export class TransactionReads {
 
   private readLatest(key: string): Promise<Read<Latest>> {
     return this.calls.requestWithin({ path: keyPathOf(key) }, this.limit, (answer) => {
-      const found = latestIn(answer);
+      const found = latestIn(answer, this.calls.trimmed);
       const index = wholeNumberIn(answer.head?.header('mokka-as-of'));
       if (index === null) throw withoutTransactions();
       return {
@@ -147,10 +148,10 @@ export class TransactionReads {
 }
 
 /** @throws RequestError or Fault */
-function latestIn(answer: NodeAnswer): Latest {
+function latestIn(answer: NodeAnswer, trimmed: TrimmedReads): Latest {
   if (answer.status < 400) return contentOf(answer, isEntry);
   const refusal = refusalOf(answer);
-  if (refusal instanceof TrimmedError) return refusal;
+  if (refusal instanceof TrimmedError) return trimmed.errorOfKey(refusal);
   if (refusal instanceof RequestError && refusal.code === 'NOT_FOUND') return null;
   throw refusal;
 }

@@ -14,6 +14,11 @@ test.each([
   [{ client: { deadline: 0 } }, 'client.deadline must be'],
   [{ client: { session: '' } }, 'client.session must be'],
   [{ client: { underWay: 0 } }, 'client.underWay must be'],
+  [{ client: { trimmedAsMissing: 'true' } }, 'client.trimmedAsMissing must be true or false'],
+  [
+    { trimmedAsMissing: true },
+    'trimmedAsMissing is an option of node.log: write client: { trimmedAsMissing }',
+  ],
   [{ client: { token: 'a' } }, 'client.token is not a known field'],
   [{ memory: true, dataDir: 'data' }, 'dataDir must be left out with memory: true'],
 ])('the options %j are refused with BAD_CONFIG', (options, text) => {
