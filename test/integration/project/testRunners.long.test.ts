@@ -132,3 +132,12 @@ describe.each([
 test('the test of the client’s page passes under node:test', async () => {
   await expectCleanPass(NODE_TEST, 'page.test.mjs', example('docs/client.md', 'Tests', 'js'), 1);
 });
+
+test('the test on a trimmed log, from the page on settings.retain, passes under node:test', async () => {
+  await expectCleanPass(
+    NODE_TEST,
+    'trimmed.test.mjs',
+    example('docs/configuration.md', 'cluster.json', 'js'),
+    1,
+  );
+});
