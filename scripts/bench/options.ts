@@ -188,7 +188,7 @@ Other measures:
                     program stands still for MS or more; then single gets, alone and while 8 clients append.
                     By default with --inflight 1,8,64
   --keys N          among N logs, such as 1000000: entries and history of a key with 10 logs; scan of keys with N/40, N/20
-                    and N/10 logs; scan of a keyPrefix, and single appends without and with it
+                    and N/10 logs; scan of a keyPrefix, and single appends without and with it; 1,000 appends with ifKeyLast 0
   --import N        the commands import and export with N lines, beside appendMany, in --rounds N: rates and peak memory
   --outbox N        rows a second through the relay of docs/recipes.md, when N rows wait. It needs PostgreSQL
   --embedded        node.log of startNode at the leader and at a follower, beside the client of such members and of

@@ -358,7 +358,7 @@ export interface Appended {
 export interface KeyOptions {
   /** Only the logs of this key. Nodes find them by an index. */
   readonly key?: string | undefined;
-  /** Only the logs whose keys begin with this text. Nodes scan the log for them. */
+  /** Only the logs whose keys begin with this text. Nodes find them by an index. */
   readonly keyPrefix?: string | undefined;
 }
 

@@ -91,6 +91,12 @@ export const MATCHED_RANGES_MAX = 32;
 export const KEY_STEPS_A_TURN = 16;
 
 /**
+ * On a leader, this many steps that find no log of a condition's key count as one. Such a step mostly reads
+ * nothing from disk. The pushes whose searches end in one turn of the event loop share a sync.
+ */
+export const NEW_KEYS_A_STEP = 16;
+
+/**
  * In a search for a key, reading this many bytes counts as one of the KEY_STEPS_A_TURN steps. So a long log
  * counts as several.
  */

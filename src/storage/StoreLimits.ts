@@ -53,8 +53,8 @@ export const CLOSING_PACE = 8;
  */
 export const BLOCK_BYTES = 8 * KiB;
 
-/** The filters of segments that one step of a search for a key tests. That takes as long as one read. */
-export const FILTERS_A_STEP = 256;
+/** The filters of segments that one step of a search for a key tests. That takes about 0.1 ms. */
+export const FILTERS_A_STEP = 1024;
 
 /** Bytes of the keys in memory that one step of a search for a prefix compares: some 20 µs of work. */
 export const RECENT_KEYS_STEP_BYTES = 256 * KiB;

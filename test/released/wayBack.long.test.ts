@@ -8,6 +8,7 @@ import { runToEnd } from '../support/processes/StartedProgram';
 import { SteppedDisk } from '../support/storage/SteppedDisk';
 import { buildLog, logs } from '../support/storage/logFixture';
 import { openOn } from '../support/storage/openOn';
+import { workOn } from '../support/storage/searchFixture';
 import { unpackReleases } from './Release';
 import { newFolder } from './samples';
 
@@ -20,7 +21,7 @@ const LIMITS = { ...STORE_LIMITS, SEGMENT_BYTES: 200_000 };
 const ARCHIVED_WITHIN_MS = 60_000;
 
 test.each(unpackReleases())(
-  '$version verifies a trimmed log with receipts, alone and together with its archive',
+  '$version verifies a trimmed log with receipts and search indexes, alone and together with its archive',
   async (release) => {
     const folder = newFolder();
     const directory = join(folder, 'node-0');
@@ -35,6 +36,7 @@ test.each(unpackReleases())(
       store.append([entry], entry.index);
       disk.endLater();
     }
+    workOn(store);
     const [floor, last] = [log[FLOOR - 1], log.at(-1)];
     if (floor === undefined || last === undefined) throw new Error('the log is too short');
     store.trimTo(floor);
@@ -44,7 +46,7 @@ test.each(unpackReleases())(
       return parseInt(disk.names('log').sort()[1] ?? '', 10) > FLOOR + 1 ? true : undefined;
     });
     store.close();
-    expect(readdirSync(directory)).toContain('receipts');
+    expect(readdirSync(directory)).toEqual(expect.arrayContaining(['receipts', 'search']));
 
     const verify = (...paths: string[]): ReturnType<typeof runToEnd> =>
       runToEnd([process.execPath, ...release.mokkaCluster, 'verify', ...paths]);

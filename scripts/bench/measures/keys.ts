@@ -1,12 +1,21 @@
 import type { LogClient, NewLog } from '../../../src/client';
+import { HOST } from '../clients/Client';
+import type { BenchCluster } from '../cluster/BenchCluster';
 import { servedCluster } from '../cluster/servedCluster';
 import { countOf, repeat } from '../load/calls';
 import { Payloads } from '../load/requests';
 import { msOf, rateOf } from '../report/timing';
 import type { Run } from '../Run';
+import { until } from '../until';
 
 const RARE_KEY = 'rare';
 const RARE_LOGS = 10;
+
+/** The concurrent appends with `ifKeyLast: 0`. */
+const FIRST_LOGS = 1000;
+
+/** Enough for three nodes on two cores to index a hundred million logs, ms. */
+const INDEXED_WITHIN_MS = 3_600_000;
 
 /** The long keys. Of each 40 logs in a row, they have those at these places: a 40th, a 20th and a 10th of the log. */
 const PERIOD = 40;
@@ -19,6 +28,8 @@ export async function measureKeys(run: Run): Promise<void> {
   const entries = run.options.keys;
   await log.appendMany(logsOf(run));
   await cluster.settled();
+  run.progress.show('waiting for the search indexes');
+  await indexed(cluster);
 
   run.progress.show('reading by key');
   const reads = {
@@ -35,14 +46,33 @@ export async function measureKeys(run: Run): Promise<void> {
     run.report({ measure: 'keys', call: 'scan of a key', entries, logs, ...rateOf(logs, ms) });
   }
 
-  // It skips nearly all logs, so its rate is that of the logs that the node examines.
+  // It skips nearly all logs, so its rate is that of the logs that the node passes.
   let logs = 0;
   const scan = async (): Promise<number> => (logs = await countOf(log.scan({ keyPrefix: RARE_KEY })));
   const ms = await msOf(scan);
   run.report({ measure: 'keys', call: 'scan of a prefix', entries, logs, ...rateOf(entries, ms) });
   const follow = (): Promise<number> => countOf(log.follow({ keyPrefix: RARE_KEY }), logs);
   await measureAppends(run, connect(), { scans: scan, follows: follow });
+
+  const firsts = Array.from({ length: FIRST_LOGS }, (_, at) => `first/${at}`);
+  const firstsMs = await msOf(() => Promise.all(firsts.map((key) => log.append(key, '', { ifKeyLast: 0 }))));
+  run.report({
+    measure: 'keys',
+    call: 'first logs of new keys',
+    entries,
+    logs: FIRST_LOGS,
+    ...rateOf(FIRST_LOGS, firstsMs),
+  });
   await cluster.end();
+}
+
+async function indexed(cluster: BenchCluster): Promise<void> {
+  const headers = { authorization: `Bearer ${cluster.token}` };
+  for (const { index } of cluster.running)
+    await until(`node ${index} has its search indexes`, INDEXED_WITHIN_MS, async () => {
+      const answer = await fetch(`http://${HOST}:${cluster.httpPortOf(index)}/metrics`, { headers });
+      return /^mokka_store_unindexed_segments 0$/m.test(await answer.text()) || undefined;
+    });
 }
 
 /** The latency of one append at a time: alone, then while each kind of read is repeated. */

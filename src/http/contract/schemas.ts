@@ -478,7 +478,7 @@ export const readQuerySchema = z.strictObject(
     keyPrefix: z
       .string()
       .optional()
-      .describe('only the logs whose keys begin with this text; the log is scanned'),
+      .describe('only the logs whose keys begin with this text; they are looked up in an index'),
     wait: numberIn(0, PAGE_WAIT_S_MAX)
       .optional()
       .describe('seconds to wait if there is no log yet; 503 if none arrives and no leader can confirm that'),

@@ -3,7 +3,7 @@
  * browser.
  */
 
-/** The search goes back by this many logs at most. A node examines them in a fraction of a second. */
+/** The search goes back by this many logs at most. A node without search indexes has to scan them. */
 export const SEARCHED_LOGS_MAX = 100_000;
 
 /**

@@ -1,4 +1,5 @@
 import { WATCHED_KEYS_MAX } from '../../limits/pushes';
+import { NEW_KEYS_A_STEP } from '../../limits/reads';
 import { EntryKind, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { keyTextOf, payloadKey } from '../../entry/payload';
 import type { LogStore } from '../../storage/LogStore';
@@ -94,7 +95,7 @@ export class WatchedKeys {
     if (watch !== undefined) watch.last = logNumber;
   }
 
-  /** Searches the store, in at most this number of steps. */
+  /** Searches the store, for this number of steps. One that finds that a key has no log counts for less. */
   search(steps: number): void {
     for (let left = steps; left > 0;) {
       const watch = this.searches.at(0);
@@ -103,11 +104,11 @@ export class WatchedKeys {
         this.searches.shift();
         continue;
       }
-      left--;
       const found = this.store.lastOfKey(watch.key, watch.below);
       if (typeof found !== 'number') watch.last = found.logNumber;
       else if (found > this.store.floor.index + 1) watch.below = found;
       else watch.last = 0;
+      left -= watch.last === 0 ? 1 / NEW_KEYS_A_STEP : 1;
     }
   }
 

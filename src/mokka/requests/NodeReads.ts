@@ -174,10 +174,8 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     return this.readNow(() => {
       const { gate, log } = this.parts;
       this.checkReadable(logNumber);
-      const first = log.localLog.committedLog(logNumber);
-      if (first === null) return [];
       return log
-        .readCommitted(first.index, maxBytes, maxCount)
+        .readCommitted(log.localLog.indexOfCommitted(logNumber), maxBytes, maxCount)
         .filter((entry) => entry.kind === EntryKind.Log && gate.historiesDiffer(entry.logNumber) === null);
     });
   }

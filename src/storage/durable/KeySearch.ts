@@ -3,7 +3,7 @@ import { hasKey, hasKeyPrefix, type Entry } from '../../entry/Entry';
 import { CANDIDATES_MAX } from '../../limits/reads';
 import type { Candidates } from '../LogStore';
 import type { Fingerprint } from '../search/BloomFilter';
-import type { SearchIndex } from '../search/SearchIndex';
+import type { IndexedSegment, SearchIndex } from '../search/SearchIndex';
 import type { SearchIndexes, Slot } from '../search/SearchIndexes';
 import type { Segments } from '../segments/Segments';
 import { FILTERS_A_STEP, KEPT_MATCHES_BYTES, RECENT_KEYS_STEP_BYTES } from '../StoreLimits';
@@ -13,9 +13,9 @@ import type { Loaded } from './openParts';
 const NO_MATCHES = new Uint8Array(0);
 
 /**
- * Finds logs by key or by prefix, in steps. A step passes the closed segments whose filters exclude a key, or
- * searches one closed segment, or the entries that no closed segment has. The index by key has only hashes,
- * so the entry that it names may have another key.
+ * Finds logs by key or by prefix, in steps. A step searches one closed segment, or the entries that no closed
+ * segment has. For a key, it first passes the segments whose filters exclude that key. The index by key has
+ * only hashes, so the entry that it names may have another key.
  */
 export class KeySearch {
   /** For a segment and a prefix: a 1 at each ordinal that matches. A reader needs that for many steps. */
@@ -32,9 +32,7 @@ export class KeySearch {
   /** One step of a backward search for a key, with the result of {@link LogStore.lastOfKey}. */
   last(key: Buffer, below: number): Entry | number {
     const first = this.start.floor.index + 1;
-    const passed = this.pass(key, below - 1, -1);
-    if (passed !== null) return Math.max(passed.segment.first, first);
-    const { index, searchedTo } = this.segments.lastOfKey(key, below);
+    const { index, searchedTo } = this.lastCandidate(key, below);
     if (index < first) return Math.max(searchedTo, first);
     const entry = this.entries.entryAt(index);
     return hasKey(entry, key) ? entry : index;
@@ -43,8 +41,7 @@ export class KeySearch {
   /** One step of a forward search for a key, with the result of {@link LogStore.firstOfKey}. */
   first(key: Buffer, from: number): Entry | number {
     const passed = this.pass(key, from, 1);
-    if (passed !== null) return passed.segment.last + 1;
-    const { index, searchedTo } = this.segments.firstOfKey(key, from);
+    const { index, searchedTo } = this.segments.firstOfKey(key, passed === null ? from : passed.last + 1);
     if (index === 0) return searchedTo;
     const entry = this.entries.entryAt(index);
     return hasKey(entry, key) ? entry : index + 1;
@@ -59,6 +56,19 @@ export class KeySearch {
         ? this.closedCandidates(prefix, from)
         : this.recentCandidates(prefix, from);
     return { first: empties.logNumberFrom(first), count };
+  }
+
+  /** Passes all that needs no read, the recent keys included, and then searches one segment. */
+  private lastCandidate(key: Buffer, below: number): ReturnType<Segments['lastOfKey']> {
+    const { segments } = this;
+    let at = below;
+    if (at > segments.recentKeys.first) {
+      const index = segments.recentKeys.lastBelow(key, at);
+      at = segments.recentKeys.first;
+      if (index > 0) return { index, searchedTo: at };
+    }
+    at = this.pass(key, at - 1, -1)?.first ?? at;
+    return at <= this.start.floor.index + 1 ? { index: 0, searchedTo: at } : segments.lastOfKey(key, at);
   }
 
   /** The positions are Raft's indexes, here and in {@link recentCandidates}. */
@@ -78,10 +88,10 @@ export class KeySearch {
    * Passes segments whose filters exclude a key, from the one with an entry on. Returns the last of them; null
    * if that first segment has to be searched.
    */
-  private pass(key: Buffer, from: number, direction: 1 | -1): Slot | null {
+  private pass(key: Buffer, from: number, direction: 1 | -1): IndexedSegment | null {
     const { indexes } = this;
     const begin = indexes.positionOf(from);
-    let passed: Slot | null = null;
+    let passed: IndexedSegment | null = null;
     let seed: string | undefined;
     let fingerprint: Fingerprint | undefined;
     for (let count = 0, at = begin; at >= 0 && count < FILTERS_A_STEP; count++, at += direction) {
@@ -93,7 +103,7 @@ export class KeySearch {
         fingerprint = indexes.hashOf(seed).of(key, 0, key.length);
       }
       if (index.filter.mayHave(fingerprint)) break;
-      passed = slot;
+      passed = slot.segment;
     }
     return passed;
   }

@@ -17,6 +17,8 @@ const INITIAL_CAPACITY = 1024;
 export class RecentKeys {
   private hashes = new Int32Array(INITIAL_CAPACITY);
   private list = new KeyList();
+  /** A bit for each hash that was added. So a search for a new key mostly reads no hash. */
+  private readonly added = new Uint8Array(NO_KEY / 8);
 
   /** @param from the index that the first entry will have */
   constructor(
@@ -50,7 +52,9 @@ export class RecentKeys {
     invariant(index === this.from + slot, () => `key of entry ${index} after ${this.end - 1}`);
     this.list.add(entry);
     if (slot === this.hashes.length) this.grow();
-    this.hashes[slot] = kind === EntryKind.Log ? this.hash.of(bytes, KEY_AT, keyEnd(bytes)) : NO_KEY;
+    const hash = kind === EntryKind.Log ? this.hash.of(bytes, KEY_AT, keyEnd(bytes)) : NO_KEY;
+    this.hashes[slot] = hash;
+    this.mark(hash);
   }
 
   /** Removes the entries from an index on. */
@@ -76,20 +80,34 @@ export class RecentKeys {
     this.hashes.copyWithin(0, trimmed, this.count);
     this.from += trimmed;
     this.list = list.splitAt(trimmed);
+    this.added.fill(0);
+    for (const hash of this.hashes.subarray(0, this.count)) this.mark(hash);
     return list;
   }
 
-  /** The last entry below `below` whose key has this hash, as an index; 0: there is none. */
-  lastBelow(hash: number, below: number): number {
+  /** The last entry below `below` whose key has the same hash as this key, as an index; 0: there is none. */
+  lastBelow(key: Buffer, below: number): number {
+    const hash = this.hash.of(key, 0, key.length);
     const last = Math.min(below, this.end) - this.from - 1;
-    const slot = last < 0 ? -1 : this.hashes.lastIndexOf(hash, last);
+    const slot = last < 0 || !this.isMarked(hash) ? -1 : this.hashes.lastIndexOf(hash, last);
     return slot === -1 ? 0 : this.from + slot;
   }
 
-  /** The first entry from an index on whose key has this hash, as an index; 0: there is none. */
-  firstFrom(hash: number, from: number): number {
-    const slot = this.hashes.subarray(0, this.count).indexOf(hash, from - this.from);
+  /** The first entry from an index on whose key has the same hash as this key; 0: there is none. */
+  firstFrom(key: Buffer, from: number): number {
+    const hash = this.hash.of(key, 0, key.length);
+    const slot = this.isMarked(hash)
+      ? this.hashes.subarray(0, this.count).indexOf(hash, from - this.from)
+      : -1;
     return slot === -1 ? 0 : this.from + slot;
+  }
+
+  private mark(hash: number): void {
+    if (hash !== NO_KEY) this.added[hash >>> 3] = (this.added[hash >>> 3] ?? 0) | (1 << (hash & 7));
+  }
+
+  private isMarked(hash: number): boolean {
+    return ((this.added[hash >>> 3] ?? 0) & (1 << (hash & 7))) !== 0;
   }
 
   private grow(): void {

@@ -288,18 +288,13 @@ export class Segments {
   }
 
   /**
-   * Searches one part of the log for a key: the part with the entry before `below`. Returns the index of the
-   * last entry there, below `below`, whose key may be this one (0: none), and the index at which the searched
-   * part begins.
+   * Searches the closed segment with the entry before `below` for a key. Returns the index of the last entry
+   * there, below `below`, whose key may be this one (0: none), and the index at which the segment begins.
    *
    * @throws StartError DATA_DAMAGED
    */
   lastOfKey(key: Buffer, below: number): { readonly index: number; readonly searchedTo: number } {
-    const { recentKeys } = this;
-    const { first: searchedTo, hash, end } = recentKeys;
-    if (below > searchedTo && end > searchedTo)
-      return { index: recentKeys.lastBelow(hash.of(key, 0, key.length), below), searchedTo };
-    const segment = this.segmentOf(Math.min(below, searchedTo) - 1);
+    const segment = this.segmentOf(below - 1);
     if (segment === undefined) return { index: 0, searchedTo: 1 };
     const index = this.closedKeys.lastBelow(segment, this.fileOf(segment.name), key, below);
     return { index, searchedTo: segment.first };
@@ -314,10 +309,9 @@ export class Segments {
    */
   firstOfKey(key: Buffer, from: number): { readonly index: number; readonly searchedTo: number } {
     const { recentKeys } = this;
-    const { first, hash, end } = recentKeys;
+    const { first, end } = recentKeys;
     const segment = from < first ? this.segmentOf(from) : undefined;
-    if (segment === undefined)
-      return { index: recentKeys.firstFrom(hash.of(key, 0, key.length), from), searchedTo: end };
+    if (segment === undefined) return { index: recentKeys.firstFrom(key, from), searchedTo: end };
     const index = this.closedKeys.firstFrom(segment, this.fileOf(segment.name), key, from);
     return { index, searchedTo: segment.last + 1 };
   }

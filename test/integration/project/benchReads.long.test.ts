@@ -32,6 +32,7 @@ describe('npm run bench', () => {
       { call: 'append', p50_ms: number },
       { call: 'append during scans', p50_ms: number },
       { call: 'append during follows', p50_ms: number },
+      { call: 'first logs of new keys', logs: 1000, rate: number },
     ]);
   });
 

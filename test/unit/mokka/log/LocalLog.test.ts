@@ -1,4 +1,4 @@
-import { FLUSH_BYTES_MAX } from '../../../../src/limits';
+import { CANDIDATES_MAX, FLUSH_BYTES_MAX } from '../../../../src/limits';
 import { InvariantError } from '../../../../src/errors';
 import { buildEntry, EntryKind, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
@@ -6,6 +6,7 @@ import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { LocalLog } from '../../../../src/mokka/log/LocalLog';
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
+import { SEARCH } from '../../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 import { SESSION, votingStore } from '../replication/LogBus';
@@ -263,6 +264,19 @@ test('an uncommitted entry is returned neither by its number nor by its key', ()
   expect([5, 6].map((number) => log.indexOfCommitted(number))).toEqual([6, 7]);
   expect(log.lastOfKey(KEY, Infinity)).toMatchObject({ index: 6 });
   expect(log.lastOfKey(KEY, 6)).toMatchObject({ index: 5 });
+});
+
+test('a search for a prefix skips no uncommitted log, and scans the committed ones that are only staged', () => {
+  const candidates = jest.fn(() => ({ first: 7, count: 1 }));
+  const log = filled(8, 6, Object.assign(votingStore(), { [SEARCH]: { candidates } }));
+  expect([2, 6, 9].map((from) => log.candidates(KEY, from))).toEqual(
+    [6, 6, 9].map((first) => ({ first, count: 0 })),
+  );
+  log.commitTo(stage(log).index);
+  expect([2, 8].map((from) => log.candidates(KEY, from))).toEqual([
+    { first: 7, count: 1 },
+    { first: 8, count: CANDIDATES_MAX },
+  ]);
 });
 
 describe('a log has capacity for pushes', () => {

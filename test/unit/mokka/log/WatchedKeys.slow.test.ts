@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { WATCHED_KEYS_MAX } from '../../../../src/limits';
+import { NEW_KEYS_A_STEP, WATCHED_KEYS_MAX } from '../../../../src/limits';
 import { hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
@@ -140,6 +140,18 @@ test('a key is searched for down to the entry after the floor, and no further', 
     expect(lastOf('key-8')).toBe(8);
     expect(lastOf('none')).toBe(floor === 0 ? 0 : 'trimmed');
   }
+});
+
+test('one step ends the searches of NEW_KEYS_A_STEP keys without a log, or of one with a log', () => {
+  const [entry = null] = buildLog([{ term: 1 }]);
+  const searchesOf = (result: Entry | number) => {
+    const lastOfKey = jest.fn(() => result);
+    const keys = new WatchedKeys({ last: entry, floor: GENESIS, lastOfKey });
+    for (let count = 0; count < 100; count++) keys.watch(payloadOf(`key-${count}`), [], false);
+    keys.search(1);
+    return lastOfKey.mock.calls.length;
+  };
+  expect([1, entry ?? 0, 2].map(searchesOf)).toEqual([NEW_KEYS_A_STEP, 1, 1]);
 });
 
 test('the next push gets a watch even at the limit, and clear drops all watches', () => {

@@ -1,5 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { FOLLOW_PAGE_BYTES_MAX, FOLLOW_TURN_BYTES_MAX, FOLLOW_TURN_PAGES_MAX } from '../../../../src/limits';
+import {
+  FOLLOW_PAGE_BYTES_MAX,
+  FOLLOW_TURN_BYTES_MAX,
+  FOLLOW_TURN_PAGES_MAX,
+  KEY_STEPS_A_TURN,
+} from '../../../../src/limits';
 import { FollowedPages } from '../../../../src/mokka/requests/FollowedPages';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 
@@ -29,5 +34,17 @@ test('each log that is found by key counts as a page, so that few are read from 
     candidates: jest.fn(),
   });
   pages.select(1, { bytes: Buffer.from('key'), isPrefix: false });
+  expect(pages.turn()).not.toBeNull();
+});
+
+test('searches for a prefix that find nothing use up the budget of a turn', () => {
+  const candidates = (_: Buffer, from: number) => ({ first: from + 1000, count: 0 });
+  const pages = new FollowedPages({ readFrom: jest.fn(), readOfKey: jest.fn(), candidates });
+  for (let count = 0; count < FOLLOW_TURN_PAGES_MAX; count++) {
+    expect(pages.turn()).toBeNull();
+    expect(pages.select(1, { bytes: Buffer.from('k'), isPrefix: true }).next).toBe(
+      1 + 1000 * KEY_STEPS_A_TURN,
+    );
+  }
   expect(pages.turn()).not.toBeNull();
 });

@@ -33,7 +33,7 @@ function nodeReads(
     get committedLogNumber() {
       return committed;
     },
-    committedLog: (number: number) => (number <= committed ? (entries[number] ?? null) : null),
+    candidates: () => ({ first: committed + 1, count: 0 }),
     get commitIndex() {
       return committed + 1;
     },
@@ -112,6 +112,18 @@ test('no log of a diverged history is returned, and no page ends there as up to 
   await expect(reads.page({ from: 4 })).rejects.toMatchObject({ code: 'HISTORIES_DIFFER' });
 });
 
+test('a search for a prefix skips no log of a diverged history', async () => {
+  const options = { keyPrefix: 'other' };
+  expect(await nodeReads(entriesOf(5, 10), 5).reads.page(options)).toEqual({
+    logs: [],
+    next: 6,
+    upToDate: true,
+  });
+  await expect(nodeReads(entriesOf(5, 10), 5, 3).reads.page(options)).rejects.toMatchObject({
+    code: 'HISTORIES_DIFFER',
+  });
+});
+
 test.each<unknown>([null, 'x'])('options %p are refused', async (options) => {
   const { reads } = nodeReads(entriesOf(1, 1), 1);
   await expect(reads.page(options as object)).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
@@ -123,6 +135,7 @@ test('a trimmed log is refused with the floor: in pages, to subscribers, and to 
   const trimmed = { code: 'TRIMMED', floor: 3 };
   await expect(reads.page({ from: 3 })).rejects.toMatchObject(trimmed);
   await expect(reads.subscriptions.follow({ from: 3 }).next()).rejects.toMatchObject(trimmed);
+  await expect(reads.page({ from: 3, keyPrefix: 'other' })).rejects.toMatchObject(trimmed);
   await expect(reads.committedLog.read(4)).rejects.toMatchObject(trimmed);
   expect(indexesOf(await reads.page({ from: 4, limit: 1 }))).toEqual([4]);
   expect((await reads.committedLog.read(5)).map(({ index }) => index)).toEqual([5, 6]);

@@ -138,7 +138,7 @@ test('RecentKeys finds the same as a plain list, across cuts and trims', () => {
         for (const key of ['a', 'b', 'c', 'd'])
           for (let below = first; below <= first + model.length + 1; below++) {
             const at = model.slice(0, below - first).findLastIndex((each) => each.key === key);
-            expect(recent.lastBelow(hashOf(key), below)).toBe(at === -1 ? 0 : first + at);
+            expect(recent.lastBelow(Buffer.from(key), below)).toBe(at === -1 ? 0 : first + at);
           }
       }
     }),
@@ -149,8 +149,17 @@ test('RecentKeys finds the same as a plain list, across cuts and trims', () => {
 test('a search forwards in the recent keys finds no entry that was cut off', () => {
   const recent = new RecentKeys(1, new KeyHash(HASH_SEED));
   for (const entry of buildLog(['a', 'b', 'a'].map((key) => ({ term: 1, key })))) recent.add(entry);
-  const wanted = recent.hash.of(Buffer.from('a'), 0, 1);
+  const wanted = Buffer.from('a');
   expect(recent.firstFrom(wanted, 2)).toBe(3);
   recent.cutFrom(3);
   expect(recent.firstFrom(wanted, 2)).toBe(0);
+});
+
+test('a search of the recent keys reads no hash for a key that was never added, or was trimmed', () => {
+  const recent = new RecentKeys(1, new KeyHash(HASH_SEED));
+  for (const entry of buildLog(['a', 'b'].map((key) => ({ term: 1, key })))) recent.add(entry);
+  recent.trimTo(1);
+  const read = jest.spyOn(recent['hashes'], 'lastIndexOf');
+  expect(['a', 'b', 'c'].map((key) => recent.lastBelow(Buffer.from(key), 3))).toEqual([0, 2, 0]);
+  expect(read).toHaveBeenCalledTimes(1);
 });

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import fs, { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Room } from '../../../../src/storage/LogStore';
 import {
@@ -89,4 +89,15 @@ test('a start on a disk with room keeps the reserve', () => {
   writeFileSync(path, Buffer.alloc(MiB));
   releaseReserveIfFull(directory);
   expect(existsSync(path)).toBe(true);
+});
+
+test('a start on a full disk removes the reserve and the search indexes', () => {
+  writeFileSync(path, Buffer.alloc(MiB));
+  mkdirSync(join(directory, 'search'));
+  writeFileSync(join(directory, 'search', '00000000000000000001'), 'an index');
+  const disk = Object.assign(fs.statfsSync(directory), { bavail: 1 });
+  const full = jest.spyOn(fs, 'statfsSync').mockReturnValue(disk);
+  releaseReserveIfFull(directory);
+  full.mockRestore();
+  expect(fs.readdirSync(directory)).toEqual([]);
 });

@@ -52,6 +52,10 @@ function expectPrefixes(texts: readonly string[], prefixes: readonly Buffer[]): 
   }
 }
 
+function changed(index: SearchIndex, fields: object): SearchIndex {
+  return Object.assign(Object.create(index) as SearchIndex, fields);
+}
+
 const uuidKeys = (count: number, random = new Random(1, 'keys')) =>
   Array.from({ length: count }, () => `order/${random.bytes(18).toString('hex')}`);
 
@@ -162,11 +166,9 @@ describe('a file is refused', () => {
   });
 
   test('if an index of the same segment with another floor has replaced it since its head was read', () => {
-    const before = build(['a', 'b', 'b', 'b'], 0);
     const after = build(['x', 'a', 'b', 'b', 'b'], 1);
-    // The same records at the same offset, with a head that is as long.
-    const replaced = Object.assign(Object.create(SearchIndex.prototype) as SearchIndex, after.index, {
-      head: { ...after.index['head'], first: before.index.first },
+    const replaced = changed(after.index, {
+      head: { ...after.index['head'], first: FIRST },
     });
     expect(after.index.matches(Buffer.from('b'), fileOf(after.content)).certain).toEqual([1, 2, 3]);
     expect(() => replaced.matches(Buffer.from('b'), fileOf(after.content))).toThrow('is damaged');
@@ -174,7 +176,7 @@ describe('a file is refused', () => {
 
   test('if a page is at the offset of another one', () => {
     const [first = 0, second = 0] = index['head'].ends;
-    const moved = Object.assign(Object.create(SearchIndex.prototype) as SearchIndex, index, {
+    const moved = changed(index, {
       pagesAt: index['pagesAt'] + first,
       head: { ...index['head'], ends: [second - first] },
     });

@@ -2,7 +2,7 @@ import type { Entry } from '../../../../src/entry/Entry';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { SEARCH, type IndexingProblem } from '../../../../src/storage/LogStore';
 import { StoreRoom } from '../../../../src/storage/room/StoreRoom';
-import { FILTERS_A_STEP } from '../../../../src/storage/StoreLimits';
+import { FILTERS_A_STEP, RECENT_KEYS_STEP_BYTES } from '../../../../src/storage/StoreLimits';
 import { CrashingDisk } from '../../../support/storage/CrashingDisk';
 import { buildLog, indexesOfKey } from '../../../support/storage/logFixture';
 import { SMALL_STEPS } from '../../../support/storage/openOn';
@@ -95,16 +95,25 @@ test('a reader of a prefix reads a segment’s index once', () => {
   expect(opened.mock.calls.filter(([name]) => name === FIRST)).toHaveLength(1);
 });
 
-test('one step of a search for a key passes FILTERS_A_STEP segments, in both directions', () => {
-  const { store, files } = filled(3000, { ...LIMITS, SEGMENT_BYTES: 900 });
+test('one step of a search for a key passes FILTERS_A_STEP segments, and then reads one', () => {
+  const { store, files, disk } = filled(10 * (FILTERS_A_STEP + 20), { ...LIMITS, SEGMENT_BYTES: 800 });
   workOn(store);
   const firsts = files();
-  // With ten keys in a filter of 32 bytes, one of 300 filters accepts a key once in 100 runs.
-  const steps = ['x', 'y', 'z'].map((key) => [
-    store.firstOfKey(Buffer.from(key), 1),
-    store.lastOfKey(Buffer.from(key), firsts.at(-1) ?? 0),
-  ]);
-  expect(steps).toContainEqual([firsts[FILTERS_A_STEP], firsts.at(-1 - FILTERS_A_STEP)]);
+  const end = store['parts'].segments.recentKeys.first;
+  const opened = jest.spyOn(disk, 'open');
+  // A filter may accept a key by chance, so there are several.
+  const keys = ['v', 'w', 'x', 'y', 'z'].map((key) => Buffer.from(key));
+  const steps = keys.map((key) => [store.firstOfKey(key, 1), store.lastOfKey(key, end + 1)]);
+  expect(steps).toContainEqual([firsts[FILTERS_A_STEP + 1], firsts.at(-1 - FILTERS_A_STEP)]);
+  expect(opened.mock.calls.length).toBeLessThanOrEqual(2 * keys.length);
+});
+
+test('a step among the keys in memory ends after RECENT_KEYS_STEP_BYTES', () => {
+  const { indexing, store } = filled(600, { ...LIMITS, SEGMENT_BYTES: 1e6 }, (at) =>
+    String(at).padEnd(512, '-'),
+  );
+  const { first, count } = store[SEARCH].candidates(Buffer.from('x'), 1);
+  expect([first, count, indexing.lacking]).toEqual([1 + RECENT_KEYS_STEP_BYTES / 512, 0, 0]);
 });
 
 test('a segment that was just closed is indexed from memory, and the newest comes first', () => {

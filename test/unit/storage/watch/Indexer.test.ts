@@ -19,7 +19,9 @@ function nodeWith(work: IndexingWork['work'], left = Infinity) {
     get work() {
       return node.steps < node.left ? node.work : null;
     },
-    step: () => void node.steps++,
+    step: () => {
+      node.steps++;
+    },
     verify: () => [],
     onProblem: () => undefined,
   };
