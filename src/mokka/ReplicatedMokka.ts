@@ -19,7 +19,7 @@ import { IDENTITY_BYTES } from '../entry/LogPoint';
 import type { RequestError, StartError } from '../errors';
 import { SEARCH } from '../storage/LogStore';
 import { ArchiveLog } from '../storage/watch/ArchiveLog';
-import { Indexer } from '../storage/watch/Indexer';
+import { indexersOf } from '../storage/watch/Indexer';
 import { PROTOCOL_VERSION } from '../transport/hello';
 import { Handover } from './changes/Handover';
 import { changedOf, JoinedMembers } from './changes/JoinedMembers';
@@ -214,11 +214,6 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const retention = retain
       ? [new Retention(retain, log, store, clocks, this.clockJumps, limits, kept)]
       : [];
-    const archiveLog = new ArchiveLog(store, this.log);
-    const indexing = store[SEARCH]?.indexing;
-    const indexer = indexing
-      ? [new Indexer(indexing, { store, logger: this.log, clock, isRunning: () => gate.isOpen })]
-      : [];
     this.timed = [
       log,
       logApi,
@@ -227,12 +222,12 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       lagRequests,
       trims,
       renewals,
-      archiveLog,
+      new ArchiveLog(store, this.log),
       handover,
       memberRequests,
       kept,
       ...retention,
-      ...indexer,
+      ...indexersOf({ store, logger: this.log, clock, isRunning: () => gate.isOpen }),
     ];
     this.earlyTicks = new EarlyTicks([logApi, reads], clock);
     this[FLUSHER] = this[NEW_FLUSHER]();

@@ -29,8 +29,8 @@ export interface FollowedLogs {
    */
   readOfKey(key: Buffer, logNumber: number): Selected;
   /**
-   * One step of a search for a prefix among the committed logs: see {@link StoreSearch.candidates}. The errors
-   * are those of {@link readFrom}.
+   * One step of a search for a prefix among the committed logs: see {@link StoreSearch.candidates}. The
+   * errors are those of {@link readFrom}.
    */
   candidates(prefix: Buffer, logNumber: number): Candidates;
 }

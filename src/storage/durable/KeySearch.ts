@@ -85,8 +85,8 @@ export class KeySearch {
   }
 
   /**
-   * Passes segments whose filters exclude a key, from the one with an entry on. Returns the last of them; null
-   * if that first segment has to be searched.
+   * Passes segments whose filters exclude a key, from the one with an entry on. Returns the last of them;
+   * null if that first segment has to be searched.
    */
   private pass(key: Buffer, from: number, direction: 1 | -1): IndexedSegment | null {
     const { indexes } = this;

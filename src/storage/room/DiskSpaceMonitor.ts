@@ -81,8 +81,8 @@ export function freeBytes(directory: string): number {
 }
 
 /**
- * Removes the file that reserves disk space and the search indexes, if the disk has no space for a start. Call
- * this before opening the store.
+ * Removes the file that reserves disk space and the search indexes, if the disk has no space for a start.
+ * Call this before opening the store.
  */
 export function releaseReserveIfFull(directory: string): void {
   const disk = diskSpaceNow(directory);

@@ -41,11 +41,12 @@ type Head = Readonly<z.infer<typeof headSchema>>;
 export type IndexedSegment = Pick<Segment, 'first' | 'last' | 'hash'>;
 
 /**
- * The search index of one closed segment: a {@link BloomFilter} of its keys, and its keys in sorted pages. The
- * file has a head, and then the pages. The head is held in memory. It has two lengths, a JSON, and the filter.
+ * The search index of one closed segment: a {@link BloomFilter} of its keys, and its keys in sorted pages.
+ * The file has a head, and then the pages. The head is held in memory. It has two lengths, a JSON, and the
+ * filter.
  *
- * A SHA-256 follows the head and each page. It covers the segment's range and last hash too. So a file of other
- * entries is never used, and a file needs no sync: a torn one counts as damaged.
+ * A SHA-256 follows the head and each page. It covers the segment's range and last hash too. So a file of
+ * other entries is never used, and a file needs no sync: a torn one counts as damaged.
  */
 export class SearchIndex {
   private constructor(

@@ -1,13 +1,13 @@
 /**
- * The keys of a segment in sorted order, in pages. So the keys with a prefix are neighbours. Each different key
- * has one record, whose numbers are varints (LEB128):
+ * The keys of a segment in sorted order, in pages. So the keys with a prefix are neighbours. Each different
+ * key has one record, whose numbers are varints (LEB128):
  *
  * 1. the number of bytes that it shares with the key before it in the page;
  * 2. the number of further bytes, and those bytes;
  * 3. the number of its entries, and their ordinals, each as the difference from the one before.
  *
- * A key is shortened: it ends with the first byte that both its neighbours lack. Example: `bill/7`, `order/12`
- * and `order/34` are stored as `b`, `order/1` and `order/3`.
+ * A key is shortened: it ends with the first byte that both its neighbours lack. Example: `bill/7`,
+ * `order/12` and `order/34` are stored as `b`, `order/1` and `order/3`.
  */
 import { KEY_BYTES_MAX } from '../../client/sharedLimits';
 import type { KeyList } from '../keys/KeyList';

@@ -1,4 +1,4 @@
-import type { IndexingProblem, IndexingWork, LogStore } from '../LogStore';
+import { SEARCH, type IndexingProblem, type IndexingWork, type LogStore } from '../LogStore';
 import { lastIndex } from '../storeRules';
 
 /** A step of the work lasts about this long, ms. A write that comes meanwhile waits for its end. */
@@ -28,6 +28,12 @@ export interface IndexedNode {
   readonly logger: { warn(fields: object, message: string): void };
   readonly clock: { now(): number };
   readonly isRunning: () => boolean;
+}
+
+/** A node's {@link Indexer}; none if its store has no search indexes. */
+export function indexersOf(node: IndexedNode): Indexer[] {
+  const search = node.store[SEARCH];
+  return search === undefined ? [] : [new Indexer(search.indexing, node)];
 }
 
 /** Reads and builds a store's search indexes in the background, and gives way to writes. */
