@@ -33,6 +33,8 @@ interface WatchedKey {
 export class WatchedKeys {
   private readonly watched = new Map<string, WatchedKey>();
   private searches = new Deque<WatchedKey>();
+  /** The steps that the last call of {@link search} has not used. */
+  private stepsLeft = 0;
 
   constructor(private readonly store: Pick<LogStore, 'lastOfKey' | 'last' | 'floor'>) {}
 
@@ -79,6 +81,8 @@ export class WatchedKeys {
     if (isNext) this.searches.insert(0, watch);
     else this.searches.push(watch);
     for (const entry of staged) this.staged(entry);
+    // In a burst beyond the limit of watches, each push would otherwise wait a turn, and take its own sync.
+    if (isNext) this.search(this.stepsLeft);
     return this.lastOf(payload) !== null;
   }
 
@@ -97,7 +101,7 @@ export class WatchedKeys {
 
   /** Searches the store, for this number of steps. One that finds that a key has no log counts for less. */
   search(steps: number): void {
-    for (let left = steps; left > 0;) {
+    for (this.stepsLeft = steps; this.stepsLeft > 0;) {
       const watch = this.searches.at(0);
       if (watch === undefined) return;
       if (watch.last !== null || this.watched.get(watch.keyText) !== watch) {
@@ -108,7 +112,7 @@ export class WatchedKeys {
       if (typeof found !== 'number') watch.last = found.logNumber;
       else if (found > this.store.floor.index + 1) watch.below = found;
       else watch.last = 0;
-      left -= watch.last === 0 ? 1 / NEW_KEYS_A_STEP : 1;
+      this.stepsLeft -= watch.last === 0 ? 1 / NEW_KEYS_A_STEP : 1;
     }
   }
 

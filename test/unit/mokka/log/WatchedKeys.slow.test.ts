@@ -154,6 +154,14 @@ test('one step ends the searches of NEW_KEYS_A_STEP keys without a log, or of on
   expect([1, entry ?? 0, 2].map(searchesOf)).toEqual([NEW_KEYS_A_STEP, 1, 1]);
 });
 
+test('the key of the next push is searched for at once, with the steps that the last turn has left', () => {
+  const [entry = null] = buildLog([{ term: 1 }]);
+  const keys = new WatchedKeys({ last: entry, floor: GENESIS, lastOfKey: () => 1 });
+  keys.search(1);
+  const known = Array.from({ length: 20 }, (_, at) => keys.watch(payloadOf(`key-${at}`), [], true));
+  expect([known.indexOf(false), keys.isSearching]).toEqual([NEW_KEYS_A_STEP, true]);
+});
+
 test('the next push gets a watch even at the limit, and clear drops all watches', () => {
   const log = new Log();
   log.stage('found');
