@@ -353,6 +353,12 @@ function residentBytes(): number | null {
   }
 }
 
+/**
+ * The files of one directory whose lengths are read at once. A long log has thousands. All at once would
+ * block the event loop, and make the store's syncs wait for a thread.
+ */
+const STATS_IN_FLIGHT_MAX = 16;
+
 /** Reads the disk use of a store's directory; null: the store is in memory. */
 export async function diskUse(directory: string | null): Promise<DiskUse> {
   if (directory === null) return { storeBytes: null, freeBytes: null };
@@ -376,8 +382,12 @@ async function bytesOf(path: string, seen: Set<string>): Promise<number> {
     if (!found.isDirectory() || seen.has(id)) return 0;
     seen.add(id);
     const names = await readdir(path);
-    const lengths = await Promise.all(names.map((name) => bytesOf(join(path, name), seen)));
-    return lengths.reduce((sum, length) => sum + length, 0);
+    let sum = 0;
+    for (let at = 0; at < names.length; at += STATS_IN_FLIGHT_MAX) {
+      const some = names.slice(at, at + STATS_IN_FLIGHT_MAX).map((name) => bytesOf(join(path, name), seen));
+      for (const length of await Promise.all(some)) sum += length;
+    }
+    return sum;
   } catch (thrown) {
     if (lacksDescriptors(thrown)) throw thrown;
     return 0;

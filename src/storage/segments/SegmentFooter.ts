@@ -4,6 +4,11 @@ import { HASH_BYTES } from '../../entry/LogPoint';
 import { PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion';
 
 const count = z.number().int().nonnegative();
+/** A start checks thousands of these in each footer. `z.array(count)` would take most of its time. */
+const counts = z.custom<number[]>(
+  (list) =>
+    Array.isArray(list) && list.every((each: unknown) => Number.isSafeInteger(each) && Number(each) >= 0),
+);
 const footerSchema = z.strictObject({
   /** The index of the first entry. */
   first: count,
@@ -16,11 +21,11 @@ const footerSchema = z.strictObject({
   /** Bytes of all entries, which begin at offset 0 without gaps. */
   bytes: count,
   /** The index of each block's first entry. */
-  blockFirsts: z.array(count),
+  blockFirsts: counts,
   /** The offset of each block. */
-  blockStarts: z.array(count),
+  blockStarts: counts,
   /** Indexes of the entries that are not logs. */
-  empties: z.array(count),
+  empties: counts,
   /**
    * The seed of the hashes in the index by key, which is between the entries and the footer: see
    * KeyPagesInfo.
@@ -29,7 +34,7 @@ const footerSchema = z.strictObject({
   /** The number of logs in the index by key. */
   keyCount: count,
   /** The first (hash, ordinal) pair of each page of the index by key. */
-  keyFirsts: z.array(count),
+  keyFirsts: counts,
   /**
    * The first release that reads the segment. Only set if it has a put, a delete, a copy or an entry of a
    * run.

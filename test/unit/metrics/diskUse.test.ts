@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, rmdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, promises, rmdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { diskUse } from '../../../src/metrics/NodeMetrics';
 import { LIBRARY } from '../../support/processes/programs';
@@ -31,4 +31,18 @@ test('dangling and circular links add nothing to the store’s size', async () =
   symlinkSync('itself', join(directory, 'itself'));
   symlinkSync('.', join(directory, 'here'));
   expect((await diskUse(directory)).storeBytes).toBe(1000);
+});
+
+test('many files are all counted, and only a few at once', async () => {
+  for (let count = 0; count < 100; count++) writeFileSync(join(directory, `file-${count}`), 'x');
+  const { stat } = promises;
+  let running = 0;
+  let most = 0;
+  const counted = jest.spyOn(promises, 'stat').mockImplementation((...given) => {
+    most = Math.max(most, ++running);
+    return stat(...given).finally(() => running--);
+  });
+  const { storeBytes } = await diskUse(directory);
+  counted.mockRestore();
+  expect([storeBytes, most]).toEqual([1100, 16]);
 });
