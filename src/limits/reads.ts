@@ -106,8 +106,8 @@ export const KEY_STEP_BYTES = 16 * KiB;
 export const KEY_STEP_ENTRIES = 16;
 
 /**
- * Logs in a row that a store names as candidates for a prefix. Where so many match, a reader scans the log,
- * which is then quicker than a search.
+ * The most consecutive logs that a store returns as candidates for a prefix. If this many match, a reader
+ * scans the log, which is then quicker than a search.
  */
 export const CANDIDATES_MAX = 8;
 

@@ -82,7 +82,7 @@ export interface StoreSearch {
 export interface IndexingWork {
   /** The number of closed segments that are searched without such an index. */
   readonly lacking: number;
-  /** What the next step does: it reads or removes a file, or continues a build. null: nothing. */
+  /** The next step reads or removes a file (`files`), or continues a `build`. null means no work. */
   readonly work: 'files' | 'build' | null;
   /** Does a fraction of a ms of work. It never throws. */
   step(): void;

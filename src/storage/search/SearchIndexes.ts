@@ -271,7 +271,9 @@ export class SearchIndexes implements IndexingWork {
     hash: FilterHash,
   ): ReturnType<typeof SearchIndex.build> {
     const keys = new KeyList();
-    for (let previous: Entry | undefined; first + keys.count <= segment.last; yield) {
+    // Only `verify` begins below the floor. The entry before may then be gone.
+    let previous: Entry | null | undefined = first <= this.store.floorIndex() ? null : undefined;
+    for (; first + keys.count <= segment.last; yield) {
       const entries = this.store.entries.read(
         first + keys.count,
         segment.last,

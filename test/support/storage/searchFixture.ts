@@ -3,7 +3,7 @@ import { searchPrefix } from '../../../src/mokka/requests/keyFilter';
 import type { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { SEARCH } from '../../../src/storage/LogStore';
 
-/** Does the background work on a store's search indexes: all of it, or so many steps. */
+/** Does the background work on a store's search indexes, for at most this number of steps. */
 export function workOn(store: DurableLogStore, steps = Infinity): void {
   const { indexing } = store[SEARCH];
   for (let left = steps; left > 0 && indexing.work !== null; left--) indexing.step();
