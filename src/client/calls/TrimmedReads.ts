@@ -16,14 +16,15 @@ const WARNING = 'a key’s events may lack their beginning';
  * the errors that it would prevent.
  */
 export class TrimmedReads {
+  /** @param areMissing the option */
   constructor(
-    private readonly trimmedAsMissing: boolean,
+    readonly areMissing: boolean,
     private readonly maker: ClientMaker,
   ) {}
 
   /** The error for a key that has no log after the floor; null if the key counts as missing. */
   errorOfKey(error: TrimmedError): TrimmedError | null {
-    return this.trimmedAsMissing ? null : this.withAdvice(error, 'to treat such a key as missing');
+    return this.areMissing ? null : this.withAdvice(error, 'to treat such a key as missing');
   }
 
   /** @throws the result of {@link errorOfKey}, unless the key counts as missing */
@@ -40,7 +41,7 @@ export class TrimmedReads {
    * @throws TrimmedError without the option, and after the last try
    */
   nextStart(error: TrimmedError, tries: number): number {
-    if (!this.trimmedAsMissing) throw this.withAdvice(error, 'to begin at the first log that exists');
+    if (!this.areMissing) throw this.withAdvice(error, 'to begin at the first log that exists');
     if (tries >= CLIENT_START_TRIES_MAX) throw error;
     return error.floor + 1;
   }

@@ -70,14 +70,21 @@ export class LogPages {
    */
   async readFromStart(to: number, limit: number, wait = 0): Promise<LogPage> {
     const endsAt = performance.now() + wait;
-    for (let from = 1, left = wait, tries = 1; ; tries++) {
+    // This request must not wait. A trim during its wait would look like one from before the call.
+    const waitsLater = wait > 0 && this.calls.trimmed.areMissing;
+    const page = await this.firstPage(to, limit, waitsLater ? 0 : wait);
+    const left = endsAt - performance.now();
+    return waitsLater && page.logs.length === 0 && left > 0 ? this.read(page.next, to, limit, left) : page;
+  }
+
+  private async firstPage(to: number, limit: number, wait: number): Promise<LogPage> {
+    for (let from = 1, tries = 1; ; tries++) {
       try {
-        return await this.read(from, to, limit, left);
+        return await this.read(from, to, limit, wait);
       } catch (thrown) {
         const isOfNode = thrown instanceof TrimmedError && thrown !== this.options.signal?.reason;
         if (!isOfNode || this.url !== '' || to <= thrown.floor) throw thrown;
         from = this.calls.trimmed.nextStart(thrown, tries);
-        left = Math.max(0, endsAt - performance.now());
       }
     }
   }

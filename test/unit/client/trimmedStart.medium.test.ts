@@ -81,6 +81,13 @@ test('entries with wait fails with TRIMMED if it has got an empty page before', 
   expect(error).toMatchObject({ code: 'TRIMMED', floor: 9 });
 });
 
+test('entries with wait finds its start without waiting, so that it notices a trim during the wait', async () => {
+  const node = await fake(inOrder(trimmed(3), page([], 4), trimmed(9)));
+  const error = await errorOf(clientOf([node], OPTION).entries({ wait: 60_000 }));
+  expect(error).toMatchObject({ code: 'TRIMMED', floor: 9 });
+  expect(node.requests.map(({ url }) => url.includes('wait='))).toEqual([false, false, true]);
+});
+
 test('a call whose signal is aborted with a TrimmedError rejects with that very error', async () => {
   const reason = new TrimmedError(9, 'of another reader');
   const stop = new AbortController();
