@@ -64,6 +64,8 @@ export interface Candidates {
    * means that many or more.
    */
   readonly count: number;
+  /** The bytes that the step has read from disk. If left out, 0. */
+  readonly bytes?: number;
 }
 
 /** The search indexes of a store (docs/storage.md). */
@@ -95,7 +97,7 @@ export interface IndexingProblem {
   /**
    * - `unusable`: an index is damaged, foreign or unreadable, and will be built again.
    * - `damaged`: a segment is damaged, and gets no index.
-   * - `failed`: a build got an error of the system, and will be repeated.
+   * - `failed`: a build got an error of the system, or a short disk made indexes go. They are built later.
    */
   readonly kind: 'unusable' | 'damaged' | 'failed';
   readonly error: Error;

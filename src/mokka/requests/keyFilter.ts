@@ -82,7 +82,8 @@ export function searchPrefix(
   const entries: Entry[] = [];
   let next = from;
   for (let left = KEY_STEPS_A_TURN, bytes = 0; left > 0 && bytes < KEY_STEP_BYTES; left--) {
-    const { first, count } = logs.candidates(prefix, next);
+    const { first, count, bytes: searched = 0 } = logs.candidates(prefix, next);
+    left -= Math.floor(searched / KEY_STEP_BYTES);
     const isScanned = count >= CANDIDATES_MAX;
     const read = isScanned ? scan(first) : count === 0 ? [] : logs.readFrom(first, KEY_STEP_BYTES, count);
     for (const entry of read) {

@@ -10,7 +10,15 @@ import { FILTERS_A_STEP, KEPT_MATCHES_BYTES, RECENT_KEYS_STEP_BYTES } from '../S
 import type { CheckedEntries } from './CheckedEntries';
 import type { Loaded } from './openParts';
 
-const NO_MATCHES = new Uint8Array(0);
+/** The entries of a segment that have a prefix. */
+interface SegmentMatches {
+  /** A 1 at each one's ordinal. */
+  readonly marks: Uint8Array;
+  /** The bytes that were read to find them. */
+  readonly bytes: number;
+}
+
+const NO_MARKS = new Uint8Array(0);
 
 /**
  * Finds logs by key or by prefix, in steps. A step searches one closed segment, or the entries that no closed
@@ -18,7 +26,7 @@ const NO_MATCHES = new Uint8Array(0);
  * only hashes, so the entry that it names may have another key.
  */
 export class KeySearch {
-  /** For a segment and a prefix: a 1 at each ordinal that matches. A reader needs that for many steps. */
+  /** The marks of a segment and a prefix. A reader needs them for many steps. */
   private readonly kept = new RecentMap<string, Uint8Array>(KEPT_MATCHES_BYTES);
 
   constructor(
@@ -51,11 +59,11 @@ export class KeySearch {
   candidates(prefix: Buffer, logNumber: number): Candidates {
     const { empties } = this.start;
     const from = empties.indexOfLog(logNumber);
-    const { first, count } =
+    const found =
       from < this.segments.recentKeys.first
         ? this.closedCandidates(prefix, from)
         : this.recentCandidates(prefix, from);
-    return { first: empties.logNumberFrom(first), count };
+    return { ...found, first: empties.logNumberFrom(found.first) };
   }
 
   /** Passes all that needs no read, the recent keys included, and then searches one segment. */
@@ -76,12 +84,12 @@ export class KeySearch {
     const { indexes } = this;
     const slot = indexes.slots[indexes.positionOf(from)];
     const index = slot?.index ?? null;
-    const matches = slot === undefined || index === null ? null : this.matchesIn(slot, index, prefix);
-    if (slot === undefined || index === null || matches === null)
-      return { first: from, count: CANDIDATES_MAX };
-    const ordinal = matches.indexOf(1, from - index.first);
-    if (ordinal === -1) return { first: slot.segment.last + 1, count: 0 };
-    return { first: index.first + ordinal, count: runLength((at) => matches[ordinal + at] === 1) };
+    const found = slot === undefined || index === null ? null : this.matchesIn(slot, index, prefix);
+    if (slot === undefined || index === null || found === null) return { first: from, count: CANDIDATES_MAX };
+    const { marks, bytes } = found;
+    const ordinal = marks.indexOf(1, from - index.first);
+    if (ordinal === -1) return { first: slot.segment.last + 1, count: 0, bytes };
+    return { first: index.first + ordinal, count: runLength((at) => marks[ordinal + at] === 1), bytes };
   }
 
   /**
@@ -122,27 +130,26 @@ export class KeySearch {
   }
 
   /** Returns null if the segment is better scanned, or its index cannot be used. */
-  private matchesIn(slot: Slot, index: SearchIndex, prefix: Buffer): Uint8Array | null {
+  private matchesIn(slot: Slot, index: SearchIndex, prefix: Buffer): SegmentMatches | null {
     if (index.isCommon(prefix)) return null;
     const name = `${index.first} ${prefix.toString('latin1')}`;
     const known = this.kept.get(name);
-    if (known !== undefined) return known;
+    if (known !== undefined) return { marks: known, bytes: 0 };
     const found = this.indexes.matches(slot, index, prefix);
     if (found === null) return null;
-    const { certain, possible } = found;
-    const ordinals =
-      certain.length > 0 || !this.hasPrefix(index, possible.at(-1), prefix) ? certain : possible;
-    if (ordinals.length === 0) return NO_MATCHES;
-    const matches = new Uint8Array(slot.segment.last + 1 - index.first);
-    for (const ordinal of ordinals) matches[ordinal] = 1;
-    this.kept.set(name, matches, matches.length + name.length);
-    return matches;
+    const checked = this.untrimmedAt(index, found.possible.at(-1));
+    const ordinals = checked !== null && hasKeyPrefix(checked, prefix) ? found.possible : found.certain;
+    const bytes = found.bytes + (checked?.bytes.length ?? 0);
+    if (ordinals.length === 0) return { marks: NO_MARKS, bytes };
+    const marks = new Uint8Array(slot.segment.last + 1 - index.first);
+    for (const ordinal of ordinals) marks[ordinal] = 1;
+    this.kept.set(name, marks, marks.length + name.length);
+    return { marks, bytes };
   }
 
-  /** Whether an entry exists, is not trimmed, and has a key with the prefix. */
-  private hasPrefix({ first }: SearchIndex, ordinal: number | undefined, prefix: Buffer): boolean {
-    if (ordinal === undefined || first + ordinal <= this.start.floor.index) return false;
-    return hasKeyPrefix(this.entries.entryAt(first + ordinal), prefix);
+  private untrimmedAt({ first }: SearchIndex, ordinal: number | undefined): Entry | null {
+    if (ordinal === undefined || first + ordinal <= this.start.floor.index) return null;
+    return this.entries.entryAt(first + ordinal);
   }
 }
 

@@ -47,7 +47,7 @@ export class SearchFolder {
       written = to;
     };
     try {
-      yield* inSteps(content.length, writePart, STEP_BYTES);
+      yield* inSteps(content.length, STEP_BYTES, writePart);
     } finally {
       errorOf(() => file.close());
       if (written < content.length) this.remove(first);

@@ -9,7 +9,7 @@ import { SEGMENT_BYTES } from '../StoreLimits';
 import { BloomFilter, type FilterHash } from './BloomFilter';
 import { PrefixMatches, SortedPagesWriter, type SortedPage } from './sortedPages';
 import { sortKeys } from './sortKeys';
-import { inSteps, type Steps } from './steps';
+import { inSteps, stepKeysOf, type Steps } from './steps';
 
 /** Names the file's layout. Each hash in a file covers this text, so a file of another layout is foreign. */
 const LAYOUT = 'mokka search index 1';
@@ -86,7 +86,7 @@ export class SearchIndex {
       for (const [at, { records }] of pages.slice(from, to).entries())
         parts.push(records, hashOf(segment, index.nameOf(from + at), records));
     };
-    yield* inSteps(pages.length, addPages, STEP_PAGES);
+    yield* inSteps(pages.length, STEP_PAGES, addPages);
     return { index, content: Buffer.concat(parts) };
   }
 
@@ -163,7 +163,7 @@ function* encodeKeys(
   const slots = new Int32Array(keys.count + 1);
   const shares = new Int32Array(keys.count + 1);
   let count = 1;
-  yield* inSteps(keys.count, (from, to) => {
+  yield* inSteps(keys.count, stepKeysOf(keys), (from, to) => {
     for (let slot = Math.max(1, from); slot < to; slot++) {
       const ordinal = order[slot] ?? 0;
       const shared = keys.sharedBytes(order[slot - 1] ?? 0, ordinal);
@@ -175,7 +175,7 @@ function* encodeKeys(
   slots[count] = keys.count;
   const filter = BloomFilter.forKeys(count);
   const writer = new SortedPagesWriter(keys, order);
-  yield* inSteps(count, (from, to) => {
+  yield* inSteps(count, stepKeysOf(keys), (from, to) => {
     for (let key = from; key < to; key++) {
       const slot = slots[key] ?? 0;
       const ordinal = order[slot] ?? 0;

@@ -119,6 +119,8 @@ export class SearchIndexes implements IndexingWork {
     if ((this.fileCount === 0 && this.building === null) || this.hasSpare(SPARE_SEGMENTS_MIN)) return;
     this.cancelBuild();
     while (this.orphans.length > 0 && !this.hasSpare(SPARE_SEGMENTS_MIN)) this.removeOrphan();
+    if (this.hasSpare(SPARE_SEGMENTS_MIN)) return;
+    this.onProblem({ kind: 'failed', error: new Error('the disk is nearly full') });
     for (const slot of this.slots) {
       if (this.hasSpare(SPARE_SEGMENTS_MIN)) return;
       if (slot.hasFile) this.discard(slot);
@@ -160,7 +162,8 @@ export class SearchIndexes implements IndexingWork {
         });
         yield null;
       } catch (thrown) {
-        yield toError(thrown).message;
+        // The check of the log covers all entries above the floor. Damage below it only prevents this one.
+        yield isDamage(thrown) ? null : toError(thrown).message;
       }
   }
 
@@ -233,7 +236,7 @@ export class SearchIndexes implements IndexingWork {
       if (this.building.steps.next().done === true) this.building = null;
     } catch (thrown) {
       this.building = null;
-      const isDamaged = thrown instanceof StartError && thrown.code === 'DATA_DAMAGED';
+      const isDamaged = isDamage(thrown);
       // The other segments come first, in case only this one fails.
       if (!isDamaged) this.unbuilt.unshift(slot);
       this.onProblem({ kind: isDamaged ? 'damaged' : 'failed', error: toError(thrown) });
@@ -286,4 +289,8 @@ export class SearchIndexes implements IndexingWork {
     }
     return yield* SearchIndex.build(segment, keys, hash);
   }
+}
+
+function isDamage(thrown: unknown): boolean {
+  return thrown instanceof StartError && thrown.code === 'DATA_DAMAGED';
 }

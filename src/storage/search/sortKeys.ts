@@ -1,5 +1,5 @@
 import type { KeyList } from '../keys/KeyList';
-import { STEP_KEYS, type Steps } from './steps';
+import { stepKeysOf, type Steps } from './steps';
 
 /** Up to this many keys are sorted by insertion. For so few, the 257 counters of a radix sort take longer. */
 const INSERTION_KEYS_MAX = 24;
@@ -37,7 +37,7 @@ class Sorter {
 
   /** Returns whether more work may be left. */
   step(): boolean {
-    for (let left = STEP_KEYS; left > 0;) {
+    for (let left = stepKeysOf(this.keys); left > 0;) {
       const part = this.unsorted.pop();
       if (part === undefined) return false;
       if (part.to - part.from <= INSERTION_KEYS_MAX) this.insert(part);

@@ -4,10 +4,11 @@
  *
  * 1. the number of bytes that it shares with the key before it in the page;
  * 2. the number of further bytes, and those bytes;
- * 3. the number of its entries, and their ordinals, each as the difference from the one before.
+ * 3. twice the number of its entries, plus 1 if the key is shortened;
+ * 4. the ordinals of those entries, each as the difference from the one before.
  *
- * A key is shortened: it ends with the first byte that both its neighbours lack. Example: `bill/7`,
- * `order/12` and `order/34` are stored as `b`, `order/1` and `order/3`.
+ * A key needs its bytes only up to the first one that both its neighbours lack. Example: `bill/7`, `order/12`
+ * and `order/34` need `b`, `order/1` and `order/3`.
  */
 import { KEY_BYTES_MAX } from '../../client/sharedLimits';
 import type { KeyList } from '../keys/KeyList';
@@ -20,6 +21,13 @@ const PAGE_BYTES = 4096;
  * and long ones would otherwise take a good part of the log's size.
  */
 const PAGE_KEY_FACTOR = 64;
+
+/**
+ * The keys of a segment keep this many bytes that they do not need, in proportion to their numbers of
+ * entries. So a frequent key stays whole, and so do the few keys of large values. Their entries are slow to
+ * check.
+ */
+const SPARE_KEY_BYTES = 64 * 1024;
 
 /** The most bytes of a number in a record. No number reaches 2 ** 21: see ORDINAL_BITS. */
 const NUMBER_BYTES_MAX = 3;
@@ -59,7 +67,9 @@ export class SortedPagesWriter {
   add(from: number, to: number, sharedBefore: number, sharedAfter: number): void {
     const { keys, order, bytes } = this;
     const start = keys.startOf(order[from] ?? 0);
-    const end = Math.min(keys.endOf(order[from] ?? 0), start + Math.max(sharedBefore, sharedAfter) + 1);
+    const wholeEnd = keys.endOf(order[from] ?? 0);
+    const spare = Math.floor((SPARE_KEY_BYTES * (to - from)) / keys.count);
+    const end = Math.min(wholeEnd, start + Math.max(sharedBefore, sharedAfter) + 1 + spare);
     if (this.at - this.pageStart >= Math.max(PAGE_BYTES, PAGE_KEY_FACTOR * (end - start))) this.endPage();
     const isFirst = this.count === 0;
     if (isFirst) this.firstKey = keys.bytes.toString('latin1', start, end);
@@ -67,7 +77,7 @@ export class SortedPagesWriter {
     this.write(shared);
     this.write(end - start - shared);
     for (let each = start + shared; each < end; each++) bytes[this.at++] = keys.bytes[each] ?? 0;
-    this.write(to - from);
+    this.write(2 * (to - from) + Number(end < wholeEnd));
     for (let slot = from; slot < to; slot++)
       this.write((order[slot] ?? 0) - (slot === from ? 0 : (order[slot - 1] ?? 0)));
     this.count += to - from;
@@ -100,16 +110,19 @@ export class PrefixMatches {
   /** The ordinals whose keys certainly have the prefix. */
   readonly certain: number[] = [];
   /**
-   * The ordinals of the last key before the prefix, if the prefix begins with its stored bytes. That key may
-   * have been shortened, so only its entry shows whether it has the prefix. If it has, no other key does.
+   * The ordinals of the last key before the prefix, if it is shortened and the prefix begins with its stored
+   * bytes. Only its entry shows whether it has the prefix. If it has, no other key does.
    */
   possible: number[] = [];
+  /** The bytes of the pages that were read. */
+  bytes = 0;
   private at = 0;
 
   constructor(private readonly prefix: Buffer) {}
 
   read(records: Buffer): void {
     const { prefix } = this;
+    this.bytes += records.length;
     for (this.at = 0; this.at < records.length;) {
       let length = this.number(records);
       for (let left = this.number(records); left > 0; left--) key[length++] = records[this.at++] ?? 0;
@@ -118,8 +131,10 @@ export class PrefixMatches {
       while (same < compared && key[same] === prefix[same]) same++;
       if (same < compared && (key[same] ?? 0) > (prefix[same] ?? 0)) return;
       if (this.possible.length > 0) this.possible = [];
-      const into = same === prefix.length ? this.certain : same === length ? this.possible : null;
-      for (let left = this.number(records), ordinal = 0; left > 0; left--) {
+      const counted = this.number(records);
+      const isPossible = same === length && counted % 2 === 1;
+      const into = same === prefix.length ? this.certain : isPossible ? this.possible : null;
+      for (let left = counted >>> 1, ordinal = 0; left > 0; left--) {
         ordinal += this.number(records);
         into?.push(ordinal);
       }

@@ -19,7 +19,7 @@ export const BURST_MS_MAX = 30_000;
 /** The longest pause under a steady load, ms. So the work takes a fifth of the time, and ends. */
 export const STEADY_PAUSE_MS_MAX = 2;
 
-/** The pause after a file could not be written or a segment could not be read, ms. */
+/** The pause after two builds in a row have failed, ms. */
 export const RETRY_MS = 60_000;
 
 /** The node whose store is indexed. */
@@ -44,7 +44,8 @@ export class Indexer {
   private wroteAt = -Infinity;
   private retryAt = -Infinity;
   private lastIndex: number;
-  /** The message of the last failure. One that repeats is logged once. */
+  private lackingAtFailure = Infinity;
+  /** The message of the last failure. One that repeats is logged once, until no index is lacking. */
   private failure: string | null = null;
 
   constructor(
@@ -78,6 +79,7 @@ export class Indexer {
       }
       this.indexing.step();
     }
+    if (this.failure !== null && this.indexing.lacking === 0) this.failure = null;
   };
 
   private schedule(now: number): void {
@@ -104,12 +106,15 @@ export class Indexer {
     else if (kind === 'damaged')
       logger.warn({ event: 'segment_damaged' }, `a read of these logs will stop this node: ${message}`);
     else {
-      this.retryAt = clock.now() + RETRY_MS;
+      // If only one segment fails, the others are built before the pause.
+      const { lacking } = this.indexing;
+      if (lacking >= this.lackingAtFailure) this.retryAt = clock.now() + RETRY_MS;
+      this.lackingAtFailure = lacking;
       const cause = message.replace(/\d{20}/g, '');
       if (cause !== this.failure)
         logger.warn(
           { event: 'search_index_fails' },
-          `a search index could not be built, so searches by key are slower: ${message}; the node tries again every minute`,
+          `this node cannot keep all its search indexes, so searches by key are slower: ${message}; it builds them when that is mended`,
         );
       this.failure = cause;
     }

@@ -3,6 +3,7 @@ import {
   FOLLOW_PAGE_BYTES_MAX,
   FOLLOW_TURN_BYTES_MAX,
   FOLLOW_TURN_PAGES_MAX,
+  KEY_STEP_BYTES,
   KEY_STEPS_A_TURN,
 } from '../../../../src/limits';
 import { FollowedPages } from '../../../../src/mokka/requests/FollowedPages';
@@ -47,4 +48,10 @@ test('searches for a prefix that find nothing use up the budget of a turn', () =
     );
   }
   expect(pages.turn()).not.toBeNull();
+});
+
+test('a search for a prefix takes fewer steps in a turn if they read much', () => {
+  const candidates = (_: Buffer, from: number) => ({ first: from + 1, count: 0, bytes: 7 * KEY_STEP_BYTES });
+  const pages = new FollowedPages({ readFrom: jest.fn(), readOfKey: jest.fn(), candidates });
+  expect(pages.select(1, { bytes: Buffer.from('k'), isPrefix: true }).next).toBe(1 + KEY_STEPS_A_TURN / 8);
 });

@@ -105,10 +105,10 @@ test.each([
   );
 });
 
-test('a segment of different keys takes at most 2.2 bytes of memory and 10 of disk a log, and many steps', () => {
+test('a segment of different keys takes at most 2.2 bytes of memory and 11 of disk a log, and many steps', () => {
   const { index, content, steps } = build(uuidKeys(50_000));
   expect((index.filter.bytes.length + JSON.stringify(index['head']).length) / 50_000).toBeLessThan(2.2);
-  expect(content.length / 50_000).toBeLessThan(10);
+  expect(content.length / 50_000).toBeLessThan(11);
   expect(steps).toBeGreaterThan(150);
 });
 
@@ -127,6 +127,25 @@ test.each([
   const { index } = build(Array.from({ length: 20_000 }, (_, at) => keyOf(at)));
   const others = Array.from({ length: 50_000 }, (_, at) => keyOf(20_000 + at));
   expect(others.filter((key) => mayHave(index, key)).length).toBeLessThan(100);
+});
+
+test('only a rare key among very many is so shortened that its entry must be checked', () => {
+  const keys = [...uuidKeys(40_000), ...Array<string>(1000).fill('temperature'), 'account/7'];
+  const possible = (all: string[], prefix: string) => {
+    const { index, content } = build(all);
+    return index.matches(Buffer.from(prefix), fileOf(content)).possible;
+  };
+  expect(['tenant/', 'temperature/', 'acid/'].map((prefix) => possible(keys, prefix))).toEqual([
+    [],
+    [],
+    [41_000],
+  ]);
+  expect(possible(['blob/1', 'order/1'], 'bill/')).toEqual([]);
+});
+
+test('long keys take more steps than as many short ones', () => {
+  const stepsOf = (length: number) => build(uuidKeys(2000).map((key) => key.padEnd(length))).steps;
+  expect(stepsOf(KEY_BYTES_MAX)).toBeGreaterThan(5 * stepsOf(0));
 });
 
 test('a prefix is common only if most logs have it', () => {

@@ -80,11 +80,19 @@ test('a search for a rare prefix reads only its logs once the indexes are built,
   expect(searchedPrefix(store, 'refund/')).toEqual({ numbers: [...REFUNDS, 1008], read: 5 });
 });
 
-test('a prefix that only begins like a shortened key reads none of that key’s logs', () => {
-  const { store } = filled(1000, LIMITS, (at) => (at % 2 === 0 ? 'account/7' : `order/${at}`));
+test('the entry of a shortened key shows whether it has a prefix, unless it is trimmed', () => {
+  // So many logs in a segment that a rare key keeps only some dozen bytes.
+  const long = `account/${'x'.repeat(200)}`;
+  const { store } = filled(3000, { ...LIMITS, SEGMENT_BYTES: 150_000 }, (at) =>
+    at === 50 || at === 70 ? `${long}7` : `order/${at}`,
+  );
   workOn(store);
-  expect(searchedPrefix(store, 'audit/')).toEqual({ numbers: [], read: 0 });
-  expect(searchedPrefix(store, 'account/').numbers).toHaveLength(500);
+  expect(store[SEARCH].candidates(Buffer.from(`${long}8`), 1).bytes).toBeGreaterThan(4096 + long.length);
+  expect(searchedPrefix(store, `${long}8`)).toEqual({ numbers: [], read: 0 });
+  store.trimTo(store.entryAt(60) as Entry);
+  expect(searchedPrefix(store, long).numbers).toEqual([71]);
+  store.trimTo(store.entryAt(80) as Entry);
+  expect(searchedPrefix(store, `${long}7`).numbers).toEqual([]);
 });
 
 test('a reader of a prefix reads a segment’s index once', () => {
@@ -244,6 +252,20 @@ test('verify names an index whose hashes are right, but which does not match its
   expect(faults[0]).toContain(FIRST);
 });
 
+test('verify checks the index of a segment whose beginning is trimmed, and does not warn of trimmed damage', () => {
+  const { store, disk, files } = indexed();
+  const [, second = 0] = files();
+  store.trimTo(store.entryAt(second + 80) as Entry);
+  disk.endLater();
+  const name = String(second).padStart(20, '0');
+  const faults = () => [...open(disk.restart()).indexing.verify()].filter((fault) => fault !== null);
+  expect(faults()).toEqual([]);
+  flip(disk, `search/${name}`, -40);
+  expect(faults()).toEqual([expect.stringContaining(`search/${name}`)]);
+  flip(disk, `log/${name}.seg`, 2000);
+  expect(faults()).toEqual([]);
+});
+
 describe('disk space', () => {
   /** The number of appends that a store takes until it is full. */
   function appendsUntilFull(builds: boolean, sizeBytes: number, bytesMax: number | null) {
@@ -276,7 +298,7 @@ describe('disk space', () => {
   });
 
   test('when another file fills the disk, the oldest indexes go, as many as needed, and return with the space', () => {
-    const { store, files, indexing, disk } = indexed();
+    const { store, files, indexing, disk, problems } = indexed();
     const before = files();
     // A tenth of the disk is reserved, and the store is full at 1.25 times that.
     const short = 125_000 + 2 * LIMITS.SEGMENT_BYTES + store['loaded'].tail.bytes;
@@ -288,6 +310,7 @@ describe('disk space', () => {
       null,
     ]);
     expect(searchedPrefix(store, 'refund/').numbers).toEqual(REFUNDS);
+    expect(problems).toMatchObject([{ kind: 'failed', error: { message: 'the disk is nearly full' } }]);
     store.lookedAt({ freeBytes: 500_000, sizeBytes: 1_000_000 });
     workOn(store);
     expect(files()).toEqual(before);

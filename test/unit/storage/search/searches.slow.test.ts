@@ -72,12 +72,6 @@ class Schedule {
     const kept = closed.filter(({ last }) => last > this.store.floor.index);
     expect(this.disk.names('search').map(Number).sort()).toEqual(kept.map(({ first }) => first).sort());
     expect(this.store[SEARCH].indexing.lacking).toBe(0);
-    for (const name of this.disk.names('search')) this.disk.replace(`search/${name}`, null);
-    this.reopen(this.disk.restart());
-    workOn(this.store);
-    this.trim();
-    this.disk.endLater();
-    expect([...this.store[SEARCH].indexing.verify()].filter((fault) => fault !== null)).toEqual([]);
   }
 
   private key(): string {

@@ -15,7 +15,9 @@ function nodeWith(work: IndexingWork['work'], left = Infinity) {
     logger: { warn: jest.fn() },
   };
   const indexing: IndexingWork = {
-    lacking: 0,
+    get lacking() {
+      return node.steps < node.left ? 1 : 0;
+    },
     get work() {
       return node.steps < node.left ? node.work : null;
     },
@@ -86,9 +88,11 @@ test('a node that has stopped does no step', () => {
   expect(jest.getTimerCount()).toBe(0);
 });
 
-test('after a failure builds wait for a minute, and the same failure of another file is not logged', () => {
+test('after two failures in a row builds wait for a minute, and the same failure of another file is not logged', () => {
   const node = nodeWith('build');
   const fail = (message: string) => node.indexing.onProblem({ kind: 'failed', error: new Error(message) });
+  fail('EACCES: search/00000000000000000001');
+  expect(node.shareDuring(100, 1)).toBeGreaterThan(0);
   fail('EACCES: search/00000000000000000001');
   expect(node.shareDuring(RETRY_MS - 10, 1)).toBe(0);
   expect(node.shareDuring(300, 1)).toBeGreaterThan(0);
@@ -100,6 +104,15 @@ test('after a failure builds wait for a minute, and the same failure of another 
       expect.stringContaining(code) as string,
     ]),
   );
+});
+
+test('a failure is logged again if it returns after all indexes were built', () => {
+  const node = nodeWith('build', 10);
+  for (let count = 0; count < 2; count++) {
+    node.indexing.onProblem({ kind: 'failed', error: new Error('the disk is nearly full') });
+    node.shareDuring(100, 1);
+  }
+  expect(node.logger.warn).toHaveBeenCalledTimes(2);
 });
 
 test.each([
