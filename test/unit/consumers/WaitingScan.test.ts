@@ -122,6 +122,13 @@ test('with a search index, consumers read only their events, and those of one pr
   expect([log.reads, log.searches].map((count) => count < 1100)).toEqual([true, true]);
 });
 
+test('a count that is behind another one of the same prefix skips none of its events', async () => {
+  const { scan, finish } = scanOf(3000, true);
+  const counts = [1501, 1].map((next) => scan.add(saved(String(next), 'b', next)));
+  await finish();
+  expect(counts.map((events) => events?.count)).toEqual([500, 1000]);
+});
+
 test('a search that finds no candidates pauses when its time is up', () => {
   const { log, scan } = scanOf(1_000_000, true);
   jest.spyOn(performance, 'now').mockImplementation(() => log.searches / 8);

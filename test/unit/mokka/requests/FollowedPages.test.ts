@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
+  CANDIDATES_MAX,
   FOLLOW_PAGE_BYTES_MAX,
   FOLLOW_TURN_BYTES_MAX,
   FOLLOW_TURN_PAGES_MAX,
@@ -54,4 +55,28 @@ test('a search for a prefix takes fewer steps in a turn if they read much', () =
   const candidates = (_: Buffer, from: number) => ({ first: from + 1, count: 0, bytes: 7 * KEY_STEP_BYTES });
   const pages = new FollowedPages({ readFrom: jest.fn(), readOfKey: jest.fn(), candidates });
   expect(pages.select(1, { bytes: Buffer.from('k'), isPrefix: true }).next).toBe(1 + KEY_STEPS_A_TURN / 8);
+});
+
+test.each([
+  ['has read KEY_STEP_BYTES', 1, KEY_STEP_BYTES],
+  ['has scanned a page', CANDIDATES_MAX, 5],
+])('a search for a prefix ends its turn when it %s', (_, count, valueBytes) => {
+  const entries = buildLog([
+    { term: 1, valueBytes },
+    { term: 1, valueBytes },
+  ]);
+  const pages = new FollowedPages({
+    readFrom: (from) => entries.slice(from - 1, from),
+    readOfKey: jest.fn(),
+    candidates: (_prefix, first) => ({ first, count }),
+  });
+  expect(pages.select(1, { bytes: Buffer.from('k'), isPrefix: true }).next).toBe(2);
+});
+
+test('searches for a prefix at the end of the log use no budget', () => {
+  const candidates = (_: Buffer, first: number) => ({ first, count: 0 });
+  const pages = new FollowedPages({ readFrom: jest.fn(), readOfKey: jest.fn(), candidates });
+  for (let count = 0; count < FOLLOW_TURN_PAGES_MAX; count++)
+    pages.select(1, { bytes: Buffer.from('k'), isPrefix: true });
+  expect(pages.turn()).toBeNull();
 });

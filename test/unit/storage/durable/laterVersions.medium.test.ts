@@ -185,6 +185,8 @@ describe('a closed segment is refused as that of a later version', () => {
   test.each([
     ['with a footer that says more', withFooter({ more: 1 }), undefined],
     ['with a footer that names a release', withFooter({ needs: '0.3.0' }), 'version 0.3.0'],
+    ['with a fraction in a list of its footer', withFooter({ keyFirsts: [0.5] }), undefined],
+    ['with a negative number in a list of its footer', withFooter({ keyFirsts: [-1] }), undefined],
     ['with a stamp', stamped, 'version 1.0.0'],
   ])('%s, in a store and in an archive', async (_, content, needs) => {
     const disk = usedDisk();

@@ -1,7 +1,10 @@
 import type { Entry } from '../../../../src/entry/Entry';
+import { CANDIDATES_MAX } from '../../../../src/limits';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { SEARCH, type IndexingProblem } from '../../../../src/storage/LogStore';
 import { StoreRoom } from '../../../../src/storage/room/StoreRoom';
+import { SearchFolder } from '../../../../src/storage/search/SearchFolder';
+import { SearchIndex } from '../../../../src/storage/search/SearchIndex';
 import { FILTERS_A_STEP, RECENT_KEYS_STEP_BYTES } from '../../../../src/storage/StoreLimits';
 import { CrashingDisk } from '../../../support/storage/CrashingDisk';
 import { buildLog, indexesOfKey } from '../../../support/storage/logFixture';
@@ -232,6 +235,82 @@ test('a start removes the indexes without a segment, and leaves other files', ()
   expect(files()).toEqual([...before, NaN]);
 });
 
+test('a trim before the indexes are read leaves no file of the trimmed segments', () => {
+  const { store, files, disk } = open(indexed().disk.restart());
+  const [, ...later] = files();
+  store.trimTo(store.entryAt(Math.min(...later)) as Entry);
+  disk.endLater();
+  workOn(store);
+  expect(files()).toEqual(later);
+});
+
+test('the kept matches of a prefix count with their bytes towards their limit', () => {
+  const { store } = indexed();
+  const set = jest.spyOn(store['keys']['kept'], 'set');
+  store[SEARCH].candidates(Buffer.from('refund/'), 1);
+  const [, matches, weight] = set.mock.calls[0] ?? [];
+  expect(weight).toBeGreaterThanOrEqual(matches?.length ?? Infinity);
+});
+
+test('a prefix that is common in a segment is scanned without a read of the index', () => {
+  const { store, disk } = indexed();
+  jest.spyOn(SearchIndex.prototype, 'isCommon').mockReturnValue(true);
+  const opened = jest.spyOn(disk, 'open');
+  expect(store[SEARCH].candidates(Buffer.from('order/'), 1)).toEqual({ first: 1, count: CANDIDATES_MAX });
+  expect(opened).not.toHaveBeenCalled();
+});
+
+test.each([
+  ['short', 10, 64],
+  ['long', 1000, 60],
+])('a step of a build from disk reads only a part of a segment with %s keys', (_, length, most) => {
+  const limits = { ...LIMITS, SEGMENT_BYTES: 100 * (length + 100) };
+  const { disk } = filled(200, limits, (at) => String(at).padEnd(length, '-'));
+  const { store } = open(disk.restart(), limits);
+  const read = jest.spyOn(store['entries'], 'read');
+  workOn(store, 1);
+  expect(read).toHaveBeenCalledTimes(1);
+  expect((read.mock.results[0]?.value as Entry[]).length).toBeLessThanOrEqual(most);
+});
+
+test('a long run of logs with a prefix gives only CANDIDATES_MAX candidates in a step', () => {
+  const { store } = filled(50);
+  expect(store[SEARCH].candidates(Buffer.from('order/'), 10)).toEqual({ first: 10, count: CANDIDATES_MAX });
+});
+
+test('a shortened key whose first logs are trimmed is still found by a longer prefix', () => {
+  const { store } = filled(300, LIMITS, (at) => (at % 50 === 0 ? 'account/7' : `order/${at}`));
+  workOn(store);
+  store.trimTo(store.entryAt(10) as Entry);
+  expect(searchedPrefix(store, 'account/').numbers).toEqual([51, 101, 151, 201, 251]);
+});
+
+test('a file that takes several steps is written whole, and its space is reported as taken and as freed', () => {
+  const [disk, onSpace] = [new CrashingDisk(), jest.fn<void, [number]>()];
+  const folder = new SearchFolder(disk, onSpace);
+  const freed = () => onSpace.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0);
+  const content = Buffer.alloc(270_000, 'abcdefg');
+  expect([...folder.write(1, content)]).toHaveLength(2);
+  expect([disk.bytesOf(FIRST).equals(content), freed()]).toEqual([true, -content.length]);
+  folder.remove(1);
+  expect(freed()).toBe(0);
+});
+
+test('a file is closed after a write, and after a read that succeeds or fails', () => {
+  const disk = new CrashingDisk();
+  const file = disk.create(FIRST);
+  const close = jest.spyOn(file, 'close');
+  const folder = new SearchFolder(Object.assign(disk, { create: () => file, open: () => file }), jest.fn());
+  Array.from(folder.write(1, Buffer.from('index')));
+  folder.reading(1, ({ size }) => size);
+  expect(() =>
+    folder.reading(1, () => {
+      throw new Error('EIO');
+    }),
+  ).toThrow('EIO');
+  expect(close).toHaveBeenCalledTimes(3);
+});
+
 test('a closed store does no more work', () => {
   const { store, indexing } = filled();
   workOn(store, 1);
@@ -285,6 +364,40 @@ describe('disk space', () => {
     const { appends, mostFiles, files } = appendsUntilFull(true, 400_000, null);
     expect(mostFiles).toBeGreaterThan(10);
     expect([appends, files]).toEqual([appendsUntilFull(false, 400_000, null).appends, 0]);
+  });
+
+  const FULL = { freeBytes: 0, sizeBytes: 1_000_000 };
+
+  test('a full disk ends the first build and closes its file, and the build is repeated when there is space', () => {
+    const { store, disk, indexing } = filled();
+    const create = jest.spyOn(disk, 'create');
+    while (create.mock.calls.length === 0) workOn(store, 1);
+    const close = jest.spyOn(create.mock.results[0]?.value as { close(): void }, 'close');
+    store.lookedAt(FULL);
+    expect([indexing.work, close.mock.calls.length]).toEqual([null, 1]);
+    store.lookedAt({ ...FULL, freeBytes: 500_000 });
+    workOn(store);
+    expect(indexing.lacking).toBe(0);
+  });
+
+  test('a full disk at a start removes all indexes before they are read, also those without a segment', () => {
+    const { disk } = indexed();
+    disk.replace('search/00000000000000000002', Buffer.from('orphan'));
+    const { store, files } = open(disk.restart());
+    store.lookedAt(FULL);
+    expect(files()).toEqual([]);
+  });
+
+  test('indexes that a full disk removed before they were read are built once, and give way again', () => {
+    const { store, files, disk } = open(indexed().disk.restart());
+    const before = files();
+    store.lookedAt(FULL);
+    store.lookedAt({ ...FULL, freeBytes: 500_000 });
+    const create = jest.spyOn(disk, 'create');
+    workOn(store);
+    expect(create).toHaveBeenCalledTimes(before.length);
+    store.lookedAt(FULL);
+    expect(files()).toEqual([]);
   });
 
   test('indexes do not count towards storeBytesMax', () => {

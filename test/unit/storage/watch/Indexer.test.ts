@@ -124,3 +124,9 @@ test.each([
   expect(node.logger.warn.mock.calls).toEqual([[{ event }, expect.stringContaining('the cause')]]);
   expect(node.shareDuring(100, 1)).toBeGreaterThan(0);
 });
+
+test('after a failed build the files are still read and removed at once', () => {
+  const node = nodeWith('files');
+  node.indexing.onProblem({ kind: 'failed', error: new Error('ENOSPC') });
+  expect(node.shareDuring(100, 1)).toBeGreaterThan(0);
+});
