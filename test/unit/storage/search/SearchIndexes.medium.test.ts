@@ -286,7 +286,7 @@ test('a shortened key whose first logs are trimmed is still found by a longer pr
 });
 
 test('a file that takes several steps is written whole, and its space is reported as taken and as freed', () => {
-  const [disk, onSpace] = [new CrashingDisk(), jest.fn<void, [number]>()];
+  const [disk, onSpace] = [new CrashingDisk(), jest.fn<undefined, [number]>()];
   const folder = new SearchFolder(disk, onSpace);
   const freed = () => onSpace.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0);
   const content = Buffer.alloc(270_000, 'abcdefg');
