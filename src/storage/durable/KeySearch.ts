@@ -1,6 +1,7 @@
 import { RecentMap } from '../../collections/RecentMap';
 import { hasKey, hasKeyPrefix, type Entry } from '../../entry/Entry';
 import { CANDIDATES_MAX } from '../../limits/reads';
+import type { KeyList } from '../keys/KeyList';
 import type { Candidates } from '../LogStore';
 import type { Fingerprint } from '../search/BloomFilter';
 import type { IndexedSegment, SearchIndex } from '../search/SearchIndex';
@@ -59,10 +60,11 @@ export class KeySearch {
   candidates(prefix: Buffer, logNumber: number): Candidates {
     const { empties } = this.start;
     const from = empties.indexOfLog(logNumber);
+    const { recentKeys } = this.segments;
     const found =
-      from < this.segments.recentKeys.first
+      from < recentKeys.first
         ? this.closedCandidates(prefix, from)
-        : this.recentCandidates(prefix, from);
+        : candidatesIn(recentKeys.keys, recentKeys.first, prefix, from);
     return { ...found, first: empties.logNumberFrom(found.first) };
   }
 
@@ -79,10 +81,11 @@ export class KeySearch {
     return at <= this.start.floor.index + 1 ? { index: 0, searchedTo: at } : segments.lastOfKey(key, at);
   }
 
-  /** The positions are Raft's indexes, here and in {@link recentCandidates}. */
+  /** The positions are Raft's indexes, here and in {@link candidatesIn}. */
   private closedCandidates(prefix: Buffer, from: number): Candidates {
     const { indexes } = this;
     const slot = indexes.slots[indexes.positionOf(from)];
+    if (slot?.keys) return candidatesIn(slot.keys, slot.segment.first, prefix, from);
     const index = slot?.index ?? null;
     const found = slot === undefined || index === null ? null : this.matchesIn(slot, index, prefix);
     if (slot === undefined || index === null || found === null) return { first: from, count: CANDIDATES_MAX };
@@ -116,19 +119,6 @@ export class KeySearch {
     return passed;
   }
 
-  private recentCandidates(prefix: Buffer, from: number): Candidates {
-    const { first, keys } = this.segments.recentKeys;
-    let ordinal = from - first;
-    const end = keys.startOf(ordinal) + RECENT_KEYS_STEP_BYTES;
-    for (; ordinal < keys.count && keys.startOf(ordinal) < end; ordinal++) {
-      if (!keys.hasPrefix(ordinal, prefix)) continue;
-      const found = ordinal;
-      const count = runLength((at) => found + at < keys.count && keys.hasPrefix(found + at, prefix));
-      return { first: first + found, count };
-    }
-    return { first: first + ordinal, count: 0 };
-  }
-
   /** Returns null if the segment is better scanned, or its index cannot be used. */
   private matchesIn(slot: Slot, index: SearchIndex, prefix: Buffer): SegmentMatches | null {
     if (index.isCommon(prefix)) return null;
@@ -151,6 +141,19 @@ export class KeySearch {
     if (ordinal === undefined || first + ordinal <= this.start.floor.index) return null;
     return this.entries.entryAt(first + ordinal);
   }
+}
+
+/** Searches keys in memory. `first` is the index of the entry with the first key. */
+function candidatesIn(keys: KeyList, first: number, prefix: Buffer, from: number): Candidates {
+  let ordinal = from - first;
+  const end = keys.startOf(ordinal) + RECENT_KEYS_STEP_BYTES;
+  for (; ordinal < keys.count && keys.startOf(ordinal) < end; ordinal++) {
+    if (!keys.hasPrefix(ordinal, prefix)) continue;
+    const found = ordinal;
+    const count = runLength((at) => found + at < keys.count && keys.hasPrefix(found + at, prefix));
+    return { first: first + found, count };
+  }
+  return { first: first + ordinal, count: 0 };
 }
 
 /** The number of matches in a row, up to CANDIDATES_MAX. The one at 0 is known to match. */

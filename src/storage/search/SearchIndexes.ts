@@ -16,8 +16,8 @@ const STEP_ENTRIES = 64;
 const STEP_BYTES = 64 * 1024;
 
 /**
- * The keys of this many last closed segments stay in memory until their indexes are built. A build from the
- * entries on disk takes several times as long.
+ * The keys of this many last closed segments stay in memory until their indexes are built. A search
+ * for a prefix uses them meanwhile, and a build from the entries on disk takes several times as long.
  */
 const KEPT_KEY_LISTS = 4;
 
@@ -253,7 +253,6 @@ export class SearchIndexes implements IndexingWork {
 
   private *build(slot: Slot): Steps<void> {
     const { segment, keys } = slot;
-    slot.keys = null;
     // With one seed for all filters, a search hashes its key once.
     const [seed = this.store.segments.recentKeys.hash.seed] = this.hashes.keys();
     const hash = this.hashOf(seed);
@@ -264,6 +263,7 @@ export class SearchIndexes implements IndexingWork {
     yield* this.folder.write(segment.first, content);
     this.fileCount++;
     slot.index = index;
+    slot.keys = null;
     slot.hasFile = true;
   }
 

@@ -77,7 +77,9 @@ afterEach(() => jest.restoreAllMocks());
 test('a search for a rare prefix reads only its logs once the indexes are built, also in the open segment', () => {
   const { store, indexing, files } = filled(1020);
   expect([indexing.lacking, files()]).toEqual([9, []]);
-  expect(searchedPrefix(store, 'refund/').read).toBeGreaterThan(800);
+  expect(searchedPrefix(store, 'refund/').read).toBeGreaterThan(400);
+  // The last four closed segments have their keys in memory.
+  expect(searchedPrefix(store, 'refund/', 600)).toEqual({ numbers: [758, 1008], read: 2 });
   workOn(store);
   expect([indexing.lacking, files().length]).toEqual([0, 9]);
   expect(searchedPrefix(store, 'refund/')).toEqual({ numbers: [...REFUNDS, 1008], read: 5 });

@@ -68,6 +68,8 @@ class Schedule {
     this.reopen(this.disk.kill());
     workOn(this.store);
     this.compare();
+    // Those searches may have found damaged pages.
+    workOn(this.store);
     const { closed } = this.store['parts'].segments;
     const kept = closed.filter(({ last }) => last > this.store.floor.index);
     expect(this.disk.names('search').map(Number).sort()).toEqual(kept.map(({ first }) => first).sort());
