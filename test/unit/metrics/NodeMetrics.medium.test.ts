@@ -35,6 +35,7 @@ const TYPES = {
   mokka_cluster_level: 'gauge',
   mokka_store_bytes: 'gauge',
   mokka_store_fill_ratio: 'gauge',
+  mokka_store_unindexed_segments: 'gauge',
   mokka_disk_free_bytes: 'gauge',
   mokka_event_loop_delay_seconds: 'summary',
   mokka_trims_total: 'counter',
@@ -77,6 +78,7 @@ const LEADER: NodeVitals = {
     memberOf(2, { reachable: false, behind: 40, version: null }),
   ],
   storeFill: 0.25,
+  unindexedSegments: 3,
   leaderChanges: 4,
   adds: new AddCounts(),
   writes: new DurationCounts(),
@@ -172,6 +174,7 @@ test('a leader reports its own state and that of its peers', async () => {
     mokka_problem: 0,
     mokka_store_bytes: 0,
     mokka_store_fill_ratio: 0.25,
+    mokka_store_unindexed_segments: 3,
     mokka_disk_free_bytes: expect.any(Number) as number,
   });
   expect(valuesOf(metrics, 'mokka_peer_connected')).toEqual({ 'peer=0': 1, 'peer=2': 0 });
