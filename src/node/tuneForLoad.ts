@@ -10,6 +10,12 @@ const LOAD_LOGS_MIN = 50;
 const LOAD_WINDOW_MS = 500;
 
 /**
+ * Early optimising is also on during this many first commits. V8 fixes how long a function must run during
+ * its first few calls. A flag that is set later would reach the code of an add only after a thousand adds.
+ */
+const FIRST_COMMITS = 32;
+
+/**
  * Under load, the young generation doubles until it holds this much. So it ends at 16 MiB, as on Node.js 20.
  * Node.js 24 would take four times as much, and append no faster.
  */
@@ -76,7 +82,9 @@ export function tuneForLoad(): void {
 export function tuneByLoad(node: Commits): void {
   let latest = 0;
   let windowFrom = 0;
+  let commits = 0;
   let isCounting = false;
+  let isEarly = false;
   let isLoaded = false;
   const beginWindow = (): void => {
     windowFrom = latest;
@@ -88,12 +96,16 @@ export function tuneByLoad(node: Commits): void {
       beginWindow();
       return;
     }
-    if (isLoaded) tuneForIdle();
-    isCounting = isLoaded = false;
+    if (isEarly || isLoaded) tuneForIdle();
+    isCounting = isEarly = isLoaded = false;
   };
   node.on('commit', (logNumber) => {
     latest = logNumber;
     if (!isCounting) beginWindow();
+    if (++commits <= FIRST_COMMITS && !isEarly) {
+      isEarly = true;
+      optimise('early');
+    }
     if (isLoaded || latest - windowFrom < LOAD_LOGS_MIN) return;
     isLoaded = true;
     tuneForLoad();

@@ -45,9 +45,9 @@ function output(flags: readonly string[], code: string, how: How): string {
   return stdout;
 }
 
-function callsUntilOptimised(how: How): number {
+function callsUntilOptimised(how: How, before = ''): number {
   const flags = ['--allow-natives-syntax', '--no-concurrent-recompilation', '--no-use-osr'];
-  return Number(output(flags, COUNT_CALLS, how));
+  return Number(output(flags, before + COUNT_CALLS, how));
 }
 
 /** By what the heap's size is multiplied until it is collected again; V8 alone would multiply it by 1.5. */
@@ -105,8 +105,22 @@ const WINDOWS = `
 
 test('a node is tuned for load only while it commits many logs', () => {
   expect(output([], WINDOWS, 'tuned').trim().split('\n').join(' ')).toBe(
-    'none none none load load idle load',
+    'idle idle idle load load idle load',
   );
+});
+
+test('code that first runs for the first commits is optimised early, and later code of a quiet node is not', () => {
+  const callsAfter = (commits: number) => {
+    const before = `
+      let endWindow = () => {};
+      globalThis.setTimeout = (end) => ((endWindow = end), { unref() {} });
+      const node = new (require('events'))();
+      require('./dist/node/tuneForLoad.js').tuneByLoad(node);
+      for (let at = 1; at <= ${commits}; at++) (endWindow(), node.emit('commit', at));
+    `;
+    return callsUntilOptimised('as usual', before);
+  };
+  expect(2 * callsAfter(2)).toBeLessThan(callsAfter(40));
 });
 
 test('the young generation of a node under load grows until it holds 16 MiB', () => {
