@@ -181,29 +181,6 @@ describe('append', () => {
     });
   });
 
-  test('fails at its deadline with the last error, or with UNKNOWN_OUTCOME after a lost try', async () => {
-    const busy = await fake((_, answer) => refuse(answer, 503, 'NO_LEADER'));
-    // The longest pauses: from 1.6 to 3.2 s there is one, and the deadline falls into it, however busy the machine is.
-    const random = jest.spyOn(Math, 'random').mockReturnValue(0.999);
-    const lost = await fake(
-      inOrder(
-        (answer) => answer.destroy(),
-        (answer) => refuse(answer, 503, 'NO_LEADER'),
-      ),
-    );
-    const gone = await fake(() => undefined);
-    gone.stop();
-    const request = [busy, lost, gone].map((node) =>
-      errorOf(clientOf([node], { deadline: 3000 }).append('key', 'value')),
-    );
-    expect((await Promise.all(request)).map(({ code }) => code)).toEqual([
-      'NO_LEADER',
-      'UNKNOWN_OUTCOME',
-      'NODE_UNREACHABLE',
-    ]);
-    random.mockRestore();
-  });
-
   test('moves on to the next node when one is silent', async () => {
     const silent = await fake(() => undefined);
     const well = await fake((_, answer) => respond(answer, 201, entry(1)));

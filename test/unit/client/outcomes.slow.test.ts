@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { connect, type AppendOptions } from '../../../src/client';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
-import { entry, refuse, respond } from '../../support/fakes/FakeNode';
+import { entry, refuse } from '../../support/fakes/FakeNode';
 
 /** The outcomes of an append: a success, "nothing was stored", or UNKNOWN_OUTCOME. */
 
@@ -143,11 +143,18 @@ describe('a since that is too old', () => {
 });
 
 test('an append that no node accepted does not fail with UNKNOWN_OUTCOME', async () => {
-  const random = jest.spyOn(Math, 'random').mockReturnValue(0.999);
-  const busy = await fake((_, answer) => refuse(answer, 503, 'BUSY'));
-  const well = await fake((_, answer) => respond(answer, 201, entry(1)));
-  well.stop();
-  const log = clientOf([busy, well], { deadline: 1500 });
-  expect((await errorOf(log.append('key', 'value'))).code).not.toBe('UNKNOWN_OUTCOME');
+  const random = jest.spyOn(Math, 'random').mockReturnValue(0);
+  const busy = await fake(
+    inOrder(
+      (answer) => refuse(answer, 503, 'BUSY'),
+      (answer) => refuse(answer, 507, 'STORE_FULL'),
+    ),
+  );
+  const gone = await fake(() => undefined);
+  gone.stop();
+  const log = clientOf([busy, gone], { session: 'billing' });
   random.mockRestore();
+  // With a given since, the append itself is tried at the stopped node.
+  const error = await errorOf(log.append('key', 'value', { nonce: 1, since: sinceOf(5) }));
+  expect(error.code).toBe('STORE_FULL');
 });

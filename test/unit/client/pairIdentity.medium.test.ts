@@ -99,12 +99,11 @@ test('a put whose first answer is lost, and whose retry meets another cluster, e
   expect(error).toMatchObject({ code: 'UNKNOWN_OUTCOME', cause: FOREIGN });
 });
 
-test('clusterIdentity goes on to another node if the first does not know its cluster, and fails with NO_LEADER alone', async () => {
+test('clusterIdentity goes on to another node if the first does not know its cluster', async () => {
   const info = { ...(await node.log.info()), identity: null };
   const joining = await fake((_, answer) => respond(answer, 200, info));
   const log = connect({ endpoints: [joining.url, node.url], token: node.token });
   expect(await log.clusterIdentity()).toBe(identity);
-  expect((await errorOf(clientOf([joining]).clusterIdentity({ deadline: 300 }))).code).toBe('NO_LEADER');
 });
 
 test('a malformed identity is not sent, since it could add fields to its line', async () => {

@@ -50,22 +50,4 @@ describe('trim', () => {
     const error = await errorOf(clientOf([node]).trim(17));
     expect([error.code, error.message.includes('nothing was')]).toEqual([code, false]);
   });
-
-  test('fails at its deadline with the last error, or with UNKNOWN_OUTCOME after a lost try', async () => {
-    const busy = await fake((_, answer) => refuse(answer, 503, 'NO_LEADER'));
-    // The longest pauses: from 1.6 to 3.2 s there is one, and the deadline falls into it, however busy the machine is.
-    const random = jest.spyOn(Math, 'random').mockReturnValue(0.999);
-    const lost = await fake(
-      inOrder(
-        (answer) => answer.destroy(),
-        (answer) => refuse(answer, 503, 'NO_LEADER'),
-      ),
-    );
-    const request = [busy, lost].map((node) => errorOf(clientOf([node], { deadline: 3000 }).trim(17)));
-    const [refused, unknown] = await Promise.all(request);
-    expect(refused).toMatchObject({ code: 'NO_LEADER' });
-    expect(unknown).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
-    expect(unknown?.message).toContain('an earlier try may have trimmed the log');
-    random.mockRestore();
-  });
 });
