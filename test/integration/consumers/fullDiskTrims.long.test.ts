@@ -9,7 +9,7 @@ import { problemOf } from '../../support/cluster/onCluster';
 import { KEYS, Mailers } from '../../support/consumers/Mailers';
 import { TrimmedCluster } from '../../support/consumers/TrimmedCluster';
 import { mountSmall, unless, unmount, whyNoMount } from '../../support/processes/disturbances';
-import { refusalOf } from '../../support/refusalOf';
+import { writeUntilFull } from '../../support/writeUntilFull';
 
 const DISK_MIB = 100;
 
@@ -37,10 +37,7 @@ afterEach(async () => {
 });
 
 async function fillAll({ log }: Mailers): Promise<void> {
-  const appendForEver = async (): Promise<never> => {
-    for (;;) await log.append('other', 'v'.repeat(200_000));
-  };
-  expect(await refusalOf(appendForEver())).toMatchObject({ code: 'STORE_FULL' });
+  await writeUntilFull(() => log.append('other', 'v'.repeat(200_000)));
 }
 
 /** Fills one follower's disk with another file. The log then grows without that follower. */

@@ -7,7 +7,7 @@ import { MiB } from '../../../src/limits/bytes';
 import { CALM, Cluster } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { mountSmall, unless, unmount, whyNoMount } from '../../support/processes/disturbances';
-import { refusalOf } from '../../support/refusalOf';
+import { writeUntilFull } from '../../support/writeUntilFull';
 import { Mailers, NEVER_MS } from '../../support/consumers/Mailers';
 
 const DISK_MIB = 100;
@@ -36,10 +36,7 @@ afterEach(async () => {
 });
 
 async function fill(log: LogClient): Promise<void> {
-  const appendForEver = async (): Promise<never> => {
-    for (;;) await log.append('filler', 'f'.repeat(200_000));
-  };
-  expect(await refusalOf(appendForEver())).toMatchObject({ code: 'STORE_FULL' });
+  await writeUntilFull(() => log.append('filler', 'f'.repeat(200_000)));
 }
 
 function makeRoom(): void {

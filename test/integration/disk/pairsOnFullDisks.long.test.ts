@@ -10,6 +10,7 @@ import { outcomeOf } from '../../support/embedded/startedNodes';
 import { largestTransaction } from '../../support/largestTransaction';
 import { mountSmall, unless, unmount, whyNoMount } from '../../support/processes/disturbances';
 import { until } from '../../support/until';
+import { writeUntilFull } from '../../support/writeUntilFull';
 
 /** Three real nodes with pairs, each on a small file system of its own. */
 
@@ -120,10 +121,7 @@ mounting(
 mounting('the largest transaction is refused whole on full disks, and stored again after a trim', () =>
   onSmallDisks(async (log, _, { cluster }) => {
     let stored = 0;
-    const fillUp = async () => {
-      for (;;) stored += (await largestTransaction(log)).length;
-    };
-    await expect(fillUp()).rejects.toMatchObject({ code: 'STORE_FULL' });
+    await writeUntilFull(async () => (stored += (await largestTransaction(log)).length));
     expect(await cluster.converged()).toMatchObject({ index: stored });
     expect(cluster.running).toHaveLength(MEMBERS.length);
     await log.trim(stored - 1);

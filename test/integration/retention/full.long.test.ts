@@ -1,6 +1,7 @@
 import { VALUE_BYTES_MAX } from '../../../src/limits';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { until } from '../../support/until';
+import { writeUntilFull } from '../../support/writeUntilFull';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 
 /** `settings.storeBytesMax` on three real nodes: adds end, all else goes on, and a trim brings the adds back. */
@@ -22,15 +23,16 @@ const infoOf = async (index: number): Promise<{ problem: string | null; index: n
 async function addUntilFull(node: number, known: number): Promise<number> {
   const value = 'v'.repeat(VALUE_BYTES_MAX);
   let last = known;
-  for (;;) {
+  let status = 0;
+  await writeUntilFull(async () => {
     const answer = await http.push(node, 'large', value);
-    if (answer.status !== 201) {
-      expect(answer.status).toBe(507);
-      expect(await answer.json()).toMatchObject({ code: 'STORE_FULL' });
-      return last;
-    }
-    ({ index: last } = (await answer.json()) as { index: number });
-  }
+    const { index, code, detail } = (await answer.json()) as { index: number; code: string; detail: string };
+    ({ status } = answer);
+    if (status !== 201) throw Object.assign(new Error(detail), { code });
+    last = index;
+  });
+  expect(status).toBe(507);
+  return last;
 }
 
 test('a full store refuses adds, loses nothing, still serves reads, survives a failover, and takes adds again after a trim', async () => {

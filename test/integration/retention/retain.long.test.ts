@@ -46,10 +46,11 @@ test('retention by bytes keeps adds going when storeBytesMax is barely above it'
     const value = 'v'.repeat(VALUE_BYTES_MAX);
     await eachOf(8 * LARGE_IN_FILE, async () => {
       await until(SERVES_WITHIN_MS, 'there is room again', async () => {
-        const { status } = await http.push(0, 'large', value);
-        // Many at once may be faster than a trim.
-        if (status !== 507) expect(status).toBe(201);
-        return status === 201 ? true : undefined;
+        const answer = await http.push(0, 'large', value);
+        if (answer.status === 201) return true;
+        // Many at once may be faster than a trim. After a handover, that refusal is UNKNOWN_OUTCOME.
+        expect(await answer.text()).toContain('no space for more logs');
+        return undefined;
       });
     });
     expect(await floorOf(http, 0)).toBeGreaterThan(0);
