@@ -44,9 +44,8 @@ export class Indexer {
   private wroteAt = -Infinity;
   private retryAt = -Infinity;
   private lastIndex: number;
-  private lackingAtFailure = Infinity;
-  /** The message of the last failure. One that repeats is logged once, until no index is lacking. */
-  private failure: string | null = null;
+  /** The last failure, until no index is lacking. A cause that repeats is logged once. */
+  private failure: { readonly cause: string; readonly lacking: number } | null = null;
 
   constructor(
     private readonly indexing: IndexingWork,
@@ -108,15 +107,14 @@ export class Indexer {
     else {
       // If only one segment fails, the others are built before the pause.
       const { lacking } = this.indexing;
-      if (lacking >= this.lackingAtFailure) this.retryAt = clock.now() + RETRY_MS;
-      this.lackingAtFailure = lacking;
+      if (this.failure !== null && lacking >= this.failure.lacking) this.retryAt = clock.now() + RETRY_MS;
       const cause = message.replace(/\d{20}/g, '');
-      if (cause !== this.failure)
+      if (cause !== this.failure?.cause)
         logger.warn(
           { event: 'search_index_fails' },
           `this node cannot keep all its search indexes, so searches by key are slower: ${message}; it builds them when that is mended`,
         );
-      this.failure = cause;
+      this.failure = { cause, lacking };
     }
   }
 }

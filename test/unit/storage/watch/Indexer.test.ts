@@ -115,6 +115,16 @@ test('a failure is logged again if it returns after all indexes were built', () 
   expect(node.logger.warn).toHaveBeenCalledTimes(2);
 });
 
+test('a single failure after all indexes were built causes no pause', () => {
+  const node = nodeWith('build', 0);
+  for (let count = 0; count < 2; count++) {
+    node.left += 10;
+    node.indexing.onProblem({ kind: 'failed', error: new Error('EMFILE') });
+    node.shareDuring(100, 1);
+  }
+  expect(node.indexing.lacking).toBe(0);
+});
+
 test.each([
   ['unusable', 'search_index_unusable'],
   ['damaged', 'segment_damaged'],
