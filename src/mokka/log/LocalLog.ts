@@ -268,7 +268,7 @@ export class LocalLog {
     const isStored = logNumber <= (this.store.last?.logNumber ?? 0);
     const found = isStored ? this.store[SEARCH]?.candidates(prefix, logNumber) : undefined;
     if (found === undefined) return { first: logNumber, count: CANDIDATES_MAX };
-    return found.first < end ? found : { first: end, count: 0 };
+    return found.first < end ? found : { ...found, first: end, count: 0 };
   }
 
   /**
