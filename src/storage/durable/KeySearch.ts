@@ -86,9 +86,11 @@ export class KeySearch {
     const { indexes } = this;
     const slot = indexes.slots[indexes.positionOf(from)];
     if (slot?.keys) return candidatesIn(slot.keys, slot.segment.first, prefix, from);
-    const index = slot?.index ?? null;
-    const found = slot === undefined || index === null ? null : this.matchesIn(slot, index, prefix);
-    if (slot === undefined || index === null || found === null) return { first: from, count: CANDIDATES_MAX };
+    const all = { first: from, count: CANDIDATES_MAX };
+    if (!slot?.index) return all;
+    const { index } = slot;
+    const found = this.matchesIn(slot, index, prefix);
+    if (found === null) return all;
     const { marks, bytes } = found;
     const ordinal = marks.indexOf(1, from - index.first);
     if (ordinal === -1) return { first: slot.segment.last + 1, count: 0, bytes };

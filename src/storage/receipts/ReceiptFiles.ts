@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { MalformedEntryError, toError } from '../../errors';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
 import { errorOf } from '../../system/systemErrors';
+import { INDEX_NAME, indexName } from '../indexName';
 import { damaged } from '../storeErrors';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 
@@ -10,7 +11,6 @@ export const RECEIPTS_FOLDER = 'receipts';
 
 const MAGIC = Buffer.from('mokkaRC1');
 const HASH_BYTES = 32;
-const NAME = /^\d{20}$/;
 const UNFINISHED_NAME = /^\d{20}\.new$/;
 
 /**
@@ -42,7 +42,7 @@ export class ReceiptFiles {
     const names = this.disk.names(RECEIPTS_FOLDER);
     for (const name of names) if (UNFINISHED_NAME.test(name)) this.disk.remove(pathOf(name));
     const batches = names
-      .filter((name) => NAME.test(name))
+      .filter((name) => INDEX_NAME.test(name))
       .sort()
       .map((name) => this.read(pathOf(name)));
     for (const batch of batches) this.addRange(batch);
@@ -172,7 +172,7 @@ export class ReceiptFiles {
 }
 
 function nameOf(first: number): string {
-  return pathOf(String(first).padStart(20, '0'));
+  return pathOf(indexName(first));
 }
 
 function unfinished(name: string): string {

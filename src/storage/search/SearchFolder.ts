@@ -1,4 +1,5 @@
 import { errorOf } from '../../system/systemErrors';
+import { INDEX_NAME, indexName } from '../indexName';
 import type { ReadableFile, StoreDisk, StoreFile } from '../StoreDisk';
 import { inSteps, type Steps } from './steps';
 
@@ -20,7 +21,7 @@ export class SearchFolder {
   list(): number[] {
     try {
       const names = this.disk.names(SEARCH_FOLDER);
-      return names.filter((name) => /^\d{20}$/.test(name)).map(Number);
+      return names.filter((name) => INDEX_NAME.test(name)).map(Number);
     } catch {
       return [];
     }
@@ -73,5 +74,5 @@ export class SearchFolder {
 }
 
 function pathOf(first: number): string {
-  return `${SEARCH_FOLDER}/${String(first).padStart(20, '0')}`;
+  return `${SEARCH_FOLDER}/${indexName(first)}`;
 }

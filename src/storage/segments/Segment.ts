@@ -3,6 +3,7 @@ import { EntryKind, entryHashHex, isPairEntry, parseEntry, isRunOrTtl, type Entr
 import type { LogPoint } from '../../entry/LogPoint';
 import { encodeEntries, LENGTH_BYTES, readEntryLength, entryBounds } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
+import { indexName } from '../indexName';
 import type { KeyList } from '../keys/KeyList';
 import { keyPagesBytes, type KeyPagesInfo } from '../keys/KeyPages';
 import type { RecentKeys } from '../keys/RecentKeys';
@@ -206,7 +207,7 @@ export class Segment {
 
 /** The name of the segment that begins with this index. It is in the folder of segments. */
 export function segmentName(first: number): string {
-  return `${String(first).padStart(20, '0')}.seg`;
+  return `${indexName(first)}.seg`;
 }
 
 /**
