@@ -284,7 +284,10 @@ export function valueEnd(bytes: Buffer): number {
 
 /** Whether an entry is a log with this key, which is given in UTF-8. */
 export function hasKey({ kind, bytes }: Entry, key: Buffer): boolean {
-  return kind === EntryKind.Log && key.equals(bytes.subarray(KEY_AT, keyEnd(bytes)));
+  if (kind !== EntryKind.Log || keyEnd(bytes) !== KEY_AT + key.length) return false;
+  // Most keys differ near their end. Buffer's `equals` would first need a view.
+  for (let at = key.length - 1; at >= 0; at--) if (bytes[KEY_AT + at] !== key[at]) return false;
+  return true;
 }
 
 /** Whether an entry is a log whose key begins with these bytes. */

@@ -1,6 +1,6 @@
 import { WATCHED_KEYS_MAX } from '../../limits/pushes';
 import { NEW_KEYS_A_STEP } from '../../limits/reads';
-import { EntryKind, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
+import { EntryKind, hasKey, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { keyTextOf, payloadKey } from '../../entry/payload';
 import type { LogStore } from '../../storage/LogStore';
 import { Deque } from '../../collections/Deque';
@@ -80,7 +80,7 @@ export class WatchedKeys {
     this.watched.set(keyText, watch);
     if (isNext) this.searches.insert(0, watch);
     else this.searches.push(watch);
-    for (const entry of staged) this.staged(entry);
+    for (const entry of staged) if (hasKey(entry, key)) this.staged(entry);
     // In a burst beyond the limit of watches, each push would otherwise wait a turn, and take its own sync.
     if (isNext) this.search(this.stepsLeft);
     return this.lastOf(payload) !== null;
