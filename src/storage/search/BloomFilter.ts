@@ -1,7 +1,7 @@
 import { KeyHash } from '../keys/KeyHash';
 
-/** With this many bits for each key, a filter accepts about one in 800 other keys. */
-const BITS_A_KEY = 16;
+/** A filter then accepts about one in 3,000 other keys. Each costs a read, and 10 GB have 600 filters. */
+const BITS_A_KEY = 21;
 
 /** All bits of a key are in one block, so a test misses the processor's cache once. */
 const BLOCK_BYTES = 32;

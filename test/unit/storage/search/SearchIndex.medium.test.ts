@@ -105,9 +105,9 @@ test.each([
   );
 });
 
-test('a segment of different keys takes at most 2.2 bytes of memory and 11 of disk a log, and many steps', () => {
+test('a segment of different keys takes at most 2.8 bytes of memory and 11 of disk a log, and many steps', () => {
   const { index, content, steps } = build(uuidKeys(50_000));
-  expect((index.filter.bytes.length + JSON.stringify(index['head']).length) / 50_000).toBeLessThan(2.2);
+  expect((index.filter.bytes.length + JSON.stringify(index['head']).length) / 50_000).toBeLessThan(2.8);
   expect(content.length / 50_000).toBeLessThan(11);
   expect(steps).toBeGreaterThan(150);
 });
@@ -123,10 +123,10 @@ test('long keys that differ late keep the head below 2 % of their bytes', () => 
 test.each([
   ['random', (at: number) => uuidKeys(1, new Random(at, 'key'))[0] ?? ''],
   ['ascending', (at: number) => `order/${at}`],
-])('a filter of %s keys accepts fewer than one in 500 others', (_, keyOf) => {
+])('a filter of %s keys accepts fewer than one in 2,000 others', (_, keyOf) => {
   const { index } = build(Array.from({ length: 20_000 }, (_, at) => keyOf(at)));
   const others = Array.from({ length: 50_000 }, (_, at) => keyOf(20_000 + at));
-  expect(others.filter((key) => mayHave(index, key)).length).toBeLessThan(100);
+  expect(others.filter((key) => mayHave(index, key)).length).toBeLessThan(25);
 });
 
 test('only a rare key among very many is so shortened that its entry must be checked', () => {
