@@ -140,7 +140,10 @@ test('the young generation of a node under load grows until it holds 16 MiB', ()
       else console.log(String(Math.round(bytes / 2 ** 20)));
     })(0);
   `;
-  expect(output(['--max-semi-space-size=64'], code, 'tuned')).toBe('16\n');
+  // Node.js 24 may report a few MiB above the capacity. Another doubling would give 32.
+  const mebibytes = Number(output(['--max-semi-space-size=64'], code, 'tuned'));
+  expect(mebibytes).toBeGreaterThanOrEqual(16);
+  expect(mebibytes).toBeLessThan(30);
 });
 
 test('the young generation does not grow while a node loads its modules', () => {
