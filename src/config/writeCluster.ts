@@ -41,6 +41,7 @@ export function writeCluster(directory: string, members: readonly MemberWithKeys
     throw new StartError(
       'BAD_CONFIG',
       escapeControls(`nothing was written, choose another directory: ${reason}`),
+      { cause: thrown },
     );
   }
   return files.map(({ path }) => path);

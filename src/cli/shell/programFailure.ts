@@ -1,4 +1,6 @@
 import { errorFields, FileError, InvariantError, RequestError, StartError, toError } from '../../errors';
+import { isDiskFull } from '../../storage/storeErrors';
+import { closedFolderOf } from '../../system/closedFolder';
 import { NodeUnreachableError } from '../local/NodeClient';
 import { spaceAdvice } from '../commands/suggestions';
 import { statusOfCode } from '../commands/errorHelp';
@@ -27,8 +29,10 @@ export class PartialFailure extends Error {
 }
 
 export function programFailure(thrown: unknown): ProgramFailure {
-  const error = toError(thrown);
-  const { message } = error;
+  const error = asFileError(toError(thrown));
+  const closed = closedFolderOf(error);
+  const message =
+    closed === null ? error.message : `this user may not enter the folder ${closed}: ${error.message}`;
   if (error instanceof PartialFailure) return { ...programFailure(error.cause), message, ...error.counts };
   if (error instanceof FileError || error instanceof StartError)
     return { code: error.code, message, status: error.exitStatus };
@@ -36,6 +40,13 @@ export function programFailure(thrown: unknown): ProgramFailure {
     error instanceof RequestError || error instanceof NodeUnreachableError || error instanceof InvariantError;
   const code = known ? error.code : 'INTERNAL';
   return { code, message, ...errorFields(error), status: statusOfCode(code) };
+}
+
+/** An error of the system about a path is no bug, even if no other code has explained it. */
+function asFileError(error: NodeJS.ErrnoException): Error {
+  if (error.syscall === undefined || error.path === undefined) return error;
+  const advice = isDiskFull(error) ? 'free disk space, and try again' : 'name a path that this user may use';
+  return new FileError('FILE_FAILED', `${error.message}; ${advice}`, { cause: error });
 }
 
 /** Adds to a refusal of these arguments that one has a special space. A shell does not split words there. */

@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { type Stats, closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { toError } from '../../errors';
 import { CONFIG_FILE_BYTES_MAX, PIPE_POLL_MS, PIPE_WAIT_MS_MAX } from '../../limits';
+import { closedFolderOf } from '../../system/closedFolder';
 import { jsonStringEnd } from '../../text/jsonStringEnd';
 
 /** Reads the text and JSON files that people write, with errors that name the line. */
@@ -125,7 +126,9 @@ function attempt<T>(read: () => T, refuse: Refuse): T {
   } catch (thrown) {
     const { code, message } = thrown as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') throw refuse('does not exist');
-    if (code === 'EACCES' || code === 'EPERM') throw refuse('is not readable by this user');
+    const closed = closedFolderOf(toError(thrown));
+    const why = closed === null ? '' : `, who may not enter the folder ${closed}`;
+    if (code === 'EACCES' || code === 'EPERM') throw refuse(`is not readable by this user${why}`);
     throw refuse(`cannot be read (${code ?? message})`);
   }
 }
