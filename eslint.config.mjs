@@ -50,7 +50,8 @@ const layers = [
   ...within('mokka', ['status', 'requests', 'changes', '']),
   ...['consumers', 'metrics'],
   ...within('cli', ['files', 'answers', 'render', 'process', 'commands', 'lines', 'terminal']),
-  ...within('cli', ['socket', 'local', 'remote', 'shell', 'transfer', 'hold', 'consumers', 'cluster', '']),
+  ...within('cli', ['socket', 'local', 'remote', 'shell', 'transfer', 'backups']),
+  ...within('cli', ['hold', 'consumers', 'cluster', '']),
   ...['TCPMokka.ts', 'node', 'cluster_node.ts', 'embedded', 'index.ts'],
   ...within('bin', ['members', '']),
 ];

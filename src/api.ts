@@ -481,6 +481,11 @@ export interface CommittedLog {
    */
   read(from: number): Promise<Entry[]>;
   /**
+   * @internal A page as the disk has it, in the form of `encodeEntries`. The caller must check the hashes.
+   * Returns null where only {@link read} works.
+   */
+  readonly unchecked?: (from: number) => Promise<Buffer | null>;
+  /**
    * Some receipts of trimmed entries, from an index on; null when none are kept there. A receipt lets a node
    * recognise the retry of a trimmed push.
    */
@@ -490,6 +495,12 @@ export interface CommittedLog {
    * leader may still replace those.
    */
   readonly whole?: CommittedLog;
+}
+
+/** @internal What a backup copies: the committed log, and the fingerprint of its cluster. */
+export interface BackedUpLog {
+  readonly log: CommittedLog;
+  readonly clusterId: string;
 }
 
 /**
@@ -645,6 +656,8 @@ export interface ServedNode extends ClusterNode {
   readonly renewals?: RenewalApi;
   /** @internal Reports consumers. Missing in a node object that a program has implemented itself. */
   readonly consumers?: ConsumerApi;
+  /** @internal Serves backups. Missing in a node object that a program has implemented itself. */
+  readonly backedUpLog?: () => BackedUpLog;
   /**
    * @internal Stores pushes in order. Missing in a node object that a program has implemented itself. The
    * header `Prefer: ordered` is then not applied.

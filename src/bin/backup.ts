@@ -1,80 +1,137 @@
 /**
- * `mokka-cluster backup OUT`: copies the log of a running node to a file, through the socket in its data
- * directory.
+ * `mokka-cluster backup`: copies the log of a running cluster to a file or into a series, through the socket
+ * of a local node or over HTTP.
  */
 import { resolve } from 'node:path';
 import { z } from 'zod';
-import { backupSourceOf } from '../cli/local/backupSource';
-import type { NodeClient } from '../cli/local/NodeClient';
+import { backupOutput, seriesOutput } from '../cli/backups/backupOutput';
+import { backupSourceOf, type BackupExtent } from '../cli/backups/backupSource';
 import { connectToChosen } from '../cli/local/runningNodes';
-import { localDirectory, NODE_OPTION } from '../cli/shell/chosenNode';
-import { oneFile } from '../cli/shell/parseOptions';
+import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
+import { chosenNode, localDirectory, NODE_OPTION, type ChosenNode } from '../cli/shell/chosenNode';
+import { badArgument, oneFile, type Values } from '../cli/shell/parseOptions';
 import { defineProgram, JSON_OPTION, type Output, type Shell } from '../cli/shell/Program';
+import type { BackupSource } from '../storage/backup/BackupSource';
+import { extendSeries } from '../storage/backup/extendSeries';
 import { takeBackup, type TakenBackup } from '../storage/backup/takeBackup';
-import { backupOutput } from './backupOutput';
 
 const USAGE = `npx mokka-cluster backup [--node N] [--unconfirmed] [--all] [--json] OUT
+npx mokka-cluster backup --into FOLDER [--full] [--url A,B,C] [--json]
 
-Copies the committed log of a running node on this machine to the file OUT, which must not exist.
+Copies the committed log of a running node to the file OUT, which must not exist.
+With --into, the first run copies all, and each later one only what is new.
 This needs a leader, unless you give --unconfirmed or --all. Use --all when a majority has lost its data.`;
 
 /** The part of `info` that says which logs the node has. */
 const heldSchema = z.object({ index: z.int(), committedIndex: z.int() });
 
-export const program = defineProgram(USAGE, {
-  options: {
-    ...NODE_OPTION,
-    unconfirmed: {
-      type: 'boolean',
-      help: 'copy the logs that this node knows are committed; the newest may be missing',
-    },
-    all: {
-      type: 'boolean',
-      help: 'copy every log on this node, even those that may never have been acknowledged',
-    },
-    ...JSON_OPTION,
+type Held = z.infer<typeof heldSchema>;
+
+const OPTIONS = {
+  into: { type: 'string', value: 'FOLDER', help: 'add the new entries to the last series in FOLDER' },
+  full: { type: 'boolean', help: 'with --into: begin a new series' },
+  ...NODE_OPTION,
+  ...REMOTE_OPTIONS,
+  url: {
+    ...REMOTE_OPTIONS.url,
+    help: 'copy from these HTTP addresses, with a read token; MOKKA_URL is ignored',
   },
+  unconfirmed: {
+    type: 'boolean',
+    help: 'copy the logs that this node knows are committed; the newest may be missing',
+  },
+  all: {
+    type: 'boolean',
+    help: 'copy every log on this node, even those that may never have been acknowledged',
+  },
+  ...JSON_OPTION,
+} as const;
+
+export const program = defineProgram(USAGE, {
+  options: OPTIONS,
   takesWords: true,
-  run: async ({ node, unconfirmed = false, all = false, json = false }, words, { env, progress }) => {
-    const file = oneFile(words, 'backup OUT');
+  laterOptions: ['into', 'full', 'token-file', 'ca'],
+  run: async (values, words, { env, progress }) => {
+    checkOptions(values, words);
+    const { into, url, full = false, unconfirmed = false, all = false, json = false } = values;
+    const path = resolve(
+      into === undefined ? oneFile(words, 'backup OUT') : oneFile([into], 'backup --into FOLDER'),
+    );
+    // For earlier releases: scripts that have MOKKA_URL set rely on a local backup.
+    const node = url === undefined ? { directory: localDirectory(values, env) } : chosenNode(values, env);
     const extent = all ? 'all' : unconfirmed ? 'unconfirmed' : 'confirmed';
-    return withNode(localDirectory({ node }, env), progress, async (client) => {
-      const held = extent === 'confirmed' ? null : heldSchema.parse(await client.request('info'));
-      const head = await takeBackup(backupSourceOf(client, extent), file, (done, total) =>
-        progress.count(done, total, 'entries'),
-      );
-      const made = resolve(file);
+    const onProgress = (done: number, total: number): void => progress.count(done, total, 'entries');
+    return untilSignal(progress, async (signal) => {
+      const { source, held } = await openSource(node, extent, signal);
+      if (into !== undefined)
+        return seriesOutput(await extendSeries({ source, folder: path, full, onProgress }));
+      const head = await takeBackup(source, path, onProgress);
       return held === null
-        ? backupOutput(head, made, `written to ${made}`)
-        : withoutLeader(head, made, held, { all, json });
+        ? backupOutput(head, path, `written to ${path}`)
+        : withoutLeader(head, path, held, { all, json });
     });
   },
 });
 
+function checkOptions(values: Values<typeof OPTIONS>, words: readonly string[]): void {
+  const firstOf = (...names: (keyof typeof OPTIONS)[]): string | undefined =>
+    names.find((name) => values[name] !== undefined);
+  const unconfirmed = firstOf('all', 'unconfirmed');
+  const confirmed = firstOf('into', 'url');
+  const ofHttp = firstOf('token-file', 'ca');
+  if (unconfirmed !== undefined && confirmed !== undefined)
+    throw badArgument(
+      `--${confirmed} takes only entries that the leader confirms: run backup --${unconfirmed} OUT on a node’s machine`,
+    );
+  if (ofHttp !== undefined && values.url === undefined)
+    throw badArgument(`--${ofHttp} only works with --url`);
+  if (values.full === true && values.into === undefined)
+    throw badArgument('--full only works with --into: a single file is always a whole backup');
+  if (values.into !== undefined && words.length > 0)
+    throw badArgument('--into names its files itself: give either --into FOLDER or a file name');
+}
+
+/** Connects to the source until `signal` is aborted. `held` is null for a confirmed backup. */
+async function openSource(
+  node: ChosenNode,
+  extent: BackupExtent,
+  signal: AbortSignal,
+): Promise<{ source: BackupSource; held: Held | null }> {
+  if ('cluster' in node) {
+    const { BackupOverHttp } = await import('../cli/backups/BackupOverHttp');
+    return { source: new BackupOverHttp(node.cluster, signal), held: null };
+  }
+  const client = await connectToChosen(node.directory);
+  signal.throwIfAborted();
+  signal.addEventListener('abort', () => client.close());
+  const held = extent === 'confirmed' ? null : heldSchema.parse(await client.request('info'));
+  return { source: backupSourceOf(client, extent), held };
+}
+
 /**
- * Runs `backup` with a connection to the node. SIGINT or SIGTERM closes the connection. So the backup fails
- * and removes its partial file, before the signal ends the process.
+ * Runs `backup`, and aborts its signal at the end, or at SIGINT or SIGTERM. So the backup fails and removes
+ * its partial file, before the signal ends the process.
  */
-async function withNode(
-  directory: string,
+async function untilSignal(
   progress: Shell['progress'],
-  backup: (client: NodeClient) => Promise<Output>,
+  backup: (signal: AbortSignal) => Promise<Output>,
 ): Promise<Output> {
-  const client = await connectToChosen(directory);
+  const ending = new AbortController();
   let caught: NodeJS.Signals | undefined;
-  for (const signal of ['SIGINT', 'SIGTERM'] as const)
-    process.once(signal, () => {
-      caught = signal;
-      client.close();
-    });
+  const onSignal = (signal: NodeJS.Signals): void => {
+    caught = signal;
+    ending.abort();
+  };
+  process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
   try {
-    return await backup(client);
+    return await backup(ending.signal);
   } catch (thrown) {
     progress.clear();
     if (caught !== undefined) process.kill(process.pid, caught);
     throw thrown;
   } finally {
-    client.close();
+    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+    ending.abort();
   }
 }
 
@@ -85,7 +142,7 @@ async function withNode(
 function withoutLeader(
   head: TakenBackup,
   made: string,
-  held: z.infer<typeof heldSchema>,
+  held: Held,
   { all, json }: { all: boolean; json: boolean },
 ): Output {
   const { lastTerm, trimsTo, floor, logs } = head;

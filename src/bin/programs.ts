@@ -10,7 +10,7 @@ export interface ListedProgram {
   readonly serves?: true;
   /** The npm script that passes options to the program, other than `cli`. */
   readonly script?: string;
-  /** Set for a program that cannot work over HTTP: the parts of its messages about --url and MOKKA_URL. */
+  /** Set for a program that works on this machine: the parts of its messages about --url and MOKKA_URL. */
   readonly local?: {
     /** The words after the program's name in a message, such as "runs nodes on this machine". */
     readonly does: string;
@@ -18,6 +18,8 @@ export interface ListedProgram {
     readonly instead?: string;
     /** Whether to note that MOKKA_URL is ignored, because users may expect the program to use it. */
     readonly warns?: true;
+    /** Set if an explicit --url makes the program work over HTTP after all. */
+    readonly takesUrl?: true;
   };
   /** Loads the program's code on demand, so that no program waits for the modules of the others. */
   load(): Promise<Program>;
@@ -113,9 +115,9 @@ export const PROGRAMS: readonly ListedProgram[] = [
   {
     name: 'backup',
     usage: 'backup OUT',
-    summary: 'copy the committed log of a running node to a file',
+    summary: 'copy the committed log of a running node to a file, or into a series',
     script: 'backup',
-    local: { does: 'copies the log of a node of this machine', instead: 'use export', warns: true },
+    local: { does: 'copies the log of a node of this machine', warns: true, takesUrl: true },
     load: async () => (await import('./backup')).program,
   },
   {

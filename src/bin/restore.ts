@@ -1,18 +1,26 @@
 /** `mokka-cluster restore FILE`: creates the data directory of a stopped node from a backup. */
+import { resolve } from 'node:path';
+import { backupOutput, pointInWords } from '../cli/backups/backupOutput';
+import { chooseBackup, chooseEnd, parseUntil, untilOf } from '../cli/backups/restoreChoice';
+import { TIME_FORMS } from '../cli/shell/indexOrTime';
 import { oneFile } from '../cli/shell/parseOptions';
-import { defineProgram, JSON_OPTION } from '../cli/shell/Program';
-import { restoreBackup, type RestoredMembers } from '../storage/backup/restoreBackup';
+import { defineProgram, JSON_OPTION, type Output } from '../cli/shell/Program';
+import { restoreBackup, type RestoredBackup, type RestoredMembers } from '../storage/backup/restoreBackup';
+import { pathOf } from '../storage/backup/SeriesReader';
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';
 import { StartError } from '../errors';
 import { MEMBERS_MAX } from '../limits';
 import { foundersOf } from '../config/members/clusterFingerprint';
 import { memberNumbers } from '../config/members/Member';
-import { backupOutput } from './backupOutput';
+import { shellQuote } from '../system/shell';
+import { escapeControls } from '../text/escapeControls';
 
-const USAGE = `npx mokka-cluster restore [--same-cluster] [--json] FILE
+const USAGE = `npx mokka-cluster restore [--same-cluster] [--until INDEX|TIME] [--json] FILE|FOLDER
 
-Creates the data directory of a stopped node from the backup FILE. Use the same environment as for the node:
-INDEX, DATA_DIR, CLUSTER_CONFIG and so on. Restore every member from the same FILE before you start any of them.`;
+Creates the data directory of a stopped node from a backup FILE, a series, or the last series in a FOLDER.
+Use the same environment as for the node: INDEX, DATA_DIR, CLUSTER_CONFIG and so on.
+Restore every member to the same point before you start any of them.
+A TIME is like ${TIME_FORMS}.`;
 
 export const program = defineProgram(USAGE, {
   options: {
@@ -20,33 +28,74 @@ export const program = defineProgram(USAGE, {
       type: 'boolean',
       help: 'allow a backup of this same cluster; no member may use its old data again',
     },
+    until: {
+      type: 'string',
+      value: 'INDEX|TIME',
+      help: 'end with this log, or with the last one up to this time',
+    },
     ...JSON_OPTION,
   },
   takesWords: true,
-  run: async ({ 'same-cluster': sameCluster = false }, words, { env, progress }) => {
-    const file = oneFile(words, 'restore FILE');
+  laterOptions: ['until'],
+  run: async (values, words, { env, progress }) => {
+    const { 'same-cluster': sameCluster = false } = values;
+    const path = oneFile(words, 'restore FILE');
+    const until = values.until === undefined ? undefined : parseUntil(values.until);
     const config = readConfig(env);
-    const { index, keys, dataDirectory } = config;
-    const owner = { clusterId: foundersOf(config).fingerprint, publicKey: keys.publicKey };
+    const owner = { clusterId: foundersOf(config).fingerprint, publicKey: config.keys.publicKey };
     const members = changedMembers(config);
-    const head = await restoreBackup({
+    const file = chooseBackup(path);
+    const onChecked = (done: number, total: number): void => progress.count(done, total, 'entries checked');
+    const restored = await restoreBackup({
       file,
-      directory: dataDirectory,
+      findEnd: until && (() => chooseEnd(file, until, onChecked).finally(() => progress.restart())),
+      directory: config.dataDirectory,
       owner,
       sameCluster,
       members,
       onProgress: (done, total) => progress.count(done, total, 'entries'),
     });
-    const others = memberNumbers(config)
-      .filter((number) => number !== index)
-      .join(', ');
-    const next =
-      others === ''
-        ? ''
-        : `; restore the other members (INDEX ${others}) from this same file too, before any is started`;
-    return backupOutput(head, dataDirectory, `restored to ${dataDirectory} for node ${index}${next}`);
+    return until === undefined && typeof file === 'string'
+      ? outputOfFile(restored, config)
+      : outputWithCommand(restored, config, pathOf(file), sameCluster);
   },
 });
+
+/** For earlier releases, the output for a whole file keeps its two lines. */
+function outputOfFile(restored: RestoredBackup, config: NodeConfig): Output {
+  const others = otherMembers(config);
+  const next = others === null ? '' : `; restore ${others} from this same file too, before any is started`;
+  return backupOutput(restored, config.dataDirectory, targetOf(config) + next);
+}
+
+/** Adds the last log, and the command that ends at the same entry. */
+function outputWithCommand(
+  restored: RestoredBackup,
+  config: NodeConfig,
+  path: string,
+  sameCluster: boolean,
+): Output {
+  const { end } = restored;
+  const { lines, result, warnings } = backupOutput(restored, config.dataDirectory, targetOf(config));
+  const until = untilOf(end);
+  const from = resolve(path);
+  const command = `npx mokka-cluster restore${sameCluster ? ' --same-cluster' : ''} --until ${until} ${shellQuote(from)}`;
+  const others = otherMembers(config);
+  lines.push(end.logNumber === 0 ? 'it has no log' : `it ends with ${pointInWords(end)}`);
+  if (others !== null)
+    lines.push(`before any is started, restore ${others} with this command:`, escapeControls(command));
+  const point = { lastIndex: end.logNumber, lastCreatedAt: end.createdAt, from, until, command };
+  return { lines, result: { ...result, ...point }, warnings };
+}
+
+function targetOf({ dataDirectory, index }: NodeConfig): string {
+  return `restored to ${dataDirectory} for node ${index}`;
+}
+
+function otherMembers(config: NodeConfig): string | null {
+  const numbers = memberNumbers(config).filter((number) => number !== config.index);
+  return numbers.length === 0 ? null : `the other members (INDEX ${numbers.join(', ')})`;
+}
 
 /**
  * The members of a cluster.json that was written after a change of members; null if it lists the original

@@ -61,22 +61,25 @@ function print(
 
 /** Checks --url and MOKKA_URL for a program that cannot use them, and the options before a program's name. */
 function checkCall({ name, local }: ListedProgram, { leading, args }: Call, { env, err }: Shell): void {
-  const npmTookUrl = (script: string): boolean => whyNpmTookOptions(script, ['url'], env) !== null;
-  if (local !== undefined && (hasOption(args, 'url') || [name, 'cli'].some(npmTookUrl))) {
+  const npmTookUrl = whyNpmTookOptions(name, ['url'], env) ?? whyNpmTookOptions('cli', ['url'], env, [name]);
+  if (local?.takesUrl === true) {
+    if (npmTookUrl !== null && !hasOption(args, 'url')) throw badArgument(npmTookUrl);
+  } else if (local !== undefined && (hasOption(args, 'url') || npmTookUrl !== null)) {
     const instead = local.instead === undefined ? '' : `; from another machine ${local.instead}`;
     throw badArgument(`${name} ${local.does}, and takes no --url: run it on the node’s machine${instead}`);
   }
   // --url may come before a program as before a command, so that one alias serves both.
   if (leading.length > 0 && !hasOption(leading, 'url'))
     throw badArgument(`the options of ${name} must come after its name: see ${name} --help`);
-  const needsNoNote = hasOption(args, 'node') || hasOption(args, 'help') || args.includes('-h');
+  const needsNoNote =
+    ['node', 'url', 'help'].some((option) => hasOption(args, option)) || args.includes('-h');
   if (local?.warns === true && (env['MOKKA_URL'] ?? '').trim() !== '' && !needsNoNote)
     err(`note: MOKKA_URL is ignored: ${name} ${local.does}`);
 }
 
 /** Fails if npm took one of the program's options for itself, as it does with those before `--`. */
 function checkNpm(
-  { options, npmMayTake = [], npmError = badArgument }: Program,
+  { options, npmMayTake = [], laterOptions = [], npmError = badArgument }: Program,
   listed: ListedProgram | undefined,
   args: readonly string[],
   env: NodeJS.ProcessEnv,
@@ -89,7 +92,8 @@ function checkNpm(
   if (!checked.includes(script)) return;
   // For earlier releases: local programs still ran if npm had consumed their --json. That stays allowed, or
   // an existing nightly backup would begin to fail.
-  const harmless = listed?.local === undefined ? npmMayTake : [...npmMayTake, 'json'];
+  const harmless =
+    listed?.local === undefined ? npmMayTake : [...npmMayTake, 'json', ...(isOurs ? [] : laterOptions)];
   const missing = Object.keys(options).filter(
     (option) => !hasOption(args, option) && !harmless.includes(option),
   );

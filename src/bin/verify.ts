@@ -3,20 +3,25 @@
  * checks the trimmed logs. Status 0: the log is intact; 1: it is damaged, the node runs, or there is no log;
  * 2: wrong usage. `mokka-cluster verify BACKUP` checks a backup, with the exit statuses of `restore`.
  */
-import { statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { badArgument } from '../cli/shell/parseOptions';
 import { defineProgram, type Output } from '../cli/shell/Program';
+import { FileError } from '../errors';
+import { allSeries, type Series } from '../storage/backup/Series';
+import { MARKER_NAME } from '../storage/directory/MarkerFile';
+import { escapeControls } from '../text/escapeControls';
 import { verifyBackup } from '../storage/backup/verifyBackup';
 import { grouped, type ProgressLine } from '../cli/process/ProgressLine';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { verifyStore, type VerifiedStore } from '../storage/durable/verifyStore';
-import { logsInWords, pairWarnings } from './backupOutput';
+import { logsInWords, pairWarnings, rangeInWords } from '../cli/backups/backupOutput';
 
 const USAGE = `npx mokka-cluster verify DIRECTORY [ARCHIVE…]
 npx mokka-cluster verify BACKUP
 
 Checks a log for damage. DIRECTORY is the data directory of one stopped node, such as data/node-0.
-Add the cluster's archives (settings.archive) to check the trimmed logs too. BACKUP is a file that backup wrote.`;
+Add the cluster's archives (settings.archive) to check the trimmed logs too.
+BACKUP is a file, a series or a folder of series that backup wrote.`;
 
 const MEGABYTE = 1_000_000;
 
@@ -30,9 +35,11 @@ export const program = defineProgram(USAGE, {
         'expected a directory such as data/node-0, or a backup: npx mokka-cluster verify DIRECTORY',
       );
     paths.forEach(requireWorkingDirectory);
-    if (!isFile(first)) return verifyDirectories(paths, progress);
+    const series = mayHaveSeries(first) ? allSeries(first) : [];
+    if (!isFile(first) && series.length === 0) return verifyDirectories(paths, progress);
     if (others.length > 0)
       throw badArgument('a backup must be the only argument: npx mokka-cluster verify BACKUP');
+    if (series.length > 0) return verifySeries(series, progress);
     const head = await verifyBackup(first, (done, total) => progress.count(done, total, 'entries'));
     return {
       lines: [
@@ -51,6 +58,39 @@ function isFile(path: string): boolean {
   } catch {
     return false;
   }
+}
+
+/** Whether this is a readable folder, and no data directory. */
+function mayHaveSeries(path: string): boolean {
+  try {
+    return !readdirSync(path).includes(MARKER_NAME);
+  } catch {
+    return false;
+  }
+}
+
+/** Checks each series, also after a damaged one. The exit status is that of the last fault. */
+async function verifySeries(all: readonly Series[], progress: ProgressLine): Promise<Output> {
+  const lines: string[] = [];
+  const faults: FileError[] = [];
+  for (const series of all) {
+    progress.restart();
+    try {
+      const found = await verifyBackup(series, (done, total) => progress.count(done, total, 'entries'));
+      lines.push(
+        `whole: ${series.path} ${rangeInWords(found.range)}`,
+        `  ${filesInWords(series.files.length)}, identity ${String(found.identity)}, head hash ${found.headHash}`,
+      );
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      faults.push(error);
+    }
+  }
+  return {
+    lines: lines.map(escapeControls),
+    warnings: faults.map(({ code, message }) => escapeControls(`${code}: ${message}`)),
+    status: faults.at(-1)?.exitStatus ?? 0,
+  };
 }
 
 async function verifyDirectories(directories: readonly string[], progress: ProgressLine): Promise<Output> {
@@ -74,7 +114,11 @@ function indexWarning(fault: string): string {
 /** Describes the logs in archived files. `first` is the number of the first one. */
 function archivedInWords(first: number, { files, lastLog }: NonNullable<VerifiedStore['archived']>): string {
   const logs = lastLog < first ? 'no logs' : `logs ${first} to ${lastLog}`;
-  return `archived: ${logs}, in ${grouped(files)} ${files === 1 ? 'file' : 'files'}`;
+  return `archived: ${logs}, in ${filesInWords(files)}`;
+}
+
+function filesInWords(count: number): string {
+  return `${grouped(count)} ${count === 1 ? 'file' : 'files'}`;
 }
 
 /**

@@ -1,7 +1,8 @@
 import { buildEntry, entryHash, entryPushId, type Entry } from './Entry';
 import { readSession, writeSession, type PushId } from './payload';
-import { HASH_BYTES, NUMBER_BYTES, type PushedEntry } from './LogPoint';
+import { HASH_BYTES, NUMBER_BYTES, type LogPoint, type PushedEntry } from './LogPoint';
 import { invariant, MalformedEntryError } from '../errors';
+import { REMEMBERED_PUSHES_MAX } from '../limits/log';
 
 /**
  * The data that are kept of a trimmed entry. With them the leader recognises a retry of the push that made
@@ -146,6 +147,26 @@ export class Receipts {
   private offsetOf(index: number): number {
     return HEADER_BYTES + (index - this.first) * RECEIPT_BYTES;
   }
+}
+
+/**
+ * Collects the receipts of the last entries up to a floor; null if there are none, or a trim removes some.
+ *
+ * @param read returns some receipts from an index on, or from the first one that is kept
+ */
+export async function collectReceipts(
+  floor: LogPoint,
+  read: (from: number) => Promise<Receipts | null>,
+): Promise<Receipts | null> {
+  const parts: Receipts[] = [];
+  for (let next = Math.max(1, floor.index - REMEMBERED_PUSHES_MAX + 1); next <= floor.index;) {
+    const part = await read(next);
+    if (part === null || part.first > (parts.length === 0 ? floor.index : next)) return null;
+    parts.push(part.slice(next, floor.index));
+    next = part.last + 1;
+  }
+  const [first, ...rest] = parts;
+  return first === undefined ? null : Receipts.join([first, ...rest]);
 }
 
 function writeReceipt(entry: Entry, into: Buffer, at: number): void {

@@ -63,6 +63,9 @@ function confinedNode(node: ServedNode, keys: ConfinedKeys): ServedNode {
     storedLogs: confinedLogs(storedLogs, keys),
     getDb: () => confinedDb(node.getDb(), keys),
     trim: unused,
+    backedUpLog: () => {
+      throw keys.refusal('a backup has all keys, and needs a token without prefixes');
+    },
     ...(pairs && { pairs: confinedPairs(pairs, keys) }),
     ...(transactions && { transactions: confinedTransactions(transactions, keys) }),
     ...(renewals && { renewals: confinedRenewals(renewals, keys) }),

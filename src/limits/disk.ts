@@ -1,4 +1,4 @@
-/** Data directories, backups, and slow disks. */
+/** Data directories, and slow disks. */
 
 import { KiB, MiB } from './bytes';
 
@@ -16,15 +16,6 @@ export const LOCK_RETRY_MS_MAX = 100;
 
 /** Bytes of entries that `npm run verify` reads between two reports of its progress. */
 export const VERIFY_STEP_BYTES = 4 * MiB;
-
-/**
- * Bytes that must be free where a backup is written. They are checked before the first request to a node, so
- * that a full disk is reported at once.
- */
-export const BACKUP_ROOM_BYTES_MIN = 64 * KiB;
-
-/** Bytes of entries that a restore holds and stores at once: few syncs, and little memory. */
-export const RESTORE_STEP_BYTES = 4 * MiB;
 
 /**
  * How often, in ms, a node that converts its data logs its progress: often enough that nobody thinks it

@@ -17,6 +17,7 @@ export * from './trims';
 export * from './election';
 export * from './connections';
 export * from './disk';
+export * from './backups';
 export * from './prompt';
 export * from './process';
 export * from './transfer';

@@ -141,15 +141,6 @@ export const KEY_PAGES_MAX = 8;
  */
 export const READERS_MAX = 10_000;
 
-/**
- * Bytes of entries in one page for a backup. A page is made between two heartbeats, so that a backup disturbs
- * nobody.
- */
-export const BACKUP_PAGE_BYTES_MAX = 256 * KiB;
-
-/** Entries in one page for a backup: few enough to read between two heartbeats. */
-export const BACKUP_PAGE_ENTRIES_MAX = 4096;
-
 /** How long `info` uses the report of a member, ms. Members report again every few election timeouts. */
 export const MEMBER_REPORT_MS = 5000;
 

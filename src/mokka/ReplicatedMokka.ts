@@ -256,7 +256,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   get served(): ServedNode {
     const { logApi, nodeReads, trims, memberRequests, [RENEWAL_REQUESTS]: renewals, replicatedLog } = this;
     const refusals = this[REFUSED_TRANSACTIONS];
-    return servedNode(logApi, nodeReads, trims, memberRequests, renewals, replicatedLog, refusals);
+    return {
+      ...servedNode(logApi, nodeReads, trims, memberRequests, renewals, replicatedLog, refusals),
+      backedUpLog: () => ({ log: nodeReads.committedLog, clusterId: this.clusterName.fingerprint }),
+    };
   }
 
   follow(options?: FollowOptions): AsyncGenerator<LogEntry, void, undefined> {

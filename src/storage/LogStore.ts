@@ -55,6 +55,9 @@ export const SPACE = 'mokka-cluster:space';
 /** @internal The property key of a store's {@link StoreSearch}. It has a prefix, as {@link SPACE} has. */
 export const SEARCH = 'mokka-cluster:search';
 
+/** @internal The property key of a store's read for backups. It has a prefix, as {@link SPACE} has. */
+export const READ_UNCHECKED = 'mokka-cluster:readUnchecked';
+
 /** The result of one step of a search for a prefix. */
 export interface Candidates {
   /** No log from the step's beginning to before this one has the prefix. */
@@ -323,6 +326,12 @@ export interface LogStore {
    * @throws StartError DATA_DAMAGED when data on disk have a wrong hash.
    */
   read(from: number, maxBytes: number, maxCount: number): Entry[];
+
+  /**
+   * @internal About `maxBytes` of committed entries from an index on, in the form of `encodeEntries`. Their
+   * hashes are not checked. Returns null where only {@link read} works.
+   */
+  [READ_UNCHECKED]?(from: number, maxBytes: number): Buffer | null;
 
   /** The index of the log with this number; null when there is none, or it is trimmed. */
   indexOfLog(logNumber: number): number | null;

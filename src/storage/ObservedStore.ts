@@ -6,6 +6,7 @@ import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
 import { firstOfKey } from './firstOfKey';
 import {
+  READ_UNCHECKED,
   SEARCH,
   SPACE,
   type HardState,
@@ -200,6 +201,11 @@ export class ObservedStore implements LogStore {
 
   read(from: number, maxBytes: number, maxCount: number): Entry[] {
     return this.store.read(from, maxBytes, maxCount);
+  }
+
+  /** @internal */
+  [READ_UNCHECKED](from: number, maxBytes: number): Buffer | null {
+    return this.store[READ_UNCHECKED]?.(from, maxBytes) ?? null;
   }
 
   indexOfLog(logNumber: number): number | null {

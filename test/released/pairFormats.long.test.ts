@@ -1,6 +1,6 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { backupOutput } from '../../src/bin/backupOutput';
+import { backupOutput } from '../../src/cli/backups/backupOutput';
 import { buildEntry, EntryKind, type Entry } from '../../src/entry/Entry';
 import { encodePayload } from '../../src/entry/payload';
 import { GENESIS } from '../../src/entry/LogPoint';

@@ -2,8 +2,7 @@ import { z } from 'zod';
 import { encodeEntries } from '../../entry/entryFrames';
 import { RequestError } from '../../errors';
 import type { CommittedLog } from '../../api';
-import { entryHash } from '../../entry/Entry';
-import { encodePoint, HASH_BYTES, IDENTITY_BYTES, POINT_BYTES } from '../../entry/LogPoint';
+import { backupHeadJson, type BackupHeadJson } from '../../http/contract/backupHeadJson';
 import { PAIRS_RELEASE, TRANSACTIONS_RELEASE } from '../../storage/laterVersion';
 import type { Command } from './Command';
 
@@ -13,6 +12,7 @@ import type { Command } from './Command';
  */
 export const HEAD = 'backup_head';
 export const PAGE = 'backup_page';
+export const UNCHECKED_PAGE = 'backup_unchecked_page';
 export const RECEIPTS = 'backup_receipts';
 export const UNCONFIRMED = 'unconfirmed';
 /**
@@ -25,19 +25,6 @@ export const OF_ALL = '_all';
 
 const HEAD_WORDS: readonly string[] = [UNCONFIRMED, ...FEATURE_WORDS];
 
-const hexOf = (bytes: number): z.ZodString => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
-/** The result of `backup_head`, which describes the entries that the backup will have. */
-export const headSchema = z.strictObject({
-  entries: z.int().positive(),
-  logs: z.int().nonnegative(),
-  clusterId: hexOf(32),
-  headHash: hexOf(HASH_BYTES),
-  /** The result of {@link encodePoint}, in hex. */
-  floor: hexOf(POINT_BYTES),
-  identity: hexOf(IDENTITY_BYTES).nullable(),
-  hasPairs: z.literal(true).exactOptional(),
-  hasTransactions: z.literal(true).exactOptional(),
-});
 export const pageSchema = z.strictObject({ entries: z.string() });
 /** The bytes of {@link Receipts}, in base64; null: none are kept. */
 export const receiptsSchema = z.strictObject({ receipts: z.string().nullable() });
@@ -65,28 +52,25 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
     run: async (_context, { confirmed, words }) => {
       const range = await log.head(confirmed);
       if (range === null) throw new RequestError('NOT_FOUND', whyEmpty);
-      const { floor, last, identity, hasPairs, hasTransactions } = range;
+      const { hasPairs, hasTransactions } = range;
       if (hasTransactions === true) requireFeature(words, 'transactions', TRANSACTIONS_RELEASE);
       if (hasPairs === true) requireFeature(words, 'pairs', PAIRS_RELEASE);
-      return {
-        entries: last.index - floor.index,
-        logs: last.logNumber - floor.logNumber,
-        clusterId,
-        headHash: entryHash(last).toString('hex'),
-        floor: encodePoint(floor).toString('hex'),
-        identity,
-        ...(hasPairs && { hasPairs }),
-        ...(hasTransactions && { hasTransactions }),
-      };
+      return backupHeadJson(range, clusterId);
     },
     ...internal(`${HEAD} ${HEAD_WORDS.map((word) => `[${word}]`).join(' ')}`),
-  } satisfies Command<ReturnType<typeof parseHead>, z.infer<typeof headSchema>>;
-  const page = {
-    name: PAGE,
-    parse: (text) => parsePosition(PAGE, text),
-    run: async (_context, from) => ({ entries: encodeEntries(await log.read(from)).toString('base64') }),
-    ...internal(`${PAGE} FROM`),
-  } satisfies Command<number, z.infer<typeof pageSchema>>;
+  } satisfies Command<ReturnType<typeof parseHead>, BackupHeadJson>;
+  const pageCommand = (name: string, unchecked?: CommittedLog['unchecked']): Command =>
+    ({
+      name,
+      parse: (text) => parsePosition(name, text),
+      run: async (_context, from) => {
+        const page = (await unchecked?.(from)) ?? encodeEntries(await log.read(from));
+        return { entries: page.toString('base64') };
+      },
+      // Base64 needs no escapes, and the search for them would be most of the work.
+      json: ({ entries }) => ['{"entries":"', entries, '"}'],
+      ...internal(`${name} FROM`),
+    }) satisfies Command<number, z.infer<typeof pageSchema>>;
   const receipts = {
     name: RECEIPTS,
     parse: (text) => parsePosition(RECEIPTS, text),
@@ -95,7 +79,7 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
     }),
     ...internal(`${RECEIPTS} FROM`),
   } satisfies Command<number, z.infer<typeof receiptsSchema>>;
-  return [head, page, receipts];
+  return [head, pageCommand(PAGE), pageCommand(UNCHECKED_PAGE, log.unchecked), receipts];
 }
 
 /**

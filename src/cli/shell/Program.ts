@@ -53,6 +53,11 @@ export interface Program<O extends Options = Options> {
   /** Options that npm has too, and that npm may consume instead of passing them on, without harm. */
   readonly npmMayTake?: readonly string[];
   /**
+   * For earlier releases: options that a local program has gained. npm may consume them for a user's own
+   * script, which may have had a use for these names before.
+   */
+  readonly laterOptions?: readonly string[];
+  /**
    * For earlier releases: the error for an option that npm consumed instead of passing it on, if that is not
    * BAD_ARGUMENT.
    */

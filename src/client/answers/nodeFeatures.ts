@@ -64,6 +64,13 @@ const FEATURES = {
   },
   consumerList: { ...OTHER, release: '0.7.0', unknown: [PATH], lack: 'which cannot show consumers' },
   forcedTrim: { ...OTHER, release: '0.7.0', unknown: ['force'], lack: 'whose trims need no force' },
+  backupOverHttp: {
+    ...OTHER,
+    release: '0.8.0',
+    unknown: [PATH],
+    lack: 'which has no backup over HTTP',
+    advice: 'upgrade the node, or run backup on its machine without --url',
+  },
 } satisfies Record<string, Feature>;
 
 export type FeatureName = keyof typeof FEATURES;

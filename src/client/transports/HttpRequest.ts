@@ -85,15 +85,14 @@ export class HttpRequest {
   }
 
   /** Returns the whole answer; `ms` is the time limit of each piece. */
-  async readAll(ms: () => number): Promise<string> {
+  async readAll(ms: () => number, lengthMax = CLIENT_ANSWER_LENGTH_MAX): Promise<string> {
     const arrived = this.transfer?.rest?.() ?? null;
     this.whole = arrived !== null;
     if (arrived !== null) return arrived;
     let text = '';
     for (let piece = await this.read(ms()); piece !== null; piece = await this.read(ms())) {
       text += piece;
-      if (text.length > CLIENT_ANSWER_LENGTH_MAX)
-        throw this.faultOf('the response is too long to come from a node');
+      if (text.length > lengthMax) throw this.faultOf('the response is too long to come from a node');
     }
     return text;
   }

@@ -5,6 +5,7 @@ import { NOTHING } from '../waits';
 import { sharedLookup } from './sharedLookup';
 import { SharedRequests } from './SharedRequests';
 import {
+  ENTRIES_TYPE,
   isNotConnected,
   NotSent,
   runtime,
@@ -159,7 +160,8 @@ export class NodeTransfer implements Transfer {
   }
 
   private begin(answer: IncomingMessage): AnswerHead {
-    this.answer = answer.setEncoding('utf8');
+    const isBinary = answer.headers['content-type']?.startsWith(ENTRIES_TYPE) === true;
+    this.answer = answer.setEncoding(isBinary ? 'latin1' : 'utf8');
     answer.on('data', (text: string) => {
       this.text += text;
       if (this.text.length >= CLIENT_READ_AHEAD_LENGTH) answer.pause();

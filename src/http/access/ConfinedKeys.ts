@@ -51,10 +51,7 @@ export class ConfinedKeys {
       throw this.refusal(`log ${index} has another key`, { index, createdAt });
   }
 
-  private refusal(
-    what: string,
-    log?: { readonly index: number; readonly createdAt: number },
-  ): ForbiddenKeyError {
+  refusal(what: string, log?: { readonly index: number; readonly createdAt: number }): ForbiddenKeyError {
     const message = `${what}: this token is only for ${describePrefixes(this.prefixes)}`;
     return new ForbiddenKeyError(this.prefixes, message, log);
   }

@@ -90,7 +90,7 @@ export interface Problem extends ErrorFields {
 export interface HttpAnswer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  readonly body: string | JsonText;
+  readonly body: string | Pick<JsonText, 'length' | 'toSend'>;
 }
 
 /**

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { invariant } from '../../errors';
 import { NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
 import type { DocumentedAnswer, Route } from './Route';
+import { backupHeadSchema } from './backupHeadJson';
 import { consumerListSchema } from './consumerSchemas';
 import { renewalSchema, renewedSchema } from './renewalSchemas';
 import * as schemas from './schemas';
@@ -42,6 +43,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   NodeInfo: schemas.infoSchema,
   ClusterStatus: schemas.statusSchema,
   ConsumerList: consumerListSchema,
+  BackupHead: backupHeadSchema,
   ClusterMembers: schemas.membersSchema,
   NewMember: schemas.newMemberSchema,
   Liveness: schemas.livenessSchema,

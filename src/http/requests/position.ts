@@ -13,11 +13,7 @@ import type { HttpNode } from '../contract/Route';
  */
 export async function checkIdentity(node: HttpNode, given: string): Promise<void> {
   const { identity = null } = await node.getDb().getState().getInfo();
-  if (identity === null)
-    throw new RequestError(
-      'NO_LEADER',
-      'this node has not joined its cluster yet: try again, here or at another node',
-    );
+  if (identity === null) throw notJoined();
   if (identity !== given)
     throw new RequestError(
       'POSITION_FOREIGN',
@@ -43,5 +39,13 @@ export async function checkSeen(node: HttpNode, index: number): Promise<void> {
   throw new RequestError(
     'POSITION_FOREIGN',
     `the position is after log ${index}, and a quorum confirmed that there is no such log: the data of the cluster were restored from a backup, or removed`,
+  );
+}
+
+/** The refusal of a node that does not know its cluster's identity. */
+export function notJoined(): RequestError {
+  return new RequestError(
+    'NO_LEADER',
+    'this node has not joined its cluster yet: try again, here or at another node',
   );
 }

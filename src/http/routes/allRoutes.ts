@@ -4,6 +4,7 @@ import type { HttpAnswer } from '../answers/problemAnswer';
 import { openApi } from '../contract/openApi';
 import type { Route } from '../contract/Route';
 import { documentQuerySchema, documentSchema } from '../contract/schemas';
+import { backupRoutes } from './backupRoutes';
 import { liveRoute, readyRoute } from './probeRoutes';
 import { pageFileRoute, pageRoute } from './pageRoutes';
 import { keyHistoryRoute, keyRoute } from './keyRoutes';
@@ -47,6 +48,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     infoRoute,
     statusRoute,
     consumersRoute,
+    ...backupRoutes(),
     ...(hasMetrics ? [metricsRoute] : []),
     documentRoute,
     liveRoute,

@@ -23,6 +23,7 @@ import { continuesRun, endsRun, runEnd, wholeLength } from '../../entry/run';
 import { encodeTrim } from '../../entry/trim';
 import { firstOfKey } from '../../storage/firstOfKey';
 import {
+  READ_UNCHECKED,
   SEARCH,
   SPACE,
   type Candidates,
@@ -293,6 +294,11 @@ export class LocalLog {
 
   read(from: number, maxBytes: number, maxCount: number): Entry[] {
     return this.recent.read(from, maxBytes, maxCount) ?? this.store.read(from, maxBytes, maxCount);
+  }
+
+  /** Committed entries as the disk has them; null if they are trimmed, or the store has no such read. */
+  readUnchecked(from: number, maxBytes: number): Buffer | null {
+    return from <= this.floor.index ? null : (this.store[READ_UNCHECKED]?.(from, maxBytes) ?? null);
   }
 
   /**

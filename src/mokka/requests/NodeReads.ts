@@ -166,6 +166,8 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
           const count = Math.min(BACKUP_PAGE_ENTRIES_MAX, localLog[end] - from + 1);
           return count <= 0 ? [] : localLog.read(from, BACKUP_PAGE_BYTES_MAX, count);
         }),
+      unchecked: (from) =>
+        this.reading(() => this.parts.log.localLog.readUnchecked(from, BACKUP_PAGE_BYTES_MAX)),
       receipts: (from) => this.reading(() => this.parts.log.localLog.pushEntries.receiptsFrom(from)),
     };
   }

@@ -11,6 +11,8 @@ import {
   POINT_BYTES,
   type LogPoint,
 } from '../../entry/LogPoint';
+import { entryHashHex } from '../../entry/Entry';
+import type { BackupHeadJson } from '../../http/contract/backupHeadJson';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
 
@@ -37,6 +39,10 @@ import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
  * written when there are receipts, version 4 for a cluster with pairs, and version 5 for one with
  * transactions. So release 0.2.0 can restore all other backups.
  *
+ * Version 6 is an increment: the entries after another file of its series. Its floor is that file's last
+ * entry, with the term 0, and it has no receipts. It lacks the pairs from before its floor, so no release may
+ * restore it alone.
+ *
  * A file of a later version begins with the same three fields as version 3. It ends with the same checksum,
  * which distinguishes it from a damaged file.
  */
@@ -58,10 +64,16 @@ export interface BackupHead {
   readonly hasPairs?: true;
   /** Set if the cluster's level is at least TRANSACTIONS_LEVEL, which implies `hasPairs`. */
   readonly hasTransactions?: true;
+  /** Set for an increment, which may have entries of any level. */
+  readonly isIncrement?: true;
 }
 
 /** The latest version of the backup format ({@link BackupHead}). Files of later versions are refused. */
-export const BACKUP_FORMAT = 5;
+export const BACKUP_FORMAT = 6;
+
+/** The format version of increments, and the first release that reads them. */
+const FORMAT_OF_INCREMENTS = 6;
+const RELEASE_OF_INCREMENTS = '0.8.0';
 
 /** The format version that added transactions. */
 const FORMAT_OF_TRANSACTIONS = 5;
@@ -121,6 +133,32 @@ export function lastLogOf({ floor, logs }: Pick<BackupHead, 'floor' | 'logs'>): 
   return floor.logNumber + logs;
 }
 
+/** The header of the same cluster for the entries after `floor`, up to `last`. */
+export function headOfRange(head: BackupHead, floor: LogPoint, last: LogPoint): BackupHead {
+  const entries = last.index - floor.index;
+  return { ...head, floor, entries, logs: last.logNumber - floor.logNumber, headHash: entryHashHex(last) };
+}
+
+/** The header of the increment from the end of the file `before` to the end of the log `now`. */
+export function incrementAfter(before: BackupHead, now: BackupHead): BackupHead {
+  const { entries, logs, clusterId, headHash, floor, identity } = headOfRange(now, endOf(before), endOf(now));
+  return { entries, logs, clusterId, headHash, floor, identity, isIncrement: true };
+}
+
+/** A header does not have the term of its last entry. The hash covers it. */
+function endOf(head: BackupHead): LogPoint {
+  const bytes = Buffer.from(head.headHash, 'hex');
+  return { index: lastIndexOf(head), term: 0, logNumber: lastLogOf(head), bytes };
+}
+
+/** Decodes the head that a node has sent. @throws MalformedEntryError */
+export function headOfJson({ floor, receipts, ...rest }: BackupHeadJson): BackupHead {
+  const head = { ...rest, floor: decodePoint(Buffer.from(floor, 'hex')) };
+  return receipts === undefined
+    ? head
+    : { ...head, receipts: Receipts.decode(Buffer.from(receipts, 'base64')) };
+}
+
 export function encodeHead(head: BackupHead): Buffer {
   const receipts = head.receipts?.bytes ?? Buffer.alloc(0);
   const plain = encodePlainHead(head);
@@ -141,7 +179,9 @@ export function encodeHead(head: BackupHead): Buffer {
 }
 
 /** The lowest format version from 3 on that can hold this header, and the first release that reads it. */
-function namingFormatOf({ hasPairs, hasTransactions }: BackupHead): { format: number; needs: string } {
+function namingFormatOf(head: BackupHead): { format: number; needs: string } {
+  const { hasPairs, hasTransactions, isIncrement } = head;
+  if (isIncrement === true) return { format: FORMAT_OF_INCREMENTS, needs: RELEASE_OF_INCREMENTS };
   if (hasTransactions === true) return { format: FORMAT_OF_TRANSACTIONS, needs: TRANSACTIONS_RELEASE };
   if (hasPairs === true) return { format: FORMAT_OF_PAIRS, needs: PAIRS_RELEASE };
   return { format: FORMAT_OF_RECEIPTS, needs: RELEASE_OF_RECEIPTS };
@@ -189,6 +229,7 @@ export function decodeHead(file: HeadSource): BackupHead {
   const hasTransactions = format >= FORMAT_OF_TRANSACTIONS;
   const features = { ...(hasPairs && { hasPairs }), ...(hasTransactions && { hasTransactions }) };
   const length = takeWhole(file, LENGTH_BYTES).readUInt32BE();
+  if (format === FORMAT_OF_INCREMENTS) return { ...head, ...beginning, isIncrement: true };
   if (hasPairs && length === 0) return { ...head, ...beginning, ...features };
   const receipts = decodeReceipts(file, length, beginning.floor);
   return { ...head, ...beginning, receipts, ...features };

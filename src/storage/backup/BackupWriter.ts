@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import {
   closeSync,
-  existsSync,
+  fdatasync,
   fsyncSync,
   ftruncateSync,
   lstatSync,
@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { FileError, invariant, toError } from '../../errors';
-import { BACKUP_ROOM_BYTES_MIN } from '../../limits';
+import { BACKUP_ROOM_BYTES_MIN, BACKUP_SYNC_BYTES } from '../../limits';
 import { FILE_MODE, writeWhole } from '../directory/durableFile';
 import { syncDirectory } from '../../system/files';
 import { entryHash, type Entry } from '../../entry/Entry';
@@ -21,12 +21,15 @@ import { encodeEntries } from '../../entry/entryFrames';
 
 /**
  * Writes a backup file. Its name is OUT.partial until it is complete and on disk, then OUT. It overwrites
- * nothing. The caller must end with {@link finish} or {@link abandon}.
+ * nothing.
  */
 export class BackupWriter {
   private readonly hash = createHash('sha256');
   private head: BackupHead | null = null;
   private last: Entry | null = null;
+  private unsyncedBytes = 0;
+  /** The result of the last sync in the background. */
+  private sync: Promise<Error | null> = Promise.resolve(null);
 
   private constructor(
     private readonly path: string,
@@ -34,8 +37,13 @@ export class BackupWriter {
     private readonly file: number,
   ) {}
 
-  /** Creates the file, and checks that its disk is not full. @throws FileError TARGET_EXISTS, FILE_FAILED */
-  static create(out: string): BackupWriter {
+  /**
+   * Creates the file, checks that its disk is not full, and lets `fill` write its content. If anything fails,
+   * no file remains.
+   *
+   * @throws FileError TARGET_EXISTS, FILE_FAILED; the errors of `fill`
+   */
+  static async write<T>(out: string, fill: (writer: BackupWriter) => Promise<T>): Promise<T> {
     const path = resolve(out);
     const partial = `${path}.partial`;
     refuseExisting(path);
@@ -47,9 +55,15 @@ export class BackupWriter {
         fsyncSync(file);
         ftruncateSync(file);
       });
-      return writer;
+      const result = await fill(writer);
+      await writer.synced();
+      writer.finish();
+      closeSync(file);
+      return result;
     } catch (error) {
-      writer.abandon();
+      await writer.sync;
+      closeSync(file);
+      rmSync(partial, { force: true });
       throw error;
     }
   }
@@ -61,9 +75,13 @@ export class BackupWriter {
   }
 
   /** Writes the next entries, which the caller must have checked. @throws FileError FILE_FAILED */
-  write(entries: readonly Entry[]): void {
+  async add(entries: readonly Entry[]): Promise<void> {
     this.last = entries.at(-1) ?? this.last;
     this.put(encodeEntries(entries));
+    if (this.unsyncedBytes < BACKUP_SYNC_BYTES) return;
+    await this.synced();
+    this.unsyncedBytes = 0;
+    this.sync = new Promise((done) => fdatasync(this.file, done));
   }
 
   /**
@@ -71,7 +89,7 @@ export class BackupWriter {
    *
    * @throws FileError TARGET_EXISTS, FILE_FAILED
    */
-  finish(): void {
+  private finish(): void {
     const { path, partial, file, head, last } = this;
     invariant(
       head !== null && last?.index === lastIndexOf(head) && entryHash(last).toString('hex') === head.headHash,
@@ -85,17 +103,17 @@ export class BackupWriter {
       renameSync(partial, path);
       syncDirectory(dirname(path));
     });
-    closeSync(file);
   }
 
-  /** Removes the partial file. */
-  abandon(): void {
-    closeSync(this.file);
-    rmSync(this.partial, { force: true });
+  /** Waits for the sync in the background. The system may report a failed write to that sync only. */
+  private async synced(): Promise<void> {
+    const error = await this.sync;
+    if (error !== null) throw writeFailed(this.partial, error);
   }
 
   private put(bytes: Buffer): void {
     this.hash.update(bytes);
+    this.unsyncedBytes += bytes.length;
     attempt(this.partial, () => writeWhole(this.file, bytes, null));
   }
 }
@@ -118,16 +136,21 @@ function attempt<T>(path: string, work: () => T): T {
   try {
     return work();
   } catch (cause) {
-    const { code, message }: NodeJS.ErrnoException = toError(cause);
-    if (code === 'EEXIST')
-      throw new FileError(
-        'TARGET_EXISTS',
-        `${path} already exists: another backup is writing it, or was killed; if none is running, remove it`,
-        { cause },
-      );
-    const advice = existsSync(dirname(path))
-      ? 'check that this user may write there and that the disk has space'
-      : 'make its directory first';
-    throw new FileError('FILE_FAILED', `cannot write ${path}: ${message}; ${advice}`, { cause });
+    throw writeFailed(path, cause);
   }
+}
+
+function writeFailed(path: string, cause: unknown): FileError {
+  const { code, message }: NodeJS.ErrnoException = toError(cause);
+  if (code === 'EEXIST')
+    return new FileError(
+      'TARGET_EXISTS',
+      `${path} already exists: another backup is writing it, or was killed; if none is running, remove it`,
+      { cause },
+    );
+  const advice =
+    code === 'ENOENT'
+      ? 'make its directory first'
+      : 'check that this user may write there and that the disk has space';
+  return new FileError('FILE_FAILED', `cannot write ${path}: ${message}; ${advice}`, { cause });
 }

@@ -1,8 +1,7 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { resolve } from 'node:path';
 import { keyOf } from '../../config/members/Member';
-import { FileError } from '../../errors';
-import { RESTORE_STEP_BYTES } from '../../limits';
+import { FileError, invariant, RequestError } from '../../errors';
+import { entryHashHex, EntryKind, entryTrim, isPairEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
 import { restoredEnd } from '../../entry/RestoredEnd';
 import { DurableLogStore } from '../durable/DurableLogStore';
 import type { StoreOwner } from '../directory/MarkerFile';
@@ -10,10 +9,13 @@ import { PAIRS_LEVEL, TRANSACTIONS_LEVEL } from '../LogStore';
 import { REGISTER_LEVEL, type MemberRegister, type RegisteredMember } from '../MemberRegister';
 import type { CheckedPairs } from '../PairCheck';
 import { asStoreFailed } from '../storeErrors';
-import { lastIndexOf, type BackupHead } from './BackupHead';
-import { BackupReader } from './BackupReader';
+import { headOfRange, type BackupHead } from './BackupHead';
+import type { OnProgress } from './BackupSource';
+import { BuildingDisk } from './BuildingDisk';
+import type { RestorePoint } from './RestorePoints';
 import { RestoreStaging } from './RestoreStaging';
-import type { OnProgress } from './takeBackup';
+import { Series } from './Series';
+import { pathOf, SeriesReader, type Backup } from './SeriesReader';
 
 /**
  * The members in a cluster.json that was written after a change of members. A restore makes all of them
@@ -26,8 +28,13 @@ export interface RestoredMembers {
 
 /** The options of a restore. */
 export interface RestoreOptions {
-  /** The path of the backup file. */
-  readonly file: string;
+  /** The path of the backup file, or a series. */
+  readonly file: Backup;
+  /**
+   * Returns the index of the last entry to restore, as `findPoint` does. It is called after all quick checks.
+   * If left out, all entries are restored.
+   */
+  readonly findEnd?: (() => Promise<number>) | undefined;
   /** The data directory of the node that will use the data. It must be missing or empty. */
   readonly directory: string;
   /** The node that will use the data, and its cluster. */
@@ -40,6 +47,12 @@ export interface RestoreOptions {
   readonly onProgress?: OnProgress;
 }
 
+/** The log that a restore has made. */
+export interface RestoredBackup extends BackupHead, CheckedPairs {
+  /** Its last entry. `isAtLog`: a restore until its last log ends there too. */
+  readonly end: RestorePoint & { readonly isAtLog: boolean };
+}
+
 /**
  * Makes a node's data directory from a backup. The node is a voter, and its log, from the backup's floor on,
  * is entirely committed. The node gets the directory only when everything is checked and on disk
@@ -50,64 +63,95 @@ export interface RestoreOptions {
  *
  * @throws FileError; StartError DATA_LOCKED (another restore or a node uses the directory), STORE_FAILED.
  */
-export async function restoreBackup(options: RestoreOptions): Promise<BackupHead & CheckedPairs> {
+export function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
   const directory = resolve(options.directory);
-  const reader = BackupReader.open(options.file);
-  try {
-    if (reader.head.clusterId === options.owner.clusterId && !options.sameCluster)
-      throw sameCluster(options.file);
-    await build(directory, options, reader);
-  } catch (error) {
-    throw asStoreFailed(error, `cannot restore to ${directory}`);
-  } finally {
-    reader.close();
-  }
-  return { ...reader.head, ...reader.pairs.result };
+  const { file, owner } = options;
+  return SeriesReader.read(file, async (reader) => {
+    if (reader.head.clusterId === owner.clusterId && !options.sameCluster) throw sameCluster(pathOf(file));
+    try {
+      return await build(directory, options, reader);
+    } catch (error) {
+      throw error instanceof RequestError ? error : asStoreFailed(error, `cannot restore to ${directory}`);
+    }
+  });
 }
 
-async function build(directory: string, options: RestoreOptions, reader: BackupReader): Promise<void> {
+async function build(
+  directory: string,
+  options: RestoreOptions,
+  reader: SeriesReader,
+): Promise<RestoredBackup> {
   const staging = await RestoreStaging.open(directory);
   try {
-    await fill(staging.built, options, reader);
+    const endIndex = (await options.findEnd?.()) ?? Infinity;
+    const disk = new BuildingDisk(staging.built);
+    // The staging folder is locked already.
+    const store = DurableLogStore.openOn(disk, options.owner, { release: () => undefined });
+    const restored = await fill(store, disk, reader, endIndex, options).finally(() => store.close());
+    await disk.syncJournal();
     staging.finish();
+    return restored;
   } finally {
     staging.close();
   }
 }
 
 async function fill(
-  directory: string,
-  { owner, onProgress, members = null }: RestoreOptions,
-  reader: BackupReader,
-): Promise<void> {
-  const store = await DurableLogStore.open({ directory, ...owner });
-  try {
-    store.setMembership('voter');
-    const { head } = reader;
-    const { floor, entries, receipts } = head;
-    store.setRestored(restoredEnd(lastIndexOf(head), head.headHash));
-    if (head.hasTransactions === true) store.setLevel(TRANSACTIONS_LEVEL);
-    let restored = 0;
-    for (const page of reader.pages(RESTORE_STEP_BYTES)) {
-      // Below this level a node would not index the pairs, and a trim would lose them.
-      if (reader.pairs.hasPairs && store.level < PAIRS_LEVEL) store.setLevel(PAIRS_LEVEL);
-      if (restored === 0 && floor.index > 0) store.beginAt(floor, page, receipts ?? null);
-      else store.append(page, floor.index + restored + page.length);
-      restored += page.length;
-      onProgress?.(restored, entries);
-      // Lets the store finish its work on other threads, whose callbacks need a turn of the event loop.
-      await nextTurn();
-    }
-    store.append([], lastIndexOf(head));
-    // The node's vote in this term is lost. It still cannot vote twice, because every candidate begins a
-    // later term.
-    store.saveHardState({ term: store.last?.term ?? 0, votedFor: null });
-    if (members !== null) {
-      store.setLevel(Math.max(store.level, REGISTER_LEVEL));
-      store.setMemberRegister(registerOf(members, store.hardState.term));
-    }
-  } finally {
-    store.close();
+  store: DurableLogStore,
+  disk: BuildingDisk,
+  reader: SeriesReader,
+  endIndex: number,
+  { file, onProgress, members = null }: RestoreOptions,
+): Promise<RestoredBackup> {
+  const { head } = reader;
+  const points = reader.newPoints();
+  store.setMembership('voter');
+  for await (const page of reader.pages(onProgress)) {
+    const entries = page.entries.filter(({ index }) => index <= endIndex);
+    for (const entry of entries) points.add(entry);
+    append(store, head, entries);
+    // A single file is no larger than its node's log was. The node carries out its trims, and can archive.
+    if (file instanceof Series) await trim(store, disk, entries);
+    if (store.commitIndex === endIndex) break;
+  }
+  await disk.idle();
+  const { last, floor } = store;
+  invariant(last !== null, () => 'a restore of no entry');
+  store.setRestored(restoredEnd(last.index, entryHashHex(last)));
+  // The node's vote in this term is lost. It still cannot vote twice, because every candidate begins a later
+  // term.
+  store.saveHardState({ term: last.term, votedFor: null });
+  if (members !== null) {
+    store.setLevel(Math.max(store.level, REGISTER_LEVEL));
+    store.setMemberRegister(registerOf(members, last.term));
+  }
+  const isAtLog = points.last?.index === last.index;
+  return { ...headOfRange(head, floor, last), ...reader.pairs, end: { ...points.at(last), isAtLog } };
+}
+
+/** Stores entries as committed. The level comes first: below it, a trim would lose the pairs. */
+function append(store: DurableLogStore, head: BackupHead, entries: readonly Entry[]): void {
+  const last = entries.at(-1);
+  if (last === undefined) return;
+  if (store.level < TRANSACTIONS_LEVEL && (head.hasTransactions ?? entries.some(isRunOrTtl)))
+    store.setLevel(TRANSACTIONS_LEVEL);
+  if (store.level < PAIRS_LEVEL && (head.hasPairs ?? entries.some(isPairEntry))) store.setLevel(PAIRS_LEVEL);
+  const beginsAtFloor = store.last === null && head.floor.index > 0;
+  if (beginsAtFloor) store.beginAt(head.floor, entries, head.receipts ?? null);
+  store.append(beginsAtFloor ? [] : entries, last.index);
+}
+
+/**
+ * Carries out the trims among stored entries, and waits until their space is free. The store keeps the
+ * receipts, as that of a node does.
+ */
+async function trim(store: DurableLogStore, disk: BuildingDisk, entries: readonly Entry[]): Promise<void> {
+  for (const { floor } of entries.filter(({ kind }) => kind === EntryKind.Trim).map(entryTrim)) {
+    if (floor.index <= store.floor.index) continue;
+    // A trim removes only segments that are synced.
+    await disk.idle();
+    store.trimTo(floor);
+    await disk.idle();
   }
 }
 

@@ -1,27 +1,29 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
-import { RESTORE_STEP_BYTES } from '../../limits';
+import type { LogPoint } from '../../entry/LogPoint';
 import type { CheckedPairs } from '../PairCheck';
-import type { BackupHead } from './BackupHead';
-import { BackupReader } from './BackupReader';
-import type { OnProgress } from './takeBackup';
+import { headOfRange, type BackupHead } from './BackupHead';
+import type { OnProgress } from './BackupSource';
+import type { PointRange } from './findPoint';
+import { SeriesReader, type Backup } from './SeriesReader';
+
+export interface VerifiedBackup extends BackupHead, CheckedPairs {
+  readonly range: PointRange;
+}
 
 /**
- * Reads a whole backup, and checks each entry, the head hash and the checksum.
+ * Reads a whole backup or series, and checks each entry, head hash, checksum and link.
  *
  * @throws FileError BACKUP_DAMAGED, BACKUP_FOREIGN, FILE_FAILED
  */
-export async function verifyBackup(path: string, onProgress: OnProgress): Promise<BackupHead & CheckedPairs> {
-  const reader = BackupReader.open(path);
-  try {
-    let read = 0;
-    for (const page of reader.pages(RESTORE_STEP_BYTES)) {
-      read += page.length;
-      onProgress(read, reader.head.entries);
-      // Lets signals and output be handled.
-      await nextTurn();
+export function verifyBackup(backup: Backup, onProgress?: OnProgress): Promise<VerifiedBackup> {
+  return SeriesReader.read(backup, async (reader) => {
+    const { head } = reader;
+    const points = reader.newPoints();
+    let end: LogPoint = head.floor;
+    for await (const { entries } of reader.pages(onProgress)) {
+      for (const entry of entries) points.add(entry);
+      end = entries.at(-1) ?? end;
     }
-    return { ...reader.head, ...reader.pairs.result };
-  } finally {
-    reader.close();
-  }
+    const range = { first: points.first, last: points.last };
+    return { ...headOfRange(head, head.floor, end), ...reader.pairs, range };
+  });
 }

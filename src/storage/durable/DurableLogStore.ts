@@ -18,6 +18,7 @@ import { entryRoomOf, type JournalState } from '../journal/Journal';
 import { recordPieces } from '../journal/recordPieces';
 import { UnsyncedAppends, type AppendingStore } from '../journal/UnsyncedAppends';
 import {
+  READ_UNCHECKED,
   SEARCH,
   SPACE,
   type HardState,
@@ -445,6 +446,12 @@ export class DurableLogStore implements LogStore {
     invariant(from > this.floor.index, () => `read from position ${from}, floor ${this.floor.index}`);
     if (from > lastIndex(this)) return [];
     return this.entries.read(from, lastIndex(this), maxBytes, maxCount);
+  }
+
+  /** @internal */
+  [READ_UNCHECKED](from: number, maxBytes: number): Buffer | null {
+    this.checkUsable();
+    return this.parts.segments.readUnchecked(from, maxBytes);
   }
 
   indexOfLog(logNumber: number): number | null {

@@ -183,6 +183,29 @@ export class Segment {
     return { first, start, end: blockStarts[at + 1] ?? bytes };
   }
 
+  /**
+   * Reads the entries from an index on, to the end of the last block within `maxBytes`, or of the first block.
+   * Only their lengths are checked. Returns null if those are damaged.
+   */
+  readUnchecked(from: number, maxBytes: number, file: ReadableFile): Buffer | null {
+    const { blockStarts } = this.content;
+    const block = this.blockOf(from);
+    const limit = block.start + maxBytes;
+    const end =
+      this.bytes <= limit
+        ? this.bytes
+        : blockStarts[countLeading(blockStarts, (start) => start <= limit) - 1];
+    const bytes = Buffer.allocUnsafeSlow(Math.max(block.end, end ?? 0) - block.start);
+    if (file.read(bytes, block.start) < bytes.length) return null;
+    try {
+      const start = entryBounds(bytes)[from - block.first] ?? bytes.length;
+      return start < bytes.length ? bytes.subarray(start) : null;
+    } catch (error) {
+      if (error instanceof MalformedEntryError) return null;
+      throw error;
+    }
+  }
+
   /** Counts a new entry after the last one. */
   private count(entry: Entry): void {
     const { content } = this;

@@ -287,6 +287,13 @@ export class Segments {
     return block.bytesAt(index);
   }
 
+  /** See {@link Segment.readUnchecked}. Returns null if no segment has the entry. */
+  readUnchecked(from: number, maxBytes: number): Buffer | null {
+    const segment = this.segmentOf(from);
+    if (segment === undefined || from > segment.last) return null;
+    return segment.readUnchecked(from, maxBytes, this.fileOf(segment.name));
+  }
+
   /**
    * Searches the closed segment with the entry before `below` for a key. Returns the index of the last entry
    * there, below `below`, whose key may be this one (0: none), and the index at which the segment begins.

@@ -187,11 +187,11 @@ test('with all nodes down a command names each address, and tail --follow waits 
   expect((await tail.ended).stderr.trimEnd().split('\n')).toHaveLength(1);
 });
 
-test('backup refuses --url, and with MOKKA_URL says that it works on this machine', async () => {
+test('local programs refuse --url, and with MOKKA_URL backup says that it works on this machine', async () => {
   const env = { DATA_DIR: http.cluster.dataDirectory, MOKKA_URL: shell.urlOf(1), INDEX: '1' };
   const file = `${http.cluster.dataDirectory}/backup`;
   for (const words of [
-    ['backup', '--url', shell.urlOf(1), file],
+    ['restore', '--url', shell.urlOf(1), file],
     ['--url', shell.urlOf(1), 'health'],
   ])
     expect(await startShell(env, ...words).ended).toMatchObject({

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { backupSourceOf, type BackupExtent } from '../../../src/cli/local/backupSource';
+import { backupSourceOf, type BackupExtent } from '../../../src/cli/backups/backupSource';
 import { connectToChosen } from '../../../src/cli/local/runningNodes';
 import { connect, type LogClient } from '../../../src/client';
 import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../../src/limits';

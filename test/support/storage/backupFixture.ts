@@ -1,6 +1,6 @@
 import type { BackupHead } from '../../../src/storage/backup/BackupHead';
 import { BackupReader } from '../../../src/storage/backup/BackupReader';
-import type { BackupSource } from '../../../src/storage/backup/takeBackup';
+import type { BackupSource } from '../../../src/storage/backup/BackupSource';
 import { entryHash, type Entry } from '../../../src/entry/Entry';
 import { GENESIS, type LogPoint } from '../../../src/entry/LogPoint';
 
@@ -31,14 +31,14 @@ export function headOf(entries: readonly Entry[], floor: LogPoint = GENESIS): Ba
 export function sourceOf(
   entries: readonly Entry[],
   { committed = entries.length, pageSize = 3, floor = GENESIS } = {},
-): BackupSource {
+) {
   return {
     head: () => Promise.resolve(headOf(entries.slice(0, committed), floor)),
-    read: (from) => {
+    read: (from: number): Promise<readonly Entry[]> => {
       const at = from - floor.index - 1;
       return Promise.resolve(entries.slice(at, at + pageSize));
     },
-  };
+  } satisfies BackupSource;
 }
 
 /** An entry of a log that begins with its first one, as what others follow on. */

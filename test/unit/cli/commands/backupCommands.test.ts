@@ -1,5 +1,5 @@
 import { encodeEntries } from '../../../../src/entry/entryFrames';
-import { backupSourceOf } from '../../../../src/cli/local/backupSource';
+import { backupSourceOf } from '../../../../src/cli/backups/backupSource';
 import { backupCommands } from '../../../../src/cli/commands/backupCommands';
 import { localTarget } from '../../../../src/cli/commands/CommandTarget';
 import { CommandQueue } from '../../../../src/cli/lines/CommandQueue';
@@ -16,6 +16,7 @@ import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
 
 const entries = buildLog([empty(1), ...logs(5)]);
+const REQUEST = { head: headOf(entries), isChecked: false };
 
 /** A log that a leader confirms, or not. */
 function logOf(
@@ -65,27 +66,27 @@ function clientOf(log: CommittedLog): NodeClient {
 
 test('a backup source returns the head and the entries of a node’s log unchanged', async () => {
   const source = backupSourceOf(clientOf(logOf(entries)), 'confirmed');
-  expect(await source.head()).toEqual(headOf(entries));
-  expect(encodeEntries(await source.read(3))).toEqual(encodeEntries(entries.slice(2, 4)));
+  expect(await source.head(true)).toEqual(headOf(entries));
+  expect(encodeEntries(await source.read(3, REQUEST))).toEqual(encodeEntries(entries.slice(2, 4)));
 });
 
 test('a trimmed log is read from its floor on, and earlier entries fail with TRIMMED', async () => {
   const floor = pointOf(entries, 3);
   const client = clientOf(logOf(entries.slice(3), { floor, identity: null }));
   const source = backupSourceOf(client, 'confirmed');
-  expect(await source.head()).toEqual({ ...headOf(entries, floor), identity: null });
-  expect(encodeEntries(await source.read(4))).toEqual(encodeEntries(entries.slice(3, 5)));
-  await expect(source.read(3)).rejects.toMatchObject({ code: 'TRIMMED' });
+  expect(await source.head(true)).toEqual({ ...headOf(entries, floor), identity: null });
+  expect(encodeEntries(await source.read(4, REQUEST))).toEqual(encodeEntries(entries.slice(3, 5)));
+  await expect(source.read(3, REQUEST)).rejects.toMatchObject({ code: 'TRIMMED' });
 });
 
 test('without a leader a confirmed head fails with NO_LEADER, and an unconfirmed one is returned', async () => {
   const client = clientOf(logOf(entries, { confirmable: false }));
-  await expect(backupSourceOf(client, 'confirmed').head()).rejects.toMatchObject({ code: 'NO_LEADER' });
-  expect(await backupSourceOf(client, 'unconfirmed').head()).toEqual(headOf(entries));
+  await expect(backupSourceOf(client, 'confirmed').head(true)).rejects.toMatchObject({ code: 'NO_LEADER' });
+  expect(await backupSourceOf(client, 'unconfirmed').head(true)).toEqual(headOf(entries));
 });
 
 test('the head of a node without a committed entry fails with NOT_FOUND', async () => {
-  const head = backupSourceOf(clientOf(logOf([])), 'unconfirmed').head();
+  const head = backupSourceOf(clientOf(logOf([])), 'unconfirmed').head(true);
   await expect(head).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
 
@@ -105,7 +106,7 @@ test('a head with transactions is given to today’s program, and earlier progra
     return range && { ...range, ...features };
   };
   const client = clientOf({ ...plain, head });
-  expect(await backupSourceOf(client, 'confirmed').head()).toEqual({ ...headOf(entries), ...features });
+  expect(await backupSourceOf(client, 'confirmed').head(true)).toEqual({ ...headOf(entries), ...features });
   for (const line of ['backup_head', 'backup_head pairs'])
     await expect(client.request(line)).rejects.toThrow(
       'has transactions: take the backup with mokka-cluster 0.6.0',
@@ -124,12 +125,12 @@ test('no prompt has these commands, and no list shows them', async () => {
 
 test('only a backup of all has the entries that are not known to be committed', async () => {
   const client = clientOf({ ...logOf(entries.slice(0, 2)), whole: logOf(entries, { confirmable: false }) });
-  expect(await backupSourceOf(client, 'unconfirmed').head()).toEqual(headOf(entries.slice(0, 2)));
+  expect(await backupSourceOf(client, 'unconfirmed').head(true)).toEqual(headOf(entries.slice(0, 2)));
   const all = backupSourceOf(client, 'all');
-  expect([await all.head(), all.mayChange]).toEqual([headOf(entries), true]);
-  expect(encodeEntries(await all.read(5))).toEqual(encodeEntries(entries.slice(4)));
+  expect([await all.head(true), all.mayChange]).toEqual([headOf(entries), true]);
+  expect(encodeEntries(await all.read(5, REQUEST))).toEqual(encodeEntries(entries.slice(4)));
 });
 
 test('a backup of all from a node of an earlier release names the release that it needs', async () => {
-  await expect(backupSourceOf(clientOf(logOf(entries)), 'all').head()).rejects.toThrow('before 0.4.0');
+  await expect(backupSourceOf(clientOf(logOf(entries)), 'all').head(true)).rejects.toThrow('before 0.4.0');
 });

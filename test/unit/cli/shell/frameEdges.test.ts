@@ -40,9 +40,24 @@ describe('a program', () => {
     expect(events).toEqual(['cleared', 'ran']);
   });
 
-  test.each(['cli', 'backup'])('that is local refuses a --url that npm run %s took', async (script) => {
+  test.each(['cli', 'restore'])('that is local refuses a --url that npm run %s took', async (script) => {
     const env = { npm_lifecycle_event: script, npm_config_url: 'a' };
-    expect((await run(['backup'], { env })).stderr).toContain('takes no --url');
+    expect((await run(['restore'], { env })).stderr).toContain('takes no --url');
+  });
+
+  test.each(['cli', 'backup'])(
+    'that is local by default does not run if npm run %s took --url',
+    async (script) => {
+      const env = { npm_lifecycle_event: script, npm_config_url: 'a' };
+      expect((await run(['backup'], { env })).stderr).toContain('npm took --url');
+    },
+  );
+
+  test('runs although npm took an option that it has gained, but only in a user’s script', async () => {
+    const env = { npm_lifecycle_event: 'backup', npm_config_full: 'true' };
+    expect(await run(['backup'], { env })).toEqual({ status: 0, stdout: 'ran' });
+    const ours = { ...env, npm_package_name: 'mokka-cluster' };
+    expect((await run(['backup'], { env: ours })).stderr).toContain('npm took --full');
   });
 
   test('runs in a user’s script of the same name, although npm took --json', async () => {

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { program as backup } from '../../../../src/bin/backup';
-import { logsInWords } from '../../../../src/bin/backupOutput';
+import { logsInWords } from '../../../../src/cli/backups/backupOutput';
 import { PROGRAMS } from '../../../../src/bin/programs';
 import { NodeUnreachableError } from '../../../../src/cli/local/NodeClient';
 import type { Program } from '../../../../src/cli/shell/Program';
@@ -46,7 +46,7 @@ describe.each(PROGRAMS)('$name', (listed) => {
   });
 
   test('accepts --url before and after its name, unless it is local', async () => {
-    const expected = listed.local === undefined ? RAN : refusal('takes no --url');
+    const expected = listed.local === undefined || name === 'backup' ? RAN : refusal('takes no --url');
     expect([await run([name, '--url=a']), await run(['--url=a', name])]).toEqual([expected, expected]);
   });
 

@@ -4,7 +4,7 @@ import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
 import { takeBackup } from '../../../../src/storage/backup/takeBackup';
 import type { BackupHead } from '../../../../src/storage/backup/BackupHead';
 import { GENESIS_HASH } from '../../../../src/entry/LogPoint';
-import { Receipts } from '../../../../src/entry/Receipts';
+import { collectReceipts, Receipts } from '../../../../src/entry/Receipts';
 import { RESTORE_STEP_BYTES, VALUE_BYTES_MAX } from '../../../../src/limits';
 import { DirectoryLock } from '../../../../src/storage/directory/DirectoryLock';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
@@ -39,7 +39,7 @@ function damage(fromEnd: number): void {
 }
 
 test('a restore makes a voter of the new cluster with the whole log committed, in a term not below the log’s last', async () => {
-  expect(await restore()).toEqual(headOf(entries));
+  expect(await restore()).toMatchObject(headOf(entries));
   const store = await DurableLogStore.open({ directory, ...OWNER });
   expect(store.membership).toBe('voter');
   expect(store.hardState).toEqual({ term: 7, votedFor: null });
@@ -86,10 +86,12 @@ describe('a restore of a trimmed log', () => {
     const receipts = Receipts.of(entries.slice(0, 25), GENESIS_HASH);
     const source = sourceOf(kept, { floor });
     const requested: number[] = [];
-    source.receipts = (from) => {
+    const collected = await collectReceipts(floor, (from) => {
       requested.push(from);
       return Promise.resolve(receipts.slice(from, from + 7));
-    };
+    });
+    source.head = () =>
+      Promise.resolve({ ...headOf(kept, floor), ...(collected && { receipts: collected }) });
     rmSync(file);
     await takeBackup(source, file);
     await restore();
@@ -101,7 +103,7 @@ describe('a restore of a trimmed log', () => {
   });
 
   test('makes a store that begins after the floor, with all entries committed', async () => {
-    expect(await restore()).toEqual(headOf(entries, floor));
+    expect(await restore()).toMatchObject(headOf(entries, floor));
     const store = await DurableLogStore.open({ directory, ...OWNER });
     expect(store.floor).toEqual(floor);
     expect(store.membership).toBe('voter');

@@ -1,22 +1,22 @@
-import type { z } from 'zod';
 import { explainRefusal } from '../../client/answers/nodeFeatures';
 import { RequestError } from '../../errors';
-import type { BackupSource } from '../../storage/backup/takeBackup';
+import { backupHeadSchema } from '../../http/contract/backupHeadJson';
+import { headOfJson } from '../../storage/backup/BackupHead';
+import type { BackupSource } from '../../storage/backup/BackupSource';
 import { decodeEntries } from '../../entry/entryFrames';
-import { decodePoint } from '../../entry/LogPoint';
-import { Receipts } from '../../entry/Receipts';
+import { collectReceipts, Receipts } from '../../entry/Receipts';
 import {
   FEATURE_WORDS,
   HEAD,
-  headSchema,
   OF_ALL,
   PAGE,
   pageSchema,
   RECEIPTS,
   receiptsSchema,
+  UNCHECKED_PAGE,
   UNCONFIRMED,
 } from '../commands/backupCommands';
-import type { NodeClient } from './NodeClient';
+import type { NodeClient } from '../local/NodeClient';
 
 /**
  * Which entries a backup has. Only `confirmed` needs a leader.
@@ -29,24 +29,31 @@ export type BackupExtent = 'confirmed' | 'unconfirmed' | 'all';
 /** Uses a running node as the source of a backup. */
 export function backupSourceOf(client: NodeClient, extent: BackupExtent): BackupSource {
   const ending = extent === 'all' ? OF_ALL : '';
+  const readReceipts = async (from: number): Promise<Receipts | null> => {
+    const answer = await client.request(`${RECEIPTS}${ending} ${from}`).catch(noneIfUnknown);
+    const receipts = answer === null ? null : receiptsSchema.parse(answer).receipts;
+    return receipts === null ? null : Receipts.decode(Buffer.from(receipts, 'base64'));
+  };
+  let hasUnchecked = true;
   return {
     mayChange: extent === 'all',
-    head: async () => {
+    head: async (withReceipts) => {
       const line = extent === 'confirmed' ? HEAD : `${HEAD}${ending} ${UNCONFIRMED}`;
       const answer = await requestHead(client, line, FEATURE_WORDS).catch((error: unknown) => {
         throw explainRefusal(error, extent === 'all' ? ['backupOfAll'] : []);
       });
-      const { floor, ...head } = headSchema.parse(answer);
-      return { ...head, floor: decodePoint(Buffer.from(floor, 'hex')) };
+      const head = headOfJson(backupHeadSchema.parse(answer));
+      const receipts = withReceipts ? await collectReceipts(head.floor, readReceipts) : null;
+      return receipts === null ? head : { ...head, receipts };
     },
-    receipts: async (from) => {
-      const answer = await client.request(`${RECEIPTS}${ending} ${from}`).catch(noneOfEarlier);
-      const { receipts } = receiptsSchema.parse(answer);
-      return receipts === null ? null : Receipts.decode(Buffer.from(receipts, 'base64'));
-    },
-    read: async (from) => {
-      const { entries } = pageSchema.parse(await client.request(`${PAGE}${ending} ${from}`));
-      return decodeEntries(Buffer.from(entries, 'base64'));
+    read: async (from, { isChecked }) => {
+      let answer: unknown = null;
+      if (hasUnchecked && !isChecked) {
+        answer = await client.request(`${UNCHECKED_PAGE}${ending} ${from}`).catch(noneIfUnknown);
+        hasUnchecked = answer !== null;
+      }
+      answer ??= await client.request(`${PAGE}${ending} ${from}`);
+      return decodeEntries(Buffer.from(pageSchema.parse(answer).entries, 'base64'));
     },
   };
 }
@@ -65,8 +72,8 @@ async function requestHead(client: NodeClient, line: string, features: readonly 
   }
 }
 
-/** For earlier releases: nodes of 0.2.0 have no receipts, and do not know the command. */
-function noneOfEarlier(error: unknown): z.infer<typeof receiptsSchema> {
-  if (error instanceof RequestError && error.code === 'BAD_COMMAND') return { receipts: null };
+/** For earlier releases: nodes of 0.2.0 have no receipts, and those before 0.8.0 no unchecked pages. */
+function noneIfUnknown(error: unknown): null {
+  if (error instanceof RequestError && error.code === 'BAD_COMMAND') return null;
   throw error;
 }

@@ -1,0 +1,97 @@
+import { answerOf, noAnswer, parse, refusalOf, type NodeAnswer } from '../../client/answers/answers';
+import { lacksFeature, missingFeature } from '../../client/answers/nodeFeatures';
+import { Fault, RequestError } from '../../client/clientErrors';
+import { Deadline } from '../../client/nodes/Deadline';
+import type { HttpRequest } from '../../client/transports/HttpRequest';
+import { ENTRIES_TYPE } from '../../client/transports/Transport';
+import type { Entry } from '../../entry/Entry';
+import { decodeEntries } from '../../entry/entryFrames';
+import { MalformedEntryError } from '../../errors';
+import { backupHeadSchema } from '../../http/contract/backupHeadJson';
+import {
+  BACKUP_OLD_NODE_TRIES,
+  BACKUP_RESPONSE_BYTES,
+  BACKUP_RESPONSE_BYTES_MAX,
+  TRANSFER_DEADLINE_MS,
+  TRANSFER_FIRST_DEADLINE_MS,
+} from '../../limits';
+import { headOfJson, lastIndexOf, type BackupHead } from '../../storage/backup/BackupHead';
+import type { BackupSource, PageRequest } from '../../storage/backup/BackupSource';
+import { ShellRequests, type RemoteCluster } from '../remote/ShellRequests';
+
+/** A cluster as the source of a backup. Any of its nodes may answer each request. */
+export class BackupOverHttp implements BackupSource {
+  private readonly requests: ShellRequests;
+
+  constructor(
+    cluster: RemoteCluster,
+    private readonly signal: AbortSignal,
+  ) {
+    this.requests = new ShellRequests(cluster);
+  }
+
+  head(withReceipts: boolean): Promise<BackupHead> {
+    const path = `/v1/backup/head${withReceipts ? '?receipts=true' : ''}`;
+    return this.get(path, TRANSFER_FIRST_DEADLINE_MS, (answer) => {
+      const { data } = backupHeadSchema.safeParse(parse(answer.text));
+      if (data === undefined) throw noAnswer(answer);
+      return headOfJson(data);
+    });
+  }
+
+  read(from: number, { head, isChecked }: PageRequest): Promise<readonly Entry[]> {
+    const range = `identity=${head.identity ?? ''}&from=${from}&to=${lastIndexOf(head)}`;
+    const path = `/v1/backup/entries?${range}${isChecked ? '' : '&unchecked=true'}`;
+    return this.get(path, TRANSFER_DEADLINE_MS, (answer) => {
+      if (answer.head?.header('content-type')?.startsWith(ENTRIES_TYPE) !== true) throw noAnswer(answer);
+      try {
+        return decodeEntries(Buffer.from(answer.text, 'latin1'));
+      } catch (error) {
+        throw isChecked && error instanceof MalformedEntryError ? noAnswer(answer) : error;
+      }
+    });
+  }
+
+  /**
+   * Repeats a request until `decode` accepts an answer.
+   *
+   * @param retryMs counts from the first failure, because a slow link may need longer for one good response
+   */
+  private async get<T>(path: string, retryMs: number, decode: (answer: NodeAnswer) => T): Promise<T> {
+    const { requests, signal } = this;
+    let oldNodes = 0;
+    const attempt = async (request: HttpRequest): Promise<T> => {
+      const answer = await this.answerTo(request, path);
+      if (answer.status === 200) return decode(answer);
+      const refusal = refusalOf(answer);
+      if (lacksFeature(refusal, 'backupOverHttp')) {
+        const error = missingFeature('backupOverHttp', refusal);
+        throw ++oldNodes < BACKUP_OLD_NODE_TRIES ? new Fault(error, false) : error;
+      }
+      // A node answers INTERNAL if its disk is damaged. Another node has the same entries.
+      throw refusal instanceof RequestError && refusal.code === 'INTERNAL'
+        ? new Fault(refusal, false)
+        : refusal;
+    };
+    const work = { times: requests.times, length: BACKUP_RESPONSE_BYTES, attempt };
+    let deadline: Deadline | undefined;
+    for (;;) {
+      try {
+        return await requests.failOver(requests.newRequest(signal), work);
+      } catch (thrown) {
+        deadline ??= new Deadline(retryMs, signal);
+        await deadline.pause(thrown, requests.endpoints.retryAfter());
+      }
+    }
+  }
+
+  private async answerTo(request: HttpRequest, path: string): Promise<NodeAnswer> {
+    const { idle } = this.requests;
+    try {
+      const head = await this.requests.begin(request, { path }, idle);
+      return answerOf(request.node, head, await request.readAll(() => idle, BACKUP_RESPONSE_BYTES_MAX));
+    } finally {
+      request.close();
+    }
+  }
+}

@@ -1,0 +1,89 @@
+/** How `backup`, `restore` and `verify` describe the Raft log that they have read. */
+import type { LogPoint } from '../../entry/LogPoint';
+import { lastLogOf, type BackupHead } from '../../storage/backup/BackupHead';
+import type { ExtendedSeries, SeriesReason } from '../../storage/backup/extendSeries';
+import type { PointRange } from '../../storage/backup/findPoint';
+import type { RestorePoint } from '../../storage/backup/RestorePoints';
+import type { CheckedPairs } from '../../storage/PairCheck';
+import { escapeControls } from '../../text/escapeControls';
+import type { Output } from '../shell/Program';
+
+const REASONS: Readonly<Record<SeriesReason, string>> = {
+  first: 'the folder had none',
+  full: '--full was given',
+  restored: 'the cluster has another identity: it was restored, or came back empty',
+  trimmed: 'the log is trimmed past the end of the last one; back up more often, or retain more',
+  damaged: 'the last one has a damaged, missing or foreign file; verify names it',
+  diverged: 'the log does not continue the last one: the data of the nodes may be an older copy',
+};
+
+/**
+ * The output of `backup` or `restore`. `made` is the new file or directory. `outcome` continues the line that
+ * counts the logs.
+ */
+export function backupOutput(
+  head: BackupHead & CheckedPairs,
+  made: string,
+  outcome: string,
+): { lines: string[]; result: object; warnings: string[] } {
+  const { entries, logs, floor, clusterId, headHash, pairsMayBeMissing } = head;
+  return {
+    lines: [`${entries} entries, head ${headHash}`, escapeControls(`${logsInWords(head)}, ${outcome}`)],
+    result: { entries, logs, floor: floor.logNumber, clusterId, headHash, made, pairsMayBeMissing },
+    warnings: pairWarnings(head),
+  };
+}
+
+/** The output of `backup --into`. */
+export function seriesOutput({ series, made, head, newSeries }: ExtendedSeries): Output {
+  const { entries, logs, floor, clusterId, headHash, identity } = head;
+  const lastIndex = lastLogOf(head);
+  const result = { entries, logs, lastIndex, clusterId, identity, headHash, made, series, newSeries };
+  if (made === null)
+    return { result, lines: [escapeControls(`nothing new: ${series} ends with log ${lastIndex}`)] };
+  const added =
+    logs === 0 ? '0 of them logs' : `${logs} of them logs (${floor.logNumber + 1} to ${lastIndex})`;
+  const lines = [
+    `${entries} entries, head ${headHash}`,
+    `${newSeries === null ? added : logsInWords(head)}, written to ${made}`,
+  ];
+  if (newSeries !== null) lines.push(`this begins a new series, because ${REASONS[newSeries]}`);
+  if (newSeries !== null && newSeries !== 'first' && floor.index > 0)
+    lines.push('keep the series before it too: this one cannot restore every earlier point');
+  return { result, lines: lines.map(escapeControls) };
+}
+
+/** Describes the points that --until may name. The words follow the path of the backup. */
+export function rangeInWords({ first, last }: PointRange): string {
+  return first === null || last === null
+    ? 'covers no log that --until can name'
+    : `covers ${pointInWords(first)} to ${pointInWords(last)}`;
+}
+
+export function pointInWords({ logNumber, createdAt }: RestorePoint): string {
+  return `log ${logNumber} (${new Date(createdAt).toISOString()})`;
+}
+
+/** The warning for a backup or store that may lack pairs. */
+export function pairWarnings({ pairsMayBeMissing }: CheckedPairs): string[] {
+  return pairsMayBeMissing === true
+    ? [
+        'warning: pairs may be missing: this log is trimmed, and may end before the copies of its trimmed pairs; prefer the data of a node that has caught up',
+      ]
+    : [];
+}
+
+interface SomeLogs {
+  readonly floor: Pick<LogPoint, 'logNumber'>;
+  readonly logs: number;
+}
+
+/**
+ * Describes the logs among some entries. `floor` is the point before the first entry, `logs` the number of
+ * logs.
+ */
+export function logsInWords({ floor, logs }: SomeLogs): string {
+  if (floor.logNumber === 0) return `${logs} of them logs`;
+  const range = logs === 0 ? '' : `${floor.logNumber + 1} to ${floor.logNumber + logs}, `;
+  return `${logs} of them logs (${range}trimmed up to ${floor.logNumber})`;
+}

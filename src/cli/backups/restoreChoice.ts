@@ -1,0 +1,84 @@
+/** What the arguments of `restore` choose: a file or a series, and a point in it. */
+import { dirname, resolve } from 'node:path';
+import { FileError } from '../../errors';
+import { lastLogOf } from '../../storage/backup/BackupHead';
+import type { OnProgress } from '../../storage/backup/BackupSource';
+import { findPoint, rangeOf, type Until } from '../../storage/backup/findPoint';
+import type { RestoredBackup } from '../../storage/backup/restoreBackup';
+import { allSeries, hasSeriesName, isFolder, Series } from '../../storage/backup/Series';
+import { pathOf, type Backup } from '../../storage/backup/SeriesReader';
+import { wholeNumber } from '../commands/wholeNumber';
+import { indexOrTime } from '../shell/indexOrTime';
+import { badArgument } from '../shell/parseOptions';
+import { rangeInWords } from './backupOutput';
+
+/** Begins an --until that names any entry, such as a trim, by Raft's index. */
+const POSITION = 'position:';
+
+/** @throws RequestError BAD_ARGUMENT */
+export function parseUntil(text: string): Until {
+  const index = text.startsWith(POSITION) ? wholeNumber(text.slice(POSITION.length)) : null;
+  if (index !== null) return { index };
+  const value = indexOrTime('--until', text);
+  return typeof value === 'number' ? { logNumber: value } : { time: value.getTime() };
+}
+
+/** The --until with which another restore ends at the same entry, however the series grows. */
+export function untilOf({ index, logNumber, isAtLog }: RestoredBackup['end']): string {
+  return isAtLog && logNumber > 0 ? String(logNumber) : `${POSITION}${index}`;
+}
+
+/**
+ * The file or series at a path, or the last series of a folder.
+ *
+ * @throws RequestError BAD_ARGUMENT if the series have several identities; FileError
+ */
+export function chooseBackup(path: string): Backup {
+  if (!isFolder(path)) return path;
+  const all = allSeries(path);
+  const last = all.at(-1);
+  if (last === undefined)
+    throw new FileError(
+      'FILE_FAILED',
+      `${path} is not a file, and has no series: name a file or a folder that mokka-cluster backup wrote`,
+    );
+  const ends = all.flatMap((series) => {
+    const head = series.newestHead();
+    return head === null ? [] : { series, identity: String(head.identity), lastLog: lastLogOf(head) };
+  });
+  if (new Set(ends.map(({ identity }) => identity)).size <= 1) return last;
+  const list = ends.map(
+    (end) => `${end.series.path} has identity ${end.identity}, and ends with log ${end.lastLog}`,
+  );
+  throw badArgument(
+    `the series in ${path} have several identities, and the last may be of a cluster that came back empty; nothing was restored: name one series. ${list.join('; ')}`,
+  );
+}
+
+/**
+ * Raft's index of the entry that --until means.
+ *
+ * @throws RequestError BAD_ARGUMENT, with the range of each series, if the backup has no such point; FileError
+ */
+export async function chooseEnd(backup: Backup, until: Until, onProgress: OnProgress): Promise<number> {
+  const point = await findPoint(backup, until, onProgress);
+  if (point !== null) return point.index;
+  const isNumbered = backup instanceof Series && hasSeriesName(resolve(backup.path));
+  const ranges: string[] = [];
+  for (const each of isNumbered ? allSeries(dirname(resolve(backup.path))) : [backup])
+    ranges.push(`${pathOf(each)} ${await rangeOf(each, onProgress).then(rangeInWords, unreadable)}`);
+  throw badArgument(
+    `${untilInWords(until)} is outside ${pathOf(backup)}; nothing was restored. ${ranges.join('; ')}. ` +
+      'For an earlier point, name an earlier series or file: one that begins after a trim may lack the pairs of its first logs. For the last point, leave out --until',
+  );
+}
+
+function untilInWords(until: Until): string {
+  if ('time' in until) return new Date(until.time).toISOString();
+  return 'index' in until ? `position ${until.index}` : `log ${until.logNumber}`;
+}
+
+function unreadable(error: unknown): string {
+  if (error instanceof FileError) return `cannot be read (${error.code})`;
+  throw error;
+}

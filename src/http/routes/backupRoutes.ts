@@ -1,0 +1,134 @@
+/**
+ * The routes of `mokka-cluster backup --url`. A proxy may send each request to another node, so a node keeps
+ * no state between two of them.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { z } from 'zod';
+import type { BackedUpLog, CommittedLog } from '../../api';
+import { ENTRIES_TYPE } from '../../client/transports/Transport';
+import { ENTRY_BYTES_MAX, ENTRY_NUMBER_MAX } from '../../entry/Entry';
+import { encodeEntries, entryBounds } from '../../entry/entryFrames';
+import { collectReceipts } from '../../entry/Receipts';
+import { invariant, RequestError, TrimmedError } from '../../errors';
+import { BACKUP_MEMORY_BYTES_MAX, BACKUP_RESPONSE_BYTES, BACKUP_RESPONSE_BYTES_MAX } from '../../limits';
+import { jsonAnswer, JSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
+import { MemoryBudget } from '../answers/MemoryBudget';
+import { backupHeadJson, backupHeadSchema, type BackupHeadJson } from '../contract/backupHeadJson';
+import type { HttpNode, Route } from '../contract/Route';
+import { identitySchema, numberIn } from '../contract/schemas';
+import { checkIdentity, notJoined } from '../requests/position';
+import { checked } from '../requests/requestBody';
+
+const flag = z.literal('true', 'must be true, or left out').optional();
+
+const headQuerySchema = z.strictObject({ receipts: flag.describe('adds the receipts of trimmed entries') });
+
+const entriesQuerySchema = z.strictObject({
+  identity: identitySchema.describe('the identity in the head'),
+  from: numberIn(1, ENTRY_NUMBER_MAX).describe(
+    'the position of the first entry; positions count all entries',
+  ),
+  to: numberIn(1, ENTRY_NUMBER_MAX).describe('the position of the backup’s last entry'),
+  unchecked: flag.describe('the caller checks the hashes, so the node need not'),
+});
+
+export function backupRoutes(): readonly Route[] {
+  const memory = new MemoryBudget(BACKUP_MEMORY_BYTES_MAX);
+  return [headRoute(memory), entriesRoute(memory)];
+}
+
+/** `GET /v1/backup/head`. */
+function headRoute(memory: MemoryBudget): Route {
+  return {
+    method: 'get',
+    path: '/v1/backup/head',
+    operationId: 'getBackupHead',
+    scope: 'read',
+    summary: 'For mokka-cluster backup: the range of the committed log, confirmed by the leader.',
+    querySchema: headQuerySchema,
+    answers: { 200: { description: 'The head of a backup', content: { [JSON_TYPE]: backupHeadSchema } } },
+    serve: async (exchange, { node }) => {
+      const source = sourceOf(node);
+      const withReceipts = checked(exchange.query, headQuerySchema).receipts !== undefined;
+      if (withReceipts) exchange.holdUntilClosed(await memory.take(BACKUP_RESPONSE_BYTES_MAX));
+      const head = await readHead(source, withReceipts);
+      exchange.throwIfRefused();
+      exchange.answer(jsonAnswer(200, head));
+    },
+  };
+}
+
+/** `GET /v1/backup/entries`. */
+function entriesRoute(memory: MemoryBudget): Route {
+  return {
+    method: 'get',
+    path: '/v1/backup/entries',
+    operationId: 'getBackupEntries',
+    scope: 'read',
+    summary: 'For mokka-cluster backup: the first entries of a range, as they are stored.',
+    querySchema: entriesQuerySchema,
+    answers: { 200: { description: 'At least one entry, in binary', content: { [ENTRIES_TYPE]: null } } },
+    serve: async (exchange, { node }) => {
+      const { log } = sourceOf(node);
+      const query = checked(exchange.query, entriesQuerySchema);
+      if (query.from > query.to) throw new RequestError('BAD_ARGUMENT', 'from must not be above to');
+      await checkIdentity(node, query.identity);
+      await waitForEntry(log, query.to);
+      exchange.holdUntilClosed(await memory.take(BACKUP_RESPONSE_BYTES + ENTRY_BYTES_MAX));
+      if (exchange.gone) return;
+      const bytes = await readEntries(log, query);
+      exchange.throwIfRefused();
+      exchange.answer({
+        status: 200,
+        headers: { ...NOT_STORED, 'content-type': ENTRIES_TYPE },
+        body: { length: bytes.length, toSend: () => bytes },
+      });
+    },
+  };
+}
+
+function sourceOf(node: HttpNode): BackedUpLog {
+  if (node.backedUpLog !== undefined) return node.backedUpLog();
+  throw new RequestError('BAD_COMMAND', 'this server cannot serve a backup: pass a TCPMokka to openHttp');
+}
+
+async function readHead({ log, clusterId }: BackedUpLog, withReceipts: boolean): Promise<BackupHeadJson> {
+  const range = await log.head(true);
+  if (range?.identity == null) throw notJoined();
+  const head = backupHeadJson(range, clusterId);
+  if (!withReceipts) return head;
+  const receipts = await collectReceipts(range.floor, (from) => nextTurn().then(() => log.receipts(from)));
+  // A trim may have removed receipts. The caller would not notice, if another node still had the entries.
+  const { floor } = (await log.head(false)) ?? range;
+  if (floor.index > range.floor.index) throw new TrimmedError(floor.logNumber);
+  return receipts === null ? head : { ...head, receipts: receipts.bytes.toString('base64') };
+}
+
+/** Waits until this node has committed the entry at an index. @throws RequestError POSITION_FOREIGN, NO_LEADER */
+async function waitForEntry(log: CommittedLog, index: number): Promise<void> {
+  for (const confirmed of [false, true]) if (((await log.head(confirmed))?.last.index ?? 0) >= index) return;
+  throw new RequestError(
+    'POSITION_FOREIGN',
+    `the backup ends at position ${index}, and a quorum confirmed that there is no such entry: take the backup again`,
+  );
+}
+
+/** Reads one page in each turn of the event loop. */
+async function readEntries(
+  log: CommittedLog,
+  { from, to, unchecked }: z.infer<typeof entriesQuerySchema>,
+): Promise<Buffer> {
+  const pages: Buffer[] = [];
+  let length = 0;
+  let next = from;
+  while (next <= to && length < BACKUP_RESPONSE_BYTES) {
+    await nextTurn();
+    const page = (unchecked && (await log.unchecked?.(next))) ?? encodeEntries(await log.read(next));
+    const ends = entryBounds(page).slice(1, to - next + 2);
+    invariant(ends.length > 0, () => `no entry at ${next}, committed ${to}`);
+    pages.push(page.subarray(0, ends.at(-1)));
+    length += page.length;
+    next += ends.length;
+  }
+  return Buffer.concat(pages);
+}

@@ -1,0 +1,173 @@
+/**
+ * The names in a folder of backups:
+ *
+ * | name | content |
+ * | --- | --- |
+ * | `000001/` | a series |
+ * | `000001/FIRST-LAST-HASH.backup` | its first file: a whole backup |
+ * | `000001/FIRST-LAST-HASH.increment` | later entries |
+ * | `partial-RANDOM/` | a series or an increment that is not complete yet |
+ *
+ * FIRST and LAST are Raft's indexes, and HASH begins the last entry's hash. So equal names have equal entries.
+ * Two runs at once may write ranges that overlap. All other names are ignored.
+ */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { FileError } from '../../errors';
+import { indexName } from '../indexName';
+import { damagedBackup, lastIndexOf, type BackupHead } from './BackupHead';
+import { BackupReader } from './BackupReader';
+
+const SERIES_DIGITS = 6;
+const SERIES_NAME = /^\d{6,15}$/;
+const HASH_DIGITS = 16;
+const FILE_NAME = /^(\d{20})-(\d{20})-[0-9a-f]{16}\.(backup|increment)$/;
+
+/** A file of a series, as its name describes it. */
+export interface SeriesFile {
+  readonly name: string;
+  readonly first: number;
+  readonly last: number;
+  readonly isIncrement: boolean;
+}
+
+/** A whole backup and its increments, in one folder. */
+export class Series {
+  private constructor(
+    readonly path: string,
+    /** At least one, ordered by their ranges. */
+    readonly files: readonly SeriesFile[],
+  ) {}
+
+  /** Lists the series at a path; null if that is no folder, or has no file of a series. */
+  static at(path: string): Series | null {
+    if (!isFolder(path)) return null;
+    const files: SeriesFile[] = [];
+    for (const name of readdirSync(path).sort()) {
+      const [, first, last, kind] = FILE_NAME.exec(name) ?? [];
+      if (kind !== undefined)
+        files.push({ name, first: Number(first), last: Number(last), isIncrement: kind === 'increment' });
+    }
+    return files.length === 0 ? null : new Series(path, files);
+  }
+
+  /** The whole backup with which the series begins. @throws FileError BACKUP_DAMAGED */
+  get base(): SeriesFile {
+    const base = this.files.find(({ isIncrement }) => !isIncrement);
+    if (base !== undefined) return base;
+    throw damagedBackup(this.path, 'lacks its first file, whose name ends with .backup');
+  }
+
+  /** The files that continue each other from the base on, up to the first gap. */
+  get chain(): SeriesFile[] {
+    const chain = [this.base];
+    let end = this.base.last;
+    for (const file of this.files) {
+      if (file.first > end + 1) break;
+      if (file.last > end) chain.push(file);
+      end = Math.max(end, file.last);
+    }
+    return chain;
+  }
+
+  pathOf({ name }: SeriesFile): string {
+    return join(this.path, name);
+  }
+
+  /**
+   * Opens a file, and checks that its header matches its name. The caller must close it.
+   *
+   * @param cluster the header of the base, whose cluster the file must be of
+   * @throws FileError BACKUP_DAMAGED, BACKUP_FOREIGN, FILE_FAILED
+   */
+  open(file: SeriesFile, cluster?: BackupHead): BackupReader {
+    const path = this.pathOf(file);
+    const reader = BackupReader.open(path, file.isIncrement);
+    const { head } = reader;
+    const { clusterId, identity } = cluster ?? head;
+    const isOwn = head.clusterId === clusterId && head.identity === identity;
+    if (isOwn && fileNameOf(head) === file.name) return reader;
+    reader.close();
+    if (isOwn) throw damagedBackup(path, 'is damaged or was renamed: its header does not match its name');
+    throw foreignFile(path, `is of another cluster than ${this.base.name}`);
+  }
+
+  /** Reads the header of a file, and checks that the file is not cut. It reads no entries. @throws as `open` */
+  headOf(file: SeriesFile, cluster?: BackupHead): BackupHead {
+    const reader = this.open(file, cluster);
+    try {
+      reader.checkLength();
+      return reader.head;
+    } finally {
+      reader.close();
+    }
+  }
+
+  /**
+   * The header of the last file that is of the base's cluster, and not cut; null if there is none. It describes
+   * even a damaged series.
+   */
+  newestHead(): BackupHead | null {
+    const cluster = unlessBad(() => this.headOf(this.base)) ?? undefined;
+    for (const file of this.files.toReversed()) {
+      const head = unlessBad(() => this.headOf(file, cluster));
+      if (head !== null) return head;
+    }
+    return null;
+  }
+}
+
+/** Lists the series of a folder one by one, the newest first. */
+export function* newestSeries(folder: string, names = seriesNames(folder)): Generator<Series, void> {
+  for (const name of names.toReversed()) {
+    const series = Series.at(join(folder, name));
+    if (series !== null) yield series;
+  }
+}
+
+/** The series that a user's path names, the oldest first: that series itself, or all in that folder. */
+export function allSeries(folder: string): Series[] {
+  const numbered = [...newestSeries(folder)].reverse();
+  const own = numbered.length === 0 ? Series.at(folder) : null;
+  return own === null ? numbered : [own];
+}
+
+/** The numbered names in a folder, the lowest first. */
+export function seriesNames(folder: string): string[] {
+  return readdirSync(folder)
+    .filter((name) => SERIES_NAME.test(name))
+    .sort((one, other) => Number(one) - Number(other));
+}
+
+export function nextSeriesName(names: readonly string[]): string {
+  return String(Number(names.at(-1) ?? 0) + 1).padStart(SERIES_DIGITS, '0');
+}
+
+/** Returns false if the stat fails. A read of the path then reports why. */
+export function isFolder(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory();
+}
+
+export function hasSeriesName(path: string): boolean {
+  return SERIES_NAME.test(basename(path));
+}
+
+export function fileNameOf(head: BackupHead): string {
+  const range = `${indexName(head.floor.index + 1)}-${indexName(lastIndexOf(head))}`;
+  return `${range}-${head.headHash.slice(0, HASH_DIGITS)}.${head.isIncrement === true ? 'increment' : 'backup'}`;
+}
+
+/** BACKUP_FOREIGN for a file in a series. `reason` follows the file's path in the message. */
+export function foreignFile(path: string, reason: string): FileError {
+  return new FileError('BACKUP_FOREIGN', `${path} ${reason}: move it out of the series`);
+}
+
+/** Returns null if `read` finds a damaged or foreign file. Other errors are thrown, such as a denied access. */
+export function unlessBad<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof FileError && ['BACKUP_DAMAGED', 'BACKUP_FOREIGN'].includes(error.code)) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * `backup --into`. It takes no lock. A file or a series appears by one rename, when it is complete and on disk.
+ * The folder is listed before the head is requested, so the head is never older than a listed file.
+ */
+import { existsSync, renameSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { followsHash } from '../../entry/Entry';
+import { FileError, RequestError } from '../../errors';
+import { syncDirectory } from '../../system/files';
+import { makeDirectory } from '../directory/durableFile';
+import { incrementAfter, lastIndexOf, lastLogOf, type BackupHead } from './BackupHead';
+import type { BackupSource, OnProgress } from './BackupSource';
+import { BackupWriter } from './BackupWriter';
+import { inPartialFolder, removeLeftovers } from './partialFolder';
+import {
+  fileNameOf,
+  hasSeriesName,
+  newestSeries,
+  nextSeriesName,
+  Series,
+  seriesNames,
+  unlessBad,
+} from './Series';
+import { againAfterTrims, copyLog } from './takeBackup';
+
+export interface SeriesOptions {
+  readonly source: BackupSource;
+  /** The folder of all series. It is made if it is missing. */
+  readonly folder: string;
+  /** Whether to begin a new series in any case. */
+  readonly full?: boolean;
+  readonly onProgress?: OnProgress;
+}
+
+/** Why a new series begins. */
+export type SeriesReason = 'first' | 'full' | 'restored' | 'trimmed' | 'damaged' | 'diverged';
+
+export interface ExtendedSeries {
+  /** The folder of the series. */
+  readonly series: string;
+  /** The new file; null if nothing was new. */
+  readonly made: string | null;
+  /** The header of the new file. If nothing was new, it counts no entries. */
+  readonly head: BackupHead;
+  /** null if the last series was continued. */
+  readonly newSeries: SeriesReason | null;
+}
+
+/**
+ * Adds the new entries to the last series of a folder, or begins a new series. If a file of the series is
+ * missing, the new one begins at that gap, and so closes it.
+ *
+ * @throws FileError BACKUP_FOREIGN, FILE_FAILED; the errors of `takeBackup`, and those of the system.
+ */
+export async function extendSeries(options: SeriesOptions): Promise<ExtendedSeries> {
+  const { folder } = options;
+  makeDirectory(folder);
+  if (hasSeriesName(folder) && Series.at(folder) !== null)
+    throw new RequestError('BAD_ARGUMENT', `${folder} is a single series: use --into ${dirname(folder)}`);
+  removeLeftovers(folder);
+  return againAfterTrims(() => extend(options));
+}
+
+async function extend(options: SeriesOptions): Promise<ExtendedSeries> {
+  const { source, folder, full = false } = options;
+  const names = seriesNames(folder);
+  const [series] = newestSeries(folder, names);
+  const outcome = series === undefined ? 'first' : full ? 'full' : await continueSeries(series, options);
+  if (typeof outcome !== 'string') return outcome;
+  const head = identified(await source.head(true));
+  refuseOtherCluster(folder, head);
+  const path = join(folder, nextSeriesName(names));
+  const isFirst = await write(head, options, (file) => publish(dirname(file), path));
+  // Another run has begun that series meanwhile, perhaps with fewer entries.
+  if (!isFirst) return extend({ ...options, full: false });
+  return { series: path, made: join(path, fileNameOf(head)), head, newSeries: outcome };
+}
+
+/** Adds an increment if there are new entries, or returns why the series cannot go on. */
+async function continueSeries(
+  series: Series,
+  options: SeriesOptions,
+): Promise<ExtendedSeries | SeriesReason> {
+  const { source } = options;
+  const last = unlessBad(() => series.headOf(series.chain.at(-1) ?? series.base, series.headOf(series.base)));
+  if (last === null) return 'damaged';
+  const now = identified(await source.head(false));
+  if (now.identity !== last.identity || now.clusterId !== last.clusterId) return 'restored';
+  if (now.floor.index > lastIndexOf(last)) return 'trimmed';
+  const head = incrementAfter(last, now);
+  const continued = { series: series.path, head, newSeries: null };
+  if (now.headHash === last.headHash) return { ...continued, made: null };
+  if (head.entries <= 0 || lastLogOf(now) < lastLogOf(last)) return 'diverged';
+  const [next] = await source.read(head.floor.index + 1, { head: { ...head, entries: 1 }, isChecked: true });
+  if (next === undefined || !followsHash(next, head.floor)) return 'diverged';
+  const made = join(series.path, fileNameOf(head));
+  await write(head, options, (file) => publish(file, made));
+  return { ...continued, made };
+}
+
+function identified(head: BackupHead): BackupHead {
+  if (head.identity !== null) return head;
+  throw new RequestError(
+    'NO_LEADER',
+    'this node has not joined its cluster yet: try again, or use another node',
+  );
+}
+
+function refuseOtherCluster(folder: string, { clusterId }: BackupHead): void {
+  for (const series of newestSeries(folder)) {
+    const found = series.newestHead()?.clusterId;
+    if (found === clusterId) return;
+    if (found !== undefined)
+      throw new FileError(
+        'BACKUP_FOREIGN',
+        `${folder} has the backups of another cluster, whose fingerprint is ${found}, not ${clusterId}; nothing was written: name another folder`,
+      );
+  }
+}
+
+/** Writes a complete file into a partial folder, and lets `move` take it from there. */
+function write(
+  head: BackupHead,
+  { source, folder, onProgress = () => undefined }: SeriesOptions,
+  move: (file: string) => boolean,
+): Promise<boolean> {
+  return inPartialFolder(folder, async (partial) => {
+    const file = join(partial, fileNameOf(head));
+    await BackupWriter.write(file, (writer) => copyLog(source, head, writer, onProgress));
+    return move(file);
+  });
+}
+
+/** Renames a file or a folder durably. Returns false if another run has taken the name. */
+function publish(from: string, to: string): boolean {
+  let isFirst = !existsSync(to);
+  try {
+    if (isFirst) renameSync(from, to);
+  } catch (error) {
+    if (!existsSync(to)) throw error;
+    isFirst = false;
+  }
+  syncDirectory(dirname(to));
+  return isFirst;
+}
