@@ -12,6 +12,7 @@ import type {
 import type { Receipts } from './entry/Receipts';
 import type { Entry, LogEntry } from './entry/Entry';
 import type { PairWrite } from './entry/payload';
+import type { EntryExtent } from './entry/EntryExtent';
 import type { LogPoint } from './entry/LogPoint';
 import type { RequestError, TrimmedError } from './errors';
 
@@ -481,10 +482,10 @@ export interface CommittedLog {
    */
   read(from: number): Promise<Entry[]>;
   /**
-   * @internal A page as the disk has it, in the form of `encodeEntries`. The caller must check the hashes.
+   * @internal Where a file has the entries from an index on, for a caller that checks their hashes itself.
    * Returns null where only {@link read} works.
    */
-  readonly unchecked?: (from: number) => Promise<Buffer | null>;
+  readonly locate?: (from: number) => Promise<EntryExtent | null>;
   /**
    * Some receipts of trimmed entries, from an index on; null when none are kept there. A receipt lets a node
    * recognise the retry of a trimmed push.

@@ -8,14 +8,14 @@ import { KiB, MiB } from './bytes';
  */
 export const BACKUP_PAGE_BYTES_MAX = 256 * KiB;
 
-/** Entries in one page whose hashes the node checks: few enough to read between two heartbeats. */
+/** Entries in one page for a backup: few enough to read between two heartbeats. */
 export const BACKUP_PAGE_ENTRIES_MAX = 4096;
 
 /**
- * A response over HTTP gets no further page once it has this many bytes. With round trips of 50 ms, a backup
- * can then reach 40 MB a second.
+ * Bytes that a backup reads from a segment at once, not counting the last block. That is one response over
+ * HTTP. With round trips of 50 ms, a backup can then reach 40 MB a second.
  */
-export const BACKUP_RESPONSE_BYTES = 2 * MiB;
+export const BACKUP_EXTENT_BYTES = 2 * MiB;
 
 /** Bytes of the longest response over HTTP: a head with all receipts, in base64. */
 export const BACKUP_RESPONSE_BYTES_MAX = 12 * MiB;
@@ -56,5 +56,5 @@ export const BACKUP_SYNC_BYTES = 8 * MiB;
  */
 export const BACKUP_LEFTOVER_MS = 3_600_000;
 
-/** Bytes of entries that a restore holds and stores at once: few syncs, and little memory. */
-export const RESTORE_STEP_BYTES = 4 * MiB;
+/** Bytes of entries that a restore holds and stores at once: few calls, and little memory. */
+export const RESTORE_STEP_BYTES = MiB;

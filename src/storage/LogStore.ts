@@ -1,6 +1,7 @@
 import type { Membership } from '../api';
 import type { ClusterOfFile } from '../config/members/clusterFingerprint';
 import type { Entry } from '../entry/Entry';
+import type { EntryExtent } from '../entry/EntryExtent';
 import type { LogPoint } from '../entry/LogPoint';
 import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
@@ -55,8 +56,8 @@ export const SPACE = 'mokka-cluster:space';
 /** @internal The property key of a store's {@link StoreSearch}. It has a prefix, as {@link SPACE} has. */
 export const SEARCH = 'mokka-cluster:search';
 
-/** @internal The property key of a store's read for backups. It has a prefix, as {@link SPACE} has. */
-export const READ_UNCHECKED = 'mokka-cluster:readUnchecked';
+/** @internal The property key of a store's method for backups. It has a prefix, as {@link SPACE} has. */
+export const LOCATE = 'mokka-cluster:locate';
 
 /** The result of one step of a search for a prefix. */
 export interface Candidates {
@@ -328,10 +329,10 @@ export interface LogStore {
   read(from: number, maxBytes: number, maxCount: number): Entry[];
 
   /**
-   * @internal About `maxBytes` of committed entries from an index on, in the form of `encodeEntries`. Their
-   * hashes are not checked. Returns null where only {@link read} works.
+   * @internal Where about `maxBytes` of committed entries are, from an index on; null if no segment has
+   * the first one.
    */
-  [READ_UNCHECKED]?(from: number, maxBytes: number): Buffer | null;
+  [LOCATE]?(from: number, maxBytes: number): EntryExtent | null;
 
   /** The index of the log with this number; null when there is none, or it is trimmed. */
   indexOfLog(logNumber: number): number | null;

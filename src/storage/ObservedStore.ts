@@ -1,12 +1,13 @@
 import type { ClusterOfFile } from '../config/members/clusterFingerprint';
 import type { Entry } from '../entry/Entry';
+import type { EntryExtent } from '../entry/EntryExtent';
 import type { LogPoint } from '../entry/LogPoint';
 import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
 import { firstOfKey } from './firstOfKey';
 import {
-  READ_UNCHECKED,
+  LOCATE,
   SEARCH,
   SPACE,
   type HardState,
@@ -204,8 +205,8 @@ export class ObservedStore implements LogStore {
   }
 
   /** @internal */
-  [READ_UNCHECKED](from: number, maxBytes: number): Buffer | null {
-    return this.store[READ_UNCHECKED]?.(from, maxBytes) ?? null;
+  [LOCATE](from: number, maxBytes: number): EntryExtent | null {
+    return this.store[LOCATE]?.(from, maxBytes) ?? null;
   }
 
   indexOfLog(logNumber: number): number | null {

@@ -10,7 +10,7 @@ import { MalformedEntryError } from '../../errors';
 import { backupHeadSchema } from '../../http/contract/backupHeadJson';
 import {
   BACKUP_OLD_NODE_TRIES,
-  BACKUP_RESPONSE_BYTES,
+  BACKUP_EXTENT_BYTES,
   BACKUP_RESPONSE_BYTES_MAX,
   TRANSFER_DEADLINE_MS,
   TRANSFER_FIRST_DEADLINE_MS,
@@ -73,7 +73,7 @@ export class BackupOverHttp implements BackupSource {
         ? new Fault(refusal, false)
         : refusal;
     };
-    const work = { times: requests.times, length: BACKUP_RESPONSE_BYTES, attempt };
+    const work = { times: requests.times, length: BACKUP_EXTENT_BYTES, attempt };
     let deadline: Deadline | undefined;
     for (;;) {
       try {

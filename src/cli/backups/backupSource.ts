@@ -3,17 +3,19 @@ import { RequestError } from '../../errors';
 import { backupHeadSchema } from '../../http/contract/backupHeadJson';
 import { headOfJson } from '../../storage/backup/BackupHead';
 import type { BackupSource } from '../../storage/backup/BackupSource';
+import { readExtent } from '../../entry/EntryExtent';
 import { decodeEntries } from '../../entry/entryFrames';
 import { collectReceipts, Receipts } from '../../entry/Receipts';
 import {
   FEATURE_WORDS,
   HEAD,
+  LOCATE,
+  locatedSchema,
   OF_ALL,
   PAGE,
   pageSchema,
   RECEIPTS,
   receiptsSchema,
-  UNCHECKED_PAGE,
   UNCONFIRMED,
 } from '../commands/backupCommands';
 import type { NodeClient } from '../local/NodeClient';
@@ -34,7 +36,14 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
     const receipts = answer === null ? null : receiptsSchema.parse(answer).receipts;
     return receipts === null ? null : Receipts.decode(Buffer.from(receipts, 'base64'));
   };
-  let hasUnchecked = true;
+  let canLocate = true;
+  const readFromFile = async (from: number): Promise<Buffer | null> => {
+    const answer = await client.request(`${LOCATE}${ending} ${from}`).catch(noneIfUnknown);
+    canLocate = answer !== null;
+    const extent = canLocate ? locatedSchema.parse(answer).extent : null;
+    // A node in a container may have another path for its directory.
+    return extent && readExtent({ ...extent, directory: client.directory });
+  };
   return {
     mayChange: extent === 'all',
     head: async (withReceipts) => {
@@ -47,13 +56,10 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
       return receipts === null ? head : { ...head, receipts };
     },
     read: async (from, { isChecked }) => {
-      let answer: unknown = null;
-      if (hasUnchecked && !isChecked) {
-        answer = await client.request(`${UNCHECKED_PAGE}${ending} ${from}`).catch(noneIfUnknown);
-        hasUnchecked = answer !== null;
-      }
-      answer ??= await client.request(`${PAGE}${ending} ${from}`);
-      return decodeEntries(Buffer.from(pageSchema.parse(answer).entries, 'base64'));
+      const bytes = isChecked || !canLocate ? null : await readFromFile(from);
+      if (bytes !== null) return decodeEntries(bytes);
+      const { entries } = pageSchema.parse(await client.request(`${PAGE}${ending} ${from}`));
+      return decodeEntries(Buffer.from(entries, 'base64'));
     },
   };
 }
@@ -72,7 +78,7 @@ async function requestHead(client: NodeClient, line: string, features: readonly 
   }
 }
 
-/** For earlier releases: nodes of 0.2.0 have no receipts, and those before 0.8.0 no unchecked pages. */
+/** For earlier releases: nodes of 0.2.0 have no receipts, and those before 0.8.0 locate no entries. */
 function noneIfUnknown(error: unknown): null {
   if (error instanceof RequestError && error.code === 'BAD_COMMAND') return null;
   throw error;

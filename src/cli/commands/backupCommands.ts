@@ -12,7 +12,7 @@ import type { Command } from './Command';
  */
 export const HEAD = 'backup_head';
 export const PAGE = 'backup_page';
-export const UNCHECKED_PAGE = 'backup_unchecked_page';
+export const LOCATE = 'backup_locate';
 export const RECEIPTS = 'backup_receipts';
 export const UNCONFIRMED = 'unconfirmed';
 /**
@@ -26,6 +26,10 @@ export const OF_ALL = '_all';
 const HEAD_WORDS: readonly string[] = [UNCONFIRMED, ...FEATURE_WORDS];
 
 export const pageSchema = z.strictObject({ entries: z.string() });
+/** An EntryExtent, which the program reads itself; null: it must request a page. */
+export const locatedSchema = z.strictObject({
+  extent: z.object({ name: z.string(), start: z.int(), end: z.int(), skipped: z.int() }).nullable(),
+});
 /** The bytes of {@link Receipts}, in base64; null: none are kept. */
 export const receiptsSchema = z.strictObject({ receipts: z.string().nullable() });
 
@@ -59,18 +63,18 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
     },
     ...internal(`${HEAD} ${HEAD_WORDS.map((word) => `[${word}]`).join(' ')}`),
   } satisfies Command<ReturnType<typeof parseHead>, BackupHeadJson>;
-  const pageCommand = (name: string, unchecked?: CommittedLog['unchecked']): Command =>
-    ({
-      name,
-      parse: (text) => parsePosition(name, text),
-      run: async (_context, from) => {
-        const page = (await unchecked?.(from)) ?? encodeEntries(await log.read(from));
-        return { entries: page.toString('base64') };
-      },
-      // Base64 needs no escapes, and the search for them would be most of the work.
-      json: ({ entries }) => ['{"entries":"', entries, '"}'],
-      ...internal(`${name} FROM`),
-    }) satisfies Command<number, z.infer<typeof pageSchema>>;
+  const page = {
+    name: PAGE,
+    parse: (text) => parsePosition(PAGE, text),
+    run: async (_context, from) => ({ entries: encodeEntries(await log.read(from)).toString('base64') }),
+    ...internal(`${PAGE} FROM`),
+  } satisfies Command<number, z.infer<typeof pageSchema>>;
+  const locate = {
+    name: LOCATE,
+    parse: (text) => parsePosition(LOCATE, text),
+    run: async (_context, from) => ({ extent: (await log.locate?.(from)) ?? null }),
+    ...internal(`${LOCATE} FROM`),
+  } satisfies Command<number, z.infer<typeof locatedSchema>>;
   const receipts = {
     name: RECEIPTS,
     parse: (text) => parsePosition(RECEIPTS, text),
@@ -79,7 +83,7 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
     }),
     ...internal(`${RECEIPTS} FROM`),
   } satisfies Command<number, z.infer<typeof receiptsSchema>>;
-  return [head, pageCommand(PAGE), pageCommand(UNCHECKED_PAGE, log.unchecked), receipts];
+  return [head, page, locate, receipts];
 }
 
 /**

@@ -83,7 +83,7 @@ export class NodeClient {
 
   private constructor(
     private readonly socket: Socket,
-    private readonly directory: string,
+    readonly directory: string,
   ) {
     socket.on('error', () => this.end());
     socket.on('close', () => this.end());

@@ -7,10 +7,11 @@ import { z } from 'zod';
 import type { BackedUpLog, CommittedLog } from '../../api';
 import { ENTRIES_TYPE } from '../../client/transports/Transport';
 import { ENTRY_BYTES_MAX, ENTRY_NUMBER_MAX } from '../../entry/Entry';
-import { encodeEntries, entryBounds } from '../../entry/entryFrames';
+import { readExtent } from '../../entry/EntryExtent';
+import { encodeEntries } from '../../entry/entryFrames';
 import { collectReceipts } from '../../entry/Receipts';
-import { invariant, RequestError, TrimmedError } from '../../errors';
-import { BACKUP_MEMORY_BYTES_MAX, BACKUP_RESPONSE_BYTES, BACKUP_RESPONSE_BYTES_MAX } from '../../limits';
+import { RequestError, TrimmedError } from '../../errors';
+import { BACKUP_MEMORY_BYTES_MAX, BACKUP_EXTENT_BYTES, BACKUP_RESPONSE_BYTES_MAX } from '../../limits';
 import { jsonAnswer, JSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { MemoryBudget } from '../answers/MemoryBudget';
 import { backupHeadJson, backupHeadSchema, type BackupHeadJson } from '../contract/backupHeadJson';
@@ -74,7 +75,7 @@ function entriesRoute(memory: MemoryBudget): Route {
       if (query.from > query.to) throw new RequestError('BAD_ARGUMENT', 'from must not be above to');
       await checkIdentity(node, query.identity);
       await waitForEntry(log, query.to);
-      exchange.holdUntilClosed(await memory.take(BACKUP_RESPONSE_BYTES + ENTRY_BYTES_MAX));
+      exchange.holdUntilClosed(await memory.take(BACKUP_EXTENT_BYTES + ENTRY_BYTES_MAX));
       if (exchange.gone) return;
       const bytes = await readEntries(log, query);
       exchange.throwIfRefused();
@@ -113,22 +114,12 @@ async function waitForEntry(log: CommittedLog, index: number): Promise<void> {
   );
 }
 
-/** Reads one page in each turn of the event loop. */
 async function readEntries(
   log: CommittedLog,
   { from, to, unchecked }: z.infer<typeof entriesQuerySchema>,
 ): Promise<Buffer> {
-  const pages: Buffer[] = [];
-  let length = 0;
-  let next = from;
-  while (next <= to && length < BACKUP_RESPONSE_BYTES) {
-    await nextTurn();
-    const page = (unchecked && (await log.unchecked?.(next))) ?? encodeEntries(await log.read(next));
-    const ends = entryBounds(page).slice(1, to - next + 2);
-    invariant(ends.length > 0, () => `no entry at ${next}, committed ${to}`);
-    pages.push(page.subarray(0, ends.at(-1)));
-    length += page.length;
-    next += ends.length;
-  }
-  return Buffer.concat(pages);
+  const count = to - from + 1;
+  const extent = unchecked && (await log.locate?.(from));
+  const bytes = extent && (await readExtent(extent, count));
+  return bytes ?? encodeEntries((await log.read(from)).slice(0, count));
 }

@@ -16,6 +16,7 @@ import {
   type Entry,
 } from '../../entry/Entry';
 import type { PushId } from '../../entry/payload';
+import type { EntryExtent } from '../../entry/EntryExtent';
 import { decodePoint, encodePoint, type LogPoint } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import { restoredIdentity } from '../../entry/RestoredEnd';
@@ -23,7 +24,7 @@ import { continuesRun, endsRun, runEnd, wholeLength } from '../../entry/run';
 import { encodeTrim } from '../../entry/trim';
 import { firstOfKey } from '../../storage/firstOfKey';
 import {
-  READ_UNCHECKED,
+  LOCATE,
   SEARCH,
   SPACE,
   type Candidates,
@@ -296,9 +297,9 @@ export class LocalLog {
     return this.recent.read(from, maxBytes, maxCount) ?? this.store.read(from, maxBytes, maxCount);
   }
 
-  /** Committed entries as the disk has them; null if they are trimmed, or the store has no such read. */
-  readUnchecked(from: number, maxBytes: number): Buffer | null {
-    return from <= this.floor.index ? null : (this.store[READ_UNCHECKED]?.(from, maxBytes) ?? null);
+  /** Where a file has committed entries; null if they are trimmed, or the store names no such file. */
+  locate(from: number, maxBytes: number): EntryExtent | null {
+    return from <= this.floor.index ? null : (this.store[LOCATE]?.(from, maxBytes) ?? null);
   }
 
   /**

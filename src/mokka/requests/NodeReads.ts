@@ -1,5 +1,6 @@
 import { RequestError, StartError, toError, TrimmedError } from '../../errors';
 import {
+  BACKUP_EXTENT_BYTES,
   BACKUP_PAGE_BYTES_MAX,
   BACKUP_PAGE_ENTRIES_MAX,
   CANDIDATES_MAX,
@@ -166,8 +167,7 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
           const count = Math.min(BACKUP_PAGE_ENTRIES_MAX, localLog[end] - from + 1);
           return count <= 0 ? [] : localLog.read(from, BACKUP_PAGE_BYTES_MAX, count);
         }),
-      unchecked: (from) =>
-        this.reading(() => this.parts.log.localLog.readUnchecked(from, BACKUP_PAGE_BYTES_MAX)),
+      locate: (from) => this.reading(() => this.parts.log.localLog.locate(from, BACKUP_EXTENT_BYTES)),
       receipts: (from) => this.reading(() => this.parts.log.localLog.pushEntries.receiptsFrom(from)),
     };
   }

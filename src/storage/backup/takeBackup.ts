@@ -79,8 +79,8 @@ export async function copyLog(
 }
 
 /**
- * Yields the entries of a head. The node reads the next page while this process checks the present one. The
- * node checks a page only after it has failed here, and so finds out whether its own disk is damaged.
+ * Yields the entries of a head. The next page is requested before the present one is checked. The node
+ * checks a page only after it has failed here, and so finds out whether its own disk is damaged.
  */
 async function* checkedPages(source: BackupSource, head: BackupHead): AsyncGenerator<readonly Entry[]> {
   const end = lastIndexOf(head);

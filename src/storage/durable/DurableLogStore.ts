@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import type { ClusterOfFile } from '../../config/members/clusterFingerprint';
 import { invariant, type StartError } from '../../errors';
 import { EntryKind, type Entry } from '../../entry/Entry';
+import type { EntryExtent } from '../../entry/EntryExtent';
 import type { LogPoint } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
@@ -18,7 +19,7 @@ import { entryRoomOf, type JournalState } from '../journal/Journal';
 import { recordPieces } from '../journal/recordPieces';
 import { UnsyncedAppends, type AppendingStore } from '../journal/UnsyncedAppends';
 import {
-  READ_UNCHECKED,
+  LOCATE,
   SEARCH,
   SPACE,
   type HardState,
@@ -449,9 +450,9 @@ export class DurableLogStore implements LogStore {
   }
 
   /** @internal */
-  [READ_UNCHECKED](from: number, maxBytes: number): Buffer | null {
+  [LOCATE](from: number, maxBytes: number): EntryExtent | null {
     this.checkUsable();
-    return this.parts.segments.readUnchecked(from, maxBytes);
+    return this.parts.segments.locate(from, maxBytes);
   }
 
   indexOfLog(logNumber: number): number | null {

@@ -1,5 +1,6 @@
 import { invariant, MalformedEntryError } from '../../errors';
 import { EntryKind, entryHashHex, isPairEntry, parseEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
+import type { EntryExtent } from '../../entry/EntryExtent';
 import type { LogPoint } from '../../entry/LogPoint';
 import { encodeEntries, LENGTH_BYTES, readEntryLength, entryBounds } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
@@ -183,27 +184,12 @@ export class Segment {
     return { first, start, end: blockStarts[at + 1] ?? bytes };
   }
 
-  /**
-   * Reads the entries from an index on, to the end of the last block within `maxBytes`, or of the first block.
-   * Only their lengths are checked. Returns null if those are damaged.
-   */
-  readUnchecked(from: number, maxBytes: number, file: ReadableFile): Buffer | null {
-    const { blockStarts } = this.content;
-    const block = this.blockOf(from);
-    const limit = block.start + maxBytes;
-    const end =
-      this.bytes <= limit
-        ? this.bytes
-        : blockStarts[countLeading(blockStarts, (start) => start <= limit) - 1];
-    const bytes = Buffer.allocUnsafeSlow(Math.max(block.end, end ?? 0) - block.start);
-    if (file.read(bytes, block.start) < bytes.length) return null;
-    try {
-      const start = entryBounds(bytes)[from - block.first] ?? bytes.length;
-      return start < bytes.length ? bytes.subarray(start) : null;
-    } catch (error) {
-      if (error instanceof MalformedEntryError) return null;
-      throw error;
-    }
+  /** The blocks from the one with an index on, as far as they begin within `maxBytes`. */
+  locate(from: number, maxBytes: number): Omit<EntryExtent, 'directory' | 'name'> {
+    const { blockStarts, bytes } = this.content;
+    const { first, start } = this.blockOf(from);
+    const end = blockStarts[countLeading(blockStarts, (each) => each <= start + maxBytes)] ?? bytes;
+    return { start, end, skipped: from - first };
   }
 
   /** Counts a new entry after the last one. */

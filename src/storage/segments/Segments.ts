@@ -1,6 +1,7 @@
 import { basename, join } from 'node:path';
 import { invariant, StartError, MalformedEntryError } from '../../errors';
 import { parseEntry, type Entry } from '../../entry/Entry';
+import type { EntryExtent } from '../../entry/EntryExtent';
 import type { LogPoint } from '../../entry/LogPoint';
 import { countLeading } from '../countLeading';
 import { KeyHash } from '../keys/KeyHash';
@@ -287,11 +288,11 @@ export class Segments {
     return block.bytesAt(index);
   }
 
-  /** See {@link Segment.readUnchecked}. Returns null if no segment has the entry. */
-  readUnchecked(from: number, maxBytes: number): Buffer | null {
+  /** See {@link Segment.locate}. Returns null if no segment has the entry. */
+  locate(from: number, maxBytes: number): EntryExtent | null {
     const segment = this.segmentOf(from);
     if (segment === undefined || from > segment.last) return null;
-    return segment.readUnchecked(from, maxBytes, this.fileOf(segment.name));
+    return { directory: this.disk.place, name: pathOf(segment.name), ...segment.locate(from, maxBytes) };
   }
 
   /**
