@@ -249,3 +249,22 @@ describe('backup', () => {
     expect(readdirSync(home)).toEqual([]);
   });
 });
+
+asOther.each([
+  ['backup --url http://127.0.0.1:1 out', 11],
+  ['backup --url http://127.0.0.1:1 --into out', 11],
+  ['restore file', 11],
+  ['verify file', 1],
+  ['import --url http://127.0.0.1:1 file', 11],
+  ['gen-keys --out keys', 2],
+  ['token list --file tokens', 2],
+])('%s names the working folder that its user may not enter', async (words, status) => {
+  const cwd = join(home, 'closed');
+  mkdirSync(cwd, 0o700);
+  const command = [...AS_NOBODY, process.execPath, ...MOKKA_CLUSTER, ...words.split(' ')];
+  const ending = await runToEnd(command, { cwd, env: { ...process.env, INDEX: '0' } });
+  expect([ending.status, ending.stderr]).toEqual([
+    status,
+    expect.stringContaining(`may not enter the folder ${cwd}`),
+  ]);
+});

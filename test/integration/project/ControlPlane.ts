@@ -35,7 +35,7 @@ export class ControlPlane {
     await this.untilPrinted('kubectl get --raw /readyz', 'ok');
     await this.run('kubectl create namespace logs && kubectl create serviceaccount default');
     serve(
-      'kube-controller-manager --kubeconfig=config --secure-port=0 --leader-elect=false --controllers=statefulset,disruption',
+      'kube-controller-manager --kubeconfig=config --secure-port=0 --leader-elect=false --controllers=statefulset,disruption,job',
     );
   }
 

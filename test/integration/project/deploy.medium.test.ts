@@ -87,6 +87,13 @@ describe('the systemd unit', () => {
     expect({ status, stdout, stderr }).toEqual({ status: 0, stdout: '', stderr: '' });
   });
 
+  withSystemd('has a backup timer and service that systemd-analyze accepts without a warning', () => {
+    const paths = ['timer', 'service'].map((kind) =>
+      join(REPOSITORY, `scripts/deploy/mokka-cluster-backup@.${kind}`),
+    );
+    expect(analyze('verify', ...paths)).toMatchObject({ status: 0, stdout: '', stderr: '' });
+  });
+
   withSystemd('is rated OK by systemd-analyze security', () => {
     const { status, stdout } = analyze('security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit);
     expect(stdout).toMatch(/Overall exposure level for .*: [\d.]+ OK/);

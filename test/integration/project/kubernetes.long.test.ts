@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
 import { sample } from '../../released/samples';
@@ -139,6 +139,36 @@ describe('with kube-apiserver and its controllers', () => {
       await plane.run(`kubectl apply --server-side -f '${earlierManifest}'`);
       await plane.run(lineOfPage('kubectl patch', UPGRADING).join(' '));
       await plane.run(`kubectl apply --server-side -f '${MANIFEST_PATH}'`);
+    },
+  );
+
+  testWithServers(
+    'the CronJob and the restore pod are accepted, and the page’s loop restores each volume',
+    async () => {
+      const backups = PAGE.slice(PAGE.indexOf('### With Kubernetes'));
+      const inDeploy = `cd '${dirname(MANIFEST_PATH)}'`;
+      await plane.run('kubectl label namespace logs pod-security.kubernetes.io/enforce=restricted');
+      await plane.run(
+        `${inDeploy}; kubectl apply --validate=strict --warnings-as-errors -f kubernetes.yaml -f kubernetes-backup.yaml`,
+      );
+      await plane.run('kubectl create job first --from=cronjob/mokka-cluster-backup');
+      await plane.until('job/first', '.status.active', '1');
+      await plane.run(lineOfPage('kubectl debug', backups).join(' '));
+      await plane.until('pod/backups', '.spec.containers[0].command', '["sleep","86400"]');
+      expect(await plane.get('pod/backups', '.spec.containers[0].args')).toBe('');
+
+      const loop = plane.shell(`${inDeploy}\n${/^\(\n[^]*?^\)$/m.exec(backups)?.[0] ?? 'false'}`);
+      const claim =
+        '.items[?(@.metadata.name=="mokka-cluster-restore")].spec.volumes[0].persistentVolumeClaim.claimName';
+      for (const number of POD_HOSTS.keys()) {
+        await plane.until('pods', claim, `data-mokka-cluster-${number}`);
+        expect(await plane.get('statefulset/mokka-cluster', '.spec.replicas')).toBe('0');
+        await plane.run(
+          `kubectl patch pod/mokka-cluster-restore --subresource=status -p '{"status":{"phase":"Succeeded"}}'`,
+        );
+      }
+      expect(await loop).toMatchObject({ status: 0, stderr: '' });
+      await plane.run('kubectl get pvc/data-mokka-cluster-0');
     },
   );
 

@@ -79,7 +79,11 @@ test('the package holds the build, its sources, the pages, the deployment files 
     'scripts/deploy/Dockerfile.dockerignore',
     'scripts/deploy/alerts.yaml',
     'scripts/deploy/compose.yaml',
+    'scripts/deploy/kubernetes-backup.yaml',
+    'scripts/deploy/kubernetes-restore.yaml',
     'scripts/deploy/kubernetes.yaml',
+    'scripts/deploy/mokka-cluster-backup@.service',
+    'scripts/deploy/mokka-cluster-backup@.timer',
     'scripts/deploy/mokka-cluster@.service',
     'scripts/deploy/nginx.conf',
     ...[

@@ -1,0 +1,72 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { buildEntry, EntryKind, isPairEntry, isRunOrTtl, type Entry } from '../../../src/entry/Entry';
+import { GENESIS, GENESIS_HASH } from '../../../src/entry/LogPoint';
+import { Receipts } from '../../../src/entry/Receipts';
+import { encodeTrim } from '../../../src/entry/trim';
+import { TrimmedError } from '../../../src/errors';
+import type { BackupHead } from '../../../src/storage/backup/BackupHead';
+import type { BackupSource } from '../../../src/storage/backup/BackupSource';
+import { extendSeries, type ExtendedSeries } from '../../../src/storage/backup/extendSeries';
+import { temporaryFolder } from '../temporaryFolder';
+import { CLUSTER_ID, headOf, IDENTITY, pointOf } from './backupFixture';
+import { buildLog, empty, type EntrySpec } from './logFixture';
+
+/** The time of the entry at an index, as `buildLog` dates it. */
+export const timeAt = (index: number): string => new Date(1_700_000_000_000 + index).toISOString();
+
+/** A cluster's log that a test extends and trims, and its folder of backups. It begins with an empty entry. */
+export class GrowingLog implements BackupSource {
+  readonly entries = buildLog([empty(1)]);
+  floor = GENESIS;
+  identity: string | null = IDENTITY;
+  clusterId = CLUSTER_ID;
+  /** Runs before each read. */
+  onRead: (from: number) => unknown = () => undefined;
+
+  constructor(readonly folder = join(temporaryFolder(), 'backups')) {}
+
+  add(specs: readonly EntrySpec[]): this {
+    this.entries.push(...buildLog(specs, this.entries.at(-1)));
+    return this;
+  }
+
+  /** Appends a trim up to Raft's index, and carries it out. */
+  trim(index: number): this {
+    const last = pointOf(this.entries, this.entries.length);
+    this.floor = pointOf(this.entries, index);
+    const header = { ...last, index: last.index + 1, createdAt: Date.parse(timeAt(last.index + 1)) };
+    const content = encodeTrim({ floor: this.floor, identity: IDENTITY });
+    this.entries.push(buildEntry(header, content, last, undefined, EntryKind.Trim));
+    return this;
+  }
+
+  backUp(full = false): Promise<ExtendedSeries> {
+    return extendSeries({ source: this, folder: this.folder, full });
+  }
+
+  /** The path of a file of the first series, by its order. */
+  file(at: number): string {
+    const series = join(this.folder, '000001');
+    return join(series, readdirSync(series).sort().at(at) ?? 'missing');
+  }
+
+  head(withReceipts: boolean): Promise<BackupHead> {
+    const { entries, floor, identity, clusterId } = this;
+    const trimmed = withReceipts ? entries.slice(0, floor.index) : [];
+    return Promise.resolve({
+      ...headOf(entries, floor),
+      identity,
+      clusterId,
+      ...(trimmed.length > 0 && { receipts: Receipts.of(trimmed, GENESIS_HASH) }),
+      ...(entries.some(isPairEntry) && { hasPairs: true }),
+      ...(entries.some(isRunOrTtl) && { hasPairs: true, hasTransactions: true }),
+    });
+  }
+
+  async read(from: number): Promise<readonly Entry[]> {
+    await this.onRead(from);
+    if (from <= this.floor.index) throw new TrimmedError(this.floor.logNumber);
+    return this.entries.slice(from - 1, from + 2);
+  }
+}
