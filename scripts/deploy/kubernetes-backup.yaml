@@ -23,6 +23,8 @@ spec:
     spec:
       # The next run is the retry.
       backoffLimit: 0
+      # A run that is stuck would block all later ones. Raise this if a whole backup takes longer.
+      activeDeadlineSeconds: 21600
       template:
         metadata:
           # Not the label of the nodes, by which their Services and their disruption budget select pods.

@@ -44,8 +44,8 @@ export const program = defineProgram(USAGE, {
     const config = readConfig(env);
     const owner = { clusterId: foundersOf(config).fingerprint, publicKey: config.keys.publicKey };
     const members = changedMembers(config);
-    const file = chooseBackup(path);
     const onChecked = (done: number, total: number): void => progress.count(done, total, 'entries checked');
+    const file = await chooseBackup(path, onChecked);
     const restored = await restoreBackup({
       file,
       findEnd: until && (() => chooseEnd(file, until, onChecked).finally(() => progress.restart())),
@@ -83,7 +83,14 @@ function outputWithCommand(
   const others = otherMembers(config);
   lines.push(end.logNumber === 0 ? 'it has no log' : `it ends with ${pointInWords(end)}`);
   if (others !== null)
-    lines.push(`before any is started, restore ${others} with this command:`, escapeControls(command));
+    lines.push(
+      `before any is started, restore ${others}, each with the variables of its node:`,
+      escapeControls(command),
+    );
+  if (sameCluster && restored.clusterId !== foundersOf(config).fingerprint)
+    warnings.push(
+      'warning: --same-cluster was given, but this node is of another cluster: check CLUSTER_CONFIG',
+    );
   const point = { lastIndex: end.logNumber, lastCreatedAt: end.createdAt, from, until, command };
   return { lines, result: { ...result, ...point }, warnings };
 }

@@ -1,7 +1,6 @@
 /** What the arguments of `restore` choose: a file or a series, and a point in it. */
 import { dirname, resolve } from 'node:path';
 import { FileError } from '../../errors';
-import { lastLogOf } from '../../storage/backup/BackupHead';
 import type { OnProgress } from '../../storage/backup/BackupSource';
 import { findPoint, rangeOf, type Until } from '../../storage/backup/findPoint';
 import type { RestoredBackup } from '../../storage/backup/restoreBackup';
@@ -33,7 +32,7 @@ export function untilOf({ index, logNumber, isAtLog }: RestoredBackup['end']): s
  *
  * @throws RequestError BAD_ARGUMENT if the series have several identities; FileError
  */
-export function chooseBackup(path: string): Backup {
+export async function chooseBackup(path: string, onProgress: OnProgress): Promise<Backup> {
   if (!isFolder(path)) return path;
   const all = allSeries(path);
   const last = all.at(-1);
@@ -42,14 +41,10 @@ export function chooseBackup(path: string): Backup {
       'FILE_FAILED',
       `${path} is not a file, and has no series: name a file or a folder that mokka-cluster backup wrote`,
     );
-  const ends = all.flatMap((series) => {
-    const head = series.newestHead();
-    return head === null ? [] : { series, identity: String(head.identity), lastLog: lastLogOf(head) };
-  });
-  if (new Set(ends.map(({ identity }) => identity)).size <= 1) return last;
-  const list = ends.map(
-    (end) => `${end.series.path} has identity ${end.identity}, and ends with log ${end.lastLog}`,
-  );
+  const identities = all.map((series) => series.newestHead()?.identity ?? null);
+  if (new Set(identities.filter((identity) => identity !== null)).size <= 1) return last;
+  const ranges = await describeRanges(all, onProgress);
+  const list = ranges.map((range, at) => `${range}, identity ${identities[at] ?? 'unknown'}`);
   throw badArgument(
     `the series in ${path} have several identities, and the last may be of a cluster that came back empty; nothing was restored: name one series. ${list.join('; ')}`,
   );
@@ -64,13 +59,21 @@ export async function chooseEnd(backup: Backup, until: Until, onProgress: OnProg
   const point = await findPoint(backup, until, onProgress);
   if (point !== null) return point.index;
   const isNumbered = backup instanceof Series && hasSeriesName(resolve(backup.path));
-  const ranges: string[] = [];
-  for (const each of isNumbered ? allSeries(dirname(resolve(backup.path))) : [backup])
-    ranges.push(`${pathOf(each)} ${await rangeOf(each, onProgress).then(rangeInWords, unreadable)}`);
+  const ranges = await describeRanges(
+    isNumbered ? allSeries(dirname(resolve(backup.path))) : [backup],
+    onProgress,
+  );
   throw badArgument(
     `${untilInWords(until)} is outside ${pathOf(backup)}; nothing was restored. ${ranges.join('; ')}. ` +
       'For an earlier point, name an earlier series or file: one that begins after a trim may lack the pairs of its first logs. For the last point, leave out --until',
   );
+}
+
+async function describeRanges(backups: readonly Backup[], onProgress: OnProgress): Promise<string[]> {
+  const ranges: string[] = [];
+  for (const each of backups)
+    ranges.push(`${pathOf(each)} ${await rangeOf(each, onProgress).then(rangeInWords, unreadable)}`);
+  return ranges;
 }
 
 function untilInWords(until: Until): string {
