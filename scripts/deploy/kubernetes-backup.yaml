@@ -47,8 +47,7 @@ spec:
               imagePullPolicy: IfNotPresent
               workingDir: /backups
               command: [tini, -g, --, sh, -ec]
-              # The old series is continued before a new one begins, so that no point lies between the two.
-              # A new one begins when no whole backup is under a week old.
+              # A new series begins when no whole backup is under a week old.
               args:
                 - |
                   set -- --into . --url "$MOKKA_URL"

@@ -62,7 +62,7 @@ export const program = defineProgram(USAGE, {
     const extent = all ? 'all' : unconfirmed ? 'unconfirmed' : 'confirmed';
     const onProgress = (done: number, total: number): void => progress.count(done, total, 'entries');
     return untilSignal(progress, async (signal) => {
-      const { source, held } = await openSource(node, extent, signal);
+      const { source, held } = await openSource(node, extent, signal, (line) => progress.note(line));
       if (into !== undefined)
         return seriesOutput(await extendSeries({ source, folder: path, full, onProgress }));
       const head = await takeBackup(source, path, onProgress);
@@ -96,10 +96,11 @@ async function openSource(
   node: ChosenNode,
   extent: BackupExtent,
   signal: AbortSignal,
+  warn: (line: string) => void,
 ): Promise<{ source: BackupSource; held: Held | null }> {
   if ('cluster' in node) {
     const { BackupOverHttp } = await import('../cli/backups/BackupOverHttp');
-    return { source: new BackupOverHttp(node.cluster, signal), held: null };
+    return { source: new BackupOverHttp(node.cluster, signal, warn), held: null };
   }
   const client = await connectToChosen(node.directory);
   signal.throwIfAborted();

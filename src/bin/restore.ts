@@ -1,7 +1,7 @@
 /** `mokka-cluster restore FILE`: creates the data directory of a stopped node from a backup. */
 import { resolve } from 'node:path';
 import { backupOutput, pointInWords } from '../cli/backups/backupOutput';
-import { chooseBackup, chooseEnd, parseUntil, untilOf } from '../cli/backups/restoreChoice';
+import { chooseBackup, chooseEnd, laterEndWarnings, parseUntil, untilOf } from '../cli/backups/restoreChoice';
 import { TIME_FORMS } from '../cli/shell/indexOrTime';
 import { oneFile } from '../cli/shell/parseOptions';
 import { defineProgram, JSON_OPTION, type Output } from '../cli/shell/Program';
@@ -37,7 +37,7 @@ export const program = defineProgram(USAGE, {
   },
   takesWords: true,
   laterOptions: ['until'],
-  run: async (values, words, { env, progress }) => {
+  run: async (values, words, { env, progress, err }) => {
     const { 'same-cluster': sameCluster = false } = values;
     const path = oneFile(words, 'restore FILE');
     const until = values.until === undefined ? undefined : parseUntil(values.until);
@@ -46,6 +46,7 @@ export const program = defineProgram(USAGE, {
     const members = changedMembers(config);
     const onChecked = (done: number, total: number): void => progress.count(done, total, 'entries checked');
     const file = await chooseBackup(path, onChecked);
+    if (until === undefined) for (const warning of laterEndWarnings(path, file)) err(warning);
     const restored = await restoreBackup({
       file,
       findEnd: until && (() => chooseEnd(file, until, onChecked).finally(() => progress.restart())),

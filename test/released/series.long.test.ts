@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { BackupShell } from '../integration/backups/BackupShell';
+import { BackupShell } from '../support/cluster/BackupShell';
 import { HttpCluster } from '../support/cluster/HttpCluster';
 import { healthy } from '../support/cluster/onCluster';
 import { clientOf, urlsOf } from '../support/cluster/transferShell';

@@ -1,4 +1,11 @@
-import { answerOf, noAnswer, parse, refusalOf, type NodeAnswer } from '../../client/answers/answers';
+import {
+  answerOf,
+  noAnswer,
+  parse,
+  refusalOf,
+  unreachable,
+  type NodeAnswer,
+} from '../../client/answers/answers';
 import { lacksFeature, missingFeature } from '../../client/answers/nodeFeatures';
 import { Fault, RequestError } from '../../client/clientErrors';
 import { Deadline } from '../../client/nodes/Deadline';
@@ -17,15 +24,18 @@ import {
 } from '../../limits';
 import { headOfJson, lastIndexOf, type BackupHead } from '../../storage/backup/BackupHead';
 import type { BackupSource, PageRequest } from '../../storage/backup/BackupSource';
+import { escapeControls } from '../../text/escapeControls';
 import { ShellRequests, type RemoteCluster } from '../remote/ShellRequests';
 
 /** A cluster as the source of a backup. Any of its nodes may answer each request. */
 export class BackupOverHttp implements BackupSource {
   private readonly requests: ShellRequests;
+  private readonly damaged = new Set<string>();
 
   constructor(
     cluster: RemoteCluster,
     private readonly signal: AbortSignal,
+    private readonly warn: (line: string) => void,
   ) {
     this.requests = new ShellRequests(cluster);
   }
@@ -39,16 +49,14 @@ export class BackupOverHttp implements BackupSource {
     });
   }
 
-  read(from: number, { head, isChecked }: PageRequest): Promise<readonly Entry[]> {
-    const range = `identity=${head.identity ?? ''}&from=${from}&to=${lastIndexOf(head)}`;
-    const path = `/v1/backup/entries?${range}${isChecked ? '' : '&unchecked=true'}`;
+  read(from: number, { head, check }: PageRequest): Promise<readonly Entry[]> {
+    const path = `/v1/backup/entries?identity=${head.identity ?? ''}&from=${from}&to=${lastIndexOf(head)}`;
     return this.get(path, TRANSFER_DEADLINE_MS, (answer) => {
       if (answer.head?.header('content-type')?.startsWith(ENTRIES_TYPE) !== true) throw noAnswer(answer);
-      try {
-        return decodeEntries(Buffer.from(answer.text, 'latin1'));
-      } catch (error) {
-        throw isChecked && error instanceof MalformedEntryError ? noAnswer(answer) : error;
-      }
+      const page = decodeEntries(Buffer.from(answer.text, 'latin1'));
+      const fault = check?.(page) ?? null;
+      if (fault !== null) throw new MalformedEntryError(fault);
+      return page;
     });
   }
 
@@ -62,15 +70,18 @@ export class BackupOverHttp implements BackupSource {
     let oldNodes = 0;
     const attempt = async (request: HttpRequest): Promise<T> => {
       const answer = await this.answerTo(request, path);
-      if (answer.status === 200) return decode(answer);
+      try {
+        if (answer.status === 200) return decode(answer);
+      } catch (error) {
+        throw error instanceof MalformedEntryError ? this.damageAt(answer, error) : error;
+      }
       const refusal = refusalOf(answer);
       if (lacksFeature(refusal, 'backupOverHttp')) {
         const error = missingFeature('backupOverHttp', refusal);
         throw ++oldNodes < BACKUP_OLD_NODE_TRIES ? new Fault(error, false) : error;
       }
-      // A node answers INTERNAL if its disk is damaged. Another node has the same entries.
       throw refusal instanceof RequestError && refusal.code === 'INTERNAL'
-        ? new Fault(refusal, false)
+        ? this.damageAt(answer, refusal)
         : refusal;
     };
     const work = { times: requests.times, length: BACKUP_EXTENT_BYTES, attempt };
@@ -83,6 +94,14 @@ export class BackupOverHttp implements BackupSource {
         await deadline.pause(thrown, requests.endpoints.retryAfter());
       }
     }
+  }
+
+  /** Warns once of each address whose data are wrong. The returned fault makes another node serve them. */
+  private damageAt({ url }: NodeAnswer, cause: Error): Fault {
+    const error = unreachable(url, `${cause.message}; stop that node, and verify its data directory`, cause);
+    if (!this.damaged.has(url)) this.warn(escapeControls(`warning: ${error.message}`));
+    this.damaged.add(url);
+    return new Fault(error, false);
   }
 
   private async answerTo(request: HttpRequest, path: string): Promise<NodeAnswer> {

@@ -55,8 +55,8 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
       const receipts = withReceipts ? await collectReceipts(head.floor, readReceipts) : null;
       return receipts === null ? head : { ...head, receipts };
     },
-    read: async (from, { isChecked }) => {
-      const bytes = isChecked || !canLocate ? null : await readFromFile(from);
+    read: async (from, { check }) => {
+      const bytes = check === undefined && canLocate ? await readFromFile(from) : null;
       if (bytes !== null) return decodeEntries(bytes);
       const { entries } = pageSchema.parse(await client.request(`${PAGE}${ending} ${from}`));
       return decodeEntries(Buffer.from(entries, 'base64'));

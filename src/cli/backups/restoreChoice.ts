@@ -6,6 +6,7 @@ import { findPoint, rangeOf, type Until } from '../../storage/backup/findPoint';
 import type { RestoredBackup } from '../../storage/backup/restoreBackup';
 import { allSeries, hasSeriesName, isFolder, Series } from '../../storage/backup/Series';
 import { pathOf, type Backup } from '../../storage/backup/SeriesReader';
+import { escapeControls } from '../../text/escapeControls';
 import { wholeNumber } from '../commands/wholeNumber';
 import { indexOrTime } from '../shell/indexOrTime';
 import { badArgument } from '../shell/parseOptions';
@@ -51,9 +52,24 @@ export async function chooseBackup(path: string, onProgress: OnProgress): Promis
 }
 
 /**
+ * Warns of each series in a folder that goes further than the chosen one. That happens if increments were
+ * added during a whole backup, or if the nodes went back to an older copy of their data.
+ */
+export function laterEndWarnings(path: string, chosen: Backup): string[] {
+  if (!(chosen instanceof Series)) return [];
+  const endOf = ({ files }: Series): number => files.reduce((end, { last }) => Math.max(end, last), 0);
+  return allSeries(path)
+    .filter((series) => series.path !== chosen.path && endOf(series) > endOf(chosen))
+    .map((series) =>
+      escapeControls(`warning: the earlier series ${series.path} has more entries: compare them by verify`),
+    );
+}
+
+/**
  * Raft's index of the entry that --until means.
  *
- * @throws RequestError BAD_ARGUMENT, with the range of each series, if the backup has no such point; FileError
+ * @throws RequestError BAD_ARGUMENT, with the range of each series, if the backup has no such point;
+ * FileError
  */
 export async function chooseEnd(backup: Backup, until: Until, onProgress: OnProgress): Promise<number> {
   const point = await findPoint(backup, until, onProgress);

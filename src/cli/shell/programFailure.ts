@@ -32,7 +32,7 @@ export function programFailure(thrown: unknown): ProgramFailure {
   const error = asFileError(toError(thrown));
   const closed = closedFolderOf(error);
   const message =
-    closed === null ? error.message : `this user may not enter the folder ${closed}: ${error.message}`;
+    closed === null ? error.message : `${error.message} (this user may not enter the folder ${closed})`;
   if (error instanceof PartialFailure) return { ...programFailure(error.cause), message, ...error.counts };
   if (error instanceof FileError || error instanceof StartError)
     return { code: error.code, message, status: error.exitStatus };

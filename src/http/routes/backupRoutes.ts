@@ -20,9 +20,12 @@ import { identitySchema, numberIn } from '../contract/schemas';
 import { checkIdentity, notJoined } from '../requests/position';
 import { checked } from '../requests/requestBody';
 
-const flag = z.literal('true', 'must be true, or left out').optional();
-
-const headQuerySchema = z.strictObject({ receipts: flag.describe('adds the receipts of trimmed entries') });
+const headQuerySchema = z.strictObject({
+  receipts: z
+    .literal('true', 'must be true, or left out')
+    .optional()
+    .describe('adds the receipts of trimmed entries'),
+});
 
 const entriesQuerySchema = z.strictObject({
   identity: identitySchema.describe('the identity in the head'),
@@ -30,7 +33,6 @@ const entriesQuerySchema = z.strictObject({
     'the position of the first entry; positions count all entries',
   ),
   to: numberIn(1, ENTRY_NUMBER_MAX).describe('the position of the backup’s last entry'),
-  unchecked: flag.describe('the caller checks the hashes, so the node need not'),
 });
 
 export function backupRoutes(): readonly Route[] {
@@ -66,7 +68,7 @@ function entriesRoute(memory: MemoryBudget): Route {
     path: '/v1/backup/entries',
     operationId: 'getBackupEntries',
     scope: 'read',
-    summary: 'For mokka-cluster backup: the first entries of a range, as they are stored.',
+    summary: 'For mokka-cluster backup: the first entries of a range, as they are stored, and unchecked.',
     querySchema: entriesQuerySchema,
     answers: { 200: { description: 'At least one entry, in binary', content: { [ENTRIES_TYPE]: null } } },
     serve: async (exchange, { node }) => {
@@ -77,7 +79,7 @@ function entriesRoute(memory: MemoryBudget): Route {
       await waitForEntry(log, query.to);
       exchange.holdUntilClosed(await memory.take(BACKUP_EXTENT_BYTES + ENTRY_BYTES_MAX));
       if (exchange.gone) return;
-      const bytes = await readEntries(log, query);
+      const bytes = await readEntries(log, query.from, query.to - query.from + 1);
       exchange.throwIfRefused();
       exchange.answer({
         status: 200,
@@ -105,7 +107,9 @@ async function readHead({ log, clusterId }: BackedUpLog, withReceipts: boolean):
   return receipts === null ? head : { ...head, receipts: receipts.bytes.toString('base64') };
 }
 
-/** Waits until this node has committed the entry at an index. @throws RequestError POSITION_FOREIGN, NO_LEADER */
+/**
+ * Waits until this node has committed the entry at an index. @throws RequestError POSITION_FOREIGN, NO_LEADER
+ */
 async function waitForEntry(log: CommittedLog, index: number): Promise<void> {
   for (const confirmed of [false, true]) if (((await log.head(confirmed))?.last.index ?? 0) >= index) return;
   throw new RequestError(
@@ -114,12 +118,16 @@ async function waitForEntry(log: CommittedLog, index: number): Promise<void> {
   );
 }
 
-async function readEntries(
-  log: CommittedLog,
-  { from, to, unchecked }: z.infer<typeof entriesQuerySchema>,
-): Promise<Buffer> {
-  const count = to - from + 1;
-  const extent = unchecked && (await log.locate?.(from));
+/**
+ * The caller checks the hashes. A read through the store would stop a node whose segment is damaged, and so
+ * one backup could stop a majority.
+ */
+async function readEntries(log: CommittedLog, from: number, count: number): Promise<Buffer> {
+  const extent = (await log.locate?.(from)) ?? null;
   const bytes = extent && (await readExtent(extent, count));
-  return bytes ?? encodeEntries((await log.read(from)).slice(0, count));
+  if (bytes !== null) return bytes;
+  // A trim may have removed the file meanwhile.
+  if (extent === null || (await log.locate?.(from)) === null)
+    return encodeEntries((await log.read(from)).slice(0, count));
+  throw new RequestError('INTERNAL', `the file ${extent.name} of this node is damaged or cannot be read`);
 }

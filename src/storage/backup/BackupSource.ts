@@ -21,8 +21,11 @@ export interface BackupSource {
 export interface PageRequest {
   /** The backup that the entries are for. */
   readonly head: BackupHead;
-  /** Whether the node must check their hashes. That is most of its work. */
-  readonly isChecked: boolean;
+  /**
+   * Returns why a page is wrong, or null. It is set where the source must take more care, as after a wrong
+   * page. A local node then checks its disk, and a cluster tries its other nodes.
+   */
+  readonly check?: ((page: readonly Entry[]) => string | null) | undefined;
 }
 
 /** Called with the number of entries done, and of all entries. */

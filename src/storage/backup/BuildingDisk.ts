@@ -7,8 +7,8 @@ import type { StoreFile } from '../StoreDisk';
 type Done = (error: Error | null) => void;
 
 /**
- * The disk of a store that a restore builds. It syncs the journal only at the end, since nobody uses the store
- * after an earlier crash. It also lets the restore wait for the store's work in the background.
+ * The disk of a store that a restore builds. It syncs the journal only at the end, since nobody uses the
+ * store after an earlier crash. It also lets the restore wait for the store's work in the background.
  */
 export class BuildingDisk extends DirectoryDisk {
   private readonly running = new Set<Promise<void>>();

@@ -8,7 +8,7 @@ export interface RestorePoint {
   readonly index: number;
   /** The number of the last log up to there. */
   readonly logNumber: number;
-  /** The time of that log. If the backup does not have the log, the time of the entry. */
+  /** The time of that log. If the log is trimmed, that of the floor's receipt, or else of the entry. */
   readonly createdAt: number;
 }
 
@@ -61,7 +61,9 @@ export class RestorePoints {
 
   /** Describes the entry that was added last. */
   at({ index, logNumber, createdAt }: Entry): RestorePoint {
-    return { index, logNumber, createdAt: this.lastLog?.createdAt ?? createdAt };
+    const { floor, receipts } = this.head;
+    const dated = this.lastLog ?? receipts?.at(floor.index);
+    return { index, logNumber, createdAt: dated?.createdAt ?? createdAt };
   }
 
   private endsCopies(entry: Entry): boolean {

@@ -8,8 +8,8 @@
  * | `000001/FIRST-LAST-HASH.increment` | later entries |
  * | `partial-RANDOM/` | a series or an increment that is not complete yet |
  *
- * FIRST and LAST are Raft's indexes, and HASH begins the last entry's hash. So equal names have equal entries.
- * Two runs at once may write ranges that overlap. All other names are ignored.
+ * FIRST and LAST are Raft's indexes, and HASH begins the last entry's hash. So equal names have equal
+ * entries. Two runs at once may write ranges that overlap. All other names are ignored.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -19,7 +19,7 @@ import { damagedBackup, lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
 
 const SERIES_DIGITS = 6;
-const SERIES_NAME = /^\d{6,15}$/;
+const SERIES_NAME = /^\d{6,}$/;
 const HASH_DIGITS = 16;
 const FILE_NAME = /^(\d{20})-(\d{20})-[0-9a-f]{16}\.(backup|increment)$/;
 
@@ -92,7 +92,9 @@ export class Series {
     throw foreignFile(path, `is of another cluster than ${this.base.name}`);
   }
 
-  /** Reads the header of a file, and checks that the file is not cut. It reads no entries. @throws as `open` */
+  /**
+   * Reads the header of a file, and checks that the file is not cut. It reads no entries. @throws as `open`
+   */
   headOf(file: SeriesFile, cluster?: BackupHead): BackupHead {
     const reader = this.open(file, cluster);
     try {
@@ -104,8 +106,8 @@ export class Series {
   }
 
   /**
-   * The header of the last file that is of the base's cluster, and not cut; null if there is none. It describes
-   * even a damaged series.
+   * The header of the last file that is of the base's cluster, and not cut; null if there is none. It
+   * describes even a damaged series.
    */
   newestHead(): BackupHead | null {
     const cluster = unlessBad(() => this.headOf(this.base)) ?? undefined;
@@ -136,11 +138,11 @@ export function allSeries(folder: string): Series[] {
 export function seriesNames(folder: string): string[] {
   return readdirSync(folder)
     .filter((name) => SERIES_NAME.test(name))
-    .sort((one, other) => Number(one) - Number(other));
+    .sort((one, other) => Number(BigInt(one) - BigInt(other)));
 }
 
 export function nextSeriesName(names: readonly string[]): string {
-  return String(Number(names.at(-1) ?? 0) + 1).padStart(SERIES_DIGITS, '0');
+  return String(BigInt(names.at(-1) ?? 0) + 1n).padStart(SERIES_DIGITS, '0');
 }
 
 /** Returns false if the stat fails. A read of the path then reports why. */
@@ -162,7 +164,9 @@ export function foreignFile(path: string, reason: string): FileError {
   return new FileError('BACKUP_FOREIGN', `${path} ${reason}: move it out of the series`);
 }
 
-/** Returns null if `read` finds a damaged or foreign file. Other errors are thrown, such as a denied access. */
+/**
+ * Returns null if `read` finds a damaged or foreign file. Other errors are thrown, such as a denied access.
+ */
 export function unlessBad<T>(read: () => T): T | null {
   try {
     return read();

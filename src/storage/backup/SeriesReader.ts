@@ -87,7 +87,7 @@ export class SeriesReader {
       } catch (cause) {
         if (!(cause instanceof FileError)) throw cause;
         const until = logNumber > 0 ? logNumber : `position:${index}`;
-        const advice = `The earlier files are whole, so ${series.path} can be restored with --until ${until}`;
+        const advice = `In the last series, the next backup replaces a missing or removed file, unless its entries are trimmed. The earlier files are whole, so ${series.path} can be restored with --until ${until}`;
         throw new FileError(cause.code, `${cause.message}. ${advice}`, { cause });
       }
     }

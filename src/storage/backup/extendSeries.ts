@@ -1,6 +1,6 @@
 /**
- * `backup --into`. It takes no lock. A file or a series appears by one rename, when it is complete and on disk.
- * The folder is listed before the head is requested, so the head is never older than a listed file.
+ * `backup --into`. It takes no lock. A file or a series appears by one rename, when it is complete and on
+ * disk. The folder is listed before the head is requested, so the head is never older than a listed file.
  */
 import { existsSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -65,7 +65,7 @@ async function extend(options: SeriesOptions): Promise<ExtendedSeries> {
   const { source, folder, full = false } = options;
   const names = seriesNames(folder);
   const [series] = newestSeries(folder, names);
-  const outcome = series === undefined ? 'first' : full ? 'full' : await continueSeries(series, options);
+  const outcome = series === undefined ? 'first' : await (full ? endSeries : continueSeries)(series, options);
   if (typeof outcome !== 'string') return outcome;
   const head = identified(await source.head(true));
   refuseOtherCluster(folder, head);
@@ -74,6 +74,15 @@ async function extend(options: SeriesOptions): Promise<ExtendedSeries> {
   // Another run has begun that series meanwhile, perhaps with fewer entries.
   if (!isFirst) return extend({ ...options, full: false });
   return { series: path, made: join(path, fileNameOf(head)), head, newSeries: outcome };
+}
+
+/**
+ * A new series of a trimmed log with pairs has no point before its last trim. So the old one must reach it.
+ */
+async function endSeries(series: Series, options: SeriesOptions): Promise<'full'> {
+  const { hasPairs = false, floor } = await options.source.head(false);
+  if (hasPairs && floor.index > 0) await continueSeries(series, options);
+  return 'full';
 }
 
 /** Adds an increment if there are new entries, or returns why the series cannot go on. */
@@ -91,7 +100,10 @@ async function continueSeries(
   const continued = { series: series.path, head, newSeries: null };
   if (now.headHash === last.headHash) return { ...continued, made: null };
   if (head.entries <= 0 || lastLogOf(now) < lastLogOf(last)) return 'diverged';
-  const [next] = await source.read(head.floor.index + 1, { head: { ...head, entries: 1 }, isChecked: true });
+  const [next] = await source.read(head.floor.index + 1, {
+    head: { ...head, entries: 1 },
+    check: () => null,
+  });
   if (next === undefined || !followsHash(next, head.floor)) return 'diverged';
   const made = join(series.path, fileNameOf(head));
   await write(head, options, (file) => publish(file, made));

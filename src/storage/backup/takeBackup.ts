@@ -5,8 +5,8 @@ import type { LogPoint } from '../../entry/LogPoint';
 import { BACKUP_TRIES_MAX } from '../../limits';
 import { PairCheck, type CheckedPairs } from '../PairCheck';
 import { chainFault } from '../storeRules';
-import { lastIndexOf, type BackupHead } from './BackupHead';
-import type { BackupSource, OnProgress } from './BackupSource';
+import { lastIndexOf, lastLogOf, type BackupHead } from './BackupHead';
+import type { BackupSource, OnProgress, PageRequest } from './BackupSource';
 import { BackupWriter } from './BackupWriter';
 
 /** A backup that was written. */
@@ -73,35 +73,36 @@ export async function copyLog(
     await writer.add(page);
     onProgress(last.index - floor.index, entries);
   }
-  if (entryHashHex(last) !== head.headHash)
+  if (entryHashHex(last) !== head.headHash || last.logNumber !== lastLogOf(head))
     throw mismatch(source, `the node's entry ${last.index} is not the one that it named`);
   return { ...head, lastTerm: last.term, trimsTo, ...pairs.result };
 }
 
 /**
- * Yields the entries of a head. The next page is requested before the present one is checked. The node
- * checks a page only after it has failed here, and so finds out whether its own disk is damaged.
+ * Yields the entries of a head. The next page is requested before the present one is checked. A wrong page is
+ * requested once more.
  */
 async function* checkedPages(source: BackupSource, head: BackupHead): AsyncGenerator<readonly Entry[]> {
   const end = lastIndexOf(head);
-  const readAfter = async (index: number, isChecked: boolean): Promise<readonly Entry[]> =>
-    index === end ? [] : (await source.read(index + 1, { head, isChecked })).slice(0, end - index);
+  const readAfter = async (index: number, check?: PageRequest['check']): Promise<readonly Entry[]> =>
+    index === end ? [] : (await source.read(index + 1, { head, check })).slice(0, end - index);
   const readAhead = (index: number): Promise<readonly Entry[]> => {
-    const page = readAfter(index, false).catch(noneIfMalformed);
+    const page = readAfter(index).catch(noneIfMalformed);
     // Nobody awaits this page if the one before it fails.
     page.catch(() => undefined);
     return page;
   };
   let last: LogPoint = head.floor;
+  const check = (page: readonly Entry[]): string | null => pageFault(page, last);
   let next = readAhead(last.index);
   while (last.index < end) {
     let page = await next;
     next = readAhead(last.index + page.length);
     // Lets that request leave.
     await nextTurn();
-    if (pageFault(page, last) !== null) {
-      page = await readAfter(last.index, true);
-      const fault = pageFault(page, last);
+    if (check(page) !== null) {
+      page = await readAfter(last.index, check);
+      const fault = check(page);
       if (fault !== null) throw mismatch(source, fault);
       next = readAhead(last.index + page.length);
     }

@@ -9,7 +9,7 @@ import { ownSeed } from '../../support/ownSeed';
 import { freeStartPort } from '../../support/ports';
 import { Random } from '../../support/Random';
 import { until } from '../../support/until';
-import { BackupShell } from './BackupShell';
+import { BackupShell } from '../../support/cluster/BackupShell';
 
 /** A shop runs through leader kills and retention, with a backup each second. Then it is restored to many points. */
 jest.setTimeout(1_400_000);

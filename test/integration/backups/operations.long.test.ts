@@ -9,7 +9,7 @@ import { namesBelow } from '../../support/namesBelow';
 import { section, textOf } from '../../support/pages';
 import { freeStartPort } from '../../support/ports';
 import { until } from '../../support/until';
-import { BackupShell } from './BackupShell';
+import { BackupShell } from '../../support/cluster/BackupShell';
 
 /** What operators do with a series, by the manual's commands and the shipped scripts. */
 

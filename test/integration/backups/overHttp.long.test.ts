@@ -7,8 +7,9 @@ import { healthy } from '../../support/cluster/onCluster';
 import { clientOf, urlsOf } from '../../support/cluster/transferShell';
 import { mountSmall, unless, unmount, whyNoMount } from '../../support/processes/disturbances';
 import { readAll } from '../../support/storage/backupFixture';
+import { until } from '../../support/until';
 import { missing, PROXIES, ReverseProxy } from '../http/proxies/ReverseProxy';
-import { BackupShell } from './BackupShell';
+import { BackupShell } from '../../support/cluster/BackupShell';
 
 /** `backup --url` of a trimmed log of 20 MB, while nodes, links, disks and the program itself fail. */
 
@@ -27,6 +28,7 @@ beforeAll(async () => {
 beforeEach(async () => {
   for (const index of [0, 1, 2]) if (http.cluster.node(index).hasEnded) http.start(index);
   await healthy(http.cluster);
+  await http.cluster.converged();
   shell = new BackupShell(http);
 });
 afterEach(() => Promise.all(endings.splice(0).map((end) => end())));
@@ -83,7 +85,7 @@ test.each([
 test.each([
   ['of another identity', `identity=${'ab'.repeat(16)}&from=99&to=99`, 'POSITION_FOREIGN'],
   ['whose end does not exist', 'from=99&to=9999', 'POSITION_FOREIGN'],
-  ['that are trimmed, but still in a segment', 'from=2&to=99&unchecked=true', 'TRIMMED'],
+  ['that are trimmed, but still in a segment', 'from=2&to=99', 'TRIMMED'],
   ['of an empty range', 'from=99&to=98', 'BAD_ARGUMENT'],
 ])('a request for entries %s is refused', async (_, query, code) => {
   const answer = await http.fetch(1, `/v1/backup/entries?${query}&identity=${await http.cluster.identity()}`);
@@ -146,13 +148,35 @@ unless(whyNoMount())('a backup onto a full disk fails, and leaves its folder val
   }
 });
 
-test('a node with a damaged segment stops, and no backup of it is written', async () => {
-  const directory = http.cluster.directoryOf(0);
-  const segment = join(directory, 'log', `${'1'.padStart(20, '0')}.seg`);
-  writeFileSync(segment, readFileSync(segment).fill(0, 9_000_000, 9_000_001), { flag: 'r+' });
-  expect((await shell.start('backup file').ended).status).not.toBe(0);
-  expect(readdirSync(shell.folder)).toEqual(['node_modules']);
-  await http.cluster.node(0).exited;
-  expect(http.cluster.node(0).lastWords).toContain('DATA_DAMAGED');
-  rmSync(directory, { recursive: true });
-});
+test.each([1, 20_000])(
+  '%i damaged bytes at a node are taken from another, and stop it only in a local backup',
+  async (length) => {
+    const directory = http.cluster.directoryOf(0);
+    const folder = join(directory, 'log');
+    await until(60_000, 'the first segment is full', () => readdirSync(folder)[1]);
+    const segment = join(folder, readdirSync(folder).sort()[0] ?? '');
+    writeFileSync(segment, readFileSync(segment).fill(0, 9_000_000, 9_000_000 + length), { flag: 'r+' });
+    const other = http.cluster.node(1);
+    other.signalGroup('SIGSTOP');
+    endings.push(() => other.signalGroup('SIGCONT'));
+    await http.cluster.leader([http.cluster.node(0), http.cluster.node(2)]);
+    const urls = [0, 1].map((index) => `http://127.0.0.1:${http.portOf(index)}`);
+    const remote = shell.start(`backup --into backups --url ${urls.join()}`);
+    await until(
+      60_000,
+      'the backup warns',
+      () => remote.stderr.includes(`warning: ${urls[0]}`) || undefined,
+      () => remote.printed,
+    );
+    other.signalGroup('SIGCONT');
+    expect(await remote.ended).toMatchObject({ status: 0 });
+    await expectWhole('backups');
+    expect(await http.cluster.node(0).info()).toMatchObject({ index: LOGS });
+
+    expect((await shell.start('backup file').ended).status).not.toBe(0);
+    expect(readdirSync(shell.folder)).toEqual(['backups', 'node_modules']);
+    await http.cluster.node(0).exited;
+    expect(http.cluster.node(0).lastWords).toContain('DATA_DAMAGED');
+    rmSync(directory, { recursive: true });
+  },
+);

@@ -16,7 +16,7 @@ import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
 
 const entries = buildLog([empty(1), ...logs(5)]);
-const REQUEST = { head: headOf(entries), isChecked: false };
+const REQUEST = { head: headOf(entries) };
 
 /** A log that a leader confirms, or not. */
 function logOf(

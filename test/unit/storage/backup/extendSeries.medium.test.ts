@@ -95,6 +95,25 @@ test('a full backup begins a series above every number in use', async () => {
   expect(await log.backUp(true)).toMatchObject({ newSeries: 'full', series: join(log.folder, '000010') });
 });
 
+test('a full backup of a trimmed log with pairs first continues the old series', async () => {
+  await log
+    .add([{ term: 1, kv: 'put' }, ...logs(2)])
+    .trim(3)
+    .backUp(true);
+  expect(allSeries(log.folder).map(({ files }) => files.at(-1)?.last)).toEqual([11, 11]);
+});
+
+test('a series after a very high number is found again', async () => {
+  mkdirSync(join(log.folder, '9'.repeat(20)));
+  const { series } = await log.backUp(true);
+  expect(await log.backUp()).toMatchObject({ series });
+});
+
+test('no file is written whose head miscounts its logs', async () => {
+  log.head = () => Promise.resolve({ ...headOf(log.entries), logs: 1 });
+  await expect(log.backUp(true)).rejects.toThrow('is not the one that it named');
+});
+
 test('the next run closes a gap in its series', async () => {
   await log.add(logs(1)).backUp();
   rmSync(log.file(1));
@@ -173,7 +192,8 @@ test.each([
   const checked: number[] = [];
   const source: BackupSource = {
     head: () => log.head(true),
-    read: (from, { isChecked }) => {
+    read: (from, { check }) => {
+      const isChecked = check !== undefined;
       if (isChecked) checked.push(from);
       return from === 4 && !isChecked ? badPage() : log.read(from);
     },

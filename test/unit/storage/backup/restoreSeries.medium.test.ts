@@ -218,6 +218,7 @@ describe('a series that begins after a trim to log 2, which followed log 5', () 
 test('a series whose logs are all trimmed is restored until the last of them, and no earlier one', async () => {
   await log.add([PUT, PUT]).trim(3).add(logs(1)).backUp();
   expect(await until(2)).toMatchObject({ end: 4, level: 2 });
+  expect((await until(timeAt(3))).stdout).toContain(`log 2 (${timeAt(3)})`);
   for (const point of [1, timeAt(2)]) expect(await until(point)).toMatchObject({ status: 2 });
 });
 
@@ -238,6 +239,14 @@ test('a folder with several identities is listed, and only a named series is res
     expect.stringMatching(/000001 covers .* log 3 .*identity 1d.*000002 covers no log.*identity ee/),
   ]);
   expect(await restore(join(log.folder, '000001'))).toMatchObject({ end: 4 });
+});
+
+test('a restore of the last series warns of an earlier one that goes further', async () => {
+  await log.add(logs(3)).backUp();
+  log.entries.pop();
+  await log.backUp();
+  expect((await restore(log.folder)).stderr).toContain('000001 has more entries');
+  expect(await restore(join(log.folder, '000002'))).toMatchObject({ end: 3, stderr: '' });
 });
 
 test('a damaged series hides no later one', async () => {

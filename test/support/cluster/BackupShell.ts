@@ -1,10 +1,10 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { HttpCluster } from '../../support/cluster/HttpCluster';
-import { MOKKA_CLUSTER } from '../../support/processes/programs';
-import { StartedProgram } from '../../support/processes/StartedProgram';
-import { REPOSITORY } from '../../support/repository';
-import { temporaryFolder } from '../../support/temporaryFolder';
+import type { HttpCluster } from './HttpCluster';
+import { MOKKA_CLUSTER } from '../processes/programs';
+import { StartedProgram } from '../processes/StartedProgram';
+import { REPOSITORY } from '../repository';
+import { temporaryFolder } from '../temporaryFolder';
 
 /** The JSON of `backup` and `restore`, as far as tests read it. */
 interface Result {
