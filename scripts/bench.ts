@@ -10,6 +10,7 @@ import { resolveCommit } from './bench/against/commitBuild';
 import { measureAgainst } from './bench/against/measureAgainst';
 import { measureConsumers } from './bench/consumers/measureConsumers';
 import { compareFailover, comparePeers } from './bench/measures/peers';
+import { measureBackups } from './bench/measures/backups';
 import { measureCatchUp } from './bench/measures/catchUp';
 import { compareClients } from './bench/measures/clients';
 import { measureClientPauses } from './bench/measures/clientPauses';
@@ -84,6 +85,7 @@ async function runMeasures(run: Run): Promise<void> {
     [options.embedded, measureEmbedded],
     [options.keys, measureKeys],
     [options.import, measureTransfer],
+    [options.backup, measureBackups],
     [options.outbox, measureOutbox],
     [options.http, measureHttp],
     [options.readers, measureReaders],

@@ -34,6 +34,7 @@ export interface Row {
     | 'watches'
     | 'slow disk'
     | 'import'
+    | 'backup'
     | 'outbox'
     | 'idle';
   readonly [column: string]: Cell;

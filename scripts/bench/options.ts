@@ -78,6 +78,7 @@ export interface BenchOptions {
   readonly slowDisk: number;
   readonly keys: number;
   readonly import: number;
+  readonly backup: number;
   readonly outbox: number;
   readonly grow: boolean;
   readonly growTo: number;
@@ -159,6 +160,7 @@ const WITH_CLIENT = [
   'slow-disk',
   'keys',
   'import',
+  'backup',
   'outbox',
   'embedded',
   'kv',
@@ -190,6 +192,7 @@ Other measures:
   --keys N          among N logs, such as 1000000: entries and history of a key with 10 logs; scan of keys with N/40, N/20
                     and N/10 logs; scan of a keyPrefix, and single appends without and with it; 1,000 appends with ifKeyLast 0
   --import N        the commands import and export with N lines, beside appendMany, in --rounds N: rates and peak memory
+  --backup N        backup --into --url of N logs and of 1,000 more, verify and restore, in --rounds N: rates and peak memory
   --outbox N        rows a second through the relay of docs/recipes.md, when N rows wait. It needs PostgreSQL
   --embedded        node.log of startNode at the leader and at a follower, beside the client of such members and of
                     ordinary nodes, alternating in --rounds N. By default with --inflight 1,256
@@ -267,6 +270,7 @@ const OPTIONS = {
   'slow-disk': { type: 'string' },
   keys: { type: 'string' },
   import: { type: 'string' },
+  backup: { type: 'string' },
   outbox: { type: 'string' },
   grow: { type: 'boolean', default: false },
   'grow-to': { type: 'string', default: '1000000' },
@@ -326,6 +330,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     slowDisk: countOf('slow-disk', values['slow-disk'], SLOW_DISK_MS_MAX, SLOW_DISK_MS_MIN),
     keys: countOf('keys', values.keys, COUNT_MAX, KEYS_LOGS_MIN),
     import: countOf('import', values.import, COUNT_MAX),
+    backup: countOf('backup', values.backup, COUNT_MAX),
     outbox: countOf('outbox', values.outbox, COUNT_MAX),
     grow: values.grow,
     growTo: wholeNumber('grow-to', values['grow-to'], 1000, COUNT_MAX),

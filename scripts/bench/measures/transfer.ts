@@ -1,26 +1,13 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { closeSync, createWriteStream, openSync } from 'node:fs';
+import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { NewLog } from '../../../src/client';
-import { ROOT } from '../cluster/BenchNode';
-import { peakMemoryOf } from '../cluster/resources';
 import { servedCluster, type ServedCluster } from '../cluster/servedCluster';
 import { Payloads } from '../load/requests';
+import { runCommand, type Cost } from '../load/runCommand';
 import { median } from '../report/percentiles';
 import { msOf, rateOf } from '../report/timing';
 import type { Run } from '../Run';
-
-const PROGRAM = join(ROOT, 'dist', 'bin', 'mokkaCluster.js');
-const MEMORY_POLL_MS = 20;
-
-/** The time of a way to move all logs, and the peak memory of its process if it has its own. */
-interface Cost {
-  readonly ms: number;
-  readonly peak_rss_mb: number | null;
-}
 
 /** The commands `import` and `export`, beside `appendMany` of the same logs. Each round has two new clusters. */
 export async function measureTransfer(run: Run): Promise<void> {
@@ -65,28 +52,9 @@ export async function measureTransfer(run: Run): Promise<void> {
   });
 }
 
-/** Runs a shell command from its start to its end, with stdout in a file. */
-async function runCommand(
-  { life }: Run,
-  { cluster, env }: ServedCluster,
-  words: readonly string[],
-): Promise<Cost> {
-  const output = openSync(join(cluster.directory, 'stdout'), 'w');
-  const start = performance.now();
-  const child = spawn(process.execPath, [PROGRAM, ...words], { env, stdio: ['ignore', output, 'pipe'] });
-  life.track(child, {});
-  closeSync(output);
-  let peak_rss_mb: number | null = null;
-  const polls = setInterval(() => (peak_rss_mb = peakMemoryOf(child.pid) ?? peak_rss_mb), MEMORY_POLL_MS);
-  const [stderr] = await Promise.all([child.stderr === null ? '' : text(child.stderr), once(child, 'close')]);
-  clearInterval(polls);
-  if (child.exitCode !== 0) throw new Error(`${words.join(' ')} failed: ${stderr.trim()}`);
-  return { ms: performance.now() - start, peak_rss_mb };
-}
-
-function* logsOf({ options }: Run): Generator<NewLog> {
+export function* logsOf({ options }: Run, count = options.import): Generator<NewLog> {
   const payloads = new Payloads(options.keyBytes, options.valueBytes);
-  for (let at = 0; at < options.import; at++) yield { key: payloads.key(at), value: payloads.value(at) };
+  for (let at = 0; at < count; at++) yield { key: payloads.key(at), value: payloads.value(at) };
 }
 
 function* linesOf(run: Run): Generator<string> {

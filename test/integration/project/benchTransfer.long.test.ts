@@ -15,6 +15,14 @@ describe('npm run bench', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
+  test('measures a series and its restore with --backup 500', async () => {
+    const { status, stdout, stderr } = await bench(...TINY, ...ONE_NODE_ONCE, '--backup', '500');
+    expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
+    const logsByWay = { whole: 500, increment: 1000, verify: 1500, restore: 1500 };
+    expect(rowsOf(stdout)).toMatchObject(Object.entries(logsByWay).map(([way, logs]) => ({ way, logs })));
+    expect(readdirSync(directory)).toEqual([]);
+  });
+
   unless(serverPath('postgres', '.') === null ? '--outbox needs PostgreSQL' : null)(
     'measures the relay with --outbox 500',
     async () => {
