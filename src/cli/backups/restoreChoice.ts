@@ -1,4 +1,4 @@
-/** What the arguments of `restore` choose: a file or a series, and a point in it. */
+/** Chooses a file or a series, and a point in it, by the arguments of `restore`. */
 import { dirname, resolve } from 'node:path';
 import { FileError } from '../../errors';
 import type { OnProgress } from '../../storage/backup/BackupSource';

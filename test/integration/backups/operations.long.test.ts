@@ -11,7 +11,7 @@ import { freeStartPort } from '../../support/ports';
 import { until } from '../../support/until';
 import { BackupShell } from '../../support/cluster/BackupShell';
 
-/** What operators do with a series, by the manual's commands and the shipped scripts. */
+/** Runs the manual's commands and the shipped scripts for backups on real nodes. */
 
 const WITHIN_MS = 60_000;
 const DAY_MS = 86_400_000;
