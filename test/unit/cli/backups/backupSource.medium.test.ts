@@ -1,0 +1,38 @@
+import { join } from 'node:path';
+import { backupSourceOf } from '../../../../src/cli/backups/backupSource';
+import { LOCATE, PAGE } from '../../../../src/cli/commands/backupCommands';
+import { NodeClient } from '../../../../src/cli/local/NodeClient';
+import { RequestError } from '../../../../src/errors';
+import { SEGMENT_WRITE_BYTES } from '../../../../src/storage/StoreLimits';
+import { loneMember, nodesOfEachTest } from '../../../support/embedded/startedNodes';
+
+let client: NodeClient;
+afterEach(() => client.close());
+const start = nodesOfEachTest();
+
+/** The source of a real node, whose first logs are in a segment. */
+async function openSource() {
+  const { options } = await loneMember();
+  const { log } = await start(options);
+  for (let count = 0; count < 5; count++) await log.kv().put('key', 'v'.repeat(SEGMENT_WRITE_BYTES));
+  client = await NodeClient.connect(join(options.dataDir, 'node-0'));
+  const source = backupSourceOf(client, 'confirmed');
+  const head = await source.head(false);
+  return { source, head, request: jest.spyOn(client, 'request') };
+}
+
+test('a local backup reads a segment itself, and requests a page only for a checked read', async () => {
+  const { source, head, request } = await openSource();
+  const [fromFile] = await source.read(2, { head });
+  expect(request.mock.calls.flat()).toEqual([`${LOCATE} 2`]);
+  const [fromNode] = await source.read(2, { head, check: () => null });
+  expect(request.mock.calls.flat()).toEqual([`${LOCATE} 2`, `${PAGE} 2`]);
+  expect(fromFile).toEqual(fromNode);
+});
+
+test('a node of an earlier release is asked only once to locate entries, and then for pages', async () => {
+  const { source, head, request } = await openSource();
+  request.mockRejectedValueOnce(new RequestError('BAD_COMMAND', 'there is no command'));
+  for (const from of [1, 2]) expect((await source.read(from, { head }))[0]?.index).toBe(from);
+  expect(request.mock.calls.flat()).toEqual([`${LOCATE} 1`, `${PAGE} 1`, `${PAGE} 2`]);
+});
