@@ -14,7 +14,7 @@ import { verifyBackup } from '../storage/backup/verifyBackup';
 import { grouped, type ProgressLine } from '../cli/process/ProgressLine';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { verifyStore, type VerifiedStore } from '../storage/durable/verifyStore';
-import { logsInWords, pairWarnings, rangeInWords } from '../cli/backups/backupOutput';
+import { logsInWords, pairWarnings, rangeInWords, trimInWords } from '../cli/backups/backupOutput';
 
 const USAGE = `npx mokka-cluster verify DIRECTORY [ARCHIVE…]
 npx mokka-cluster verify BACKUP
@@ -81,6 +81,7 @@ async function verifySeries(all: readonly Series[], progress: ProgressLine): Pro
         `whole: ${series.path} ${rangeInWords(found.range)}`,
         `  ${filesInWords(series.files.length)}, identity ${String(found.identity)}, head hash ${found.headHash}`,
       );
+      if (found.lastTrim !== null) lines.push(`  ${trimInWords(found.lastTrim)}`);
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
       faults.push(error);

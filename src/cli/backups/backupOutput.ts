@@ -4,6 +4,7 @@ import { lastLogOf, type BackupHead } from '../../storage/backup/BackupHead';
 import type { ExtendedSeries, SeriesReason } from '../../storage/backup/extendSeries';
 import type { PointRange } from '../../storage/backup/findPoint';
 import type { RestorePoint } from '../../storage/backup/RestorePoints';
+import type { UndoableTrim } from '../../storage/backup/verifyBackup';
 import type { CheckedPairs } from '../../storage/PairCheck';
 import { escapeControls } from '../../text/escapeControls';
 import type { Output } from '../shell/Program';
@@ -58,6 +59,11 @@ export function rangeInWords({ first, last }: PointRange): string {
   return first === null || last === null
     ? 'covers no log that --until can name'
     : `covers ${pointInWords(first)} to ${pointInWords(last)}`;
+}
+
+export function trimInWords({ trimsTo, createdAt, before }: UndoableTrim): string {
+  const time = new Date(createdAt).toISOString();
+  return `its last trim (${time}) removes the logs up to ${trimsTo}; --until ${before.logNumber} ends before it`;
 }
 
 export function pointInWords({ logNumber, createdAt }: RestorePoint): string {

@@ -103,6 +103,15 @@ describe('a series with logs 1 to 3, a put, a transaction of 5 to 7, an election
     expect(await restore(...printedArguments(first.stdout))).toMatchObject({ end: 11, floor: 3 });
   });
 
+  test('is verified with its last trim, and the point before that', async () => {
+    expect((await verify()).stdout).toContain(`(${timeAt(11)}) removes the logs up to 2; --until 8 ends`);
+    await log.add(logs(1)).trim(4).add(logs(1)).backUp();
+    expect((await verify()).stdout).toContain('removes the logs up to 3; --until 9 ends before it');
+    expect(await until(9)).toMatchObject({ end: 12, floor: 3 });
+    await log.backUp(true);
+    expect((await verify(join(log.folder, '000002'))).stdout).not.toContain('trim');
+  });
+
   test('reports its point as JSON', async () => {
     expect(JSON.parse((await restore('--json', '--until', '6', log.folder)).stdout)).toMatchObject({
       result: {
