@@ -74,7 +74,9 @@ function checkCall({ name, local }: ListedProgram, { leading, args }: Call, { en
   const needsNoNote =
     ['node', 'url', 'help'].some((option) => hasOption(args, option)) || args.includes('-h');
   if (local?.warns === true && (env['MOKKA_URL'] ?? '').trim() !== '' && !needsNoNote)
-    err(`note: MOKKA_URL is ignored: ${name} ${local.does}`);
+    err(
+      `note: MOKKA_URL is ignored: ${name} ${local.does}${local.takesUrl === true ? ', unless you give --url' : ''}`,
+    );
 }
 
 /** Fails if npm took one of the program's options for itself, as it does with those before `--`. */

@@ -200,7 +200,8 @@ test('local programs refuse --url, and with MOKKA_URL backup says that it works 
     });
   expect(await startShell(env, 'backup', file).ended).toMatchObject({
     status: 0,
-    stderr: 'note: MOKKA_URL is ignored: backup copies the log of a node of this machine\n',
+    stderr:
+      'note: MOKKA_URL is ignored: backup copies the log of a node of this machine, unless you give --url\n',
   });
   expect(await startShell(env, 'backup', '--node', '1', `${file}2`).ended).toMatchObject({
     status: 0,
