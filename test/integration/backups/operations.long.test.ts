@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { connect } from '../../../src/client';
 import { all } from '../../support/all';
+import { BackupShell } from '../../support/cluster/BackupShell';
 import { ChangingCluster } from '../../support/cluster/ChangingCluster';
 import type { HttpCluster } from '../../support/cluster/HttpCluster';
 import { urlsOf } from '../../support/cluster/transferShell';
@@ -9,7 +10,6 @@ import { namesBelow } from '../../support/namesBelow';
 import { section, textOf } from '../../support/pages';
 import { freeStartPort } from '../../support/ports';
 import { until } from '../../support/until';
-import { BackupShell } from '../../support/cluster/BackupShell';
 
 /** Runs the manual's commands and the shipped scripts for backups on real nodes. */
 
@@ -43,7 +43,6 @@ test('the manual’s steps bring deleted pairs back, but no lock, and keep newer
   const { index } = await config.put('lock', 'holder', { ttlMs: DAY_MS });
   await shell.output('kv delete --prefix config/ --yes');
   await config.put('newer', 'new');
-  await shell.output('backup --into backups');
 
   const port = await freeStartPort();
   const steps = section('docs/backup.md', 'Get deleted pairs back').replace(
@@ -65,8 +64,11 @@ test('the manual’s steps bring deleted pairs back, but no lock, and keep newer
       () => node.printed,
     );
     writeFileSync(join(shell.folder, 'put-back.mjs'), program);
-    const ending = await shell.script(`${exporting} node put-back.mjs < lost.ndjson`, variables).ended;
-    expect(ending).toMatchObject({ status: 0 });
+    const putBack = 'node put-back.mjs < lost.ndjson';
+    const first = await shell.script(`${exporting} ${putBack}`, variables).ended;
+    expect([first.status, first.stdout]).toEqual([0, expect.stringContaining('config/lost is back')]);
+    const second = await shell.script(putBack, variables).ended;
+    expect([second.status, second.stdout]).toEqual([0, expect.not.stringContaining('config/lost')]);
   } finally {
     node.child.kill('SIGKILL');
   }
@@ -148,14 +150,22 @@ test.each([
   },
 );
 
-test('the script of the restore pod replaces each node’s data, unless the restore fails', async () => {
+/** The script that the manual gives to `sh` for a restore. */
+const stepsOf = (heading: string): string =>
+  RegExp(`### ${heading}\n[^]*? -ec '\n([^']*)'`).exec(textOf('docs/services.md'))?.[1] ?? 'false';
+
+test.each([
+  ['systemd', stepsOf('With systemd')],
+  ['Docker', stepsOf('With Docker')],
+  ['Kubernetes', scriptOf('kubernetes-restore.yaml')],
+])('the restore script for %s replaces each node’s data, unless the restore fails', async (_, steps) => {
   await changing.client.kv().put('pair', 'kept');
   await shell.output('backup --into backups');
   await changing.client.kv().put('pair', 'lost');
   await stopAll();
   for (const member of [0, 1, 2]) {
     const run = (from: string) => {
-      const script = scriptOf('kubernetes-restore.yaml').replace('/backups', join(shell.folder, from));
+      const script = steps.replace(/\S+backups$/m, join(shell.folder, from));
       return shell.script(`cd "$DATA_DIR"\n${script}`, { INDEX: String(member) }).ended;
     };
     expect(await run('missing')).toMatchObject({ status: 11 });
