@@ -41,7 +41,10 @@ let warnings: string[];
 let now: number;
 
 const server = createServer((request, response) => {
-  const answer = request.url === '/readyz' ? READY : (answers.shift() ?? refusal(404, 'NOT_FOUND'));
+  // Only a backup takes an answer: a late client of another test may reach this port.
+  const isOfBackup = request.url?.startsWith('/v1/backup/') === true;
+  const next = isOfBackup ? answers.shift() : undefined;
+  const answer = request.url === '/readyz' ? READY : (next ?? refusal(404, 'NOT_FOUND'));
   const { body, status = 200, type = 'application/json', takesMs = 0 } = answer;
   now += takesMs;
   response.writeHead(status, { 'content-type': type, connection: 'close' }).end(body);

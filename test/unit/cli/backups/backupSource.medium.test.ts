@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { backupSourceOf } from '../../../../src/cli/backups/backupSource';
-import { LOCATE, PAGE } from '../../../../src/cli/commands/backupCommands';
+import { HEAD, LOCATE, PAGE, UNCONFIRMED } from '../../../../src/cli/commands/backupCommands';
 import { NodeClient } from '../../../../src/cli/local/NodeClient';
 import { RequestError } from '../../../../src/errors';
 import { SEGMENT_WRITE_BYTES } from '../../../../src/storage/StoreLimits';
@@ -35,4 +35,12 @@ test('a node of an earlier release is asked only once to locate entries, and the
   request.mockRejectedValueOnce(new RequestError('BAD_COMMAND', 'there is no command'));
   for (const from of [1, 2]) expect((await source.read(from, { head }))[0]?.index).toBe(from);
   expect(request.mock.calls.flat()).toEqual([`${LOCATE} 1`, `${PAGE} 1`, `${PAGE} 2`]);
+});
+
+test('a confirmed backup requests a head that the leader confirms', async () => {
+  const { source, request } = await openSource();
+  await source.head(false);
+  const words = request.mock.calls[0]?.[0].split(' ');
+  expect(words?.[0]).toBe(HEAD);
+  expect(words).not.toContain(UNCONFIRMED);
 });

@@ -8,10 +8,11 @@ import { Receipts } from '../../../../src/entry/Receipts';
 import { RequestError, TrimmedError } from '../../../../src/errors';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
 import { BACKUP_MEMORY_BYTES_MAX, BACKUP_RESPONSE_BYTES_MAX } from '../../../../src/limits';
-import { TestServer } from '../../../support/fakes/FakeHttpNode';
+import { TestServer, writeTokens } from '../../../support/fakes/FakeHttpNode';
 import { CLUSTER_ID, IDENTITY, pointOf } from '../../../support/storage/backupFixture';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 import { temporaryFolder } from '../../../support/temporaryFolder';
+import { until } from '../../../support/until';
 
 /** The routes of a backup, at a node that has the entries 3 to 8. */
 
@@ -102,6 +103,26 @@ test('entries whose file is missing without a trim fail with INTERNAL', async ()
   log.locate = () => Promise.resolve({ ...writeSegment(), name: 'missing' });
   expect(await jsonAt(ENTRIES)).toMatchObject({ code: 'INTERNAL' });
 });
+
+test.each([HEAD, ENTRIES])('the response to %s may not be stored by a proxy', async (path) => {
+  expect((await server.fetch(path)).headers.get('cache-control')).toBe('no-store');
+});
+
+test.each([HEAD, ENTRIES])(
+  'a request for %s is refused if its token is revoked while it waits',
+  async (path) => {
+    log.head = async () => {
+      writeTokens(server.tokensFile, ['read']);
+      await until(
+        60_000,
+        'the token is revoked',
+        async () => (await server.fetch('/v1/info')).status === 401 || undefined,
+      );
+      return range(2, 8);
+    };
+    expect((await server.fetch(path)).status).toBe(401);
+  },
+);
 
 test('more responses than the memory budget holds are served one after another', async () => {
   for (let round = 0; round < 20; round++) {

@@ -1,4 +1,4 @@
-import { rmSync, truncateSync } from 'node:fs';
+import { readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { readExtent, type EntryExtent } from '../../../../src/entry/EntryExtent';
 import { decodeEntries, encodeEntries } from '../../../../src/entry/entryFrames';
@@ -26,7 +26,10 @@ beforeEach(async () => {
   store.append(entries, COMMITTED);
   await disk.idle();
 });
-afterEach(() => store.close());
+afterEach(() => {
+  jest.restoreAllMocks();
+  store.close();
+});
 
 function extentAt(from: number): EntryExtent {
   const extent = store[LOCATE](from, MAX_BYTES);
@@ -64,5 +67,14 @@ test.each<[string, (path: string, start: number) => void]>([
 ])('a read of an extent whose file is %s returns null', async (_, spoil) => {
   const extent = extentAt(10);
   spoil(join(extent.directory, extent.name), extent.start);
+  expect(await readExtent(extent)).toBeNull();
+});
+
+test('a read of an extent whose file is cut returns nothing that its memory held before', async () => {
+  const extent = extentAt(10);
+  const path = join(extent.directory, extent.name);
+  const used = readFileSync(path).subarray(extent.start, extent.end);
+  truncateSync(path, extent.start);
+  jest.spyOn(Buffer, 'allocUnsafeSlow').mockReturnValueOnce(used);
   expect(await readExtent(extent)).toBeNull();
 });

@@ -1,5 +1,6 @@
 import fs, { mkdirSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { BuildingDisk } from '../../../../src/storage/backup/BuildingDisk';
 import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
 import { takeBackup } from '../../../../src/storage/backup/takeBackup';
 import type { BackupHead } from '../../../../src/storage/backup/BackupHead';
@@ -8,6 +9,7 @@ import { collectReceipts, Receipts } from '../../../../src/entry/Receipts';
 import { RESTORE_STEP_BYTES, VALUE_BYTES_MAX } from '../../../../src/limits';
 import { DirectoryLock } from '../../../../src/storage/directory/DirectoryLock';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
+import { SEGMENT_SYNC_BYTES } from '../../../../src/storage/StoreLimits';
 import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { OWNER } from '../../../support/storage/owner';
 import { CLUSTER_ID, headOf, pointOf, sourceOf } from '../../../support/storage/backupFixture';
@@ -363,4 +365,42 @@ test('a restore into the backup’s own cluster needs sameCluster', async () => 
   const store = await DurableLogStore.open({ directory, ...owner });
   expect(store.commitIndex).toBe(entries.length);
   store.close();
+});
+
+describe('the disk of a restore', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  test('syncs each file outside the journal', async () => {
+    const synced: number[] = [];
+    jest.spyOn(fs, 'fdatasyncSync').mockImplementation((each) => synced.push(fs.fstatSync(each).ino));
+    await restore();
+    const unsynced = namesBelow(directory).filter((name) => {
+      const stats = fs.statSync(join(directory, name));
+      return stats.isFile() && !name.startsWith('journal-') && !synced.includes(stats.ino);
+    });
+    expect(unsynced).toEqual([]);
+  });
+
+  test('fails the restore if its last sync in the background fails', async () => {
+    rmSync(file);
+    await takeBackup(sourceOf(buildLog(logs(2, 1, 0.75 * SEGMENT_SYNC_BYTES))), file);
+    const sync = jest.spyOn(fs, 'fdatasync').mockImplementation(() => undefined);
+    // The sync ends only when the restore waits for it.
+    const idle = jest.spyOn(BuildingDisk.prototype, 'idle');
+    idle.mockImplementation(function (this: BuildingDisk) {
+      idle.mockRestore();
+      setImmediate(() => sync.mock.calls[0]?.[1](new Error('EIO')));
+      return this.idle();
+    });
+    await expect(restore()).rejects.toThrow('EIO');
+    expect(fs.existsSync(directory)).toBe(false);
+  });
+
+  test('is idle only after the work that earlier work has begun', async () => {
+    const disk = new BuildingDisk(data);
+    const later = jest.fn();
+    disk.afterTurn(() => disk.afterTurn(later));
+    await disk.idle();
+    expect(later).toHaveBeenCalled();
+  });
 });

@@ -1,16 +1,28 @@
-import fs, { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import fs, { copyFileSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
 import { seriesOutput } from '../../../../src/cli/backups/backupOutput';
 import { laterEndWarnings } from '../../../../src/cli/backups/restoreChoice';
-import { BACKUP_SYNC_BYTES, RESTORE_STEP_BYTES, VALUE_BYTES_MAX } from '../../../../src/limits';
+import { readConfig } from '../../../../src/config/ClusterConfig';
+import { foundersOf } from '../../../../src/config/members/clusterFingerprint';
+import { buildEntry } from '../../../../src/entry/Entry';
+import {
+  BACKUP_LEFTOVER_MS,
+  BACKUP_SYNC_BYTES,
+  RESTORE_STEP_BYTES,
+  VALUE_BYTES_MAX,
+} from '../../../../src/limits';
 import { findPoint, rangeOf } from '../../../../src/storage/backup/findPoint';
+import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
 import { allSeries, Series } from '../../../../src/storage/backup/Series';
+import { takeBackup } from '../../../../src/storage/backup/takeBackup';
 import { verifyBackup } from '../../../../src/storage/backup/verifyBackup';
 import { MARKER_NAME } from '../../../../src/storage/directory/MarkerFile';
 import { indexName } from '../../../../src/storage/indexName';
 import { runInProcess } from '../../../support/processes/runInProcess';
-import { GrowingLog } from '../../../support/storage/GrowingLog';
+import { pointOf } from '../../../support/storage/backupFixture';
+import { GrowingLog, timeAt } from '../../../support/storage/GrowingLog';
 import { empty, logs } from '../../../support/storage/logFixture';
+import { OWNER } from '../../../support/storage/owner';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 let log: GrowingLog;
@@ -18,6 +30,7 @@ beforeEach(() => (log = new GrowingLog()));
 afterEach(() => jest.restoreAllMocks());
 
 const lastSeries = () => allSeries(log.folder).at(-1) ?? '';
+const newNode = () => ({ INDEX: '0', DATA_DIR: join(temporaryFolder(), 'data') });
 
 function denyAccess(): never {
   throw Object.assign(new Error('permission denied'), { code: 'EACCES' });
@@ -57,6 +70,59 @@ test('a last file of another cluster begins a new series, and does not make the 
   expect(await log.backUp()).toMatchObject({ newSeries: 'damaged' });
 });
 
+test('a folder of another fingerprint is refused, although its last series is unreadable', async () => {
+  await log.backUp();
+  fs.truncateSync((await log.backUp(true)).made ?? '');
+  log.clusterId = 'ee'.repeat(32);
+  await expect(log.backUp()).rejects.toMatchObject({ code: 'BACKUP_FOREIGN' });
+});
+
+test('a full backup of a trimmed log without pairs adds nothing to the old series', async () => {
+  await log.add(logs(3)).backUp();
+  await log.trim(3).backUp(true);
+  expect(allSeries(log.folder).map(({ files }) => files.length)).toEqual([1, 1]);
+});
+
+test('a series and its folder are open only to their owner', async () => {
+  const { series } = await log.backUp();
+  expect([log.folder, series].map((path) => statSync(path).mode & 0o777)).toEqual([0o700, 0o700]);
+});
+
+test.each<[string, () => Promise<string | null>]>([
+  ['an increment', async () => (await log.add(logs(1)).backUp()).made],
+  ['a single file', () => takeBackup(log, join(log.folder, 'file')).then(() => join(log.folder, 'file'))],
+])('the last sync for %s is that of the folder which has its name', async (_, backUp) => {
+  await log.backUp();
+  let synced = 0;
+  jest.spyOn(fs, 'fsyncSync').mockImplementation((file) => (synced = fs.fstatSync(file).ino));
+  const made = (await backUp()) ?? '';
+  expect(synced).toBe(statSync(dirname(made)).ino);
+});
+
+describe('an old leftover', () => {
+  let leftover: string;
+  beforeEach(async () => {
+    await log.backUp();
+    leftover = join(log.folder, `partial-${'0'.repeat(16)}`);
+    fs.mkdirSync(leftover);
+    const old = new Date(Date.now() - 2 * BACKUP_LEFTOVER_MS);
+    fs.utimesSync(leftover, old, old);
+  });
+
+  test('loses its name before its files, so that a suspended run cannot make a series of it', async () => {
+    const remove = jest.spyOn(fs, 'rmSync').mockImplementation(denyAccess);
+    await log.backUp();
+    expect(remove).toHaveBeenCalledTimes(1);
+    expect(fs.existsSync(leftover)).toBe(false);
+  });
+
+  test('is kept if a user has added to its name', async () => {
+    fs.renameSync(leftover, `${leftover}.kept`);
+    await log.backUp();
+    expect(fs.existsSync(`${leftover}.kept`)).toBe(true);
+  });
+});
+
 describe('a run fails, and adds nothing,', () => {
   beforeEach(() => log.backUp());
 
@@ -91,6 +157,41 @@ test('an early point of a long file is refused if the file’s checksum is wrong
   await expect(findPoint(lastSeries(), { logNumber: 1 })).rejects.toMatchObject({ code: 'BACKUP_DAMAGED' });
 });
 
+test('two files with the same range and different entries fail the check of their series', async () => {
+  const other = new GrowingLog();
+  for (const [each, term] of [
+    [log, 1],
+    [other, 2],
+  ] as const) {
+    await each.backUp();
+    await each.add(logs(2, term)).backUp();
+  }
+  copyFileSync(other.file(1), join(dirname(log.file(0)), basename(other.file(1))));
+  await expect(verifyBackup(lastSeries())).rejects.toThrow('differs from the earlier files at position 3');
+});
+
+test('a file whose name has another hash fails the check of its series', async () => {
+  await log.backUp();
+  fs.renameSync(log.file(0), log.file(0).replace(/\w{16}\.backup$/, `${'0'.repeat(16)}.backup`));
+  await expect(verifyBackup(lastSeries())).rejects.toThrow('its header does not match its name');
+});
+
+test('the time of the latest entry is a point, although a clock then went back', async () => {
+  const time = Date.parse(timeAt(100));
+  log.entries.push(
+    buildEntry({ index: 2, term: 2, logNumber: 0, createdAt: time }, null, pointOf(log.entries, 1)),
+  );
+  await log.add(logs(2, 2)).backUp();
+  expect(await findPoint(lastSeries(), { time })).toMatchObject({ logNumber: 2 });
+});
+
+test('a restore carries out a trim that follows the one with which its series began', async () => {
+  const { floor } = log.add(logs(5)).trim(3);
+  await Object.assign(log.trim(5), { floor }).backUp();
+  const options = { directory: temporaryFolder(), owner: OWNER, sameCluster: false };
+  expect(await restoreBackup({ file: lastSeries(), ...options })).toMatchObject({ floor: { index: 5 } });
+});
+
 test('a position that was trimmed before a series began is no point of it', async () => {
   await log.add(logs(4)).trim(3).backUp();
   expect(await findPoint(lastSeries(), { index: 3 })).toBeNull();
@@ -114,8 +215,42 @@ test('a restore does not warn of an earlier series with the same end', async () 
 
 test('the command that a restore prints quotes a path with a space', async () => {
   const { series } = await new GrowingLog(join(temporaryFolder(), 'my backups')).add(logs(1)).backUp();
-  const env = { INDEX: '0', DATA_DIR: join(temporaryFolder(), 'data') };
-  expect((await runInProcess(['restore', series], { env })).stdout).toContain(`--until 1 '${series}'`);
+  expect((await runInProcess(['restore', series], { env: newNode() })).stdout).toContain(
+    `--until 1 '${series}'`,
+  );
+});
+
+test('the command that a restore prints has the whole path of a relative one', async () => {
+  const { series } = await log.add(logs(1)).backUp();
+  const { stdout } = await runInProcess(['restore', relative('.', series)], { env: newNode() });
+  expect(stdout).toContain(`--until 1 ${series}`);
+});
+
+test('a restore until a point of the node’s own cluster needs --same-cluster', async () => {
+  const env = newNode();
+  log.clusterId = foundersOf(readConfig(env)).fingerprint;
+  await log.add(logs(1)).backUp();
+  expect((await runInProcess(['restore', '--until', '1', log.folder], { env })).stderr).toMatch(
+    /^SAME_CLUSTER/,
+  );
+});
+
+test('a restore of a folder is refused, although its last two series have the same identity', async () => {
+  await log.backUp();
+  log.identity = 'ee'.repeat(16);
+  await log.backUp();
+  await log.backUp(true);
+  expect((await runInProcess(['restore', log.folder], { env: newNode() })).stderr).toContain(
+    'several identities',
+  );
+});
+
+test('verify of a file that it may not read does not blame a folder', async () => {
+  await log.backUp();
+  jest.spyOn(fs, 'openSync').mockImplementation((path) => {
+    throw Object.assign(new Error('permission denied'), { code: 'EACCES', path });
+  });
+  expect((await runInProcess(['verify', log.file(0)])).stderr).toMatch(/permission denied$/);
 });
 
 test('a damaged data directory fails verify, although it contains a whole series', async () => {
