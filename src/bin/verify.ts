@@ -6,6 +6,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { badArgument } from '../cli/shell/parseOptions';
 import { defineProgram, type Output } from '../cli/shell/Program';
+import { programFailure, type ProgramFailure } from '../cli/shell/programFailure';
 import { FileError } from '../errors';
 import { allSeries, type Series } from '../storage/backup/Series';
 import { MARKER_NAME } from '../storage/directory/MarkerFile';
@@ -72,7 +73,7 @@ function mayHaveSeries(path: string): boolean {
 /** Checks each series, also after a damaged one. The exit status is that of the last fault. */
 async function verifySeries(all: readonly Series[], progress: ProgressLine): Promise<Output> {
   const lines: string[] = [];
-  const faults: FileError[] = [];
+  const faults: ProgramFailure[] = [];
   for (const series of all) {
     progress.restart();
     try {
@@ -84,13 +85,13 @@ async function verifySeries(all: readonly Series[], progress: ProgressLine): Pro
       if (found.lastTrim !== null) lines.push(`  ${trimInWords(found.lastTrim)}`);
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      faults.push(error);
+      faults.push(programFailure(error));
     }
   }
   return {
     lines: lines.map(escapeControls),
     warnings: faults.map(({ code, message }) => escapeControls(`${code}: ${message}`)),
-    status: faults.at(-1)?.exitStatus ?? 0,
+    status: faults.at(-1)?.status ?? 0,
   };
 }
 

@@ -1,10 +1,11 @@
 /** Chooses a file or a series, and a point in it, by the arguments of `restore`. */
-import { dirname, resolve } from 'node:path';
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
 import { FileError } from '../../errors';
 import type { OnProgress } from '../../storage/backup/BackupSource';
 import { findPoint, rangeOf, type Until } from '../../storage/backup/findPoint';
 import type { RestoredBackup } from '../../storage/backup/restoreBackup';
-import { allSeries, hasSeriesName, isFolder, Series } from '../../storage/backup/Series';
+import { allSeries, hasSeriesName, Series, seriesNames } from '../../storage/backup/Series';
 import { pathOf, type Backup } from '../../storage/backup/SeriesReader';
 import { escapeControls } from '../../text/escapeControls';
 import { wholeNumber } from '../commands/wholeNumber';
@@ -34,7 +35,7 @@ export function untilOf({ index, logNumber, isAtLog }: RestoredBackup['end']): s
  * @throws RequestError BAD_ARGUMENT if the series have several identities; FileError
  */
 export async function chooseBackup(path: string, onProgress: OnProgress): Promise<Backup> {
-  if (!isFolder(path)) return path;
+  if (!existsSync(path) || !statSync(path).isDirectory()) return path;
   const all = allSeries(path);
   const last = all.at(-1);
   if (last === undefined)
@@ -52,17 +53,24 @@ export async function chooseBackup(path: string, onProgress: OnProgress): Promis
 }
 
 /**
- * Warns of each series in a folder that goes further than the chosen one. That happens if increments were
- * added during a whole backup, or if the nodes went back to an older copy of their data.
+ * Warns of each series in a folder that may go further than the chosen one. An earlier one does so if
+ * increments were added during a whole backup, or if the nodes went back to an older copy of their data.
  */
 export function laterEndWarnings(path: string, chosen: Backup): string[] {
   if (!(chosen instanceof Series)) return [];
-  const endOf = ({ files }: Series): number => files.reduce((end, { last }) => Math.max(end, last), 0);
-  return allSeries(path)
-    .filter((series) => series.path !== chosen.path && endOf(series) > endOf(chosen))
-    .map((series) =>
-      escapeControls(`warning: the earlier series ${series.path} has more entries: compare them by verify`),
-    );
+  const longer = allSeries(path).filter(
+    (each) => each.path !== chosen.path && each.lastIndex > chosen.lastIndex,
+  );
+  const names = seriesNames(path);
+  const unfinished = names.slice(names.indexOf(basename(chosen.path)) + 1);
+  return [
+    ...longer.map(
+      (each) => `warning: the earlier series ${each.path} has more entries: compare them by verify`,
+    ),
+    ...unfinished.map(
+      (name) => `warning: ${join(path, name)} has no backup file: its copy may be unfinished`,
+    ),
+  ].map(escapeControls);
 }
 
 /**

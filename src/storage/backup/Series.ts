@@ -11,9 +11,9 @@
  * FIRST and LAST are Raft's indexes, and HASH begins the last entry's hash. So equal names have equal
  * entries. Two runs at once may write ranges that overlap. All other names are ignored.
  */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { lstatSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { FileError } from '../../errors';
+import { FileError, toError } from '../../errors';
 import { indexName } from '../indexName';
 import { damagedBackup, lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
@@ -35,20 +35,34 @@ export interface SeriesFile {
 export class Series {
   private constructor(
     readonly path: string,
-    /** At least one, ordered by their ranges. */
-    readonly files: readonly SeriesFile[],
+    private readonly listing: readonly SeriesFile[] | FileError,
   ) {}
 
-  /** Lists the series at a path; null if that is no folder, or has no file of a series. */
+  /**
+   * Lists the series at a path; null if that is no folder, or has no file of a series. A folder that cannot
+   * be read counts as a series, or a restore would take an older one in silence.
+   */
   static at(path: string): Series | null {
-    if (!isFolder(path)) return null;
-    const files: SeriesFile[] = [];
-    for (const name of readdirSync(path).sort()) {
-      const [, first, last, kind] = FILE_NAME.exec(name) ?? [];
-      if (kind !== undefined)
-        files.push({ name, first: Number(first), last: Number(last), isIncrement: kind === 'increment' });
+    try {
+      const files = listFiles(path);
+      return files.length === 0 ? null : new Series(path, files);
+    } catch (cause) {
+      const { code, message }: NodeJS.ErrnoException = toError(cause);
+      const isRemoved = code === 'ENOENT' && lstatSync(path, { throwIfNoEntry: false }) === undefined;
+      if (isRemoved || code === 'ENOTDIR') return null;
+      return new Series(path, new FileError('FILE_FAILED', `cannot read ${path}: ${message}`, { cause }));
     }
-    return files.length === 0 ? null : new Series(path, files);
+  }
+
+  /** At least one, ordered by their ranges. @throws FileError FILE_FAILED */
+  get files(): readonly SeriesFile[] {
+    if (this.listing instanceof FileError) throw this.listing;
+    return this.listing;
+  }
+
+  /** The highest index in any file, even after a gap. */
+  get lastIndex(): number {
+    return this.files.reduce((end, { last }) => Math.max(end, last), 0);
   }
 
   /** The whole backup with which the series begins. @throws FileError BACKUP_DAMAGED */
@@ -93,6 +107,23 @@ export class Series {
   }
 
   /**
+   * Opens the base. Each folder of backups begins with series 000001, so copies of two such folders can mix
+   * the series of two clusters. Nothing shows which of them is wanted.
+   *
+   * @throws as `open`
+   */
+  openBase(): BackupReader {
+    const bases = this.files.filter(({ isIncrement }) => !isIncrement);
+    const heads = bases.length > 1 ? bases.flatMap((base) => unlessBad(() => this.headOf(base)) ?? []) : [];
+    if (new Set(heads.map(({ identity }) => identity)).size <= 1) return this.open(this.base);
+    const list = heads.map((head) => `${fileNameOf(head)} has ${head.logs} logs`).join(', and ');
+    throw new FileError(
+      'BACKUP_FOREIGN',
+      `${this.path} mixes the series of several clusters: ${list}; sort its files by their dates into a folder for each`,
+    );
+  }
+
+  /**
    * Reads the header of a file, and checks that the file is not cut. It reads no entries. @throws as `open`
    */
   headOf(file: SeriesFile, cluster?: BackupHead): BackupHead {
@@ -119,6 +150,16 @@ export class Series {
   }
 }
 
+function listFiles(folder: string): SeriesFile[] {
+  const files: SeriesFile[] = [];
+  for (const name of readdirSync(folder).sort()) {
+    const [, first, last, kind] = FILE_NAME.exec(name) ?? [];
+    if (kind !== undefined)
+      files.push({ name, first: Number(first), last: Number(last), isIncrement: kind === 'increment' });
+  }
+  return files;
+}
+
 /** Lists the series of a folder one by one, the newest first. */
 export function* newestSeries(folder: string, names = seriesNames(folder)): Generator<Series, void> {
   for (const name of names.toReversed()) {
@@ -143,11 +184,6 @@ export function seriesNames(folder: string): string[] {
 
 export function nextSeriesName(names: readonly string[]): string {
   return String(BigInt(names.at(-1) ?? 0) + 1n).padStart(SERIES_DIGITS, '0');
-}
-
-/** Returns false if the stat fails. A read of the path then reports why. */
-export function isFolder(path: string): boolean {
-  return existsSync(path) && statSync(path).isDirectory();
 }
 
 export function hasSeriesName(path: string): boolean {

@@ -42,7 +42,7 @@ export class SeriesReader {
   /** Opens a backup for `work`, and then closes it. @throws FileError */
   static async read<T>(backup: Backup, work: (reader: SeriesReader) => Promise<T>): Promise<T> {
     const isSeries = backup instanceof Series;
-    const base = isSeries ? backup.open(backup.base) : BackupReader.open(backup);
+    const base = isSeries ? backup.openBase() : BackupReader.open(backup);
     try {
       return await work(new SeriesReader(isSeries ? backup : null, base));
     } finally {

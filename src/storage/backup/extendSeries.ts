@@ -4,24 +4,18 @@
  */
 import { existsSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { followsHash } from '../../entry/Entry';
+import { followsHash, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import { FileError, RequestError } from '../../errors';
 import { syncDirectory } from '../../system/files';
 import { makeDirectory } from '../directory/durableFile';
-import { incrementAfter, lastIndexOf, lastLogOf, type BackupHead } from './BackupHead';
+import { chainFault } from '../storeRules';
+import { incrementAfter, lastIndexOf, type BackupHead } from './BackupHead';
 import type { BackupSource, OnProgress } from './BackupSource';
 import { BackupWriter } from './BackupWriter';
 import { inPartialFolder, removeLeftovers } from './partialFolder';
-import {
-  fileNameOf,
-  hasSeriesName,
-  newestSeries,
-  nextSeriesName,
-  Series,
-  seriesNames,
-  unlessBad,
-} from './Series';
-import { againAfterTrims, copyLog } from './takeBackup';
+import { fileNameOf, newestSeries, nextSeriesName, Series, seriesNames, unlessBad } from './Series';
+import { againAfterTrims, copyLog, noneIfMalformed } from './takeBackup';
 
 export interface SeriesOptions {
   readonly source: BackupSource;
@@ -55,8 +49,8 @@ export interface ExtendedSeries {
 export async function extendSeries(options: SeriesOptions): Promise<ExtendedSeries> {
   const { folder } = options;
   makeDirectory(folder);
-  if (hasSeriesName(folder) && Series.at(folder) !== null)
-    throw new RequestError('BAD_ARGUMENT', `${folder} is a single series: use --into ${dirname(folder)}`);
+  if (seriesNames(folder).length === 0 && Series.at(folder) !== null)
+    throw new RequestError('BAD_ARGUMENT', `${folder} is a single series: name the folder of all series`);
   removeLeftovers(folder);
   return againAfterTrims(() => extend(options));
 }
@@ -79,10 +73,10 @@ async function extend(options: SeriesOptions): Promise<ExtendedSeries> {
 /**
  * A new series of a trimmed log with pairs has no point before its last trim. So the old one must reach it.
  */
-async function endSeries(series: Series, options: SeriesOptions): Promise<'full'> {
+async function endSeries(series: Series, options: SeriesOptions): Promise<SeriesReason> {
   const { hasPairs = false, floor } = await options.source.head(false);
-  if (hasPairs && floor.index > 0) await continueSeries(series, options);
-  return 'full';
+  const outcome = hasPairs && floor.index > 0 ? await continueSeries(series, options) : 'full';
+  return typeof outcome === 'string' ? outcome : 'full';
 }
 
 /** Adds an increment if there are new entries, or returns why the series cannot go on. */
@@ -95,19 +89,38 @@ async function continueSeries(
   if (last === null) return 'damaged';
   const now = identified(await source.head(false));
   if (now.identity !== last.identity || now.clusterId !== last.clusterId) return 'restored';
-  if (now.floor.index > lastIndexOf(last)) return 'trimmed';
+  if (now.floor.index > lastIndexOf(last))
+    return series.lastIndex > lastIndexOf(last) ? 'damaged' : 'trimmed';
   const head = incrementAfter(last, now);
   const continued = { series: series.path, head, newSeries: null };
-  if (now.headHash === last.headHash) return { ...continued, made: null };
-  if (head.entries <= 0 || lastLogOf(now) < lastLogOf(last)) return 'diverged';
-  const [next] = await source.read(head.floor.index + 1, {
-    head: { ...head, entries: 1 },
-    check: () => null,
-  });
-  if (next === undefined || !followsHash(next, head.floor)) return 'diverged';
+  if (now.headHash === last.headHash) return head.logs === 0 ? { ...continued, made: null } : 'damaged';
+  const fault = head.entries > 0 ? await linkFault(source, head, now.floor) : 'diverged';
+  if (fault !== null) return fault;
   const made = join(series.path, fileNameOf(head));
   await write(head, options, (file) => publish(file, made));
   return { ...continued, made };
+}
+
+/**
+ * Why an increment cannot follow its series. Only a correct hash proves that. Wrong bytes from the source are
+ * left to the copy, which requests them again.
+ *
+ * @param floor that of the source
+ */
+async function linkFault(
+  source: BackupSource,
+  increment: BackupHead,
+  floor: LogPoint,
+): Promise<'damaged' | 'diverged' | null> {
+  const end = increment.floor;
+  const entryAt = async (index: number): Promise<Entry | undefined> =>
+    (await source.read(index, { head: { ...increment, entries: 1 } }).catch(noneIfMalformed))[0];
+  const next = await entryAt(end.index + 1);
+  if (next === undefined) return null;
+  // The last file's checksum was not checked, so its header may count the logs wrongly.
+  if (followsHash(next, end)) return chainFault(next, end) === null ? null : 'damaged';
+  const previous = floor.index === end.index ? floor : await entryAt(end.index);
+  return previous !== undefined && followsHash(next, previous) ? 'diverged' : null;
 }
 
 function identified(head: BackupHead): BackupHead {

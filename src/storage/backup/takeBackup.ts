@@ -111,7 +111,8 @@ async function* checkedPages(source: BackupSource, head: BackupHead): AsyncGener
   }
 }
 
-function noneIfMalformed(error: unknown): readonly Entry[] {
+/** Treats a page that cannot be decoded as an empty one. */
+export function noneIfMalformed(error: unknown): readonly Entry[] {
   if (error instanceof MalformedEntryError) return [];
   throw error;
 }

@@ -1,6 +1,8 @@
 import fs, {
   mkdirSync,
   readdirSync,
+  readFileSync,
+  renameSync,
   rmSync,
   statSync,
   truncateSync,
@@ -8,6 +10,7 @@ import fs, {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { Entry } from '../../../../src/entry/Entry';
 import { MalformedEntryError } from '../../../../src/errors';
 import {
   BACKUP_LEFTOVER_MS,
@@ -16,6 +19,7 @@ import {
   VALUE_BYTES_MAX,
 } from '../../../../src/limits';
 import type { BackupSource } from '../../../../src/storage/backup/BackupSource';
+import { extendSeries } from '../../../../src/storage/backup/extendSeries';
 import { allSeries } from '../../../../src/storage/backup/Series';
 import { takeBackup } from '../../../../src/storage/backup/takeBackup';
 import { verifyBackup } from '../../../../src/storage/backup/verifyBackup';
@@ -44,6 +48,12 @@ function meanwhile(work: () => unknown): void {
     log.onRead = () => undefined;
     return work();
   };
+}
+
+/** Changes the number of logs in an increment's header. The file's name does not cover it. */
+function miscount(file: string): void {
+  const lastByteOfLogs = 29;
+  writeFileSync(file, readFileSync(file).fill(2, lastByteOfLogs, lastByteOfLogs + 1));
 }
 
 test('a series begins with an ordinary backup, and each run adds one file of the new entries', async () => {
@@ -77,10 +87,44 @@ test.each<[string, string, () => unknown]>([
   ['a shorter log', 'diverged', () => log.entries.pop()],
   ['another last entry', 'diverged', () => log.entries.pop() && log.add(logs(1, 2))],
   ['a longer log that differs', 'diverged', () => log.entries.pop() && log.add(logs(3, 2))],
+  ['a trim to another last entry', 'diverged', () => log.entries.pop() && log.add(logs(3, 2)).trim(7)],
+  ['a wrong count in the last header', 'damaged', () => miscount(log.file(1))],
+  ['a wrong count in the last header, and a log', 'damaged', () => miscount(log.add(logs(1)).file(1))],
+  [
+    'a trim of the entries of a missing file',
+    'damaged',
+    () =>
+      log
+        .trim(6)
+        .backUp()
+        .then(() => rmSync(log.file(1))),
+  ],
 ])('after %s a new series begins, as %s', async (_, newSeries, change) => {
-  change();
+  await change();
   expect(await log.backUp()).toMatchObject({ newSeries, series: join(log.folder, '000002') });
   expect(await log.add(logs(1, 2)).backUp()).toMatchObject({ newSeries: null });
+  await expectUpToDate();
+});
+
+test.each<[string, (page: readonly Entry[]) => readonly Entry[]]>([
+  ['damaged', (page) => page.map((entry) => ({ ...entry, bytes: Buffer.alloc(entry.bytes.length) }))],
+  ['no', () => []],
+])('a series continues from a second node, if the first one sends %s entries', async (_, spoil) => {
+  const source: BackupSource = {
+    head: (withReceipts) => log.head(withReceipts),
+    read: async (from, { check }) => {
+      const page = await log.read(from);
+      return typeof check?.(spoil(page)) === 'string' ? page : spoil(page);
+    },
+  };
+  log.add(logs(2));
+  expect(await extendSeries({ source, folder: log.folder })).toMatchObject({ newSeries: null });
+  await expectUpToDate();
+});
+
+test('a series continues if the first page is malformed once', async () => {
+  meanwhile(() => Promise.reject(new MalformedEntryError('cut')));
+  expect(await log.add(logs(2)).backUp()).toMatchObject({ newSeries: null });
   await expectUpToDate();
 });
 
@@ -101,6 +145,11 @@ test('a full backup of a trimmed log with pairs first continues the old series',
     .trim(3)
     .backUp(true);
   expect(allSeries(log.folder).map(({ files }) => files.at(-1)?.last)).toEqual([11, 11]);
+});
+
+test('a full backup of a log with pairs reports why it could not continue the old series', async () => {
+  log.add([{ term: 1, kv: 'put' }, ...logs(2)]).trim(9);
+  expect(await log.backUp(true)).toMatchObject({ newSeries: 'trimmed' });
 });
 
 test('a series after a very high number is found again', async () => {
@@ -129,8 +178,9 @@ test.each([false, true])('a folder of another fingerprint is refused (full: %s)'
   expect(readdirSync(log.folder)).toEqual(['000001']);
 });
 
-test('a series is refused as the folder of series', async () => {
-  await expect(new GrowingLog(dirname(log.file(0))).backUp()).rejects.toThrow('is a single series');
+test.each(['000001', 'renamed'])('the series %s is refused as the folder of series', async (name) => {
+  renameSync(dirname(log.file(0)), join(log.folder, name));
+  await expect(new GrowingLog(join(log.folder, name)).backUp()).rejects.toThrow('is a single series');
 });
 
 test.each([false, true])('a node without an identity is refused (full: %s)', async (full) => {

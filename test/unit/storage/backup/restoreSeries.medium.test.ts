@@ -6,6 +6,7 @@ import fs, {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
@@ -256,6 +257,42 @@ test('a restore of the last series warns of an earlier one that goes further', a
   await log.backUp();
   expect((await restore(log.folder)).stderr).toContain('000001 has more entries');
   expect(await restore(join(log.folder, '000002'))).toMatchObject({ end: 3, stderr: '' });
+});
+
+test('a restore of the last series warns of a later folder without a backup file', async () => {
+  await log.add(logs(3)).backUp();
+  mkdirSync(join(log.folder, '000002'));
+  expect((await restore(log.folder)).stderr).toContain('000002 has no backup file');
+  expect(await restore(join(log.folder, '000001'))).toMatchObject({ end: 4, stderr: '' });
+});
+
+test('a last series on a missing disk fails each command, and the earlier one is still verified', async () => {
+  await log.add(logs(3)).backUp();
+  symlinkSync(join(log.folder, 'unmounted'), join(log.folder, '000002'));
+  const failure = { status: 11, stderr: expect.stringMatching(/cannot read \S+000002/) };
+  expect(await verify()).toMatchObject({ ...failure, stdout: expect.stringMatching(/^whole: \S+000001/) });
+  expect(await restore(log.folder)).toMatchObject(failure);
+  await expect(log.backUp()).rejects.toMatchObject({ code: 'FILE_FAILED' });
+  expect(await restore(join(log.folder, '000001'))).toMatchObject({ end: 4 });
+});
+
+describe('a series into which that of another folder was copied', () => {
+  async function merge(other: GrowingLog): Promise<void> {
+    await other.backUp();
+    copyFileSync(other.file(0), join(log.folder, '000001', basename(other.file(0))));
+  }
+  beforeEach(() => log.add(logs(3)).backUp());
+
+  test('is refused with both first files, if the other cluster came back empty', async () => {
+    await merge(Object.assign(new GrowingLog(), { identity: 'ee'.repeat(16) }).add(logs(1)));
+    for (const { status, stderr } of [await verify(), await restore(log.folder), await until(1)])
+      expect([status, stderr]).toEqual([9, expect.stringMatching(/mixes .* has 1 logs, and .* has 3 logs/)]);
+  });
+
+  test('is restored to the later end, if both are of one cluster', async () => {
+    await merge(Object.assign(new GrowingLog(), { entries: log.add(logs(2)).entries }));
+    expect(await restore(log.folder)).toMatchObject({ end: 6 });
+  });
 });
 
 test('a damaged series hides no later one', async () => {
