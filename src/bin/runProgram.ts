@@ -73,10 +73,9 @@ function checkCall({ name, local }: ListedProgram, { leading, args }: Call, { en
     throw badArgument(`the options of ${name} must come after its name: see ${name} --help`);
   const needsNoNote =
     ['node', 'url', 'help'].some((option) => hasOption(args, option)) || args.includes('-h');
+  const exception = local?.takesUrl === true ? ', unless you give --url' : '';
   if (local?.warns === true && (env['MOKKA_URL'] ?? '').trim() !== '' && !needsNoNote)
-    err(
-      `note: MOKKA_URL is ignored: ${name} ${local.does}${local.takesUrl === true ? ', unless you give --url' : ''}`,
-    );
+    err(`note: MOKKA_URL is ignored: ${name} ${local.does}${exception}`);
 }
 
 /** Fails if npm took one of the program's options for itself, as it does with those before `--`. */

@@ -269,9 +269,9 @@ test('a restore of the last series warns of a later folder without a backup file
 test('a last series on a missing disk fails each command, and the earlier one is still verified', async () => {
   await log.add(logs(3)).backUp();
   symlinkSync(join(log.folder, 'unmounted'), join(log.folder, '000002'));
-  const failure = { status: 11, stderr: expect.stringMatching(/cannot read \S+000002/) };
-  expect(await verify()).toMatchObject({ ...failure, stdout: expect.stringMatching(/^whole: \S+000001/) });
-  expect(await restore(log.folder)).toMatchObject(failure);
+  for (const { status, stderr } of [await verify(), await restore(log.folder)])
+    expect([status, stderr]).toEqual([11, expect.stringMatching(/cannot read \S+000002/)]);
+  expect((await verify()).stdout).toMatch(/^whole: \S+000001/);
   await expect(log.backUp()).rejects.toMatchObject({ code: 'FILE_FAILED' });
   expect(await restore(join(log.folder, '000001'))).toMatchObject({ end: 4 });
 });
