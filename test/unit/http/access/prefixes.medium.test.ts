@@ -118,13 +118,24 @@ const OF_KEY: Record<string, (key: string) => Request[]> = {
 /** They show no key in a cluster without consumers. test/unit/consumers has the other case. */
 const FOR_ALL = ['getInfo', 'getStatus', 'getMetrics', 'listConsumers'];
 
+/** They have all keys, by operation. */
+const OF_BACKUPS = {
+  getBackupHead: '/v1/backup/head',
+  getBackupEntries: `/v1/backup/entries?identity=${'0'.repeat(32)}&from=1&to=1`,
+};
+
 const ROUTES = allRoutes(true);
 
 test('each route that takes a token is tested here', () => {
   const names = ROUTES.filter(({ scope }) => scope !== null && scope !== 'admin').map(
     (route) => route.operationId,
   );
-  expect(names.sort()).toEqual([...Object.keys(OF_KEY), ...FOR_ALL, 'getLog'].sort());
+  expect(names.sort()).toEqual([...Object.keys({ ...OF_KEY, ...OF_BACKUPS }), ...FOR_ALL, 'getLog'].sort());
+});
+
+test.each(Object.entries(OF_BACKUPS))('%s is refused, since a backup has all keys', async (_, path) => {
+  const { status, text } = await send(get(path));
+  expect([status, JSON.parse(text)]).toMatchObject([403, { code: 'FORBIDDEN', prefixes: PREFIXES }]);
 });
 
 describe.each(Object.entries(OF_KEY))('%s', (_, requestsOf) => {
