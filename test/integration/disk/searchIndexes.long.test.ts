@@ -4,6 +4,7 @@ import { connect, consume, listConsumers, type LogClient } from '../../../src/cl
 import { FilterHash } from '../../../src/storage/search/BloomFilter';
 import { SearchIndex } from '../../../src/storage/search/SearchIndex';
 import { Segment } from '../../../src/storage/segments/Segment';
+import { all } from '../../support/all';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { parseExposition } from '../../support/metrics/exposition';
@@ -164,7 +165,8 @@ test('verify warns of a damaged index and succeeds, and the node builds it again
 test('the folder of indexes may be removed while the node runs', async () => {
   const before = files();
   rmSync(pathOf('search'), { recursive: true });
-  expect((await log.entries({ keyPrefix: 'x' })).logs).toEqual([]);
+  // Only a search notices a missing file, and a single page may end before the last segment.
+  expect(await all(log.scan({ keyPrefix: 'x', from: 1 }))).toEqual([]);
   expect(await refunds()).toEqual(REFUNDS);
   await untilLacking(0);
   expect(files()).toEqual(before);
