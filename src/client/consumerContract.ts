@@ -43,6 +43,8 @@ export interface HandlingOptions<Value = string> {
   readonly from?: LogStart | undefined;
   /** Parses the values, as `JSON` does. A returned promise is awaited. */
   readonly codec?: Codec<Value> | { parse(text: string): Value | PromiseLike<Value> } | undefined;
+  /** An event runs only when its `createdAt` is this old, ms, by the clock of the instance. */
+  readonly minAgeMs?: number | undefined;
   /** The most calls of the handler at once; 16 by default. */
   readonly concurrency?: number | undefined;
   /** A call fails after this time, ms; 60,000 by default. The reads and the commit of `tx` do not count. */

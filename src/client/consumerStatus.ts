@@ -4,7 +4,7 @@
 export interface OldestEvent {
   readonly index: number;
   readonly key: string;
-  /** The time since the leader appended it, ms. */
+  /** The time since the leader appended it, ms, less the consumer's `minAgeMs`. */
   readonly ageMs: number;
 }
 
@@ -25,8 +25,8 @@ export interface ConsumerStatus {
   /** The instance that has the lock, as `host:pid`; null if none runs. */
   readonly instance: string | null;
   /**
-   * The consumer's events that are not done, up to 10,000; null if that is not known. While the node scans
-   * further logs, a count above 0 may be up to two minutes old.
+   * The consumer's events that are due and not done, up to 10,000; null if that is not known. While the node
+   * scans further logs, a count above 0 may be up to two minutes old.
    */
   readonly waiting: number | null;
   /** Whether the count has ended at its limit. */
@@ -40,7 +40,7 @@ export interface ConsumerStatus {
   readonly needed: number | null;
   /** Whether a trim has removed logs that it needs. */
   readonly isPassedByTrim: boolean;
-  /** Whether `retain.days` or `retain.logs` would remove logs that it needs. */
+  /** Whether `retain.days` or `retain.logs` would remove logs that it needs, unless `minAgeMs` explains it. */
   readonly holdsRetention: boolean;
   /** Why its records cannot be used, such as `progress is malformed`; null if they can. */
   readonly fault: string | null;

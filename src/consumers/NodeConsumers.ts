@@ -13,11 +13,13 @@ import {
   RECENT_AGE_MS_MAX,
   RECENT_PAUSE_MS,
   RECENT_WAIT_MS,
+  STUCK_MS,
 } from '../limits/consumers';
 import type { GuardedNode } from '../mokka/requests/KeptLogs';
 import { waitAtMost } from '../system/waitAtMost';
 import { BackgroundRead } from './BackgroundRead';
 import { ConsumerGuard } from './ConsumerGuard';
+import { hasAge } from './hasAge';
 import { problemsOf } from './problemsOf';
 import { readConsumers } from './readConsumers';
 import type { WaitingEvents } from './WaitingEvents';
@@ -28,8 +30,8 @@ interface Row {
   readonly status: Omit<ConsumerStatus, 'waiting' | 'hasMoreWaiting' | 'oldest' | 'problems'>;
   readonly fault: RecordFault | null;
   readonly events: WaitingEvents | null;
-  /** When its records were read, ms since 1970. */
-  readonly readAt: number;
+  /** The `createdAt` of an event that became due when its records were read. */
+  readonly dueDate: number;
 }
 
 interface Rows {
@@ -118,11 +120,19 @@ export class NodeConsumers implements ConsumerApi {
       isAtLimit,
       needed,
       isPassedByTrim: needed !== null && needed <= this.node.reads.floor.logNumber,
-      holdsRetention: needed !== null && needed <= due,
+      holdsRetention: needed !== null && needed <= due && this.isLate(needed, consumer),
       fault: fault && describeFault(fault),
       ...failing,
     };
-    return { status, fault, events: this.scan.add(consumer), readAt: Date.now() };
+    return { status, fault, events: this.scan.add(consumer), dueDate: Date.now() - consumer.minAgeMs };
+  }
+
+  /** A consumer whose `minAgeMs` is longer than the retention always keeps logs. That alone is no trouble. */
+  private isLate(needed: number, { minAgeMs }: SavedConsumer): boolean {
+    if (minAgeMs === 0) return true;
+    const { reads } = this.node;
+    const [entry] = reads.readFrom(Math.max(needed, reads.floor.logNumber + 1), 1, 1);
+    return entry === undefined || hasAge(entry, minAgeMs + STUCK_MS);
   }
 
   private async failingOf(
@@ -143,7 +153,7 @@ export class NodeConsumers implements ConsumerApi {
 
 /** A token gets no count of events beyond its prefixes. By trying prefixes, it could spell out their keys. */
 function statusOf(
-  { status, fault, events: all, readAt }: Row,
+  { status, fault, events: all, dueDate }: Row,
   areDisksFull: boolean,
   prefixes?: readonly string[],
 ): ConsumerStatus {
@@ -153,7 +163,11 @@ function statusOf(
     ...status,
     waiting: events?.count ?? null,
     hasMoreWaiting: events?.hasMore ?? false,
-    oldest: oldest && { index: oldest.index, key: oldest.key, ageMs: Math.max(0, readAt - oldest.createdAt) },
+    oldest: oldest && {
+      index: oldest.index,
+      key: oldest.key,
+      ageMs: Math.max(0, dueDate - oldest.createdAt),
+    },
   };
   return { ...counted, problems: problemsOf(counted, fault, areDisksFull) };
 }

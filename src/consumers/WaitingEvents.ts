@@ -1,6 +1,7 @@
 import { keyHashOf } from '../client/consumers/keyHash';
 import type { SavedConsumer } from '../client/consumers/SavedConsumer';
 import { EARLIER_COUNT_MS_MAX, WAITING_EVENTS_MAX } from '../limits/consumers';
+import { hasAge } from './hasAge';
 
 export interface ScannedEvent {
   readonly index: number;
@@ -8,7 +9,7 @@ export interface ScannedEvent {
   readonly createdAt: number;
 }
 
-/** The waiting events of one consumer, as far as the scan has come. Only this class sets its fields. */
+/** The due, unfinished events of one consumer, as far as the scan has come. Only this class sets its fields. */
 export class WaitingEvents {
   /** The first log that is not scanned. */
   next = 0;
@@ -16,6 +17,8 @@ export class WaitingEvents {
   /** The first and the last log to scan. */
   private first = 0;
   private last = 0;
+  /** The first unfinished event that is not due. The scan ends there, as the consumer's reader does. */
+  private notDue = Infinity;
   /** The indexes of the events before `next`. The scan ends once they exceed the limit. */
   private readonly indexes: number[] = [];
   /** The {@link numberOf} each one's key. With it, a new progress shows which are done, without a read. */
@@ -35,7 +38,7 @@ export class WaitingEvents {
   }
 
   get isScanned(): boolean {
-    return this.next > this.last || this.indexes.length > WAITING_EVENTS_MAX;
+    return this.next > this.last || this.next === this.notDue || this.indexes.length > WAITING_EVENTS_MAX;
   }
 
   get hasMore(): boolean {
@@ -68,6 +71,7 @@ export class WaitingEvents {
     this.updatedAt = now;
     this.consumer = consumer;
     this.last = last;
+    this.notDue = Infinity;
     if (consumer.control !== null) this.hashOf = keyHashOf(consumer.control);
     this.rescanFrom(firstOnlyIn(consumer, before));
     if (firstOnlyIn(before, consumer) < this.next) this.dropDone();
@@ -86,15 +90,20 @@ export class WaitingEvents {
 
   /** Takes the scan's next event with the consumer's prefix. */
   take(event: ScannedEvent): void {
-    if (event.index < this.next || !this.consumer.isWaiting(event.key, event.index)) return;
+    const { index, key } = event;
+    if (index < this.next || index >= this.notDue || !this.consumer.isWaiting(key, index)) return;
+    if (!hasAge(event, this.consumer.minAgeMs)) {
+      this.notDue = index;
+      return;
+    }
     if (this.indexes.length === 0) this.oldest = event;
-    this.indexes.push(event.index);
-    this.keys.push(numberOf(this.hashOf(event.key)));
+    this.indexes.push(index);
+    this.keys.push(numberOf(this.hashOf(key)));
   }
 
   /** All events before this index were given to {@link take}. */
   passTo(next: number): void {
-    this.next = Math.max(this.next, next);
+    this.next = Math.max(this.next, Math.min(next, this.notDue));
   }
 
   private rescanFrom(from: number): void {
@@ -134,7 +143,7 @@ const ALL = 0;
 function firstOnlyIn(one: SavedConsumer, other: SavedConsumer): number {
   const fixed = ['generation', 'keyPrefix', 'order'] as const;
   if (fixed.some((field) => one.control?.[field] !== other.control?.[field])) return ALL;
-  if (one.progress === null || other.progress === null) return ALL;
+  if (one.progress === null || other.progress === null || one.minAgeMs !== other.minAgeMs) return ALL;
   const { next, behind } = other.progress;
   let first = one.progress.next < next ? one.progress.next : Infinity;
   for (const [hash, index] of Object.entries(one.progress.behind))

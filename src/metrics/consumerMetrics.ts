@@ -19,8 +19,16 @@ export function measureConsumers(metrics: Pick<SnapshotMetrics<ConsumerSnapshot>
       }),
     );
   }
-  gauge('mokka_consumer_oldest_age_seconds', 'Age of the first waiting event; 0 if none waits.', oldestAge);
-  gauge('mokka_consumer_waiting_events', 'Events that are not done, up to a limit.', (one) => one.waiting);
+  gauge(
+    'mokka_consumer_oldest_age_seconds',
+    'Time since the first waiting event became due; 0 if none waits.',
+    oldestAge,
+  );
+  gauge(
+    'mokka_consumer_waiting_events',
+    'Due events that are not done, up to a limit.',
+    (one) => one.waiting,
+  );
   gauge('mokka_consumer_failing_keys', 'Keys whose first waiting event fails.', (one) => one.failingKeys);
   gauge('mokka_consumer_running', 'Whether an instance has the lock.', (one) => one.instance !== null);
   gauge(

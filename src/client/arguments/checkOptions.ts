@@ -92,8 +92,9 @@ const OPTIONS = {
   consume: {
     own: [
       ...['keyPrefix', 'order', 'from', 'codec', 'source', 'concurrency', 'timeoutMs', 'retryMs', 'ttlMs'],
-      ...['onInvalid', 'onError'],
+      ...['minAgeMs', 'onInvalid', 'onError'],
     ],
+    doubtful: ['minAgeMs'],
     foreign: [...REQUEST, 'key', ...OF_RANGES, ...OF_WAITS, 'graceMs', 'attempts', 'maxAttempts', 'retries'],
     instead:
       'keyPrefix selects events, timeoutMs limits a call, stop() ends a consumer, and a handler gives up an event by returning',
@@ -210,7 +211,9 @@ export function checkConsumeOptions(options: object): void {
   checkOptions('consume', options);
   const { own } = OPTIONS.consume;
   for (const [name, value] of Object.entries(options)) {
-    if (own.includes(name) || value == null) continue;
+    // `checkOptions` has warned of that misspelling.
+    const isReported = !('minAgeMs' in options) && isMisspelt(name, 'minAgeMs');
+    if (own.includes(name) || value == null || isReported) continue;
     const ourWay = OF_CONSUME.get(plainName(name)) ?? `it takes ${own.join(', ')}`;
     warnOnce(`consume ${name}`, `${name} is not an option of consume: ${ourWay}`);
   }

@@ -121,9 +121,14 @@ export class Backlog {
 
   /** The key's first event has failed, and no commit of it can be stored. */
   failed(key: BehindKey, failure: Failure): void {
-    this.commits.delete(key);
     this.failures.set(key.first, failure);
+    this.postpone(key);
     key.unload();
+  }
+
+  /** The key's first event will run later, and no commit of it can be stored. */
+  postpone(key: BehindKey): void {
+    this.commits.delete(key);
   }
 
   /** Drops the failure and the marks of the key's first event, which will never run again. */

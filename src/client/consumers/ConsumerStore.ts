@@ -58,7 +58,8 @@ export class ConsumerStore {
         const generation = randomSession();
         const next = await findStart();
         const lock = holding.index;
-        const progress = { generation, next, behind: {}, marksFrom: lock + 1, needed: next, work: { lock } };
+        const start = { generation, next, behind: {}, marksFrom: lock + 1, needed: next };
+        const progress = { ...start, work: { lock }, minAgeMs: settings.minAgeMs || undefined };
         const value = formatRecord({ generation, keyPrefix, order });
         pairs.put(keys.control, value);
         pairs.put(keys.progress, formatRecord(progress));

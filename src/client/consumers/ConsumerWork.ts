@@ -7,6 +7,7 @@ import { callsRunOn, lastSaveLate, trimmedEvents } from './consumerErrors';
 import { CLEAN_UP_MS, IDLE_CHECK_MS, LAST_SAVE_MS } from './consumerLimits';
 import type { ConsumerStart } from './ConsumerStart';
 import { ConsumerStore, GenerationEnded } from './ConsumerStore';
+import type { DueTimes } from './DueTimes';
 import { EventReads } from './EventReads';
 import { FailureRecords } from './FailureRecords';
 import { keyHashOf } from './keyHash';
@@ -29,6 +30,7 @@ interface InstanceParts {
   readonly stopping: AbortSignal;
   readonly start: ConsumerStart;
   readonly ownLocks: OwnLocks;
+  readonly dueTimes: DueTimes;
 }
 
 /**
@@ -135,7 +137,7 @@ export class ConsumerWork {
     backlog.inheritFailures(failures);
 
     const parts = { ...instance, lock, store, backlog, signal, fail };
-    const reads = new EventReads(settings, backlog, lock.identity, signal);
+    const reads = new EventReads(parts);
     const { work = {} } = progress;
     const recovery = new Recovery(parts, work);
     const blocking = new Blocking(parts, work.blockMs ?? 0);

@@ -10,37 +10,45 @@ import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
 import { unusableRecord } from './consumerErrors';
 import { IDLE_LOGS_MAX, READ_DEADLINE_MS } from './consumerLimits';
+import type { ConsumerStore } from './ConsumerStore';
+import type { DueTimes } from './DueTimes';
 import { CONSUMERS_PREFIX, isEvent } from './records';
 import type { Settings } from './settings';
+
+interface ReadParts {
+  readonly settings: Settings;
+  readonly lock: { readonly identity: string };
+  readonly store: ConsumerStore;
+  readonly backlog: Backlog;
+  readonly dueTimes: DueTimes;
+  readonly signal: AbortSignal;
+}
 
 /** The reads of the log that the working instance makes. All are of the cluster that has its lock. */
 export class EventReads {
   /** The logs from the saved progress up to here are known to be records of consumers. */
   private checkedTo = 0;
   private mayReadAll = true;
+  /** Whether the main reader waits for an event that is not due. */
+  private awaitsDue = false;
 
-  constructor(
-    private readonly settings: Settings,
-    private readonly backlog: Backlog,
-    private readonly identity: string,
-    private readonly signal: AbortSignal,
-  ) {}
+  constructor(private readonly parts: ReadParts) {}
 
   /**
-   * The main reader. It moves `next` of the backlog past all other logs, and leaves each event to `take`. It
-   * ends with the signal.
+   * The main reader. It moves `next` of the backlog past all other logs, and leaves each event to `take`
+   * when it is due. It ends with the signal.
    */
   async follow(take: (event: LogEntry) => Promise<void>): Promise<void> {
-    const { backlog, identity, signal } = this;
-    const { requests, isStrict } = this.settings.source[CALLS];
+    const { settings, lock, backlog, dueTimes, signal } = this.parts;
+    const { requests, isStrict } = settings.source[CALLS];
     const deadline = new Deadline(READ_DEADLINE_MS, signal);
-    const filter = new KeyFilter(this.settings);
+    const filter = new KeyFilter(settings);
     const stream = new LogStream(
       requests,
       deadline,
       signal,
       filter,
-      { next: backlog.next, identity },
+      { next: backlog.next, identity: lock.identity },
       isStrict,
     );
     try {
@@ -48,6 +56,7 @@ export class EventReads {
         const entry = await stream.take(backlog.next);
         if (entry !== null && isEvent(entry)) {
           backlog.next = entry.index;
+          if (dueTimes.msUntilDue(entry) > 0) await this.untilDue(entry);
           await take(entry);
         } else backlog.passTo(stream.position);
       }
@@ -58,7 +67,7 @@ export class EventReads {
 
   /** Reads the next events of a key that has none in memory. @throws TrimmedError; RequestError */
   async load(behind: BehindKey): Promise<void> {
-    const { backlog } = this;
+    const { backlog } = this.parts;
     const key = behind.key ?? (await this.keyOf(behind));
     const budget = backlog.failures.has(behind.first) ? 0 : backlog.keyBudget;
     let limit = 1 + Math.max(1, Math.floor(budget / behind.lastLength));
@@ -84,7 +93,7 @@ export class EventReads {
    * It searches all events, because a trim may have removed the last log that tells a key's name.
    */
   async findFirsts(keys: readonly BehindKey[], first: number): Promise<Map<string, number>> {
-    const { backlog, settings } = this;
+    const { backlog, settings } = this.parts;
     const wanted = new Set(keys.map(({ hash }) => hash));
     const firsts = new Map<string, number>();
     const to = backlog.next - 1;
@@ -105,7 +114,7 @@ export class EventReads {
    * other keys' logs only now and then.
    */
   async passOtherLogs(to: number): Promise<void> {
-    const { backlog, settings } = this;
+    const { backlog, settings } = this.parts;
     try {
       for (let event: LogEntry | undefined; event === undefined && backlog.next <= to;) {
         const page = await this.page({ keyPrefix: settings.keyPrefix }, backlog.next, to, PAGE_LOGS_DEFAULT);
@@ -123,10 +132,14 @@ export class EventReads {
    * so if a trim has passed it, or if the log has grown by more than records of consumers.
    */
   async isOutdated(saved: number): Promise<boolean> {
-    const to = this.backlog.next - 1;
+    const to = this.parts.backlog.next - 1;
     if (to < saved) return false;
-    if (to - saved >= IDLE_LOGS_MAX) return true;
-    const { floor } = await this.settings.log.info({ deadline: READ_DEADLINE_MS, signal: this.signal });
+    // A node judges by the date of the first needed log whether the consumer is late.
+    if (to - saved >= IDLE_LOGS_MAX || this.awaitsDue) return true;
+    const { floor } = await this.parts.settings.log.info({
+      deadline: READ_DEADLINE_MS,
+      signal: this.parts.signal,
+    });
     if (floor >= saved) return true;
     try {
       for (this.checkedTo = Math.max(this.checkedTo, saved - 1); this.mayReadAll && this.checkedTo < to;) {
@@ -152,27 +165,31 @@ export class EventReads {
     }
   }
 
+  private async untilDue(event: LogEntry): Promise<void> {
+    const { store, dueTimes, signal } = this.parts;
+    this.awaitsDue = true;
+    await dueTimes.untilDue(event, () => store.isSkipped(event.index), signal);
+    this.awaitsDue = false;
+  }
+
   private async logAt(index: number): Promise<LogEntry | undefined> {
-    return (await this.page({ keyPrefix: this.settings.keyPrefix }, index, index, 1)).logs[0];
+    return (await this.page({ keyPrefix: this.parts.settings.keyPrefix }, index, index, 1)).logs[0];
   }
 
   private async keyOf(behind: BehindKey): Promise<string> {
     const key = (await this.logAt(behind.first))?.log.key;
-    if (key === undefined || this.backlog.hashOf(key) !== behind.hash) throw this.misfit(behind);
+    if (key === undefined || this.parts.backlog.hashOf(key) !== behind.hash) throw this.misfit(behind);
     return key;
   }
 
   private page(keys: KeyOptions, from: number, to: number, limit: number): Promise<LogPage> {
-    const { identity, signal } = this;
+    const { settings, lock, signal } = this.parts;
     const request = { deadline: READ_DEADLINE_MS, signal };
-    return new LogPages(this.settings.source[CALLS], { ...keys, identity }, request, true).read(
-      from,
-      to,
-      limit,
-    );
+    const pages = new LogPages(settings.source[CALLS], { ...keys, identity: lock.identity }, request, true);
+    return pages.read(from, to, limit);
   }
 
   private misfit({ first }: BehindKey): Error {
-    return unusableRecord(this.settings, { record: 'progress', flaw: `wrong about log ${first}` });
+    return unusableRecord(this.parts.settings, { record: 'progress', flaw: `wrong about log ${first}` });
   }
 }

@@ -131,12 +131,14 @@ export class HandledWaits {
 
   /** Searches the logs that the progress has not passed, because a consumer without events seldom saves. */
   private async findEvent(first: number, request: RequestOptions): Promise<Obstacle> {
-    const { source, keyPrefix } = this.instance.settings;
+    const { source, keyPrefix, minAgeMs } = this.instance.settings;
     const to = this.waits.list().reduce((highest, { index }) => Math.max(highest, index), 0);
     try {
       for (let from = first; from <= to;) {
         const page = await source.entries({ ...request, keyPrefix, from, to, limit: HANDLED_PAGE_LOGS });
-        const index = page.logs.find(isEvent)?.index;
+        const { index, createdAt = 0 } = page.logs.find(isEvent) ?? {};
+        if (index !== undefined && minAgeMs > 0 && Date.now() - createdAt < minAgeMs)
+          return [index, `event ${index} is younger than minAgeMs`];
         if (index !== undefined)
           return [index, `no instance has finished event ${index}; check that one runs`];
         from = page.next;

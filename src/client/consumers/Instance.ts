@@ -9,6 +9,7 @@ import { RESTART_PAUSE_MS, STOP_OVERRUN_MS } from './consumerLimits';
 import { ConsumerStart } from './ConsumerStart';
 import { GenerationEnded } from './ConsumerStore';
 import { ConsumerWork } from './ConsumerWork';
+import { DueTimes } from './DueTimes';
 import { OwnLocks } from './OwnLocks';
 import { formatRecord } from './records';
 import { reportOf, type Report } from './reports';
@@ -24,6 +25,7 @@ export class Instance {
   private readonly ownLocks = new OwnLocks();
   private readonly report: Report;
   private readonly start: ConsumerStart;
+  private readonly dueTimes: DueTimes;
   /** The listeners, and the timers of stops; null when the instance has ended. */
   private cancels: Cancel[] | null;
   private end = NOTHING;
@@ -31,6 +33,7 @@ export class Instance {
   constructor(readonly settings: Settings) {
     this.report = reportOf(settings);
     this.start = new ConsumerStart(settings, this.stopping.signal);
+    this.dueTimes = new DueTimes(settings);
     const closing = new AbortController();
     const clients = [settings.log[CALLS], settings.source[CALLS]];
     this.cancels = clients.map((calls) => calls.link(closing, undefined));
@@ -99,11 +102,13 @@ export class Instance {
 
   /** @param ending aborts when the lock is lost, at a stop, and when the client begins to close */
   private async workUnder(lock: HeldLock, ending: AbortSignal): Promise<void> {
-    const { settings, report, start, ownLocks } = this;
+    const { settings, report, start, ownLocks, dueTimes } = this;
     const unlisten = onAbort(ending, () => {
       if (lock.end === null) this.closed();
     });
-    this.work = new ConsumerWork({ settings, report, start, ownLocks, stopping: this.stopping.signal }, lock);
+    const stopping = this.stopping.signal;
+    dueTimes.begin(lock);
+    this.work = new ConsumerWork({ settings, report, start, ownLocks, dueTimes, stopping }, lock);
     try {
       await this.work.run();
     } finally {

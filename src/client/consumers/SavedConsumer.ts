@@ -72,6 +72,11 @@ export class SavedConsumer {
     return this.failures.size >= FAILING_KEYS_MAX || behind >= BEHIND_KEYS_MAX;
   }
 
+  /** The age at which its events are due, ms. */
+  get minAgeMs(): number {
+    return this.progress?.minAgeMs ?? 0;
+  }
+
   /** Whether one of the consumer's events is neither done nor skipped. */
   isWaiting(key: string, index: number): boolean {
     if (this.progress === null || this.isSkipped(index)) return false;

@@ -172,7 +172,8 @@ export class Saves {
 
   private async saveProgress(): Promise<void> {
     const { settings, backlog, rounds } = this.parts;
-    const progress = { ...backlog.progress(), work: rounds.prepareSave() };
+    const minAgeMs = settings.minAgeMs || undefined;
+    const progress = { ...backlog.progress(), work: rounds.prepareSave(), minAgeMs };
     this.change = 'none';
     this.unmarked.clear();
     this.progressDueAt = Infinity;

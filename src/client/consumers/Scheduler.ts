@@ -4,8 +4,10 @@ import { NOTHING, onAbort, waitAtMost } from '../waits';
 import type { BehindKey } from './BehindKey';
 import { skipped, theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
 import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, LAST_SAVE_MS, WARNINGS_INTERVAL_MS } from './consumerLimits';
+import type { DueTimes } from './DueTimes';
 import { FailingKeys, type FailingParts } from './FailingKeys';
 import { HandlerCall, type CallParts } from './HandlerCall';
+import { PausedKeys } from './PausedKeys';
 import { ReadyKeys } from './ReadyKeys';
 import type { Rounds } from './Rounds';
 import { StoppedKeys } from './StoppedKeys';
@@ -14,17 +16,19 @@ import { without } from './without';
 
 interface SchedulerParts extends CallParts, FailingParts {
   readonly rounds: Rounds;
+  readonly dueTimes: DueTimes;
 }
 
 /**
  * Calls the handler for the first event of each key that is behind. A key is in one state at a time: it waits
- * in {@link FailingKeys}, {@link ReadyKeys} or {@link Rounds}, uses a slot, or is in {@link StoppedKeys}. So
- * its events never overlap.
+ * in {@link FailingKeys}, {@link PausedKeys}, {@link ReadyKeys} or {@link Rounds}, uses a slot, or is in
+ * {@link StoppedKeys}. So its events never overlap.
  */
 export class Scheduler {
   /** Resolves when the aborted handlers have returned. Only this class sets it. */
   abortedCalls: Promise<void> = Promise.resolve();
   private readonly keys = new ReadyKeys();
+  private readonly paused = new PausedKeys(this.keys, () => this.fillSlots());
   private readonly failing: FailingKeys;
   private readonly stopped: StoppedKeys;
   /** The control record's `retries`, as last obeyed. */
@@ -92,9 +96,10 @@ export class Scheduler {
     for (const key of backlog.behind.values())
       if (store.isSkipped(key.first)) {
         this.calls.get(key)?.abort(skipped(key.first));
+        this.paused.end(key);
         // A skipped event waits for no other key's call.
         if (this.failing.retries.cancel(key) || rounds.cancel(key)) this.keys.add(key);
-      } else if (retriesAll) this.failing.retries.endPause(key);
+      } else if (retriesAll) this.endPause(key);
     this.fillSlots();
     this.stopped.resume().catch(fail);
   }
@@ -137,14 +142,31 @@ export class Scheduler {
     for (let key = retries.admit(); key !== undefined; key = retries.admit()) this.keys.add(key);
   }
 
-  /** The next ready key reads its events, passes one that needs no call, or begins or awaits its call. */
+  private endPause(key: BehindKey): void {
+    this.failing.retries.endPause(key);
+    this.paused.end(key);
+  }
+
+  /** The next ready key reads its events, passes one that needs no call, or goes on to its call. */
   private giveSlot(): void {
-    const { backlog, store, rounds } = this.parts;
+    const { backlog, store } = this.parts;
     const key = this.keys.take();
     if (key === undefined) return;
     if (key.event === undefined) void this.useSlot(key);
     else if (backlog.isMarked(key) || store.isSkipped(key.first)) this.done(key);
-    else if (rounds.enter(key)) void this.useSlot(key);
+    else this.callWhenDue(key, key.event);
+  }
+
+  /** The main reader passes only due events, but a deploy may have raised `minAgeMs` since. */
+  private callWhenDue(key: BehindKey, event: LogEntry): void {
+    const { dueTimes, rounds } = this.parts;
+    const ms = dueTimes.msUntilDue(event);
+    if (ms > 0) {
+      this.failing.retries.endTurn(key);
+      key.unload();
+      this.paused.add(key, ms);
+      this.admitRetries();
+    } else if (rounds.enter(key)) void this.useSlot(key);
   }
 
   private async useSlot(key: BehindKey): Promise<void> {
@@ -238,6 +260,7 @@ export class Scheduler {
   private abort(reason: unknown): void {
     this.isEnding = true;
     this.failing.close();
+    this.paused.close();
     for (const call of this.calls.values()) {
       call.abort(reason);
       this.awaitAtEnd(call.returned);

@@ -18,6 +18,18 @@ export const OLDEST_RETRY_TURN = 4;
 /** The default TTL of the lock, ms. It outlasts an election. */
 export const LOCK_TTL_MS = 5000;
 
+/**
+ * While an event is not due, the clocks and the skips are read this often, ms. A clock may be set meanwhile,
+ * and no timer can wait for months.
+ */
+export const DUE_CHECK_MS = 500;
+
+/**
+ * An instance notes the end of the log about this often within `minAgeMs`, and keeps at most twice as many
+ * notes. An event with a future date is late by at most that fraction of `minAgeMs`, or by DUE_CHECK_MS.
+ */
+export const KNOWN_ENDS_MAX = 2000;
+
 /** The length of a name. With three bytes for each character, a record's key stays below 1 KiB. */
 export const NAME_LENGTH_MAX = 256;
 

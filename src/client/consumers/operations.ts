@@ -124,9 +124,10 @@ export async function resetConsumer(
     const { keyPrefix, order } = consumer.control;
     const { from, end } = await findStart(log, name, start, request);
     const generation = randomSession();
+    const minAgeMs = consumer.progress?.minAgeMs;
     put(
       { generation, keyPrefix, order },
-      { generation, next: from, behind: {}, marksFrom: end, needed: from },
+      { generation, next: from, behind: {}, marksFrom: end, needed: from, minAgeMs },
     );
     return { from };
   });

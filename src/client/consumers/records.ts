@@ -44,8 +44,10 @@ export interface Progress extends OfGeneration {
   readonly marksFrom: number;
   /** The first log that the consumer still needs. Every later version keeps this field. */
   readonly needed: number;
-  /** Release 0.7.0 ignores this field, and saves none. */
+  /** Release 0.7.0 ignores the following fields, and saves none of them. */
   readonly work?: SavedWork | undefined;
+  /** The option of the instance that has saved, if above 0. Nodes count no younger event as waiting. */
+  readonly minAgeMs?: number | undefined;
 }
 
 /**
@@ -120,7 +122,7 @@ const isWork = objectOf<SavedWork>({
   retries: optional(positive),
   blockMs: optional(positive),
 });
-export const isProgress = objectOf<Omit<Progress, 'work'>>({
+export const isProgress = objectOf<Omit<Progress, 'work' | 'minAgeMs'>>({
   generation: text,
   next: positive,
   behind: isBehind,
@@ -221,15 +223,16 @@ export function parseProgress(
   // A save comes after each log that it has passed. A copy in a shorter log would skip events.
   if (next > index) return 'ahead of its own index, as if imported from another cluster';
   const first = skippedTo + 1;
-  // A consumer can go on without this field, so a malformed one is no fault.
-  const work = 'work' in progress && isWork(progress.work, true) ? progress.work : undefined;
+  // A consumer can go on without these fields, so a malformed one is no fault.
+  const { work, minAgeMs }: Partial<Record<keyof Progress, unknown>> = progress;
   return {
     generation,
     next: Math.max(next, first),
     behind,
     marksFrom,
     needed: Math.max(needed, first),
-    work,
+    work: isWork(work, true) ? work : undefined,
+    minAgeMs: positive(minAgeMs) ? minAgeMs : undefined,
   };
 }
 

@@ -17,6 +17,7 @@ import {
   FAILING_KEYS_MAX,
   LOCK_TTL_MS,
   NAME_LENGTH_MAX,
+  RECORD_NUMBER_MAX,
   RETRY_MS,
   TIMEOUT_MS,
 } from './consumerLimits';
@@ -37,6 +38,8 @@ export interface Settings {
   readonly timeoutMs: number;
   readonly retryMs: readonly [first: number, longest: number];
   readonly ttlMs: number;
+  /** 0 if each event is due at once. */
+  readonly minAgeMs: number;
   /** Parses an event's value, and calls the handler or `onInvalid`. */
   readonly handle: (entry: LogEntry, context: HandlerContext) => unknown;
   readonly onError: HandlingOptions['onError'];
@@ -79,6 +82,7 @@ export function settingsOf<Value>(
     timeoutMs: timeoutMs === Infinity ? Infinity : between(1, TIMER_MS_MAX, 'timeoutMs', timeoutMs),
     retryMs: retryMsOf(options.retryMs ?? RETRY_MS),
     ttlMs: between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs', options.ttlMs ?? LOCK_TTL_MS),
+    minAgeMs: minAgeMsOf(options.minAgeMs ?? 0),
     handle: withCodec(handler, options),
     onError: onError && ((...report) => inContext(() => onError(...report))),
     inContext,
@@ -131,6 +135,15 @@ export function startOf(given: unknown): LogStart {
   const index = wholeNumberIn(given) ?? 0;
   if (index >= 1) return index;
   throw wrongType("from must be 'end', a valid Date, or the index of a log (1 or more)", given);
+}
+
+/** For earlier releases: 0.7.0 ignored this option, so a wrong value gets only a warning. */
+function minAgeMsOf(given: unknown): number {
+  const ms = typeof given === 'number' ? Math.ceil(given) : (wholeNumberIn(given) ?? NaN);
+  if (ms >= 0) return Math.min(ms, RECORD_NUMBER_MAX);
+  const { message } = wrongType('minAgeMs must be a number of ms, from 0 on', given);
+  warnOnce('consume minAgeMs value', message, 'It is ignored, so each event runs at once');
+  return 0;
 }
 
 function retryMsOf(given: unknown): Settings['retryMs'] {

@@ -17,17 +17,21 @@ const consumerSchema = z.object({
   waiting: z
     .int()
     .nullable()
-    .describe(`its events that are not done, up to ${WAITING_EVENTS_MAX}; null if unknown`),
+    .describe(`its events that are due and not done, up to ${WAITING_EVENTS_MAX}; null if unknown`),
   hasMoreWaiting: z.boolean().describe('the count has ended at its limit'),
   oldest: z
     .object({ index: z.int(), key: z.string(), ageMs: z.number() })
     .nullable()
-    .describe('the first waiting event, if one is known'),
+    .describe('the first waiting event, if one is known; its age counts from when it became due'),
   failingKeys: z.int(),
   isAtLimit: z.boolean().describe('it takes no new events, because too many keys are failing or unfinished'),
   needed: z.int().nullable().describe('the first log that trims must keep'),
   isPassedByTrim: z.boolean().describe('a trim has removed logs that it needs'),
-  holdsRetention: z.boolean().describe('retain.days or retain.logs would remove logs that it needs'),
+  holdsRetention: z
+    .boolean()
+    .describe(
+      'retain.days or retain.logs would remove logs that it needs, and its minAgeMs is not the cause',
+    ),
   fault: z.string().nullable().describe('why its records cannot be used'),
   problems: z.array(z.string()).describe('for people: each trouble, and what to do'),
   failing: z
