@@ -3,14 +3,12 @@ import { checkKey, isDate, wholeNumberIn, wrongType } from '../arguments/checkAr
 import { checkConsumeOptions } from '../arguments/checkOptions';
 import { warnOnce } from '../arguments/warnOnce';
 import { callerContext, type InContext } from '../calls/callerContext';
-import { badArgument, RequestError } from '../clientErrors';
+import { badArgument } from '../clientErrors';
 import { TIMER_MS_MAX } from '../clientLimits';
-import type { EventHandler, HandlerContext, HandlingOptions } from '../consumerContract';
-import type { LogEntry, LogStart } from '../contract';
+import type { EventHandler, HandlingOptions } from '../consumerContract';
+import type { LogStart } from '../contract';
 import { CALLS, type LogClient } from '../LogClient';
 import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
-import { describeCause } from '../transports/Transport';
-import { isPromise } from '../waits';
 import {
   BEHIND_KEYS_MAX,
   CONCURRENCY,
@@ -22,6 +20,7 @@ import {
   TIMEOUT_MS,
 } from './consumerLimits';
 import { isName, NAME_END, recordKeysOf, RESERVED_PREFIX, type RecordKeys } from './records';
+import { withCodec, type HandleEvent } from './withCodec';
 
 /** The checked arguments of `consume`. */
 export interface Settings {
@@ -40,8 +39,7 @@ export interface Settings {
   readonly ttlMs: number;
   /** 0 if each event is due at once. */
   readonly minAgeMs: number;
-  /** Parses an event's value, and calls the handler or `onInvalid`. */
-  readonly handle: (entry: LogEntry, context: HandlerContext) => unknown;
+  readonly handle: HandleEvent;
   readonly onError: HandlingOptions['onError'];
   /** The context in which `consume` was called. Each callback begins in it. */
   readonly inContext: InContext;
@@ -159,35 +157,4 @@ function between(min: number, max: number, name: string, given: unknown): number
   const number = wholeNumberIn(given);
   if (number !== null && number >= min && number <= max) return number;
   throw wrongType(`${name} must be a whole number from ${min} to ${max}`, given);
-}
-
-function withCodec<Value>(
-  handler: EventHandler<Value>,
-  { codec, onInvalid }: HandlingOptions<Value>,
-): Settings['handle'] {
-  if (codec != null && typeof codec.parse !== 'function')
-    throw badArgument('codec must have the function parse, as JSON has');
-  return (entry, context) => {
-    const { hash: id, index, log } = entry;
-    const parsed = (value: Value): unknown => handler({ id, key: log.key, value, index, entry }, context);
-    const refused = (cause: unknown): unknown => {
-      const advice = onInvalid == null ? ': change the codec, or pass over such values with onInvalid' : '';
-      const message = `parse refused the value of log ${index} (${describeCause(cause)})${advice}`;
-      const error = new RequestError('BAD_ARGUMENT', message, { cause });
-      if (onInvalid == null) throw error;
-      return onInvalid(log.key, error, entry);
-    };
-    let value: Value | PromiseLike<Value>;
-    try {
-      value = codec == null ? (log.value.value as Value) : codec.parse(log.value.value);
-    } catch (cause) {
-      return refused(cause);
-    }
-    if (!isPromise(value)) return parsed(value);
-    // The call may be aborted while the codec works.
-    return value.then(
-      (result) => context.signal.aborted || parsed(result),
-      (cause: unknown) => context.signal.aborted || refused(cause),
-    );
-  };
 }
