@@ -6,6 +6,7 @@ export type { StartOptions } from './embedded/startOptions';
 export { AppendManyError, consume, keepHolding, type LogClient } from './client';
 export { listConsumers, removeConsumer, resetConsumer, retryConsumer } from './client';
 export { skipEvent, skipFailingEvents, skipTrimmedEvents } from './client';
+export { RetryLater, type RetryLaterOptions } from './client';
 export type { ConsumerList, ConsumerStatus, FailingEvent, OldestEvent, TrimOptions } from './client';
 export type { ConsumedEvent, ConsumeOptions, Consumer } from './client';
 export type { EventHandler, FailedEvent, HandlerContext, HandlingOptions } from './client';

@@ -28,6 +28,7 @@ export {
   skipFailingEvents,
   skipTrimmedEvents,
 } from './consumers/operations';
+export { RetryLater, type RetryLaterOptions } from './consumers/RetryLater';
 export type { ConsumerList, ConsumerStatus, FailingEvent, OldestEvent } from './consumerStatus';
 export type {
   Appended,

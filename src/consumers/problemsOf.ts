@@ -29,7 +29,7 @@ export function problemsOf(
   if (oldest !== null && instance === null) problems.push('has waiting events, but does not run: start it');
   else if (oldest !== null && oldest.ageMs >= STUCK_MS && failingKeys === 0)
     problems.push(
-      `is over ${STUCK_MS / 60_000} minutes behind, at event ${oldest.index}: if it stays there, check whether that event hangs or crashes the handler`,
+      `is over ${STUCK_MS / 60_000} minutes behind, at event ${oldest.index}: if it stays there, check whether that event hangs or crashes the handler, or gets RetryLater`,
     );
   if (status.holdsRetention)
     problems.push(

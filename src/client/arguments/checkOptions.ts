@@ -99,6 +99,7 @@ const OPTIONS = {
     instead:
       'keyPrefix selects events, timeoutMs limits a call, stop() ends a consumer, and a handler gives up an event by returning',
   },
+  RetryLater: { own: ['allKeys'] },
   stop: { own: ['deadline'], foreign: ['signal', 'graceMs', ...OF_WAITS] },
   handled: { own: [...REQUEST], foreign: OF_WAITS },
   listConsumers: { own: [...REQUEST, 'name'], foreign: OF_RANGES },

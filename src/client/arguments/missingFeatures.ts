@@ -54,7 +54,7 @@ export const OF_CONSUME = featuresOf({
   'topic topics subject subjects filterSubject keys':
     'a consumer gets the events of all keys unless you pass keyPrefix',
   filter: 'select keys with keyPrefix, and let the handler return for other events',
-  'delay delayMs minAge': 'to let each event wait, pass minAgeMs',
+  'delay delayMs minAge': 'to let each event wait, pass minAgeMs; to let one wait, throw RetryLater',
   fromBeginning: "a new consumer begins at the first log, unless you pass from, such as from: 'end'",
 });
 

@@ -1,10 +1,14 @@
 import { TIMER_MS_MAX } from '../clientLimits';
 import type { BehindKey } from './BehindKey';
 import type { ReadyKeys } from './ReadyKeys';
+import type { Pause } from './RetryLater';
 
-/** The keys that wait without a failure, because their events are not due. They use no slot. */
+/** The keys that wait without a failure: after a `RetryLater`, or until an event is due. They use no slot. */
 export class PausedKeys {
   private readonly timers = new Map<BehindKey, ReturnType<typeof setTimeout>>();
+  /** The pausing keys that let no call start, and those of them whose own pauses have ended since. */
+  private readonly pausingAll = new Set<BehindKey>();
+  private readonly ended: BehindKey[] = [];
 
   constructor(
     /** Gets the keys whose pauses have ended. */
@@ -13,14 +17,27 @@ export class PausedKeys {
     private readonly onDue: () => void,
   ) {}
 
-  add(key: BehindKey, ms: number): void {
+  /** Whether no call may start. */
+  get pausesAll(): boolean {
+    return this.pausingAll.size > 0;
+  }
+
+  add(key: BehindKey, { ms, allKeys }: Pause): void {
+    // Thousands of keys can pause for themselves. Those that pause all are only as many as the slots.
+    if (allKeys) this.pausingAll.add(key);
+    else key.unload();
     this.setTimer(key, performance.now() + ms);
   }
 
   /** Ends a key's pause, if it has one. */
   end(key: BehindKey): void {
     clearTimeout(this.timers.get(key));
-    if (this.timers.delete(key)) this.ready.add(key);
+    if (!this.timers.delete(key)) return;
+    if (this.pausingAll.delete(key)) this.ended.push(key);
+    else this.ready.add(key);
+    if (this.pausesAll) return;
+    // The oldest event goes first. Otherwise new ones could use up the target's limit after each pause.
+    for (const each of this.ended.splice(0).sort((a, b) => b.first - a.first)) this.ready.putBack(each);
   }
 
   close(): void {

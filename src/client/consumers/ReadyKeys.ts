@@ -24,7 +24,7 @@ export class ReadyKeys {
     this.ready.push(key);
   }
 
-  /** Returns a key that has used its slot only to read its events. It keeps its turn. */
+  /** Returns a key that keeps its turn, such as one that has used its slot only to read its events. */
   putBack(key: BehindKey): void {
     this.ready.unshift(key);
   }

@@ -9,6 +9,7 @@ import { FailingKeys, type FailingParts } from './FailingKeys';
 import { HandlerCall, type CallParts } from './HandlerCall';
 import { PausedKeys } from './PausedKeys';
 import { ReadyKeys } from './ReadyKeys';
+import { pauseIn, type Pause } from './RetryLater';
 import type { Rounds } from './Rounds';
 import { StoppedKeys } from './StoppedKeys';
 import { TimeSlices } from './TimeSlices';
@@ -134,7 +135,7 @@ export class Scheduler {
     const { lock, saves } = this.parts;
     // No timer has ended the lock if the process was suspended or blocked.
     lock.check();
-    return !this.isEnding && !saves.isStuck && this.slices.enter();
+    return !this.isEnding && !saves.isStuck && !this.paused.pausesAll && this.slices.enter();
   }
 
   private admitRetries(): void {
@@ -161,12 +162,15 @@ export class Scheduler {
   private callWhenDue(key: BehindKey, event: LogEntry): void {
     const { dueTimes, rounds } = this.parts;
     const ms = dueTimes.msUntilDue(event);
-    if (ms > 0) {
-      this.failing.retries.endTurn(key);
-      key.unload();
-      this.paused.add(key, ms);
-      this.admitRetries();
-    } else if (rounds.enter(key)) void this.useSlot(key);
+    if (ms > 0) this.pause(key, { ms, allKeys: false });
+    else if (rounds.enter(key)) void this.useSlot(key);
+  }
+
+  private pause(key: BehindKey, pause: Pause): void {
+    this.failing.retries.endTurn(key);
+    this.parts.backlog.postpone(key);
+    this.paused.add(key, pause);
+    this.admitRetries();
   }
 
   private async useSlot(key: BehindKey): Promise<void> {
@@ -222,9 +226,11 @@ export class Scheduler {
       failing.succeeded(attempt);
       this.done(key);
     } else {
-      failing.failed(key, event, attempt, failure.thrown);
+      const pause = pauseIn(failure.thrown);
+      if (pause === null) failing.failed(key, event, attempt, failure.thrown);
+      else this.pause(key, pause);
       // An operator's retry also counts for a call that had begun before the cause was mended.
-      if (retries !== this.retries) failing.retries.endPause(key);
+      if (retries !== this.retries) this.endPause(key);
       void this.afterFailure(index);
     }
   }

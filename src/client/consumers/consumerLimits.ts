@@ -12,6 +12,9 @@ export const RETRY_MS = [1000, 300_000] as const;
 /** A pause is longer by up to this fraction, at random. Keys that fail together then drift apart. */
 export const PAUSE_SPREAD = 0.1;
 
+/** The pause of a `RetryLater` that names no future time, ms. A missing header must cause no busy loop. */
+export const RETRY_LATER_MS = 1000;
+
 /** One in this many retries is the one that has waited longest. So no key with many attempts starves. */
 export const OLDEST_RETRY_TURN = 4;
 

@@ -30,7 +30,7 @@ export interface Control extends OfGeneration {
   readonly skipped?: readonly number[] | undefined;
   /** The loss of the trimmed events up to this index is accepted. */
   readonly skippedTo?: number | undefined;
-  /** Each change of this number ends the pauses of all failing events. */
+  /** Each change of this number ends the pauses of all failing events, and those of `RetryLater`. */
   readonly retries?: number | undefined;
 }
 

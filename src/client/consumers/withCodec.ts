@@ -4,6 +4,7 @@ import type { ConsumedEvent, EventHandler, HandlerContext, HandlingOptions } fro
 import type { LogEntry } from '../contract';
 import { describeCause } from '../transports/Transport';
 import { isPromise } from '../waits';
+import { pauseIn } from './RetryLater';
 
 /** Parses an event's value, and calls the handler or `onInvalid`. */
 export type HandleEvent = (entry: LogEntry, context: HandlerContext) => unknown;
@@ -41,6 +42,8 @@ function parserOf<Value>({ codec, onInvalid }: CodecOptions<Value>): Parser<Valu
   return {
     parse: ({ log }) => (codec == null ? (log.value.value as Value) : codec.parse(log.value.value)),
     refuse(entry, cause) {
+      // A codec may fetch its schema from a target with a rate limit. The value is not invalid then.
+      if (pauseIn(cause) !== null) throw cause;
       const advice = onInvalid == null ? ': change the codec, or pass over such values with onInvalid' : '';
       const message = `parse refused the value of log ${entry.index} (${describeCause(cause)})${advice}`;
       const error = new RequestError('BAD_ARGUMENT', message, { cause });
