@@ -3,13 +3,14 @@ import type { Db, MemberStatus } from './api';
 
 export { startNode, type EmbeddedNode } from './embedded/startNode';
 export type { StartOptions } from './embedded/startOptions';
-export { AppendManyError, consume, keepHolding, type LogClient } from './client';
+export { AppendManyError, consume, consumeBatches, keepHolding, type LogClient } from './client';
 export { listConsumers, removeConsumer, resetConsumer, retryConsumer } from './client';
 export { skipEvent, skipFailingEvents, skipTrimmedEvents } from './client';
 export { RetryLater, type RetryLaterOptions } from './client';
 export type { ConsumerList, ConsumerStatus, FailingEvent, OldestEvent, TrimOptions } from './client';
 export type { ConsumedEvent, ConsumeOptions, Consumer } from './client';
 export type { EventHandler, FailedEvent, HandlerContext, HandlingOptions } from './client';
+export type { BatchContext, BatchHandler, ConsumeBatchesOptions } from './client';
 export type { Codec, ListOptions, Pair, PairChange, Pairs, PutOptions, WatchOptions } from './client';
 export type { Transaction, TransactionPairs, TransactionResult } from './client';
 export type { HoldOptions, KeepHoldingOptions, Lock, TransactionOptions } from './client';

@@ -1,4 +1,4 @@
-/** The types of `consume`, which docs/consumers.md describes. */
+/** The types of `consume` and `consumeBatches`, which docs/consumers.md describes. */
 import type { RequestError } from './clientErrors';
 import type { LogEntry, LogStart, RequestOptions } from './contract';
 import type { Codec } from './pairContract';
@@ -27,6 +27,23 @@ export interface HandlerContext {
 
 /** Handles an event. The event is done when the handler returns, and fails when it throws. */
 export type EventHandler<Value = string> = (event: ConsumedEvent<Value>, context: HandlerContext) => unknown;
+
+/** The second argument of a batch's handler. */
+export interface BatchContext extends Pick<HandlerContext, 'signal'> {
+  /** 1, and one more after each failure of the first event alone, at whichever instance. */
+  readonly attempt: number;
+  /** The identity of the cluster that has these events. A restore changes it, and uses indexes again. */
+  readonly identity: string;
+  /**
+   * The index after the last event that the handler has finished, as far as the consumer knows. A database
+   * whose own position is lower has lost events. It is null before the first such event, after a reset, and
+   * after a save by `consume`.
+   */
+  readonly finishedBefore: number | null;
+}
+
+/** Handles one or more events, which are in the log's order. All are done when the handler returns. */
+export type BatchHandler<Value = string> = (events: ConsumedEvent<Value>[], context: BatchContext) => unknown;
 
 /** An event that has failed, as `onError` gets it. */
 export interface FailedEvent extends Omit<ConsumedEvent, 'value'> {

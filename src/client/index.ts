@@ -11,6 +11,8 @@ export {
   type RequestErrorCode,
 } from './clientErrors';
 export type {
+  BatchContext,
+  BatchHandler,
   ConsumedEvent,
   Consumer,
   EventHandler,
@@ -18,7 +20,12 @@ export type {
   HandlerContext,
   HandlingOptions,
 } from './consumerContract';
-export { consume, type ConsumeOptions } from './consumers/consume';
+export {
+  consume,
+  consumeBatches,
+  type ConsumeBatchesOptions,
+  type ConsumeOptions,
+} from './consumers/consume';
 export { listConsumers } from './consumers/listConsumers';
 export {
   removeConsumer,

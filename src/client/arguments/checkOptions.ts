@@ -9,6 +9,7 @@ import {
   OF_APPENDS,
   OF_CONNECT,
   OF_CONSUME,
+  OF_CONSUME_BATCHES,
   OF_BATCHES,
   OF_PAIR_WRITES,
   OF_READERS,
@@ -33,6 +34,15 @@ const OF_WAITS = ['timeout', 'timeoutMs', 'wait', 'waitMs'];
 const OF_CONSUMER = {
   own: [...REQUEST],
   foreign: ['key', 'index', 'indexes', 'order', 'dryRun', ...OF_RANGES],
+};
+const OF_HANDLING = {
+  own: [
+    ...['keyPrefix', 'order', 'from', 'codec', 'source', 'minAgeMs', 'timeoutMs', 'retryMs', 'ttlMs'],
+    ...['onInvalid', 'onError'],
+  ],
+  foreign: [...REQUEST, 'key', ...OF_RANGES, ...OF_WAITS, 'graceMs', 'attempts', 'maxAttempts', 'retries'],
+  instead:
+    'keyPrefix selects events, timeoutMs limits a call, stop() ends a consumer, and a handler gives up an event by returning',
 };
 
 interface CallOptions {
@@ -89,15 +99,12 @@ const OPTIONS = {
     own: ['ttlMs', 'signal', 'graceMs', 'onError'],
     foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity', ...OF_WAITS],
   },
-  consume: {
-    own: [
-      ...['keyPrefix', 'order', 'from', 'codec', 'source', 'concurrency', 'timeoutMs', 'retryMs', 'ttlMs'],
-      ...['minAgeMs', 'onInvalid', 'onError'],
-    ],
-    doubtful: ['minAgeMs'],
-    foreign: [...REQUEST, 'key', ...OF_RANGES, ...OF_WAITS, 'graceMs', 'attempts', 'maxAttempts', 'retries'],
-    instead:
-      'keyPrefix selects events, timeoutMs limits a call, stop() ends a consumer, and a handler gives up an event by returning',
+  consume: { ...OF_HANDLING, own: [...OF_HANDLING.own, 'concurrency'], doubtful: ['minAgeMs'] },
+  consumeBatches: {
+    ...OF_HANDLING,
+    own: [...OF_HANDLING.own, 'maxEvents'],
+    foreign: [...OF_HANDLING.foreign, 'concurrency'],
+    instead: `one batch of up to maxEvents runs at a time, ${OF_HANDLING.instead}`,
   },
   RetryLater: { own: ['allKeys'] },
   stop: { own: ['deadline'], foreign: ['signal', 'graceMs', ...OF_WAITS] },
@@ -206,17 +213,18 @@ export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void
 }
 
 /**
- * Checks the options of `consume`, and warns of all others. With an ignored filter, a mailer gets all keys.
+ * Checks the options of a consumer, and warns of all others. With an ignored filter, a mailer gets all keys.
  */
-export function checkConsumeOptions(options: object): void {
-  checkOptions('consume', options);
-  const { own } = OPTIONS.consume;
+export function checkConsumeOptions(call: 'consume' | 'consumeBatches', options: object): void {
+  checkOptions(call, options);
+  const { own } = OPTIONS[call];
+  const missing = call === 'consume' ? OF_CONSUME : OF_CONSUME_BATCHES;
   for (const [name, value] of Object.entries(options)) {
     // `checkOptions` has warned of that misspelling.
     const isReported = !('minAgeMs' in options) && isMisspelt(name, 'minAgeMs');
     if (own.includes(name) || value == null || isReported) continue;
-    const ourWay = OF_CONSUME.get(plainName(name)) ?? `it takes ${own.join(', ')}`;
-    warnOnce(`consume ${name}`, `${name} is not an option of consume: ${ourWay}`);
+    const ourWay = missing.get(plainName(name)) ?? `it takes ${own.join(', ')}`;
+    warnOnce(`${call} ${name}`, `${name} is not an option of ${call}: ${ourWay}`);
   }
 }
 

@@ -50,12 +50,22 @@ export const OF_READERS = featuresOf({
     'each reader gets all logs, so divide them by key or keyPrefix, and save each reader’s position yourself',
 });
 
-export const OF_CONSUME = featuresOf({
+const OF_CONSUMERS = {
   'topic topics subject subjects filterSubject keys':
     'a consumer gets the events of all keys unless you pass keyPrefix',
   filter: 'select keys with keyPrefix, and let the handler return for other events',
   'delay delayMs minAge': 'to let each event wait, pass minAgeMs; to let one wait, throw RetryLater',
   fromBeginning: "a new consumer begins at the first log, unless you pass from, such as from: 'end'",
+};
+
+export const OF_CONSUME = featuresOf({
+  ...OF_CONSUMERS,
+  'batch batchSize maxEvents eachBatch': 'for many events in one call, use consumeBatches',
+});
+
+export const OF_CONSUME_BATCHES = featuresOf({
+  ...OF_CONSUMERS,
+  'batch batchSize maxMessages': 'maxEvents limits a batch',
 });
 
 /** @param adviceByNames each key has names with spaces between them */

@@ -11,6 +11,8 @@ import { without } from './without';
 export class Backlog {
   /** The first log that the main reader has not passed. */
   next: number;
+  /** That field of the progress. Only `consumeBatches` sets it. */
+  finishedBefore: number | undefined;
   /** The keys with unfinished events before `next`, by their hashes. Only this class changes it. */
   behind = new Map<string, BehindKey>();
   /** The failures by the indexes of their events. Only this class changes it. */
@@ -46,9 +48,9 @@ export class Backlog {
 
   /** The record to save. */
   progress(): Progress {
-    const { generation, next, needed } = this;
+    const { generation, next, needed, finishedBefore } = this;
     const behind = Object.fromEntries([...this.behind].map(([hash, { first }]) => [hash, first]));
-    return { generation, next, behind, marksFrom: this.marksFrom(), needed };
+    return { generation, next, behind, marksFrom: this.marksFrom(), needed, finishedBefore };
   }
 
   /** Takes a predecessor's mark, which has the index `at`. Call it in the log's order, before any event. */

@@ -1,18 +1,20 @@
 import { TrimmedError } from '../clientErrors';
 import type { HeldLock } from '../locks/HeldLock';
-import { ENDED, onAbort, onTimeout, wait, waitAtMost, type Cancel } from '../waits';
+import { ENDED, NOTHING, onAbort, onTimeout, wait, waitAtMost, type Cancel } from '../waits';
 import { Backlog } from './Backlog';
+import { Batches, type BatchParts } from './Batches';
 import { Blocking } from './Blocking';
 import { callsRunOn, lastSaveLate, trimmedEvents } from './consumerErrors';
 import { CLEAN_UP_MS, IDLE_CHECK_MS, LAST_SAVE_MS } from './consumerLimits';
 import type { ConsumerStart } from './ConsumerStart';
 import { ConsumerStore, GenerationEnded } from './ConsumerStore';
 import type { DueTimes } from './DueTimes';
-import { EventReads } from './EventReads';
+import { EventReads, type EventTaker } from './EventReads';
 import { FailureRecords } from './FailureRecords';
 import { keyHashOf } from './keyHash';
 import type { OwnLocks } from './OwnLocks';
 import { listAsWorking } from './ownProcess';
+import type { Progress } from './records';
 import { Recovery } from './Recovery';
 import type { Report } from './reports';
 import { Rounds } from './Rounds';
@@ -21,6 +23,7 @@ import { Scheduler } from './Scheduler';
 import type { Settings } from './settings';
 import { SharedCommits } from './SharedCommits';
 import { onUncaught } from './uncaughtExceptions';
+import type { HandleEvent } from './withCodec';
 
 /** The parts of an instance that outlast its locks. */
 interface InstanceParts {
@@ -145,7 +148,8 @@ export class ConsumerWork {
     const failureRecords = new FailureRecords(settings, store.generation, failures);
     const saves = new Saves({ ...parts, rounds }, failureRecords, this.givingUp.signal);
     const commits = new SharedCommits(settings);
-    const scheduler = new Scheduler({ ...parts, reads, recovery, rounds, saves, commits });
+    const calls = callsOf({ ...parts, rounds }, progress);
+    const scheduler = new Scheduler({ ...parts, ...calls, reads, recovery, rounds, saves, commits });
     const cancelMonitor = onUncaught(() => rounds.exceptionThrown());
     onAbort(signal, () => {
       cancelMonitor();
@@ -159,7 +163,8 @@ export class ConsumerWork {
       reads.passOtherLogs(index).then(() => saves.requested(), fail);
     };
     scheduler.fillSlots();
-    this.follow(reads, scheduler, parts, saves).catch(fail);
+    calls.batches?.feed(scheduler).catch(fail);
+    this.follow(reads, calls.batches ?? takerOf(backlog, scheduler), parts, saves).catch(fail);
     store.watchControl(obey).catch(fail);
     this.saveWhileIdle(reads, saves).catch(fail);
     await saves.run(signal);
@@ -167,19 +172,19 @@ export class ConsumerWork {
 
   private async follow(
     reads: EventReads,
-    scheduler: Scheduler,
+    taker: EventTaker,
     { store, backlog }: { readonly store: ConsumerStore; readonly backlog: Backlog },
     saves: Saves,
   ): Promise<void> {
     while (!this.ending.signal.aborted)
       try {
-        await reads.follow((event) => scheduler.take(event));
+        await reads.follow(taker);
       } catch (thrown) {
         if (!(thrown instanceof TrimmedError)) throw thrown;
-        const isLoss = thrown.floor >= backlog.next && (!this.beginsAtFloor || saves.hasSaved);
+        const isLoss = thrown.floor >= taker.next && (!this.beginsAtFloor || saves.hasSaved);
         if (isLoss && !(await store.acceptsTrim(thrown.floor)))
           throw trimmedEvents(this.instance.settings, backlog.next, thrown.floor);
-        backlog.passTo(thrown.floor + 1);
+        taker.passTo(thrown.floor + 1);
         saves.progressChanged();
       }
   }
@@ -193,4 +198,24 @@ export class ConsumerWork {
       if (saves.savedNext === savedNext && (await reads.isOutdated(savedNext))) saves.logsPassed();
     }
   }
+}
+
+/** The function that the scheduler calls for an event. For `consumeBatches`, it adds the rest of a batch. */
+function callsOf(parts: BatchParts, progress: Progress): { handle: HandleEvent; batches: Batches | null } {
+  const { handler } = parts.settings;
+  if ('handle' in handler) return { handle: handler.handle, batches: null };
+  const batches = new Batches(parts, handler.handleBatch, progress);
+  return { handle: batches.handle, batches };
+}
+
+/** Without batches, the main reader moves the backlog itself. */
+function takerOf(backlog: Backlog, scheduler: Scheduler): EventTaker {
+  return {
+    get next() {
+      return backlog.next;
+    },
+    passTo: (next) => backlog.passTo(next),
+    take: (event) => scheduler.take(event),
+    onWait: NOTHING,
+  };
 }

@@ -15,6 +15,18 @@ import type { DueTimes } from './DueTimes';
 import { CONSUMERS_PREFIX, isEvent } from './records';
 import type { Settings } from './settings';
 
+/** Gets what the main reader reads. */
+export interface EventTaker {
+  /** The first log that the reader has not passed. */
+  readonly next: number;
+  /** No event is left before this index. */
+  passTo(next: number): void;
+  /** Resolves when the reader may go on. */
+  take(event: LogEntry): Promise<void>;
+  /** The reader has no further event at the moment. */
+  readonly onWait: () => void;
+}
+
 interface ReadParts {
   readonly settings: Settings;
   readonly lock: { readonly identity: string };
@@ -34,31 +46,22 @@ export class EventReads {
 
   constructor(private readonly parts: ReadParts) {}
 
-  /**
-   * The main reader. It moves `next` of the backlog past all other logs, and leaves each event to `take`
-   * when it is due. It ends with the signal.
-   */
-  async follow(take: (event: LogEntry) => Promise<void>): Promise<void> {
-    const { settings, lock, backlog, dueTimes, signal } = this.parts;
+  /** The main reader. It gives each event to the taker when it is due, and ends with the signal. */
+  async follow(taker: EventTaker): Promise<void> {
+    const { settings, lock, dueTimes, signal } = this.parts;
     const { requests, isStrict } = settings.source[CALLS];
     const deadline = new Deadline(READ_DEADLINE_MS, signal);
-    const filter = new KeyFilter(settings);
-    const stream = new LogStream(
-      requests,
-      deadline,
-      signal,
-      filter,
-      { next: backlog.next, identity: lock.identity },
-      isStrict,
-    );
+    const position = { next: taker.next, identity: lock.identity };
+    const stream = new LogStream(requests, deadline, signal, new KeyFilter(settings), position, isStrict);
+    stream.onWait = taker.onWait;
     try {
       while (!signal.aborted) {
-        const entry = await stream.take(backlog.next);
+        const entry = await stream.take(taker.next);
         if (entry !== null && isEvent(entry)) {
-          backlog.next = entry.index;
-          if (dueTimes.msUntilDue(entry) > 0) await this.untilDue(entry);
-          await take(entry);
-        } else backlog.passTo(stream.position);
+          taker.passTo(entry.index);
+          if (dueTimes.msUntilDue(entry) > 0) await this.untilDue(entry, taker);
+          await taker.take(entry);
+        } else taker.passTo(stream.position);
       }
     } finally {
       stream.close();
@@ -111,12 +114,13 @@ export class EventReads {
 
   /**
    * Moves `next` of the backlog to the next event, or past the committed log `to`. The main reader learns of
-   * other keys' logs only now and then.
+   * other keys' logs only now and then. In the log's order, `next` stays just past an unfinished event.
    */
   async passOtherLogs(to: number): Promise<void> {
     const { backlog, settings } = this.parts;
     try {
       for (let event: LogEntry | undefined; event === undefined && backlog.next <= to;) {
+        if (settings.order === 'log' && backlog.behind.size > 0) return;
         const page = await this.page({ keyPrefix: settings.keyPrefix }, backlog.next, to, PAGE_LOGS_DEFAULT);
         event = page.logs.find(isEvent);
         backlog.passTo(event?.index ?? (page.upToDate ? to + 1 : page.next));
@@ -165,8 +169,9 @@ export class EventReads {
     }
   }
 
-  private async untilDue(event: LogEntry): Promise<void> {
+  private async untilDue(event: LogEntry, taker: EventTaker): Promise<void> {
     const { store, dueTimes, signal } = this.parts;
+    taker.onWait();
     this.awaitsDue = true;
     await dueTimes.untilDue(event, () => store.isSkipped(event.index), signal);
     this.awaitsDue = false;

@@ -11,6 +11,7 @@ import { formatRecord } from './records';
 import type { Settings } from './settings';
 import type { SharedCommits } from './SharedCommits';
 import type { TimeSlices } from './TimeSlices';
+import type { HandleEvent } from './withCodec';
 
 /** The parts of the working instance that a call uses. */
 export interface CallParts {
@@ -19,6 +20,7 @@ export interface CallParts {
   readonly store: ConsumerStore;
   readonly backlog: Backlog;
   readonly commits: SharedCommits;
+  readonly handle: HandleEvent;
   /** Aborted when the work under this lock ends. From then on, no result of a call counts. */
   readonly signal: AbortSignal;
   /** Ends the work under this lock with an error. */
@@ -63,7 +65,7 @@ export class HandlerCall {
   }
 
   private begin(run: HandlerRun): Promise<void> {
-    const { handle } = this.parts.settings;
+    const { handle } = this.parts;
     this.run = run;
     this.returned = run.start((context) => handle(this.event, context), this.attempt);
     return run.ended;

@@ -33,6 +33,8 @@ export class Recovery {
   private crashedTwiceBefore = 0;
   /** The calls that must still run in rounds, to cover those that the second crash has lost. */
   private lostCalls = 0;
+  /** Whether those calls cover a batch that was listed at a crash. */
+  private readonly splitsBatch: boolean = false;
   private readonly alone: Set<number>;
   /** The unfinished events that have had a turn under this lock, and have not ended it. */
   private readonly tried = new Set<number>();
@@ -43,7 +45,7 @@ export class Recovery {
     saved: SavedWork,
   ) {
     const { settings, lock, store, backlog, ownLocks } = parts;
-    const { lock: previous = lock.index, running = [], otherCalls = 0 } = saved;
+    const { lock: previous = lock.index, running = [], otherCalls = 0, batchSize = 1 } = saved;
     this.blamedAttempt = (saved.attempts ?? 0) + 1;
     this.alone = new Set(saved.alone);
     // An instance of 0.7.0 may have saved the progress since.
@@ -57,8 +59,14 @@ export class Recovery {
     this.crashedOnceBefore = lock.index;
     this.crashedTwiceBefore = previous;
     this.lostCalls = saved.lostCalls ?? 0;
+    this.splitsBatch = saved.splitsBatch ?? false;
     if (ownLocks.wasOutage(previous)) return;
 
+    if (batchSize > 1 && running.length > 0 && otherCalls === 0) {
+      this.lostCalls = batchSize;
+      this.splitsBatch = true;
+      return;
+    }
     for (const index of running) this.alone.add(index);
     // Further calls were running at the save, and this lock may start them all in another order.
     if (otherCalls > 0) this.lostCalls = otherCalls + UNSAVED_CALLS_A_SLOT * settings.concurrency;
@@ -81,6 +89,11 @@ export class Recovery {
 
   runsAlone(index: number): boolean {
     return this.alone.has(index);
+  }
+
+  /** Whether the event's next listed call may be a batch. Only the crash of a single event is blamed on it. */
+  mayJoinBatch(index: number): boolean {
+    return !this.splitsBatch && !this.runsAlone(index) && !this.parts.backlog.failures.has(index);
   }
 
   /** Whether this event's last failure was a crash. */
@@ -121,11 +134,12 @@ export class Recovery {
   }
 
   /** The fields to save. */
-  record(): Pick<SavedWork, 'alone' | 'lostCalls' | 'retries'> {
-    const { alone, lostCalls, retries } = this;
+  record(): Pick<SavedWork, 'alone' | 'lostCalls' | 'splitsBatch' | 'retries'> {
+    const { alone, lostCalls, splitsBatch, retries } = this;
     return {
       ...(alone.size > 0 && { alone: [...alone].slice(-ALONE_EVENTS_MAX) }),
       ...(lostCalls > 0 && { lostCalls }),
+      ...(lostCalls > 0 && splitsBatch && { splitsBatch }),
       ...(retries > 0 && { retries }),
     };
   }

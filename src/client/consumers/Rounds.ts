@@ -37,6 +37,8 @@ export class Rounds {
    * failed attempts from before that call.
    */
   private readonly listed = new Map<number, number>();
+  /** The most events of the last listed call. */
+  private batchSize = 1;
   /** The most listed events. Each call that ends adds one, so it doubles with each round. */
   private roundSize = 1;
   private started = 0;
@@ -85,6 +87,11 @@ export class Rounds {
     const key = this.queue[this.listedCount];
     if (key === undefined) return false;
     return this.mustList(key) ? this.fitsRound(key) : this.started >= this.startsMax && !this.hasLoneCall;
+  }
+
+  /** The most events of a batch that begins with this one, as the saved progress allows it. */
+  maxEventsOf(first: number): number {
+    return this.listed.has(first) ? this.batchSize : Infinity;
   }
 
   /** Returns true if the key's call must begin now. Otherwise the key waits for {@link takeReady}. */
@@ -163,7 +170,8 @@ export class Rounds {
     this.startsMax = Math.min(this.startsMax, this.nextStartsMax);
     this.lastListed = this.isHealthy ? [] : [...this.listed.keys()];
     const [attempts] = this.lastListed.length === 1 ? this.listed.values() : [];
-    const calls = this.isHealthy ? {} : { running: this.lastListed, attempts, otherCalls };
+    const batchSize = this.listed.size > 0 && this.batchSize > 1 ? this.batchSize : undefined;
+    const calls = this.isHealthy ? {} : { running: this.lastListed, attempts, batchSize, otherCalls };
     this.allowed = { lock: lock.index, ...calls, ...recovery.record(), blockMs };
     return this.allowed;
   }
@@ -191,11 +199,12 @@ export class Rounds {
 
   /** Lists as many of the waiting keys as fit. Returns whether no other call may start. */
   private chooseRound(): boolean {
-    const { backlog, recovery } = this.parts;
+    const { settings, backlog, recovery } = this.parts;
     for (const key of this.queue.slice(this.listedCount)) {
       if (!this.mustList(key) || !this.fitsRound(key)) break;
       this.listed.set(key.first, backlog.failures.get(key.first)?.attempts ?? 0);
       this.listedCount++;
+      this.batchSize = recovery.mayJoinBatch(key.first) ? settings.maxEvents : 1;
       recovery.chosen(key.first);
     }
     return recovery.needsRounds || this.hasLoneCall;

@@ -1,6 +1,7 @@
 import { RequestError, TrimmedError } from '../clientErrors';
 import type { LogEntry } from '../contract';
 import { NOTHING, onAbort, waitAtMost } from '../waits';
+import type { Batches } from './Batches';
 import type { BehindKey } from './BehindKey';
 import { skipped, theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
 import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, LAST_SAVE_MS, WARNINGS_INTERVAL_MS } from './consumerLimits';
@@ -18,6 +19,8 @@ import { without } from './without';
 interface SchedulerParts extends CallParts, FailingParts {
   readonly rounds: Rounds;
   readonly dueTimes: DueTimes;
+  /** null for `consume`. */
+  readonly batches: Batches | null;
 }
 
 /**
@@ -64,13 +67,18 @@ export class Scheduler {
   /** Takes the main reader's next event, as soon as there is capacity for it. */
   async take(event: LogEntry): Promise<void> {
     const { backlog, signal } = this.parts;
-    while (!this.hasCapacity && !signal.aborted) await new Promise<void>((wake) => (this.wakeReader = wake));
+    while (!this.hasCapacity && !signal.aborted) await this.capacityChanges();
     if (signal.aborted) return;
     const key = backlog.add(event);
     if (key !== null) this.keys.addNew(key);
     if (key !== null && backlog.behind.size === BEHIND_KEYS_MAX)
       this.reportLimit(`${BEHIND_KEYS_MAX} keys with unfinished events`);
     this.fillSlots();
+  }
+
+  /** Resolves when {@link take} would not wait. */
+  async untilCapacity(): Promise<void> {
+    while (!this.hasCapacity && !this.parts.signal.aborted) await this.capacityChanges();
   }
 
   /** Gives each free slot to a key that is ready. */
@@ -91,7 +99,7 @@ export class Scheduler {
 
   /** Carries out the skips and the retry that an operator has put into the control record. */
   obeyControl(): void {
-    const { backlog, store, rounds, fail } = this.parts;
+    const { backlog, store, rounds, batches, fail } = this.parts;
     const retriesAll = store.retries !== this.retries;
     this.retries = store.retries;
     for (const key of backlog.behind.values())
@@ -101,6 +109,8 @@ export class Scheduler {
         // A skipped event waits for no other key's call.
         if (this.failing.retries.cancel(key) || rounds.cancel(key)) this.keys.add(key);
       } else if (retriesAll) this.endPause(key);
+    const inBatch = batches?.skippedIndex;
+    if (inBatch !== undefined) for (const call of this.calls.values()) call.abort(skipped(inBatch));
     this.fillSlots();
     this.stopped.resume().catch(fail);
   }
@@ -123,6 +133,10 @@ export class Scheduler {
     if (backlog.failures.size >= settings.failingKeysMax || backlog.behind.size >= BEHIND_KEYS_MAX)
       return false;
     return this.keys.newCount < settings.concurrency;
+  }
+
+  private capacityChanges(): Promise<void> {
+    return new Promise((wake) => (this.wakeReader = wake));
   }
 
   private get hasSlotToGive(): boolean {
@@ -205,15 +219,19 @@ export class Scheduler {
   }
 
   private async handle(key: BehindKey, event: LogEntry): Promise<void> {
-    const { lock, store, rounds, signal } = this.parts;
+    const { lock, store, rounds, batches, signal } = this.parts;
     const { failing, retries } = this;
     const index = key.first;
     const attempt = failing.attemptOf(key);
     const call = new HandlerCall(this.parts, this.slices, key, event, attempt.number);
     let failure: { readonly thrown: unknown } | null = null;
+    let hasReturned = false;
     this.calls.set(key, call);
     try {
-      if (!store.isSkipped(index)) await call.start();
+      if (!store.isSkipped(index)) {
+        await call.start();
+        hasReturned = true;
+      }
     } catch (thrown) {
       if (!store.isSkipped(index)) failure = { thrown };
       // After a timeout or a skip, a call may run on for ever. It must not hold up each later stop.
@@ -224,11 +242,13 @@ export class Scheduler {
     if (failure === null) {
       rounds.succeeded(index);
       failing.succeeded(attempt);
+      if (hasReturned) batches?.succeeded();
       this.done(key);
     } else {
       const pause = pauseIn(failure.thrown);
-      if (pause === null) failing.failed(key, event, attempt, failure.thrown);
-      else this.pause(key, pause);
+      if (pause !== null) this.pause(key, pause);
+      else if (batches?.failed(failure.thrown) === true) this.keys.add(key);
+      else failing.failed(key, event, attempt, failure.thrown);
       // An operator's retry also counts for a call that had begun before the cause was mended.
       if (retries !== this.retries) this.endPause(key);
       void this.afterFailure(index);

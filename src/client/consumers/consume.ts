@@ -1,15 +1,24 @@
 import { msOf } from '../arguments/checkArguments';
 import { checkOptions } from '../arguments/checkOptions';
-import type { Consumer, EventHandler, HandlingOptions } from '../consumerContract';
+import type { BatchHandler, Consumer, EventHandler, HandlingOptions } from '../consumerContract';
 import type { LogClient } from '../LogClient';
 import { HandledWaits } from './HandledWaits';
 import { Instance } from './Instance';
-import { settingsOf } from './settings';
+import { batchSettingsOf, settingsOf, type Settings } from './settings';
 
 /** The options of {@link consume}. */
 export interface ConsumeOptions<Value = string> extends HandlingOptions<Value> {
   /** Reads the events: a second client of the same cluster, with another token. */
   readonly source?: LogClient | undefined;
+}
+
+/** The options of {@link consumeBatches}. */
+export interface ConsumeBatchesOptions<Value = string> extends Omit<
+  ConsumeOptions<Value>,
+  'order' | 'concurrency'
+> {
+  /** The most events of a batch: 1 to 10,000; 500 by default. */
+  readonly maxEvents?: number | undefined;
 }
 
 /**
@@ -25,7 +34,26 @@ export function consume<Value = string>(
   options: ConsumeOptions<Value>,
   handler: EventHandler<Value>,
 ): Consumer {
-  const instance = new Instance(settingsOf(log, name, options, handler));
+  return start(settingsOf(log, name, options, handler));
+}
+
+/**
+ * As {@link consume} with `order: 'log'`, but each call gets all events that are there, up to `maxEvents`. It
+ * never waits to fill a batch. After a batch fails, the next has one event, and then the sizes double.
+ *
+ * @throws RequestError BAD_ARGUMENT; BAD_COMMAND if the client is closed. Later errors reject `done`.
+ */
+export function consumeBatches<Value = string>(
+  log: LogClient,
+  name: string,
+  options: ConsumeBatchesOptions<Value>,
+  handler: BatchHandler<Value>,
+): Consumer {
+  return start(batchSettingsOf(log, name, options, handler));
+}
+
+function start(settings: Settings): Consumer {
+  const instance = new Instance(settings);
   const waits = new HandledWaits(instance);
   return {
     // Nothing here handles its rejection, so a program that ignores it does not go on in silence.

@@ -65,6 +65,18 @@ export const READ_AHEAD_SHARES_MIN = 32;
 /** The memory of an event beside its key and value, in characters. So the budget limits their number. */
 export const EVENT_OVERHEAD_LENGTH = 512;
 
+/** The events of a batch, by default. With more, a database's commit is only a small part of the time. */
+export const BATCH_EVENTS = 500;
+
+/** The highest `maxEvents`. After repeated crashes, the events of one batch each need a call and a save. */
+export const BATCH_EVENTS_MAX = 10_000;
+
+/** The keys and values of a batch, in characters. Bulk APIs advise requests of a few megabytes. */
+export const BATCH_LENGTH_MAX = 4 * 1024 * 1024;
+
+/** The running batch and the next one, which is read meanwhile. */
+export const BATCHES_IN_MEMORY = 2;
+
 /** Handlers start for this long, ms, until the event loop gets a turn. Renewals of the lock need those. */
 export const TIME_SLICE_MS = 10;
 

@@ -48,6 +48,8 @@ export interface Progress extends OfGeneration {
   readonly work?: SavedWork | undefined;
   /** The option of the instance that has saved, if above 0. Nodes count no younger event as waiting. */
   readonly minAgeMs?: number | undefined;
+  /** The index after the last event that a handler of `consumeBatches` has finished. `consume` saves none. */
+  readonly finishedBefore?: number | undefined;
 }
 
 /**
@@ -62,8 +64,11 @@ export interface SavedWork {
   readonly otherCalls?: number | undefined;
   /** If `running` has one event: its failed attempts before that call. */
   readonly attempts?: number | undefined;
-  /** How many more calls must be listed in `running` before they start. */
+  /** If `running` has the first event of a batch: the most events of that batch. No number: one. */
+  readonly batchSize?: number | undefined;
+  /** How many more calls must be listed in `running` before they start, and whether each has one event. */
   readonly lostCalls?: number | undefined;
+  readonly splitsBatch?: boolean | undefined;
   /** The events that were listed at a crash, and have not ended a call since. Each runs alone. */
   readonly alone?: readonly number[] | undefined;
   /** The control record's `retries` when an event was last listed. */
@@ -117,12 +122,14 @@ const isWork = objectOf<SavedWork>({
   running: optional(listOf(positive)),
   otherCalls: optional(whole),
   attempts: optional(whole),
+  batchSize: optional(positive),
   lostCalls: optional(positive),
+  splitsBatch: optional(flag),
   alone: optional(listOf(positive)),
   retries: optional(positive),
   blockMs: optional(positive),
 });
-export const isProgress = objectOf<Omit<Progress, 'work' | 'minAgeMs'>>({
+export const isProgress = objectOf<Omit<Progress, 'work' | 'minAgeMs' | 'finishedBefore'>>({
   generation: text,
   next: positive,
   behind: isBehind,
@@ -224,7 +231,7 @@ export function parseProgress(
   if (next > index) return 'ahead of its own index, as if imported from another cluster';
   const first = skippedTo + 1;
   // A consumer can go on without these fields, so a malformed one is no fault.
-  const { work, minAgeMs }: Partial<Record<keyof Progress, unknown>> = progress;
+  const { work, minAgeMs, finishedBefore }: Partial<Record<keyof Progress, unknown>> = progress;
   return {
     generation,
     next: Math.max(next, first),
@@ -233,6 +240,7 @@ export function parseProgress(
     needed: Math.max(needed, first),
     work: isWork(work, true) ? work : undefined,
     minAgeMs: positive(minAgeMs) ? minAgeMs : undefined,
+    finishedBefore: positive(finishedBefore) ? finishedBefore : undefined,
   };
 }
 

@@ -5,26 +5,31 @@ import { ERROR_LENGTH_MAX, WARNINGS_INTERVAL_MS, WARNINGS_MAX } from './consumer
 import type { Settings } from './settings';
 import { shortened } from './shortened';
 
-/** Passes an error to `onError`, or prints it. It never throws. */
-export type Report = (error: unknown, event?: FailedEvent) => void;
+/**
+ * Passes an error to `onError`, or prints it. It never throws.
+ *
+ * @param what begins the printed line, for a handler's error that is of no single event
+ */
+export type Report = (error: unknown, event?: FailedEvent, what?: string) => void;
 
 /** The reports of one instance. A bug in `onError` is printed too, and does not end the consumer. */
 export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>): Report {
   // Each kind has its own limit, so that a flood of failures hides no other trouble.
   const failures = new Warnings(name);
   const others = new Warnings(name);
-  function warn(error: unknown, event?: FailedEvent, ending = ''): void {
+  function warn(error: unknown, event?: FailedEvent, what?: string, ending = ''): void {
     const text = describeError(error) + originOf(error) + ending;
-    if (event === undefined) others.print(text);
+    if (what !== undefined) failures.print(`${what}: ${text}`);
+    else if (event === undefined) others.print(text);
     else
       failures.print(
         `event ${event.index} of ${JSON.stringify(event.key)} has failed at attempt ${event.attempt}, and will be tried again: ${text}`,
       );
   }
   if (onError == null) return warn;
-  return (...report) => {
-    new Promise((resolve) => resolve(onError(...report))).catch((thrown: unknown) =>
-      warn(report[0], report[1], `; onError has failed too: ${describeError(thrown)}`),
+  return (error, event, what) => {
+    new Promise((resolve) => resolve(event ? onError(error, event) : onError(error))).catch(
+      (thrown: unknown) => warn(error, event, what, `; onError has failed too: ${describeError(thrown)}`),
     );
   };
 }

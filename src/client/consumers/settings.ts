@@ -1,15 +1,18 @@
-/** Checks the arguments of `consume`, and fills in the defaults. */
+/** Checks the arguments of `consume` and `consumeBatches`, and fills in the defaults. */
 import { checkKey, isDate, wholeNumberIn, wrongType } from '../arguments/checkArguments';
 import { checkConsumeOptions } from '../arguments/checkOptions';
 import { warnOnce } from '../arguments/warnOnce';
 import { callerContext, type InContext } from '../calls/callerContext';
 import { badArgument } from '../clientErrors';
 import { TIMER_MS_MAX } from '../clientLimits';
-import type { EventHandler, HandlingOptions } from '../consumerContract';
+import type { BatchHandler, EventHandler, HandlingOptions } from '../consumerContract';
 import type { LogStart } from '../contract';
 import { CALLS, type LogClient } from '../LogClient';
 import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
+import { describeCause } from '../transports/Transport';
 import {
+  BATCH_EVENTS,
+  BATCH_EVENTS_MAX,
   BEHIND_KEYS_MAX,
   CONCURRENCY,
   FAILING_KEYS_MAX,
@@ -20,9 +23,9 @@ import {
   TIMEOUT_MS,
 } from './consumerLimits';
 import { isName, NAME_END, recordKeysOf, RESERVED_PREFIX, type RecordKeys } from './records';
-import { withCodec, type HandleEvent } from './withCodec';
+import { batchesWithCodec, withCodec, type HandleBatch, type HandleEvent } from './withCodec';
 
-/** The checked arguments of `consume`. */
+/** The checked arguments of a consumer. */
 export interface Settings {
   readonly log: LogClient;
   readonly source: LogClient;
@@ -39,26 +42,69 @@ export interface Settings {
   readonly ttlMs: number;
   /** 0 if each event is due at once. */
   readonly minAgeMs: number;
-  readonly handle: HandleEvent;
+  /** The most events of one call. */
+  readonly maxEvents: number;
+  readonly handler: { readonly handle: HandleEvent } | { readonly handleBatch: HandleBatch };
   readonly onError: HandlingOptions['onError'];
   /** The context in which `consume` was called. Each callback begins in it. */
   readonly inContext: InContext;
 }
 
-/** @throws RequestError BAD_ARGUMENT; BAD_COMMAND if a client is closed */
+type Options<Value> = HandlingOptions<Value> & { readonly source?: LogClient | undefined };
+
+/** The settings of `consume`. @throws RequestError BAD_ARGUMENT; BAD_COMMAND if a client is closed */
 export function settingsOf<Value>(
   log: LogClient,
   name: string,
-  options: HandlingOptions<Value> & { readonly source?: LogClient | undefined },
+  options: Options<Value>,
   handler: EventHandler<Value>,
 ): Settings {
-  checkClient('the first argument of consume', log);
+  checkCall('consume', log, name, handler);
+  checkConsumeOptions('consume', options);
+  return {
+    ...sharedSettingsOf(log, name, options),
+    minAgeMs: minAgeMsOrNone(options.minAgeMs ?? 0),
+    maxEvents: 1,
+    handler: { handle: withCodec(handler, options) },
+  };
+}
+
+/** The settings of `consumeBatches`. @throws as {@link settingsOf} does */
+export function batchSettingsOf<Value>(
+  log: LogClient,
+  name: string,
+  options: Options<Value> & { readonly maxEvents?: number | undefined },
+  handler: BatchHandler<Value>,
+): Settings {
+  checkCall('consumeBatches', log, name, handler);
+  checkConsumeOptions('consumeBatches', options);
+  if ((options.order ?? 'log') !== 'log')
+    throw badArgument("consumeBatches keeps the order of the whole log: leave out order, or give 'log'");
+  return {
+    ...sharedSettingsOf(log, name, options),
+    order: 'log',
+    concurrency: 1,
+    failingKeysMax: 1,
+    minAgeMs: minAgeMsOf(options.minAgeMs ?? 0),
+    maxEvents: between(1, BATCH_EVENTS_MAX, 'maxEvents', options.maxEvents ?? BATCH_EVENTS),
+    handler: { handleBatch: batchesWithCodec(handler, options) },
+  };
+}
+
+function checkCall(call: string, log: LogClient, name: string, handler: unknown): void {
+  checkClient(`the first argument of ${call}`, log);
   checkName(name);
   if (typeof handler !== 'function')
-    throw wrongType('consume(log, name, options, handler) takes a function as its handler', handler);
+    throw wrongType(`${call}(log, name, options, handler) takes a function as its handler`, handler);
   if (Object.prototype.toString.call(handler).includes('Generator'))
-    throw badArgument('the handler of consume must not be a generator, whose code would never run');
-  checkConsumeOptions(options);
+    throw badArgument(`the handler of ${call} must not be a generator, whose code would never run`);
+}
+
+function sharedSettingsOf<Value>(
+  log: LogClient,
+  name: string,
+  options: Options<Value>,
+): Omit<Settings, 'minAgeMs' | 'maxEvents' | 'handler'> {
   const source = options.source ?? log;
   checkClient('source', source);
   for (const option of ['onError', 'onInvalid'] as const)
@@ -80,8 +126,6 @@ export function settingsOf<Value>(
     timeoutMs: timeoutMs === Infinity ? Infinity : between(1, TIMER_MS_MAX, 'timeoutMs', timeoutMs),
     retryMs: retryMsOf(options.retryMs ?? RETRY_MS),
     ttlMs: between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs', options.ttlMs ?? LOCK_TTL_MS),
-    minAgeMs: minAgeMsOf(options.minAgeMs ?? 0),
-    handle: withCodec(handler, options),
     onError: onError && ((...report) => inContext(() => onError(...report))),
     inContext,
   };
@@ -135,13 +179,20 @@ export function startOf(given: unknown): LogStart {
   throw wrongType("from must be 'end', a valid Date, or the index of a log (1 or more)", given);
 }
 
-/** For earlier releases: 0.7.0 ignored this option, so a wrong value gets only a warning. */
 function minAgeMsOf(given: unknown): number {
-  const ms = typeof given === 'number' ? Math.ceil(given) : (wholeNumberIn(given) ?? NaN);
-  if (ms >= 0) return Math.min(ms, RECORD_NUMBER_MAX);
-  const { message } = wrongType('minAgeMs must be a number of ms, from 0 on', given);
-  warnOnce('consume minAgeMs value', message, 'It is ignored, so each event runs at once');
-  return 0;
+  const ms = typeof given === 'number' ? given : (wholeNumberIn(given) ?? NaN);
+  if (ms >= 0) return Math.min(Math.ceil(ms), RECORD_NUMBER_MAX);
+  throw wrongType('minAgeMs must be a number of ms, from 0 on', given);
+}
+
+/** For earlier releases: `consume` of 0.7.0 ignored this option, so a wrong value gets only a warning. */
+function minAgeMsOrNone(given: unknown): number {
+  try {
+    return minAgeMsOf(given);
+  } catch (thrown) {
+    warnOnce('consume minAgeMs value', describeCause(thrown), 'It is ignored, so each event runs at once');
+    return 0;
+  }
 }
 
 function retryMsOf(given: unknown): Settings['retryMs'] {

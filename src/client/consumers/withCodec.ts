@@ -1,6 +1,13 @@
 /** Turns logs into the events that a handler gets. */
 import { badArgument, RequestError } from '../clientErrors';
-import type { ConsumedEvent, EventHandler, HandlerContext, HandlingOptions } from '../consumerContract';
+import type {
+  BatchContext,
+  BatchHandler,
+  ConsumedEvent,
+  EventHandler,
+  HandlerContext,
+  HandlingOptions,
+} from '../consumerContract';
 import type { LogEntry } from '../contract';
 import { describeCause } from '../transports/Transport';
 import { isPromise } from '../waits';
@@ -8,6 +15,17 @@ import { pauseIn } from './RetryLater';
 
 /** Parses an event's value, and calls the handler or `onInvalid`. */
 export type HandleEvent = (entry: LogEntry, context: HandlerContext) => unknown;
+
+/** The logs for one call of `consumeBatches`. That call sets the last two fields. */
+export interface Batch extends Pick<BatchContext, 'identity' | 'finishedBefore'> {
+  readonly entries: readonly LogEntry[];
+  /** How many of the first entries the call is for. */
+  count: number;
+  /** false if `onInvalid` has run instead. */
+  hasReachedHandler: boolean;
+}
+
+export type HandleBatch = (batch: Batch, context: HandlerContext) => unknown;
 
 type CodecOptions<Value> = Pick<HandlingOptions<Value>, 'codec' | 'onInvalid'>;
 
@@ -27,6 +45,43 @@ export function withCodec<Value>(handler: EventHandler<Value>, options: CodecOpt
       (result) => context.signal.aborted || handler(eventOf(entry, result), context),
       (cause: unknown) => context.signal.aborted || refuse(entry, cause),
     );
+  };
+}
+
+/**
+ * A batch ends before a value that the codec refuses. That event then has a call of its own, so `onInvalid`
+ * and the handler keep the log's order.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function batchesWithCodec<Value>(
+  handler: BatchHandler<Value>,
+  options: CodecOptions<Value>,
+): HandleBatch {
+  const { parse, refuse } = parserOf(options);
+  return async (batch, { signal, attempt }) => {
+    const events: ConsumedEvent<Value>[] = [];
+    for (const entry of batch.entries)
+      try {
+        let value = parse(entry);
+        if (isPromise(value)) {
+          value = await value;
+          signal.throwIfAborted();
+        }
+        events.push(eventOf(entry, value));
+      } catch (cause) {
+        signal.throwIfAborted();
+        batch.count = Math.max(1, events.length);
+        if (events.length === 0) return refuse(entry, cause);
+        break;
+      }
+    batch.hasReachedHandler = true;
+    return handler(events, {
+      signal,
+      attempt,
+      identity: batch.identity,
+      finishedBefore: batch.finishedBefore,
+    });
   };
 }
 

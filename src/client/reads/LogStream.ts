@@ -18,6 +18,7 @@ import { AnswerTimes } from '../nodes/AnswerTimes';
 import type { Deadline } from '../nodes/Deadline';
 import { KEEP_ALIVE, type NodeRequests } from '../nodes/NodeRequests';
 import { HttpRequest } from '../transports/HttpRequest';
+import { NOTHING } from '../waits';
 import type { KeyFilter } from './KeyFilter';
 
 /** Where following begins. */
@@ -39,6 +40,8 @@ type StreamLine = Partial<LogEntry> & { readonly next?: number; readonly error?:
  * next log.
  */
 export class LogStream {
+  /** Called before each wait for a node, when all logs that have arrived were taken. */
+  onWait = NOTHING;
   private connection: HttpRequest | null = null;
   /** How many chunks the present connection has delivered. */
   private pieces = 0;
@@ -191,6 +194,7 @@ export class LogStream {
   /** Waits for the next chunk of the response, or for a new connection. */
   private async read(): Promise<void> {
     const { requests, deadline, connection, times } = this;
+    this.onWait();
     if (!this.isFailing) deadline.restart();
     const rest = this.text.slice(this.readFrom);
     const result = await requests.failOver<HttpRequest | string | null>(
