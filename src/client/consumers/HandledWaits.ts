@@ -97,7 +97,7 @@ export class HandledWaits {
       const progress = (await this.ownProgress(request)) ?? (await this.readProgress(request));
       if (progress === null) return [0, 'no instance has begun to work'];
       const { needed, next } = progress;
-      if (needed < next) return [needed, `event ${needed} still runs, pauses, keeps failing, or was trimmed`];
+      if (needed < next) return [needed, `event ${needed} still runs, keeps failing, pauses, or was trimmed`];
       return await this.findEvent(next, request);
     } catch (thrown) {
       if (isRetryable(thrown)) return NO_ANSWER;
