@@ -15,6 +15,8 @@ export class ClientProcess {
   /** The speed of its clocks and timers, and how far its wall clock is set ahead, ms. Only the client sees them. */
   clockRate = 1;
   wallAhead = 0;
+  /** The highest value that `wallAhead` has had. */
+  mostAhead = 0;
   /** The simulator's time at which a computation ends. */
   private blockedUntil = 0;
   private readonly host: Host = {

@@ -104,7 +104,10 @@ function delayAnswers(target: Target): Undo {
 }
 
 function moveClocks({ networks, node }: Target): Undo {
-  for (const { program } of networks) program.wallAhead += node % 2 === 0 ? 3_600_000 : -3_600_000;
+  for (const { program } of networks) {
+    program.wallAhead += node % 2 === 0 ? 3_600_000 : -3_600_000;
+    program.mostAhead = Math.max(program.mostAhead, program.wallAhead);
+  }
   return NOTHING;
 }
 

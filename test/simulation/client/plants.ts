@@ -59,7 +59,9 @@ export type { ClientPlant };
  * - Other keys: events that crash or block their process get a rising `attempt`, and all others get done.
  *   Without faults, none of those runs under more than five locks for each bad event, or beside its retry.
  * - Starts: no handler starts while a save is overdue, after a stop, or beyond `concurrency`.
- * - Handled: `handled` resolves at each instance, and only when the events have succeeded.
+ * - Handled: `handled` resolves at each instance, and only when the events have succeeded. A batch's
+ *   `finishedBefore` follows an event that has succeeded.
+ * - Due: no event runs before it has the instance's `minAgeMs`, or within a pause of RetryLater.
  */
 export const CLIENT_PLANTS: readonly ClientPlant[] = [
   {

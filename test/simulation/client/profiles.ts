@@ -108,6 +108,14 @@ export const HARM_SEEDS = 50_000_000_000;
 /** From this seed on, trims often pass the consumer, and an operator mends it. */
 export const OPERATOR_SEEDS = 100_000_000_000;
 
+/** Add this to one of those three constants, for consumers with `minAgeMs`, `RetryLater` and batches. */
+export const WITH_WAITS_AND_BATCHES = 20_000_000_000;
+
+export function usesWaitsAndBatches(seed: number): boolean {
+  const first = [OPERATOR_SEEDS, HARM_SEEDS, CONSUMER_SEEDS].find((each) => seed >= each) ?? Infinity;
+  return seed - first >= WITH_WAITS_AND_BATCHES;
+}
+
 /** In each third hundred with locks, the key of a lock also gets plain logs: 2600 to 2699, 5600 to 5699, and so on. */
 export function appendsToLock(seed: number): boolean {
   return usesLocks(seed) && Math.floor(seed / 1000) % 3 === 2;

@@ -1,6 +1,7 @@
 import { runClientSchedule } from './ClientSchedule';
 import {
   appendsToLock,
+  CONSUMER_SEEDS,
   HARM_SEEDS,
   OPERATOR_SEEDS,
   usesBusyKey,
@@ -9,6 +10,7 @@ import {
   usesPairs,
   usesTransactions,
   profileOf,
+  WITH_WAITS_AND_BATCHES,
 } from './profiles';
 
 // One schedule for each feature, since new seeds may miss some. None of them guards a mended fault.
@@ -21,6 +23,7 @@ test.each([
   ['a consumer', 'slow-syncs', usesConsumer, 0],
   ['a consumer and bad events', 'calm', usesConsumer, HARM_SEEDS],
   ['a consumer and its operator', 'distant', usesConsumer, OPERATOR_SEEDS],
+  ['a consumer that waits', 'direct', usesConsumer, CONSUMER_SEEDS + WITH_WAITS_AND_BATCHES],
 ])('the client keeps its rules with %s in the profile %s', async (_, profile, hasFeature, from) => {
   let seed = from;
   while (!hasFeature(seed) || profileOf(seed).name !== profile) seed++;

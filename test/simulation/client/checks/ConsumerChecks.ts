@@ -1,4 +1,4 @@
-import { TrimmedError, type ConsumedEvent } from '../../../../src/client';
+import { TrimmedError, type BatchContext, type ConsumedEvent } from '../../../../src/client';
 import type { Control, Mark, Progress } from '../../../../src/client/consumers/records';
 import { Random } from '../../../support/Random';
 import { BadEvents } from '../consumers/BadEvents';
@@ -8,7 +8,7 @@ import type { CommittedLog } from './CommittedLogs';
 import { Generation, isDone, type Event } from './Generation';
 import type { InstanceChecks } from './InstanceChecks';
 
-/** One call of the handler. It succeeds when it returns in time and, with `tx`, its writes are committed. */
+/** One event in a call of the handler. It succeeds when it returns in time and, with `tx`, its writes are committed. */
 export interface Run {
   readonly event: Event;
   readonly instance: InstanceChecks;
@@ -16,6 +16,7 @@ export interface Run {
   readonly lock: number;
   readonly attempt: number;
   readonly signal: AbortSignal;
+  usesTx: boolean;
   hasReturned: boolean;
 }
 
@@ -75,10 +76,11 @@ export class ConsumerChecks {
       throw new Error('no event');
     }
     const { sequence, success, runs } = event;
-    const run = { event, instance, lock: this.lock, attempt, signal, hasReturned: false };
-    instance.begins(run);
+    const run = { event, instance, lock: this.lock, attempt, signal, usesTx: false, hasReturned: false };
+    instance.begins(run, given.entry.createdAt);
     let { previous } = event;
-    while (previous !== null && isDone(previous)) ({ previous } = previous);
+    while (previous !== null && (isDone(previous) || previous.runs.at(-1)?.signal === signal))
+      ({ previous } = previous);
     if (previous !== null)
       this.violated(`Key's order: event ${index} runs before ${previous.log.index} has succeeded`);
     if (index <= sequence.written)
@@ -91,6 +93,25 @@ export class ConsumerChecks {
     return run;
   }
 
+  /** Call it before {@link begins} for each of the events. */
+  batchBegins(instance: InstanceChecks, batch: readonly ConsumedEvent[], context: BatchContext): void {
+    this.update();
+    const { events } = this.generations.get(instance.generation) ?? this.present;
+    const { finishedBefore, attempt } = context;
+    if (batch.length === 0 || batch.length > (attempt > 1 ? 1 : (instance.maxEvents ?? 0)))
+      this.violated(`Starts: a batch has ${batch.length} events at attempt ${attempt}`);
+    const finished = [...events.values()].filter(({ success }) => success !== null);
+    const last = finished.findLast(
+      ({ success }) => success?.instance === instance && success.lock === this.lock,
+    );
+    const isRight =
+      last === undefined
+        ? finishedBefore === null || finished.some(({ log }) => log.index + 1 === finishedBefore)
+        : finishedBefore === last.log.index + 1;
+    if (!isRight)
+      this.violated(`Handled: the batch from ${batch[0]?.index} has finishedBefore ${finishedBefore}`);
+  }
+
   /** Whether this run must end its process or its lock. */
   isHarmful(run: Run): boolean {
     return this.badEvents.isHarmful(run, this.present.unfinished);
@@ -98,6 +119,7 @@ export class ConsumerChecks {
 
   /** The run writes this tag through its `tx`. */
   writes(run: Run, tag: string): void {
+    run.usesTx = true;
     this.runsByTag.set(tag, run);
   }
 

@@ -5,6 +5,9 @@ import type { Run } from './ConsumerChecks';
 /** No handler starts this long after a save that is still not committed, ms: a second on a slow clock. */
 const UNSAVED_MS = 1100;
 
+/** Times in ms are computed from the simulator's µs, and from a clock's rate. */
+const ROUNDING_MS = 0.01;
+
 /** When one instance of a consumer may call its handler, and whether its work may be repeated. */
 export class InstanceChecks {
   /** The locks whose work may be repeated, because it has crashed or has reported trouble. */
@@ -12,6 +15,11 @@ export class InstanceChecks {
   /** The lock of its last run; 0 before the first. */
   lock = 0;
   isStopped = false;
+  /** Its options; `maxEvents` is null for `consume`. */
+  minAgeMs = 0;
+  maxEvents: number | null = null;
+  /** The runs that have thrown RetryLater, each with the true times of its pause, ms. */
+  private paused: { run: Run; from: number; to: number; allKeys: boolean }[] = [];
   private readonly running = new Set<Run>();
   private readonly sentSaves = new Set<string>();
   /** For each save of the progress: when it was first sent, ms, and the index of the last log then. */
@@ -44,16 +52,22 @@ export class InstanceChecks {
     }
   }
 
-  begins(run: Run): void {
-    const [{ process }, { live }] = [this.program, this];
+  begins(run: Run, createdAt: number): void {
+    const { process } = this.program;
+    // The runs of one batch share their signal.
+    const live = this.live.filter(({ signal }) => signal !== run.signal);
     const { log, runs, sequence } = run.event;
     process.note(`handles event ${log.index} of ${log.key}, attempt ${run.attempt}`);
     if (live.some(({ event }) => event.sequence === sequence))
       process.violated(`Key's order: event ${log.index} runs beside another of its key`);
     if (live.length >= this.concurrency) process.violated(`Starts: ${live.length + 1} handlers run at once`);
     const last = runs.at(-1);
-    const followsConflict = last?.lock === run.lock && last.attempt === run.attempt;
-    if (!followsConflict) this.checkStart(run);
+    const followsConflict = last?.lock === run.lock && last.attempt === run.attempt && last.usesTx;
+    if (!followsConflict) {
+      this.checkStart(run);
+      this.checkPauses(run);
+    }
+    this.checkAge(run, createdAt);
     this.lock = run.lock;
     this.running.add(run);
   }
@@ -62,8 +76,35 @@ export class InstanceChecks {
     this.running.delete(run);
   }
 
+  pauses(run: Run, ms: number, allKeys: boolean): void {
+    const from = this.now;
+    this.paused.push({ run, from, to: from + ms, allKeys });
+  }
+
   troubled(): void {
     this.troubledLocks.add(this.lock);
+  }
+
+  /** The true time, including a block of the present event, ms. */
+  private get now(): number {
+    return performance.now() / this.program.process.clockRate;
+  }
+
+  /** An event is due by the true time, or by the instance's wall clock before that was set back. */
+  private checkAge({ event }: Run, createdAt: number): void {
+    const { process } = this.program;
+    const byDate = Date.now() - process.wallAhead + process.mostAhead - createdAt;
+    const ageMs = Math.max(byDate, this.now - event.log.at);
+    if (ageMs < this.minAgeMs - ROUNDING_MS)
+      process.violated(`Due: event ${event.log.index} runs at ${Math.round(ageMs)} of ${this.minAgeMs} ms`);
+  }
+
+  private checkPauses({ event, lock }: Run): void {
+    const { now } = this;
+    this.paused = this.paused.filter(({ run, to }) => run.lock === lock && now < to - ROUNDING_MS);
+    // Calls that start together cannot know of each other's pauses.
+    if (this.paused.some(({ run, from, allKeys }) => run.event === event || (allKeys && from < now)))
+      this.program.process.violated(`Due: event ${event.log.index} runs within a pause of RetryLater`);
   }
 
   private checkStart({ event, lock }: Run): void {

@@ -1,4 +1,4 @@
-import { consume, RequestError, type Consumer } from '../../../../src/client';
+import { consume, consumeBatches, RequestError, type Consumer } from '../../../../src/client';
 import { STOP_OVERRUN_MS } from '../../../../src/client/consumers/consumerLimits';
 import { CALLS } from '../../../../src/client/LogClient';
 import type { ConsumerChecks } from '../checks/ConsumerChecks';
@@ -7,7 +7,7 @@ import { LASTING_MS } from '../checks/LockChecks';
 import { MS } from '../ClientProcess';
 import { lingerAfterHold, someTtlMs } from '../locks';
 import type { Program } from '../Program';
-import { handlerOf } from './handler';
+import { Handlers } from './handler';
 import { NAME, RECORDS } from './plan';
 
 /** The default deadline of a stop, and how long a stop may take beyond its deadline on a slow clock, ms. */
@@ -120,7 +120,7 @@ export class Worker {
 
   private consume(): Consumer {
     const { program, checks, instance, concurrency, ttlMs } = this;
-    const { order, keyPrefix, isSlow } = checks.plan;
+    const { order, keyPrefix, isSlow, minAges, withBatches } = checks.plan;
     const timeoutMs = isSlow ? LASTING_MS : program.random.pick([300, 1500]);
     const retryMs = [program.random.pick([5, 100, 500]), 1000] as const;
     const options = { order, keyPrefix, from: 1, concurrency, ttlMs, timeoutMs, retryMs };
@@ -129,12 +129,20 @@ export class Worker {
       program.process.note(`reports for ${event?.index ?? 'itself'}: ${String(error)}`);
       if (event === undefined) this.reported(String(error));
     };
-    const handler = handlerOf(program, checks, instance, options, () => this.crashInCall());
-    return consume(program.client, NAME, { ...options, onError }, handler);
+    const handlers = new Handlers(program, checks, instance, options, () => this.crashInCall());
+    const minAgeMs = (instance.minAgeMs = minAges.length === 0 ? 0 : program.random.pick(minAges));
+    if (withBatches === 0 || !program.random.perMille(withBatches))
+      return consume(program.client, NAME, { ...options, minAgeMs, onError }, handlers.ofEvent);
+    const maxEvents = (instance.maxEvents = program.random.pick([2, 5, 500]));
+    const ofBatches = { keyPrefix, from: 1, ttlMs, timeoutMs, retryMs, minAgeMs, maxEvents, onError };
+    program.process.note(`takes batches of ${maxEvents}`);
+    return consumeBatches(program.client, NAME, ofBatches, handlers.ofBatch);
   }
 
   private reported(text: string): void {
     const { process, world } = this.program;
+    const isOfBatch = this.instance.maxEvents !== null && /of the handler|the handler did not end/.test(text);
+    if (isOfBatch) return;
     // The instance now takes the lock anew, and a stop may cancel that.
     if (text.includes('was reset')) lingerAfterHold(this.program, this.ttlMs);
     const [, trimmed] = /its event (\d+) was trimmed/.exec(text) ?? [];

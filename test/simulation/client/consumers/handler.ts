@@ -1,50 +1,97 @@
-import type { EventHandler, Transaction } from '../../../../src/client';
+import {
+  RetryLater,
+  type BatchHandler,
+  type ConsumedEvent,
+  type EventHandler,
+  type HandlerContext,
+  type Transaction,
+} from '../../../../src/client';
 import { Random } from '../../../support/Random';
 import type { ConsumerChecks, Run } from '../checks/ConsumerChecks';
 import type { InstanceChecks } from '../checks/InstanceChecks';
 import type { Program } from '../Program';
 import { SHARED_KEY } from './plan';
 
-/** A handler that fails, hangs and conflicts. Without an operator, each event fails only a few times. */
-export function handlerOf(
-  program: Program,
-  checks: ConsumerChecks,
-  instance: InstanceChecks,
-  { timeoutMs, ttlMs }: { readonly timeoutMs: number; readonly ttlMs: number },
-  crash: () => Promise<never>,
-): EventHandler {
-  const { process, random, world } = program;
-  const { plan } = checks;
-  return async (event, { tx, signal, attempt }) => {
-    const ofEvent = new Random(world.cluster.settings.seed, event.value);
-    const usesTx = ofEvent.perMille(plan.withTx);
-    const failures = ofEvent.perMille(plan.failing) ? ofEvent.between(1, 3) : 0;
-    const run = checks.begins(instance, event, attempt, signal);
-    const fails = run.event.runs.length <= failures || checks.alwaysFails(event.index);
+/** Handlers that fail, hang, pause and conflict. Without an operator, each event fails only a few times. */
+export class Handlers {
+  constructor(
+    private readonly program: Program,
+    private readonly checks: ConsumerChecks,
+    private readonly instance: InstanceChecks,
+    private readonly options: { readonly timeoutMs: number; readonly ttlMs: number },
+    private readonly crash: () => Promise<never>,
+  ) {}
+
+  readonly ofEvent: EventHandler = (event, { tx, signal, attempt }) => {
+    const usesTx = this.faultsOf(event).usesTx;
+    return this.handle([event], { signal, attempt }, usesTx ? tx : null);
+  };
+
+  readonly ofBatch: BatchHandler = (events, context) => {
+    this.checks.batchBegins(this.instance, events, context);
+    return this.handle(events, context, null);
+  };
+
+  /** How many of an event's first runs fail, and how many after those get RetryLater. */
+  private faultsOf({ value }: ConsumedEvent) {
+    const { plan } = this.checks;
+    const random = new Random(this.program.world.cluster.settings.seed, value);
+    const usesTx = random.perMille(plan.withTx);
+    const failures = random.perMille(plan.failing) ? random.between(1, 3) : 0;
+    return { usesTx, failures, pauses: random.perMille(plan.postponed) ? random.between(1, 2) : 0 };
+  }
+
+  private async handle(
+    events: readonly ConsumedEvent[],
+    { signal, attempt }: Omit<HandlerContext, 'tx'>,
+    tx: Transaction | null,
+  ): Promise<void> {
+    const { program, checks, instance } = this;
+    const { process, random } = program;
+    const all = events.map((event) => {
+      const run = checks.begins(instance, event, attempt, signal);
+      const { failures, pauses } = this.faultsOf(event);
+      const { length } = run.event.runs;
+      return { run, fails: length <= failures, pauses: length <= failures + pauses };
+    });
+    const runs = all.map(({ run }) => run);
+    const alwaysFails = events.some(({ index }) => checks.alwaysFails(index));
+    const fails = alwaysFails || all.some((each) => each.fails);
     // A handler that hangs ignores its signal, and goes on later.
     const hangs = fails && random.perMille(250);
-    const ms = hangs ? 1.5 * timeoutMs : random.pick([0, 0, 1, 5, 20, 100]);
+    const ms = hangs ? 1.5 * this.options.timeoutMs : random.pick([0, 0, 1, 5, 20, 100]);
     const waitsFirst = random.perMille(500);
     try {
-      if (checks.isHarmful(run)) {
-        await process.sleep(random.below(20));
-        if (plan.harm === 'crash') await crash();
-        process.block(1.2 * ttlMs);
-      } else if (plan.harm === 'short blocks') {
-        await process.sleep(5);
-        process.block(0.15 * ttlMs);
-      }
+      if (checks.plan.harm === 'short blocks' || runs.some((run) => checks.isHarmful(run))) await this.harm();
       if (ms > 0 && waitsFirst) await process.sleep(ms);
-      if (usesTx) await write(program, checks, run, tx);
+      if (tx !== null) for (const run of runs) await write(program, checks, run, tx);
       if (ms > 0 && !waitsFirst) await process.sleep(ms);
       // After a pause of its process, a hanging handler may wake before its timeout.
-      const mustThrow = hangs ? !signal.aborted && checks.alwaysFails(event.index) : fails;
-      if (mustThrow) throw new Error('of the handler');
-      if (!signal.aborted) checks.returns(run, usesTx);
+      if (hangs ? !signal.aborted && alwaysFails : fails) throw new Error('of the handler');
+      if (!fails && all.some(({ pauses }) => pauses)) throw this.retryLater(runs, tx !== null);
+      if (!signal.aborted) for (const run of runs) checks.returns(run, tx !== null);
     } finally {
-      instance.ends(run);
+      for (const run of runs) instance.ends(run);
     }
-  };
+  }
+
+  private async harm(): Promise<void> {
+    const { process, random } = this.program;
+    const { harm } = this.checks.plan;
+    await process.sleep(harm === 'short blocks' ? 5 : random.below(20));
+    if (harm === 'crash') await this.crash();
+    process.block((harm === 'short blocks' ? 0.15 : 1.2) * this.options.ttlMs);
+  }
+
+  private retryLater([first]: readonly Run[], usesTx: boolean): RetryLater {
+    const { random } = this.program;
+    const ms = random.pick([1, 50, 500]);
+    const allKeys = random.perMille(400);
+    // A conflict runs the handler again at once, and an operator may end the pause.
+    const mustPause = !usesTx && !this.checks.plan.hasOperator && first?.signal.aborted === false;
+    if (mustPause) this.instance.pauses(first, ms, allKeys);
+    return new RetryLater(ms, { allKeys });
+  }
 }
 
 async function write(program: Program, checks: ConsumerChecks, run: Run, tx: Transaction): Promise<void> {

@@ -8,7 +8,7 @@ import { working } from '../../../../src/client/consumers/ownProcess';
 import { recordKeysOf } from '../../../../src/client/consumers/records';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { Random } from '../../../support/Random';
-import { HARM_SEEDS, OPERATOR_SEEDS, profileOf } from '../profiles';
+import { HARM_SEEDS, OPERATOR_SEEDS, profileOf, usesWaitsAndBatches } from '../profiles';
 import { redefine, undoAll, wrap, type Undo } from '../wrap';
 
 export const NAME = 'mailer';
@@ -43,6 +43,11 @@ export interface ConsumerPlan {
   readonly harm: 'crash' | 'long block' | 'short blocks' | null;
   /** Whether marks replace saves although few keys are behind. */
   readonly prefersMarks: boolean;
+  /** Each instance takes one of these as `minAgeMs`, so a takeover may raise it. */
+  readonly minAges: readonly number[];
+  /** How many events of a thousand get RetryLater at first, and how many instances use `consumeBatches`. */
+  readonly postponed: number;
+  readonly withBatches: number;
 }
 
 export function consumerPlanOf(seed: number): ConsumerPlan {
@@ -65,10 +70,22 @@ export function consumerPlanOf(seed: number): ConsumerPlan {
     resets: random.pick([0, 0, 100]),
     harm: null,
     prefersMarks: random.perMille(400),
+    ...(usesWaitsAndBatches(seed) ? waitsAndBatchesOf(seed) : { minAges: [], postponed: 0, withBatches: 0 }),
   };
   if (seed < HARM_SEEDS || hasOperator || plan.isSlow) return plan;
   const harm = random.pick(['crash', 'crash', 'long block', 'short blocks'] as const);
   return { ...plan, harm, trimsBefore: 'needed', inDoubt: 0 };
+}
+
+function waitsAndBatchesOf(seed: number) {
+  const random = new Random(seed, 'waits and batches');
+  const withBatches = random.pick([0, 0, 700, 1000]);
+  return {
+    minAges: random.pick([[0], [300], [0, 1000, 4000]]),
+    postponed: random.pick([0, 50, 200]),
+    withBatches,
+    ...(withBatches > 0 && { order: 'log' as const }),
+  };
 }
 
 const stores = new WeakMap<LogClient, ConsumerStore>();

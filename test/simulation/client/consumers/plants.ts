@@ -1,8 +1,11 @@
 import { Backlog } from '../../../../src/client/consumers/Backlog';
+import { Batches } from '../../../../src/client/consumers/Batches';
 import { BehindKey } from '../../../../src/client/consumers/BehindKey';
 import { Blocking } from '../../../../src/client/consumers/Blocking';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
+import { DueTimes } from '../../../../src/client/consumers/DueTimes';
 import { HandlerCall } from '../../../../src/client/consumers/HandlerCall';
+import { PausedKeys } from '../../../../src/client/consumers/PausedKeys';
 import { Recovery } from '../../../../src/client/consumers/Recovery';
 import { Retries } from '../../../../src/client/consumers/Retries';
 import { Saves } from '../../../../src/client/consumers/Saves';
@@ -178,6 +181,51 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
           return progress();
         }),
       ]),
+  },
+  {
+    name: 'reader-passes-young-event',
+    story: 'The main reader waits for no event, so only the first one of a batch is checked.',
+    rule: 'Due',
+    plant: () => wrap(DueTimes.prototype, 'untilDue', () => Promise.resolve()),
+  },
+  {
+    name: 'raised-age-ignored',
+    story: 'The events from before its lock count as due, although a new instance has a higher `minAgeMs`.',
+    rule: 'Due',
+    plant: () =>
+      wrap(DueTimes.prototype, 'begin', (begin, dueTimes, lock) => {
+        begin(lock);
+        dueTimes['dueTo'] = lock.index;
+      }),
+  },
+  {
+    name: 'pause-spares-other-keys',
+    story: 'After a RetryLater with `allKeys`, other keys go on.',
+    rule: 'Due',
+    plant: () => redefine(PausedKeys.prototype, 'pausesAll', false),
+  },
+  {
+    name: 'save-passes-batch',
+    story: 'While a batch runs, the progress passes each event that the main reader brings.',
+    rule: 'Every event',
+    plant: () =>
+      wrap(Batches.prototype, 'take', (take, batches, entry) => {
+        const { backlog } = batches['parts'];
+        if (backlog.behind.size > 0) backlog.passTo(entry.index + 1);
+        return take(entry);
+      }),
+  },
+  {
+    name: 'batch-keeps-size',
+    story: 'A batch that has failed runs again as it was, so its bad event never fails alone.',
+    rule: 'Every event',
+    plant: () => wrap(Batches.prototype, 'failed', (_, batches) => batches['outcome'].count > 1),
+  },
+  {
+    name: 'crashed-batch-stays-whole',
+    story: 'The events of a batch that was listed at a crash run as one batch again.',
+    rule: 'Other keys',
+    plant: () => wrap(Recovery.prototype, 'mayJoinBatch', () => true),
   },
 ];
 
