@@ -175,6 +175,18 @@ describe('a list', () => {
     expect((await list).consumers).toMatchObject([{ waiting: null, holdsRetention: true }]);
   });
 
+  test('shows a consumer with minAgeMs as holding retention only once its first needed log is late', async () => {
+    const minAgeMs = 86_400_000;
+    await node.append('a1');
+    await (await node.start({ minAgeMs })).stop();
+    const holdsAfter = async (ms: number) => {
+      jest.setSystemTime(Date.now() + ms);
+      return (await awaited(consumersOf(1).consumers.list())).consumers[0]?.holdsRetention;
+    };
+    const all = [await holdsAfter(0), await holdsAfter(minAgeMs), await holdsAfter(limits.STUCK_MS)];
+    expect(all).toEqual([false, false, true]);
+  });
+
   test('for status has the names that begin with any prefix of a token, and no count beyond them', async () => {
     await node.appendMany(['a', 'b', 'ca'].flatMap((name) => stoppedConsumer(name, 1)));
     const { consumers } = await awaited(consumersOf().consumers.recent({ prefixes: ['a', 'b'] }));

@@ -1,6 +1,9 @@
 import {
   consume,
+  consumeBatches,
   startNode,
+  type BatchHandler,
+  type ConsumeBatchesOptions,
   type ConsumeOptions,
   type Consumer,
   type EmbeddedNode,
@@ -64,7 +67,7 @@ function textOf(thrown: unknown): string {
 export const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 export const never = () => new Promise<never>(() => undefined);
 /** A handler that ends only when it is aborted. */
-export const hang = (_: unknown, { signal }: HandlerContext) =>
+export const hang = (_: unknown, { signal }: Pick<HandlerContext, 'signal'>) =>
   new Promise((end) => signal.addEventListener('abort', end));
 export const containing = (text: string): unknown => expect.stringContaining(text);
 
@@ -78,6 +81,8 @@ type Commit = () => Promise<LogEntry[]>;
 class TestedInstance<Value> {
   /** The value of each run of the handler. */
   readonly runs: Value[] = [];
+  /** The values of each batch, with spaces between them. */
+  readonly batches: string[] = [];
   readonly errors: string[] = [];
   readonly consumer: Consumer;
   readonly done: { outcome: string };
@@ -88,8 +93,7 @@ class TestedInstance<Value> {
 
   constructor(
     readonly client: DirectClient,
-    { name = 'c', ...options }: ConsumeOptions<Value> & { name?: string },
-    handler?: EventHandler<Value>,
+    start: (instance: TestedInstance<Value>, onError: (error: unknown) => void) => Consumer,
   ) {
     const calls = client.log[CALLS];
     const commit = calls.commit.bind(calls);
@@ -101,11 +105,7 @@ class TestedInstance<Value> {
         const isMark = logs.some(({ key }) => key.endsWith('#marks'));
         (isMark ? this.onMark(send) : this.onSave(send, logs)).finally(cancel).then(resolve, reject);
       });
-    const onError = (error: unknown) => this.errors.push(textOf(error));
-    this.consumer = consume(client.log, name, { onError, ...options }, (event, context) => {
-      this.runs.push(event.value);
-      return handler?.(event, context);
-    });
+    this.consumer = start(this, (error) => this.errors.push(textOf(error)));
     this.done = outcomeOf(this.consumer.done);
   }
 
@@ -179,11 +179,32 @@ export class TestedNode {
   }
 
   startAtOnce<Value = string>(
-    options: ConsumeOptions<Value> & { name?: string } = {},
+    { name = 'c', ...options }: ConsumeOptions<Value> & { name?: string } = {},
     handler?: EventHandler<Value>,
   ) {
-    const instance = new TestedInstance(this.newClient(), options, handler);
+    const instance = new TestedInstance<Value>(this.newClient(), ({ client, runs }, onError) =>
+      consume(client.log, name, { onError, ...options }, (event, context) => {
+        runs.push(event.value);
+        return handler?.(event, context);
+      }),
+    );
     this.consumers.push(instance.consumer);
+    return instance;
+  }
+
+  /** As {@link start}, with `consumeBatches`. */
+  async startBatches<Value = string>(
+    options: ConsumeBatchesOptions<Value> = {},
+    handler?: BatchHandler<Value>,
+  ) {
+    const instance = new TestedInstance<Value>(this.newClient(), ({ client, batches }, onError) =>
+      consumeBatches(client.log, 'c', { onError, ...options }, (events, context) => {
+        batches.push(events.map(({ value }) => String(value)).join(' '));
+        return handler?.(events, context);
+      }),
+    );
+    this.consumers.push(instance.consumer);
+    await pass(100);
     return instance;
   }
 
