@@ -61,7 +61,7 @@ export class DueTimes {
       const { committedIndex } = await this.settings.log.info({ deadline: READ_DEADLINE_MS, signal });
       if (!signal.aborted) this.addEnd(committedIndex);
     } finally {
-      this.nextPollAt = begunAt + this.stepMs / 2;
+      this.nextPollAt = begunAt + this.stepMs;
     }
   }
 
