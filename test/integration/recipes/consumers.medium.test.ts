@@ -1,6 +1,14 @@
 import { EventEmitter } from 'node:events';
 import { compileFunction } from 'node:vm';
-import { consume, listConsumers, skipEvent, type ConsumedEvent, type Consumer } from '../../../src/client';
+import {
+  consume,
+  consumeBatches,
+  listConsumers,
+  RetryLater,
+  skipEvent,
+  type ConsumedEvent,
+  type Consumer,
+} from '../../../src/client';
 import { all } from '../../support/all';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { section } from '../../support/pages';
@@ -37,7 +45,7 @@ const consumeWithShortPauses: typeof consume = (log, name, options, handler) => 
 
 /** Runs the example of a section with these variables. */
 function run(heading: string, variables: object = {}, page = 'docs/consumers.md'): Promise<void> {
-  const code = /```js\n([^]*?)```/.exec(section(page, heading))?.[1] ?? '';
+  const code = /```js\n([^]*?)```/.exec(section(page, heading))?.[1]?.replace(/^import .*/, '') ?? '';
   const contextExtensions = [{ log: node.log, consume: consumeWithShortPauses, ...variables }];
   return (
     compileFunction(`return (async () => { ${code} })()`, [], { contextExtensions }) as () => Promise<void>
@@ -61,6 +69,45 @@ test('the read model has counted an order after handled, also at a second instan
   await run('A read model', { console });
   await run('A read model', { console });
   expect(console.log.mock.calls).toEqual([[1], [2]]);
+});
+
+test('the reminder reminds of the unpaid order only, and not before 30 minutes', async () => {
+  await node.log.kv('paid/').put('order/1', '');
+  await node.log.append('order/1', ORDER);
+  const order = await node.log.append('order/2', ORDER);
+  await run('A reminder');
+  await expect(consumers[0]?.handled(order.index, { deadline: 1000 })).rejects.toThrow(
+    'not known to be done',
+  );
+  const now = Date.now.bind(Date);
+  const clock = jest.spyOn(Date, 'now').mockImplementation(() => now() + 30 * 60_000);
+  await handled(order).finally(() => clock.mockRestore());
+  expect(await valuesOf('reminders')).toEqual(['order/2']);
+});
+
+test('the webhook sends an order again after the time in Retry-After', async () => {
+  const times: number[] = [];
+  const fetch = () =>
+    new Response(
+      null,
+      times.push(performance.now()) === 1 ? { status: 429, headers: { 'retry-after': '2' } } : {},
+    );
+  await run('A target with a rate limit', { fetch, url: '', RetryLater });
+  await handled(await node.log.append('order/1', ORDER));
+  expect(times.map((time) => time - (times[0] ?? 0) >= 2000)).toEqual([false, true]);
+});
+
+test('the search gets parsed items in a batch, with a signal', async () => {
+  const index = jest.fn();
+  await node.log.append('item/1', '{"name":"tea"}');
+  const tracked: typeof consumeBatches = (...all) => {
+    const consumer = consumeBatches(...all);
+    consumers.push(consumer);
+    return consumer;
+  };
+  await run('Batches', { index, consumeBatches: tracked });
+  await handled(await node.log.append('other', ''));
+  expect(index.mock.calls).toMatchObject([[[{ key: 'item/1', value: { name: 'tea' } }], { aborted: false }]]);
 });
 
 test.each([
