@@ -21,7 +21,20 @@ export const NEVER_MS = 300_000;
 
 /** The behaviour of mailer.cjs beside sending a mail for each event. */
 interface Behaviour {
-  readonly options?: Pick<ConsumeOptions, 'ttlMs' | 'retryMs' | 'timeoutMs' | 'concurrency'>;
+  readonly options?: Pick<
+    ConsumeOptions,
+    'ttlMs' | 'retryMs' | 'timeoutMs' | 'concurrency' | 'order' | 'minAgeMs'
+  >;
+  /** Further options, which only a program in JavaScript can give. */
+  readonly untypedOptions?: object;
+  /** It uses `consumeBatches` with this `maxEvents`, and mails the events of a batch in turn. */
+  readonly batchesOf?: number;
+  /** Each call first posts to this URL. At a 429 it throws the `RetryLater` of `module`; by default today's. */
+  readonly target?: { readonly url: string; readonly module?: string };
+  /** It has an `onError`, which prints to stderr. */
+  readonly hasOnError?: boolean;
+  /** The deadline of its stop at SIGTERM. */
+  readonly stopMs?: number;
   readonly token?: string;
   /** The path of a release's client; by default today's. */
   readonly module?: string;
@@ -53,6 +66,15 @@ interface Mail {
   readonly id: string;
   readonly value: number;
   readonly attempt: number;
+  /** The time from the event's `createdAt` to the start of the call. */
+  readonly ageMs: number;
+}
+
+/** A call of the handler of `consumeBatches`. */
+interface Batch {
+  readonly values: readonly number[];
+  readonly lastIndex: number;
+  readonly finishedBefore: number | null;
 }
 
 const open: Mailers[] = [];
@@ -67,7 +89,7 @@ export class Mailers {
   private appended = 0;
   private readonly instances: StartedProgram[] = [];
   private readonly client: { readonly endpoints: string[]; readonly token: string };
-  private readonly files: { readonly gate: string; readonly mails: string };
+  private readonly files: Readonly<Record<'gate' | 'mails' | 'batches', string>>;
   private readonly keyPrefix: string;
 
   constructor(
@@ -75,7 +97,11 @@ export class Mailers {
     private readonly name: string,
   ) {
     const folder = temporaryFolder();
-    this.files = { gate: join(folder, 'gate'), mails: join(folder, 'mails') };
+    this.files = {
+      gate: join(folder, 'gate'),
+      mails: join(folder, 'mails'),
+      batches: join(folder, 'batches'),
+    };
     this.client = {
       endpoints: [0, 1, 2].map((node) => `http://127.0.0.1:${http.portOf(node)}`),
       token: http.token,
@@ -83,14 +109,19 @@ export class Mailers {
     this.keyPrefix = `${name}/order/`;
     this.log = connect({ ...this.client, deadline: SERVES_WITHIN_MS });
     writeFileSync(this.files.mails, '');
+    writeFileSync(this.files.batches, '');
     this.allow(Infinity);
     open.push(this);
   }
 
   /** The mails of all instances, in the order in which they were sent. */
   get mails(): Mail[] {
-    const lines = readFileSync(this.files.mails, 'utf8').split('\n').slice(0, -1);
-    return lines.map((line) => JSON.parse(line) as Mail);
+    return linesOf(this.files.mails).map((line) => JSON.parse(line) as Mail);
+  }
+
+  /** The batches of all instances, in the order in which they began. */
+  get batches(): Batch[] {
+    return linesOf(this.files.batches).map((line) => JSON.parse(line) as Batch);
   }
 
   /** Returns the index of the last event. */
@@ -214,6 +245,10 @@ export class Mailers {
     const seen = () => `after ${this.mails.length} mails\n${this.output}`;
     await until(SERVES_WITHIN_MS, what, async () => (await holds()) || undefined, seen);
   }
+}
+
+function linesOf(file: string): string[] {
+  return readFileSync(file, 'utf8').split('\n').slice(0, -1);
 }
 
 function byKey(values: readonly number[]): number[][] {

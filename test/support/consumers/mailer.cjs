@@ -3,14 +3,22 @@ const { appendFileSync, readFileSync, writeSync } = require('node:fs');
 const { setTimeout: delay } = require('node:timers/promises');
 
 const { client, name, options, files, ...behaviour } = JSON.parse(process.argv[2]);
-const { connect, consume } = require(behaviour.module ?? '../../../dist/client');
+const { connect, consume, consumeBatches } = require(behaviour.module ?? '../../../dist/client');
 const GATE_POLL_MS = 50;
 const log = connect(client);
 let calls = 0;
 
 const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
-async function handle({ id, key, value }, { tx, signal, attempt }) {
+async function post({ url, module = '../../../dist/client' }, mail) {
+  const { RetryLater } = require(module);
+  const answer = await globalThis.fetch(url, { method: 'POST', body: JSON.stringify(mail) });
+  if (answer.status === 429)
+    throw new RetryLater(1000 * Number(answer.headers.get('retry-after')), { allKeys: true });
+}
+
+async function handle({ id, key, value, entry }, { tx, signal, attempt }) {
+  const ageMs = Date.now() - entry.createdAt;
   while (value >= Number(readFileSync(files.gate, 'utf8'))) await delay(GATE_POLL_MS, null, { signal });
   if (++calls === behaviour.gets?.atCall) {
     writeSync(process.stdout.fd, `${behaviour.gets.signal}\n`);
@@ -29,15 +37,27 @@ async function handle({ id, key, value }, { tx, signal, attempt }) {
   if (value === behaviour.hangsAt && attempt === 1)
     await new Promise(() => signal.addEventListener('abort', () => console.log('aborted')));
   if (behaviour.blocksMs) block(behaviour.blocksMs);
-  appendFileSync(files.mails, `${JSON.stringify({ pid: process.pid, id, value, attempt })}\n`);
+  if (behaviour.target) await post(behaviour.target, { value, attempt });
+  appendFileSync(files.mails, `${JSON.stringify({ pid: process.pid, id, value, attempt, ageMs })}\n`);
   if (behaviour.waitsMs) await delay(behaviour.waitsMs);
   if (!behaviour.usesTx) return;
   const lists = tx.kv(`${name}/lists/`, JSON);
   lists.put(key, [...((await lists.get(key))?.value ?? []), value]);
 }
 
-const mailer = consume(log, name, { ...options, codec: JSON }, handle);
-process.once('SIGTERM', () => mailer.stop());
+async function handleBatch(events, context) {
+  const { finishedBefore } = context;
+  const batch = { values: events.map(({ value }) => value), lastIndex: events.at(-1).index, finishedBefore };
+  appendFileSync(files.batches, `${JSON.stringify(batch)}\n`);
+  for (const event of events) await handle(event, context);
+}
+
+const onError = behaviour.hasOnError ? (error) => console.error('onError:', error) : undefined;
+const allOptions = { ...options, ...behaviour.untypedOptions, codec: JSON, onError };
+const mailer = behaviour.batchesOf
+  ? consumeBatches(log, name, { ...allOptions, maxEvents: behaviour.batchesOf }, handleBatch)
+  : consume(log, name, allOptions, handle);
+process.once('SIGTERM', () => mailer.stop({ deadline: behaviour.stopMs }));
 if (behaviour.throwsInCallbackAt !== undefined)
   process.once('uncaughtException', () => mailer.stop({ deadline: 200 }).then(() => process.exit(1)));
 mailer.done.catch((error) => {
