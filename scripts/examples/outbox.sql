@@ -27,5 +27,6 @@ CREATE TABLE balances (name text PRIMARY KEY, balance bigint NOT NULL);
 
 CREATE TABLE refused_logs (index bigint PRIMARY KEY, reason text NOT NULL);
 
+-- The model has all events before the index `next`, of the cluster with this identity.
 CREATE TABLE positions (consumer text PRIMARY KEY, next bigint NOT NULL DEFAULT 1, identity text);
 INSERT INTO positions (consumer) VALUES ('balances');

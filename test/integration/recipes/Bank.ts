@@ -1,6 +1,6 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { DatabaseError, type Client } from 'pg';
 import { SinglePostgres } from '../../../scripts/bench/systems/SinglePostgres';
 import { until } from '../../../scripts/bench/until';
@@ -45,6 +45,13 @@ export class Bank {
   async open(): Promise<void> {
     await this.postgres.create();
     await this.postgres.query(readFileSync(examplePath('outbox.sql'), 'utf8') + ADDITIONS);
+  }
+
+  /** The variables that the page has its reader set for `psql`. */
+  variablesOf(database: string): NodeJS.ProcessEnv {
+    const { hostname, port, username } = new URL(this.postgres.url);
+    const PATH = [process.env['PATH'], this.postgres.programs].join(delimiter);
+    return { PGHOST: hostname, PGPORT: port, PGUSER: username, PGDATABASE: database, PATH };
   }
 
   /** The statement of the next deposit. */

@@ -6,16 +6,19 @@ const LOST_BYTES = 5;
 
 /**
  * A proxy before PostgreSQL. The first connection that sends `text` freezes just before the end of that request. Neither
- * side learns of it, and the server never sees that connection close. Other connections work.
+ * side learns of it, and the server does not see that connection close. Other connections work.
  */
 export class FreezingProxy {
   hasFrozen = false;
+  /** Lets the frozen connection go on. */
+  thaw = (): void => undefined;
   private readonly server = createServer((near) => this.accept(near));
   private readonly sockets: Socket[] = [];
 
   constructor(
     private readonly databaseUrl: string,
-    private readonly text: string,
+    /** A test may set it later. With null, nothing freezes. */
+    public text: string | null,
   ) {}
 
   /** Returns the database's URL through this proxy. */
@@ -36,12 +39,16 @@ export class FreezingProxy {
     for (const socket of [near, far]) this.sockets.push(socket.setNoDelay(true).on('error', () => undefined));
     const end = (): void => void far.end();
     const pass = (chunk: Buffer): void => {
-      const freezes = !this.hasFrozen && chunk.includes(this.text);
+      const freezes = !this.hasFrozen && this.text !== null && chunk.includes(this.text);
       far.write(freezes ? chunk.subarray(0, -LOST_BYTES) : chunk);
       if (!freezes) return;
       this.hasFrozen = true;
       far.unpipe(near);
       near.off('data', pass).off('close', end).pause();
+      this.thaw = () => {
+        far.write(chunk.subarray(-LOST_BYTES));
+        far.pipe(near).pipe(far);
+      };
     };
     far.pipe(near).on('data', pass).on('close', end);
   }

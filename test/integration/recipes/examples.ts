@@ -1,8 +1,9 @@
 import { join } from 'node:path';
-import { connect, type LogClient } from '../../../src/client';
+import { connect, listConsumers, type LogClient } from '../../../src/client';
 import { section } from '../../support/pages';
 import type { HttpCluster } from '../../support/cluster/HttpCluster';
 import { REPOSITORY } from '../../support/repository';
+import { until } from '../../support/until';
 
 /** How the tests reach the programs of docs/recipes.md, and how those reach a cluster. */
 
@@ -25,6 +26,14 @@ export function clientOf(http: HttpCluster): LogClient {
 export function environmentOf(http: HttpCluster): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(([name]) => !/^(PG|DATABASE_URL$)/.test(name));
   return { ...Object.fromEntries(own), MOKKA_URL: addressesOf(http), MOKKA_TOKEN: http.token };
+}
+
+/** Waits until the locks of killed consumers have expired. */
+export async function untilNoConsumerRuns(log: LogClient): Promise<void> {
+  await until(STEP_MS_MAX, 'no consumer runs', async () => {
+    const { consumers } = await listConsumers(log);
+    return consumers.every(({ instance }) => instance === null) || undefined;
+  });
 }
 
 function addressesOf(http: HttpCluster): string {

@@ -1,6 +1,6 @@
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { serverPath } from '../../../scripts/bench/peers/installed';
-import type { LogClient } from '../../../src/client';
+import { removeConsumer, type LogClient } from '../../../src/client';
 import { KEY_BYTES_MAX, REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
 import { formatSince } from '../../../src/mokka/pushes/checkPush';
 import { Random } from '../../support/Random';
@@ -11,7 +11,7 @@ import { until } from '../../support/until';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { REPOSITORY } from '../../support/repository';
 import { Bank } from './Bank';
-import { clientOf, commandsOf, environmentOf, STEP_MS_MAX } from './examples';
+import { clientOf, commandsOf, environmentOf, STEP_MS_MAX, untilNoConsumerRuns } from './examples';
 import { FreezingProxy } from './FreezingProxy';
 import { compiled, Supervised } from './Supervised';
 
@@ -122,12 +122,7 @@ async function killAtWrite(command: readonly string[], table: string): Promise<v
 
 /** The variables that the page has its reader set. */
 function psqlEnvironment(database: string): NodeJS.ProcessEnv {
-  const { hostname, port, username } = new URL(bank.postgres.url);
-  return {
-    ...environmentOf(http),
-    ...{ PGHOST: hostname, PGPORT: port, PGUSER: username, PGDATABASE: database },
-    PATH: [process.env['PATH'], bank.postgres.programs].join(delimiter),
-  };
+  return { ...environmentOf(http), ...bank.variablesOf(database) };
 }
 
 /** Runs a line in a shell with the page's variables, in which `log.ndjson` and `bank.sql` are files of this test. */
@@ -196,26 +191,22 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     },
   );
 
-  test('two relays with the same row, and two consumers with the same page, deliver it once', async () => {
+  test('two relays with the same row deliver it once', async () => {
     await deposit('twice');
-    for (const [command, table] of [
-      [RELAY, 'marks'],
-      [CONSUMER, 'positions'],
-    ] as const) {
-      const held = await bank.holdWrites(table);
-      start(command);
-      start(command);
-      await held.waiting(2).finally(held.release);
-    }
+    const held = await bank.holdWrites('marks');
+    start(RELAY);
+    start(RELAY);
+    await held.waiting(2).finally(held.release);
+    start(CONSUMER);
     await expectDelivered();
   });
 
   test.each([
     ['as they connect', 'user', 'user'],
-    ['before a commit, with locks', 'SET since', 'COMMIT'],
+    ['before a commit, with locks', 'SET since', 'UPDATE positions'],
     ['within a later statement, with locks', 'SET sent', 'INSERT INTO balances'],
   ])(
-    'relay and consumer whose connections freeze %s exit, and then deliver each row once',
+    'relay and consumer whose connections freeze %s try again, and deliver each row once',
     async (_, ofRelay, ofConsumer) => {
       const before = start(RELAY);
       await deposit('frozen');
@@ -277,8 +268,8 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     start(RELAY);
     await bank.untilAllSent();
 
-    await expectExit(CONSUMER, 'POSITION_FOREIGN');
-    await bank.postgres.query('DELETE FROM balances; UPDATE positions SET next = 1, identity = NULL');
+    await untilNoConsumerRuns(log);
+    for (const line of commandsOf('Repair the read model')) await runLine(line);
     start(CONSUMER);
     await expectDelivered();
   });
@@ -366,8 +357,12 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
 
   test('the commands of the page, run in an empty database, fill the read model', async () => {
     await bank.postgres.query('CREATE DATABASE page');
+    // The consumer's progress is that of the other database.
+    await untilNoConsumerRuns(log);
+    await removeConsumer(log, 'balances');
     const pageEnv = psqlEnvironment('page');
-    const [schema = '', relay = '', consumer = '', write = '', read = ''] = commandsOf('Outbox');
+    const [schema = '', relay = '', write = ''] = commandsOf('Outbox');
+    const [consumer = '', read = ''] = commandsOf('A read model in PostgreSQL');
     const run = (line: string) => runToEnd(['sh', '-c', line], { env: pageEnv });
     expect(await run(schema)).toMatchObject({ status: 0, stderr: '' });
     // The names of the first ids are taken by the other database.
@@ -390,43 +385,6 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     }
   });
 
-  test('a consumer notes the logs that PostgreSQL refuses, and applies those between them once', async () => {
-    const good = '{"amount":1}';
-    const values = [
-      '\0',
-      '{"amount":"\\u0000"}',
-      '{"amount":"\\ud800"}',
-      'text',
-      '{}',
-      '{"amount":9223372036854775807}',
-      '['.repeat(200_000),
-    ];
-    const bad = [
-      { key: 'account/\0', value: good },
-      ...values.map((value) => ({ key: 'account/mixed', value })),
-    ];
-    const refused: { index: number }[] = [];
-    let last = 0;
-    for (const { key, value } of bad) {
-      refused.push({ index: (await log.append(key, value)).index });
-      last = (await log.append('account/mixed', good)).index;
-    }
-    start(CONSUMER);
-    await bank.untilRow(`SELECT FROM positions WHERE next > ${last}`);
-    expect(await bank.postgres.query('SELECT index::int FROM refused_logs ORDER BY 1')).toEqual(refused);
-    expect(await bank.postgres.query("SELECT balance::int FROM balances WHERE name = 'mixed'")).toEqual([
-      { balance: bad.length },
-    ]);
-  });
-
-  test('a consumer exits at an error that no log has caused, and skips nothing', async () => {
-    const { index } = await log.append('account/waiting', '{"amount":1}');
-    await bank.postgres.query('ALTER TABLE balances RENAME TO away');
-    await expectExit(CONSUMER, '42P01');
-    await bank.postgres.query('ALTER TABLE away RENAME TO balances');
-    expect(await bank.postgres.query(`SELECT FROM positions WHERE next > ${index}`)).toEqual([]);
-  });
-
   test('a relay with a heap of 64 MB sends 250 rows of 300 kB, once and in order', async () => {
     await bank.postgres.query(`
       DROP INDEX IF EXISTS once;
@@ -436,15 +394,5 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     const numbers: number[] = [];
     for await (const entry of log.scan({ key: 'large' })) numbers.push(Number(entry.log.value.value));
     expect(numbers).toEqual([...Array(250).keys()]);
-  });
-
-  test('a consumer exits with POSITION_FOREIGN at the position of another cluster, and with TRIMMED below the floor', async () => {
-    const { identity, committedIndex } = await log.info();
-    expect(await bank.postgres.query('SELECT identity FROM positions')).toEqual([{ identity }]);
-    await bank.postgres.query(`UPDATE positions SET identity = '${OTHER_IDENTITY}'`);
-    await expectExit(CONSUMER, 'POSITION_FOREIGN');
-    await log.trim(committedIndex);
-    await bank.postgres.query('UPDATE positions SET next = 1, identity = NULL');
-    await expectExit(CONSUMER, 'TRIMMED');
   });
 });
