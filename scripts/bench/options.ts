@@ -32,7 +32,18 @@ const KV_ROWS = [
 export type KvRow = (typeof KV_ROWS)[number];
 
 /** The parts of --consumers. */
-const CONSUMERS_ROWS = ['backlog', 'latency', 'failing', 'tx', 'pauses', 'memory', 'stopped'] as const;
+const CONSUMERS_ROWS = [
+  'backlog',
+  'batches',
+  'read-model',
+  'rate-limit',
+  'latency',
+  'failing',
+  'tx',
+  'pauses',
+  'memory',
+  'stopped',
+] as const;
 export type ConsumersRow = (typeof CONSUMERS_ROWS)[number];
 
 /** The parts of --against, in the order in which they run. The first needs nodes that have had no load. */
@@ -212,15 +223,20 @@ Other measures:
                       sessions   the peak memory while all pairs are put with a TTL, put again, and replaced by new keys
   --consumers       consume in a process of its own, with --consumers-events N (default 200000), 20 for each key.
                     The sides of a row alternate in --rounds N. --consumers-rows A,B selects some of these:
-                      backlog  N events and an empty handler, until the progress is saved. Beside it JetStream's
-                               consume with three replicas, until its acknowledgements are confirmed
-                      latency  p50 from an append to its handler, beside follow and JetStream
-                      failing  N/10 events, and 64 handlers of 20 ms at once, while ten keys always fail
-                      tx       N/10 events with a get and a put, beside plain transactions. By default with --inflight 16,64
-                      pauses   ms without a handler at a deploy, and after kill -9
-                      memory   the program's peak with N events, and with ten times as many. It runs once
-                      stopped  100 stopped consumers on 5 N entries: the slowest scrape, the time until all are
-                               counted (null after 55 s), and the p99 of single appends meanwhile
+                      backlog     N events and an empty handler, until the progress is saved. Beside it JetStream's
+                                  consume with three replicas, until its acknowledgements are confirmed
+                      batches     the same with consumeBatches
+                      read-model  N events through the recipe of a read model in PostgreSQL. Beside it a loop over pages
+                                  of 1,000, with a statement for each page, and with one for each log
+                      rate-limit  300 mails, or 3% of N if that is less, to a target that takes 14 a second and answers
+                                  429 to the others: the time beside the least possible, and the highest attempt
+                      latency     p50 from an append to its handler, beside follow and JetStream
+                      failing     N/10 events, and 64 handlers of 20 ms at once, while ten keys always fail
+                      tx          N/10 events with a get and a put, beside plain transactions. By default with --inflight 16,64
+                      pauses      ms without a handler at a deploy, and after kill -9
+                      memory      the program's peak with N events, and with ten times as many. It runs once
+                      stopped     100 stopped consumers on 5 N entries: the slowest scrape, the time until all are
+                                  counted (null after 55 s), and the p99 of single appends meanwhile
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
                     pause in appends, reads and follow, N times each: a killed and a frozen leader,

@@ -17,12 +17,15 @@ export interface Backlog {
   readonly keys: number;
 }
 
-/** The work of one process. ourJobs.ts describes each kind, and natsJobs.ts has two of them. */
+/** The work of one process. ourJobs.ts describes each kind, and natsJobs.ts has three of them. */
 export interface Job extends Partial<Backlog> {
-  readonly kind: 'backlog' | 'live' | 'follow' | 'failing' | 'tx' | 'transactions' | 'instance';
+  readonly kind:
+    'backlog' | 'batches' | 'mails' | 'live' | 'follow' | 'failing' | 'tx' | 'transactions' | 'instance';
   /** The consumer's name. */
   readonly name: string;
   readonly concurrency?: number;
+  /** The URL that gets the mails. */
+  readonly url?: string;
 }
 
 export function keyOf(event: number, keys: number): string {
@@ -40,13 +43,17 @@ export function send(figure: number): void {
 }
 
 /** `reached` resolves at that call of `count` which makes up the total. */
-export function counterTo(total: number): { readonly count: () => void; readonly reached: Promise<void> } {
+export function counterTo(total: number): {
+  readonly count: (more?: number) => void;
+  readonly reached: Promise<void>;
+} {
   let left = total;
   let reach: () => void;
   return {
     reached: new Promise((resolve) => (reach = resolve)),
-    count() {
-      if (--left === 0) reach();
+    count(more = 1) {
+      left -= more;
+      if (left <= 0) reach();
     },
   };
 }

@@ -13,7 +13,7 @@ const EVENTS_A_KEY = 20;
 const KEYS_MIN = 100;
 
 /** Appends in flight while a backlog is written. More are no faster. */
-const FILL_INFLIGHT = 1024;
+export const FILL_INFLIGHT = 1024;
 
 /** The servers of a system, with a client that appends events. */
 export interface Source {

@@ -6,11 +6,16 @@ import type { System } from '../systems/System';
 import { withJobProgram, type JobRun } from './JobProcess';
 import { measureLatency } from './latency';
 import { measurePauses } from './pauses';
+import { measureRateLimit } from './rateLimit';
 import { measureBacklog, measureFailing, measureMemory, measureTx } from './rates';
+import { measureReadModel } from './readModel';
 import { measureStopped } from './stopped';
 
 const ROWS: Record<ConsumersRow, (run: JobRun, systems: readonly System[]) => Promise<void>> = {
-  backlog: measureBacklog,
+  backlog: (run, systems) => measureBacklog(run, systems, 'backlog'),
+  batches: (run, systems) => measureBacklog(run, systems, 'batches'),
+  'read-model': measureReadModel,
+  'rate-limit': measureRateLimit,
   latency: measureLatency,
   failing: measureFailing,
   tx: measureTx,
@@ -22,7 +27,7 @@ const ROWS: Record<ConsumersRow, (run: JobRun, systems: readonly System[]) => Pr
 /** The rows of `--consumers`. Each has servers of its own, and each consumer a process of its own. */
 export async function measureConsumers(run: Run): Promise<void> {
   const rows = run.options.consumersRows;
-  const hasPeer = rows.includes('backlog') || rows.includes('latency');
+  const hasPeer = rows.includes('backlog') || rows.includes('batches') || rows.includes('latency');
   const systems = [
     ourSystem(),
     ...(hasPeer ? ['nats', 'nats-sync'].flatMap((name) => peersOf(run, name)) : []),

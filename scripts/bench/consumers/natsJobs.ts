@@ -14,14 +14,14 @@ const UNACKNOWLEDGED_MAX = 10_000;
 /** Between two polls for the last acknowledgements, ms. */
 const POLL_MS = 5;
 
-/** The jobs `backlog` and `live` of ourJobs.ts, with `consume` of JetStream. */
+/** The jobs `backlog`, `batches` and `live` of ourJobs.ts, with `consume` of JetStream. */
 export async function runNatsJob(port: number, peersDirectory: string, job: Job): Promise<void> {
   const { kind, name, events = 0 } = job;
   const nats = await connectNats(port, peersDirectory, SILENCE_MS_MAX);
   await addConsumer(nats, job);
   const consumer = await nats.client.consumers.get(STREAM, name);
   const { count, reached } = counterTo(events);
-  const handler: (value: string) => void = kind === 'live' ? () => send(now()) : count;
+  const handler: (value: string) => void = kind === 'live' ? () => send(now()) : () => count();
   const startedAt = now();
   await consumer.consume({
     max_messages: PULLED_MAX,

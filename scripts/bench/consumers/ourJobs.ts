@@ -18,7 +18,9 @@ import {
 } from './Job';
 
 // `shippedClient` would also load the bench's schemas, whose memory would count as the consumer's.
-const { connect, consume } = createRequire(__filename)(resolve('dist', 'client')) as typeof Shipped;
+const { connect, consume, consumeBatches, RetryLater } = createRequire(__filename)(
+  resolve('dist', 'client'),
+) as typeof Shipped;
 
 const keyPrefix = KEY_PREFIX;
 
@@ -26,6 +28,31 @@ const JOBS: Record<Job['kind'], (log: Shipped.LogClient, job: Job) => Promise<vo
   /** Sends the ms in which an empty handler gets through the backlog. */
   async backlog(log, job) {
     send(await msOf(() => consumeAll(log, job, () => undefined)));
+  },
+
+  /** As `backlog`, with an empty handler of batches. */
+  async batches(log, { name, events = 0 }) {
+    const { count, reached } = counterTo(events);
+    const startedAt = now();
+    const consumer = consumeBatches(log, name, { keyPrefix }, (batch) => count(batch.length));
+    await reached;
+    await consumer.handled(events);
+    await consumer.stop();
+    send(now() - startedAt);
+  },
+
+  /** Posts each event to a target with a rate limit. Then sends the highest `attempt`. */
+  async mails(log, { name, events = 0, url = '' }) {
+    let highest = 0;
+    const consumer = consume(log, name, { keyPrefix }, async ({ key }, { attempt, signal }) => {
+      highest = Math.max(highest, attempt);
+      const answer = await fetch(url, { method: 'POST', body: key, signal });
+      if (answer.status === 429)
+        throw new RetryLater(1000 * Number(answer.headers.get('retry-after')), { allKeys: true });
+    });
+    await consumer.handled(events, { deadline: Infinity });
+    await consumer.stop();
+    send(highest);
   },
 
   /** Sends the time at which it is ready, and then that of each call of the handler. */

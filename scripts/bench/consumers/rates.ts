@@ -16,17 +16,19 @@ const SHORT_BACKLOG_SHARE = 0.1;
 /** The row `memory` compares a backlog with one that is this many times as long. */
 const LONG_BACKLOG_FACTOR = 10;
 
-/** An empty handler, until the servers have confirmed that all events are done. */
-export async function measureBacklog(run: JobRun, systems: readonly System[]): Promise<void> {
+/** An empty handler of events or of batches, until the servers have confirmed that all events are done. */
+export async function measureBacklog(
+  run: JobRun,
+  systems: readonly System[],
+  kind: 'backlog' | 'batches',
+): Promise<void> {
   const backlog = backlogOf(run.options.consumersEvents);
   const sources: Source[] = [];
   // With a sync for each message, JetStream would need minutes to store the backlog.
   for (const system of systems.filter(({ name }) => name !== 'nats-sync'))
     sources.push(await startSource(run, backlog, system));
-  const sides = sources.map((source) =>
-    timedSide(run, source.system, source, { kind: 'backlog', ...backlog }),
-  );
-  await compareSides(run, 'backlog', 'rate', sides);
+  const sides = sources.map((source) => timedSide(run, source.system, source, { kind, ...backlog }));
+  await compareSides(run, kind, 'rate', sides);
   for (const source of sources) await source.end();
 }
 

@@ -1,9 +1,13 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
+import { serverPath } from '../../../scripts/bench/peers/installed';
 import { bench, directory, errorsIn, rowsOf, TINY } from './benchRuns';
 
 describe('npm run bench', () => {
   test('measures all rows of --consumers, and says how to install JetStream', async () => {
+    // Under root, PostgreSQL runs as another user.
+    chmodSync(directory, 0o755);
+    const hasPostgres = serverPath('postgres', directory) !== null;
     const sizes = [
       '--consumers-events',
       '1000',
@@ -16,10 +20,25 @@ describe('npm run bench', () => {
     expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
     expect(stderr).toMatch(/^nats is skipped: .*npm install/m);
     const number = expect.any(Number) as number;
+    const loops = ['loop, a statement for each page', 'loop, a statement for each log'];
+    const readModel = [
+      ...['recipe', ...loops].map((of) => ({ row: 'read-model', of, rate: number })),
+      ...loops.map((to) => ({ row: 'read-model', of: 'recipe', to, ratio: number })),
+    ];
+    expect(/^read-model is skipped: .*install/m.test(stderr)).toBe(!hasPostgres);
     const rows = rowsOf(stdout);
     expect(rows).toMatchObject([
       { measure: 'versions' },
-      { row: 'backlog', of: 'mokka-cluster', rate: number },
+      ...['backlog', 'batches'].map((row) => ({ row, of: 'mokka-cluster', rate: number })),
+      ...(hasPostgres ? readModel : []),
+      {
+        row: 'rate-limit',
+        mails: 30,
+        least_seconds: 2,
+        ratio: number,
+        refused_calls: number,
+        highest_attempt: 1,
+      },
       ...['mokka-cluster', 'follow'].map((of) => ({ row: 'latency', of, p50_ms: number })),
       { row: 'latency', to: 'follow', ratio: number },
       ...[number, 3200].map((rate) => ({ row: 'failing', rate })),
