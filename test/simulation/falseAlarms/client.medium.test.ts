@@ -8,7 +8,7 @@ import { ConsumerChecks, type Run } from '../client/checks/ConsumerChecks';
 import { InstanceChecks } from '../client/checks/InstanceChecks';
 import { MS } from '../client/ClientProcess';
 import { ClientSchedule } from '../client/ClientSchedule';
-import { handlerOf } from '../client/consumers/handler';
+import { Handlers } from '../client/consumers/handler';
 import { consumerPlanOf, NAME, RECORDS, type ConsumerPlan } from '../client/consumers/plan';
 import { Worker } from '../client/consumers/Worker';
 import { Workers } from '../client/consumers/Workers';
@@ -94,7 +94,7 @@ test('a handler that must always fail throws when it wakes before its timeout', 
     jest.spyOn(random, 'perMille').mockReturnValue(true);
     const context = { signal: new AbortController().signal, attempt: 1 } as Parameters<EventHandler>[1];
     const event = { index: 1, value: '<1>' } as ConsumedEvent;
-    const handler = handlerOf(
+    const { ofEvent: handler } = new Handlers(
       program,
       checks,
       new InstanceChecks(program, 1),
@@ -105,4 +105,17 @@ test('a handler that must always fail throws when it wakes before its timeout', 
     world.cluster.runUntil(1000 * MS);
   });
   expect(failed).toHaveBeenCalledWith(new Error('of the handler'));
+});
+
+test.each([
+  ['are excused after a success in a batch', false, []],
+  ['are reported after a success with writes', true, ['Writes once']],
+])('the writes of a repeated event %s', async (_, usesTx, rules) => {
+  const broken = await brokenRules(({ world }) => {
+    const checks = new ConsumerChecks(world, PLAN);
+    const event = { log: { index: 1 }, sequence: {}, success: { usesTx } } as unknown as Run['event'];
+    checks['present'].events.set(1, event);
+    checks['written']({ event, hasReturned: true } as Run);
+  });
+  expect(broken).toEqual(rules);
 });

@@ -219,7 +219,8 @@ export class ConsumerChecks {
     const { log, sequence, success, isSkipped } = run.event;
     if (isSkipped || this.present.events.get(log.index) !== run.event)
       this.violated(`Writes once: those of event ${log.index} are stored after its skip or a reset`);
-    if (success !== null) this.violated(`Writes once: those of event ${log.index} are stored again`);
+    // A batch has no `tx`, so after a crash its events may run again at an instance that has.
+    if (success?.usesTx === true) this.violated(`Writes once: those of event ${log.index} are stored again`);
     if (!run.hasReturned) this.violated(`Writes once: a failed run of event ${log.index} has stored its own`);
     sequence.written = log.index;
     this.succeeded(run);

@@ -168,9 +168,13 @@ describe('batches leave out', () => {
 
   test('the events that consume has marked after its last save', async () => {
     await appendItems(4);
-    const first = node.startAtOnce({ order: 'log', keyPrefix: 'k' }, ({ index }, { tx }) =>
-      index < 3 ? tx.append('result', '') : (first.die(), never()),
-    );
+    const first = node.startAtOnce({ order: 'log', keyPrefix: 'k' }, async ({ index }, { tx }) => {
+      if (index === 3) {
+        first.die();
+        await never();
+      }
+      tx.append('result', '');
+    });
     await pass(100);
     await first.crash();
     expect(await node.record('progress')).toMatchObject({ needed: 1 });
@@ -293,7 +297,9 @@ test('an event that crashes its batch is found after four crashes, and no other 
     const instance = await node.startBatches({ maxEvents: 20, retryMs: 60_000 }, async (events) => {
       runs.push(...events.map(({ index }) => index));
       await sleep(100);
-      if (events.some(({ index }) => index === 33)) await (die(), never());
+      if (!events.some(({ index }) => index === 33)) return;
+      die();
+      await never();
     });
     die = () => instance.die();
     for (let step = 0; step < 40 && !instance.isDead; step++) await pass(100, 20);
