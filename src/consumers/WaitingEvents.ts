@@ -9,7 +9,7 @@ export interface ScannedEvent {
   readonly createdAt: number;
 }
 
-/** The due, unfinished events of one consumer, as far as the scan has come. Only this class sets its fields. */
+/** The waiting events of one consumer, as far as the scan has come. Only this class sets its fields. */
 export class WaitingEvents {
   /** The first log that is not scanned. */
   next = 0;

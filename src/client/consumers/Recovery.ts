@@ -19,8 +19,8 @@ interface RecoveryParts {
  * a last save. It sends nothing, and has no timer.
  */
 export class Recovery {
-  /** The key whose event was the only one to run at the last crash. */
-  readonly blamed: BehindKey | null = null;
+  /** The key whose event was the only one to run at the last crash. Only this class sets it. */
+  blamed: BehindKey | null = null;
   /** The number of that call. Its failure may be stored already, and must not count twice. */
   readonly blamedAttempt: number;
   /** Whether the events that were blamed begin with their pauses. */
@@ -34,7 +34,7 @@ export class Recovery {
   /** The calls that must still run in rounds, to cover those that the second crash has lost. */
   private lostCalls = 0;
   /** Whether those calls cover a batch that was listed at a crash. */
-  private readonly splitsBatch: boolean = false;
+  private splitsBatch = false;
   private readonly alone: Set<number>;
   /** The unfinished events that have had a turn under this lock, and have not ended it. */
   private readonly tried = new Set<number>();
@@ -44,8 +44,8 @@ export class Recovery {
     private readonly parts: RecoveryParts,
     saved: SavedWork,
   ) {
-    const { settings, lock, store, backlog, ownLocks } = parts;
-    const { lock: previous = lock.index, running = [], otherCalls = 0, batchSize = 1 } = saved;
+    const { lock, store, backlog, ownLocks } = parts;
+    const { lock: previous = lock.index, running = [] } = saved;
     this.blamedAttempt = (saved.attempts ?? 0) + 1;
     this.alone = new Set(saved.alone);
     // An instance of 0.7.0 may have saved the progress since.
@@ -60,21 +60,7 @@ export class Recovery {
     this.crashedTwiceBefore = previous;
     this.lostCalls = saved.lostCalls ?? 0;
     this.splitsBatch = saved.splitsBatch ?? false;
-    if (ownLocks.wasOutage(previous)) return;
-
-    if (batchSize > 1 && running.length > 0 && otherCalls === 0) {
-      this.lostCalls = batchSize;
-      this.splitsBatch = true;
-      return;
-    }
-    for (const index of running) this.alone.add(index);
-    // Further calls were running at the save, and this lock may start them all in another order.
-    if (otherCalls > 0) this.lostCalls = otherCalls + UNSAVED_CALLS_A_SLOT * settings.concurrency;
-    else if (running.length === 1)
-      this.blamed =
-        [...backlog.behind.values()].find(
-          (key) => key.first === running[0] && !backlog.isMarked(key) && !store.isSkipped(key.first),
-        ) ?? null;
+    if (!ownLocks.wasOutage(previous)) this.suspectCalls(saved);
   }
 
   /** Whether an event that has seen a crash may still cause another. */
@@ -91,7 +77,7 @@ export class Recovery {
     return this.alone.has(index);
   }
 
-  /** Whether the event's next listed call may be a batch. Only the crash of a single event is blamed on it. */
+  /** Whether the event's next listed call may be a batch. A crash is blamed only on a single event. */
   mayJoinBatch(index: number): boolean {
     return !this.splitsBatch && !this.runsAlone(index) && !this.parts.backlog.failures.has(index);
   }
@@ -142,5 +128,23 @@ export class Recovery {
       ...(lostCalls > 0 && splitsBatch && { splitsBatch }),
       ...(retries > 0 && { retries }),
     };
+  }
+
+  /** Decides how the calls that may have run at the last crash run now. */
+  private suspectCalls({ running = [], otherCalls = 0, batchSize = 1 }: SavedWork): void {
+    const { settings, store, backlog } = this.parts;
+    if (batchSize > 1 && running.length > 0 && otherCalls === 0) {
+      this.lostCalls = batchSize;
+      this.splitsBatch = true;
+      return;
+    }
+    for (const index of running) this.alone.add(index);
+    // Further calls were running at the save, and this lock may start them all in another order.
+    if (otherCalls > 0) this.lostCalls = otherCalls + UNSAVED_CALLS_A_SLOT * settings.concurrency;
+    else if (running.length === 1)
+      this.blamed =
+        [...backlog.behind.values()].find(
+          (key) => key.first === running[0] && !backlog.isMarked(key) && !store.isSkipped(key.first),
+        ) ?? null;
   }
 }

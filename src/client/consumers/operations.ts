@@ -31,7 +31,7 @@ import {
 import { SavedConsumer } from './SavedConsumer';
 import { checkClient, checkName, startOf } from './settings';
 
-/** Ends the pauses of all failing events, and those of `RetryLater`. An instance that starts does so anyway. */
+/** Ends the pauses of failing events, and those of `RetryLater`. An instance that starts does so anyway. */
 export async function retryConsumer(
   log: LogClient,
   name: string,
