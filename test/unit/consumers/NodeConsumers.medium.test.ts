@@ -187,6 +187,19 @@ describe('a list', () => {
     expect(all).toEqual([false, false, true]);
   });
 
+  test('judges a consumer with minAgeMs that a trim has passed by the first kept log, and as late without one', async () => {
+    await node.append('a1');
+    await (await node.start({ minAgeMs: 86_400_000 })).stop();
+    const shownAfterTrim = async (index: number) => {
+      await trim(index, true);
+      return (await awaited(consumersOf(index).consumers.list())).consumers[0];
+    };
+    expect([await shownAfterTrim(1), await shownAfterTrim(await node.lastIndex())]).toMatchObject([
+      { isPassedByTrim: true, holdsRetention: false },
+      { isPassedByTrim: true, holdsRetention: true },
+    ]);
+  });
+
   test('for status has the names that begin with any prefix of a token, and no count beyond them', async () => {
     await node.appendMany(['a', 'b', 'ca'].flatMap((name) => stoppedConsumer(name, 1)));
     const { consumers } = await awaited(consumersOf().consumers.recent({ prefixes: ['a', 'b'] }));

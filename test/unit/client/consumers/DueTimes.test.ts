@@ -36,6 +36,23 @@ test.each([
   expect(dueTimes.msUntilDue(eventAt(5))).toBe(ms);
 });
 
+test('a restored cluster also drops the times of indexes that were not due yet', () => {
+  const dueTimes = dueTimesOf(5000);
+  jest.advanceTimersByTime(2000);
+  dueTimes.begin({ identity: 'b', index: 8 });
+  expect(dueTimes.msUntilDue(eventAt(5))).toBe(5000);
+});
+
+test('a poll that is answered after its lock has ended makes no index of a restored cluster known', async () => {
+  const end = new AbortController();
+  const dueTimes = dueTimesOf(5000, jest.fn().mockResolvedValue({ committedIndex: 100 }));
+  void dueTimes.untilDue(eventAt(11), () => false, end.signal);
+  end.abort();
+  dueTimes.begin({ identity: 'b', index: 8 });
+  await jest.advanceTimersByTimeAsync(2000);
+  expect(dueTimes.msUntilDue(eventAt(50))).toBe(5000);
+});
+
 test('many events with future dates take bounded memory, and none is due early or much later', () => {
   const minAgeMs = 10_000_000;
   const dueTimes = dueTimesOf(minAgeMs);

@@ -35,6 +35,27 @@ test('pauses of all keys last until the last one ends, and their oldest event th
   expect([paused.pausesAll, takeAll()]).toEqual([false, [1, 2, 3, 9, 4]]);
 });
 
+test('a key whose pause was ended early gets the whole of its next pause', () => {
+  const { paused, takeAll } = pausedKeys();
+  const key = keyAt(1);
+  paused.add(key, { ms: 100, allKeys: false });
+  paused.end(key);
+  expect(takeAll()).toEqual([1]);
+  paused.add(key, { ms: 200, allKeys: false });
+  jest.advanceTimersByTime(199);
+  expect(takeAll()).toEqual([]);
+});
+
+test('a key that has paused all is not ready again at the end of a later pause', () => {
+  const { paused, takeAll } = pausedKeys();
+  const readyAfter = (index: number) => {
+    paused.add(keyAt(index), { ms: 100, allKeys: true });
+    jest.advanceTimersByTime(100);
+    return takeAll();
+  };
+  expect([readyAfter(1), readyAfter(2)]).toEqual([[1], [2]]);
+});
+
 test('a key that pauses for itself keeps no event in memory', () => {
   const key = keyAt(Infinity);
   key.add({ index: 1, log: { key: 'a', value: { value: '' } } } as never, 0);

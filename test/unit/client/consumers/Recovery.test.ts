@@ -46,6 +46,28 @@ describe('the events that run alone', () => {
   });
 });
 
+describe('a batch that was listed at a crash', () => {
+  const saved = { lock: PREVIOUS, running: [1], otherCalls: 0, batchSize: 20 };
+
+  test('is still split after a further crash between two of its events', () => {
+    const split = new Recovery(partsWith([1]), saved).record();
+    const recovery = new Recovery(partsWith([2]), { lock: PREVIOUS, running: [], otherCalls: 0, ...split });
+    expect(recovery.mayJoinBatch(2)).toBe(false);
+  });
+
+  test('is not split if other calls were allowed, and those count as lost', () => {
+    const recovery = new Recovery(partsWith([1], { concurrency: 1 }), { ...saved, otherCalls: 100 });
+    expect(recovery.record()).toEqual({ alone: [1], lostCalls: 104 });
+  });
+});
+
+test('a listed call is no batch if its event runs alone, or has failed', () => {
+  const parts = partsWith([1, 2, 3]);
+  parts.backlog.failures.set(2, FAILED);
+  const recovery = new Recovery(parts, { alone: [1] });
+  expect(upTo(3).map((index) => recovery.mayJoinBatch(index))).toEqual([false, false, true]);
+});
+
 describe('the lost calls', () => {
   test('after a crash of counted calls are their number, and four for each slot', () => {
     const recovery = new Recovery(partsWith([1], { concurrency: 3 }), { lock: PREVIOUS, otherCalls: 100 });

@@ -5,6 +5,7 @@ import {
   skipEvent,
   type EventHandler,
 } from '../../../../src/client';
+import { pauseIn } from '../../../../src/client/consumers/RetryLater';
 import { awaited, containing, fail, pass, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -80,6 +81,23 @@ test('the writes through tx of a call that throws RetryLater are dropped', async
   expect(await node.values('result')).toEqual(['2']);
 });
 
+test('a key that pauses after a conflict does not make a successor read the marks since', async () => {
+  await node.append('a1');
+  let calls = 0;
+  const instance = await node.start({ keyPrefix: 'a' }, async ({ key }, { tx }) => {
+    if (key === 'another') return;
+    if (++calls > 1) throw new RetryLater(HOUR);
+    await tx.kv().get('read');
+    await node.log.kv().put('read', '');
+    tx.append('result', '');
+  });
+  const { index } = await awaited(node.log.append('another', ''));
+  await pass(1100);
+  await instance.stop();
+  expect(calls).toBe(2);
+  expect((await node.record('progress'))?.['marksFrom']).toBeGreaterThan(index);
+});
+
 test('RetryLater between failures keeps the attempt, and frees the slot of retries', async () => {
   await node.append('a1 b1');
   const attempts: number[] = [];
@@ -122,6 +140,17 @@ describe.each([false, true])('a pause with allKeys: %s', (allKeys) => {
   });
 });
 
+test('a stop during a pause leaves no timer that would keep the process alive', async () => {
+  const timersAfter = async (handler?: EventHandler) => {
+    await (await node.start({}, handler)).stop();
+    await pass(1000);
+    return jest.getTimerCount();
+  };
+  const usual = await timersAfter();
+  await node.append('a1');
+  expect(await timersAfter(oncePausing(() => new RetryLater(HOUR)))).toBe(usual);
+});
+
 test('a retry during a call spares it the pause that it then asks for', async () => {
   await node.append('a1');
   const { runs } = await node.start({}, async () => {
@@ -145,6 +174,17 @@ test('a RetryLater of another copy of the package pauses too', async () => {
     oncePausing(() => new Other(20)),
   );
   expect([Other === RetryLater, runs, errors]).toEqual([false, ['a1', 'a1'], []]);
+});
+
+test('the mark that other releases put on a RetryLater asks for a pause', () => {
+  const thrown = { [Symbol.for('mokka-cluster:retry later')]: { when: 20, allKeys: true } };
+  expect(pauseIn(thrown)).toEqual({ ms: 20, allKeys: true });
+});
+
+test('a thrown value whose fields cannot be read asks for no pause', () => {
+  const { proxy, revoke } = Proxy.revocable({}, {});
+  revoke();
+  expect([null, undefined, proxy].map(pauseIn)).toEqual([null, null, null]);
 });
 
 test('a RetryLater of the codec pauses, and does not give the event to onInvalid', async () => {

@@ -11,6 +11,7 @@ import {
 } from '../../../../src/client';
 import { BATCH_LENGTH_MAX } from '../../../../src/client/consumers/consumerLimits';
 import { DueTimes } from '../../../../src/client/consumers/DueTimes';
+import { batchSettingsOf, settingsOf } from '../../../../src/client/consumers/settings';
 import { upTo } from './parts';
 import { awaited, containing, fail, hang, never, pass, sleep, TestedNode } from './TestedNode';
 
@@ -41,6 +42,12 @@ describe('a batch', () => {
     for (const event of ['a1', 'b1', 'c1']) await node.append(event);
     await pass(200);
     expect(batches).toEqual(['a1', 'b1 c1']);
+  });
+
+  test('has at most maxEvents, although more were read during the one before', async () => {
+    await appendItems(12);
+    const { batches } = await node.startBatches({ maxEvents: 3 }, () => sleep(10));
+    expect(sizesOf(batches)).toEqual([3, 3, 3, 3]);
   });
 
   test('ends at its limit of length', async () => {
@@ -206,6 +213,14 @@ describe('batches leave out', () => {
   });
 });
 
+test('a skip of the refused value that has ended a batch does not abort that batch', async () => {
+  await node.appendMany(['1', '2', 'x', '4'].map((value) => ({ key: 'k', value })));
+  const { batches, errors } = await node.startBatches({ codec: JSON }, () => sleep(300));
+  await awaited(skipEvent(node.log, 'c', 3));
+  await pass(600);
+  expect([batches, errors]).toEqual([['1 2', '4'], []]);
+});
+
 test('a handler gets no batch whose call was aborted while the codec worked', async () => {
   await appendItems(2);
   const onInvalid = jest.fn();
@@ -311,6 +326,11 @@ test('an event that crashes its batch is found after four crashes, and no other 
   expect(
     Math.max(...upTo(32).map((index) => runs.filter((each) => each === index).length)),
   ).toBeLessThanOrEqual(5);
+});
+
+test('consumeBatches has the limits of consume in the log’s order, so one failing event holds up all', () => {
+  const { order, failingKeysMax } = settingsOf(node.log, 'c', { order: 'log' }, fail);
+  expect(batchSettingsOf(node.log, 'c', {}, fail)).toMatchObject({ order, failingKeysMax, concurrency: 1 });
 });
 
 test.each([

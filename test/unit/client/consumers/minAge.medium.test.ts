@@ -31,6 +31,15 @@ test('waiting events cause no writes, are not in memory, and a stop takes no tim
   expect([instance.runs, instance.errors, (await node.record('progress'))?.['behind']]).toEqual([[], [], {}]);
 });
 
+test('an instance that has waited for an event writes nothing while it is idle afterwards', async () => {
+  const { runs } = await node.start({ minAgeMs: 200 });
+  await node.append('a1');
+  await pass(2000, 50);
+  const last = await node.lastIndex();
+  await pass(12_000, 200);
+  expect([runs, await node.lastIndex()]).toEqual([['a1'], last]);
+});
+
 test('events with dates in the future all run minAgeMs after the instance knew of them', async () => {
   const instance = await node.start({ minAgeMs: 3000 });
   moveClock(DAY);
@@ -59,6 +68,16 @@ test('a deploy that raises minAgeMs also delays a failing key, which uses no slo
     ['c1', 'c2'],
     [2, 2, 2, 1],
   ]);
+});
+
+test('failing keys that are not due after a deploy do not delay the retry of one that is', async () => {
+  moveClock(DAY);
+  await node.append('a1 b1 c1 d1 e1 f1');
+  moveClock(-DAY);
+  await node.append('z1');
+  moveClock(DAY);
+  await (await node.start({ retryMs: 60_000 }, fail)).stop();
+  expect((await node.start({ minAgeMs: 60_000, concurrency: 1 })).runs).toEqual(['z1']);
 });
 
 test('a skip ends the wait for an event, and handled names an event that is not due', async () => {
@@ -151,7 +170,7 @@ describe('consume', () => {
     [{ minAgeMS: 1 }, 'write minAgeMs'],
     [{ batch: 1 }, 'use consumeBatches'],
     [{ maxEvents: 1 }, 'use consumeBatches'],
-    [{ minAgeMs: NaN }, 'not the number NaN. It is ignored, so each event runs at once'],
+    [{ minAgeMs: NaN }, 'not the number NaN'],
   ])('with %j warns once, and runs as 0.7.0 did', async (options, advice) => {
     await node.append('a1');
     const { runs } = await node.start(options as object);

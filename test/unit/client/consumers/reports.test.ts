@@ -41,6 +41,20 @@ test.each([() => JSON.parse('{') as unknown, () => Promise.reject(new SyntaxErro
   },
 );
 
+test('a flood of failed batches hides no other trouble', () => {
+  const report = reportOf({ name: 'c', onError: undefined });
+  for (let n = 0; n < 500; n++) report('down', undefined, 'a batch has failed');
+  report('lock lost');
+  expect(lines.at(-1)).toContain('lock lost');
+});
+
+test('an onError that fails for a batch has that batch named in the line', async () => {
+  const onError = () => Promise.reject(new SyntaxError());
+  reportOf({ name: 'c', onError })('down', undefined, 'a batch has failed');
+  await jest.advanceTimersByTimeAsync(0);
+  expect(lines).toEqual([expect.stringContaining('a batch has failed: down; onError has failed too')]);
+});
+
 test('any thrown value has a short text', () => {
   const thrown = [
     undefined,
