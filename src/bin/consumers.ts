@@ -16,7 +16,7 @@ import { TRANSFER_FIRST_DEADLINE_MS } from '../limits';
 const USAGE = `${['consumers [NAME]', ...CHANGE_USAGES.values()].map((each) => `npx mokka-cluster ${each}`).join('\n')}
 
 Shows each consumer as of its last save. With NAME it also lists the failing events. ? marks what is not known.
-retry tries the failing events at once. skip drops a key’s first waiting event, and prints it.
+retry ends the pauses of failing events and of RetryLater. skip drops an event, and prints it.
 reset forgets the progress, and runs all events from START on. remove deletes a consumer that does not run.
 reset, remove, --all-failing and --trimmed say what will be repeated or dropped, and ask.
 ${DEFAULT_CLUSTER_HELP}`;

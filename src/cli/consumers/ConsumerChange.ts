@@ -44,7 +44,7 @@ export class ConsumerChange {
     const result = await retryConsumer(this.log, this.name);
     const when = result.isRunning ? 'now' : 'when an instance starts: none runs';
     const tries = `tries ${inWords('failing key', { count: result.failingKeys })} again ${when}`;
-    const none = `has no failing event${result.isRunning ? ', and ends any pause of RetryLater' : ''}`;
+    const none = `has no failing event${result.isRunning ? '; any pause of RetryLater ends now' : ''}`;
     return {
       lines: [`${this.subject} ${result.failingKeys === 0 ? none : tries}`],
       result,

@@ -1,6 +1,6 @@
 import type { Shape } from '../answers/shapes';
 import { randomSession } from '../arguments/sessions';
-import { ConditionFailedError, TrimmedError } from '../clientErrors';
+import { badArgument, ConditionFailedError, TrimmedError } from '../clientErrors';
 import type { HeldLock } from '../locks/HeldLock';
 import { TRANSACTIONS } from '../LogClient';
 import type { Lock, Pair } from '../pairContract';
@@ -204,5 +204,9 @@ export function progressIn(settings: Settings, control: Pair, saved: Pair | null
   const record = controlIn(settings, control);
   const progress = saved === null ? 'missing' : parseProgress(saved, record);
   if (typeof progress === 'string') throw unusableRecord(settings, { record: 'progress', flaw: progress });
+  if (progress.minAgeMs !== undefined && settings.minAgeFault !== undefined)
+    throw badArgument(
+      `${settings.minAgeFault}: ${theConsumer(settings)} had ${progress.minAgeMs}, so it runs no event until you correct that`,
+    );
   return progress;
 }

@@ -42,6 +42,8 @@ export interface Settings {
   readonly ttlMs: number;
   /** 0 if each event is due at once. */
   readonly minAgeMs: number;
+  /** What is wrong with that option. It must not replace a saved one, or all waiting events would run. */
+  readonly minAgeFault?: string;
   /** The most events of one call. */
   readonly maxEvents: number;
   readonly handler: { readonly handle: HandleEvent } | { readonly handleBatch: HandleBatch };
@@ -63,7 +65,7 @@ export function settingsOf<Value>(
   checkConsumeOptions('consume', options);
   return {
     ...sharedSettingsOf(log, name, options),
-    minAgeMs: minAgeMsOrNone(options.minAgeMs ?? 0),
+    ...minAgeOrFault(options.minAgeMs ?? 0),
     maxEvents: 1,
     handler: { handle: withCodec(handler, options) },
   };
@@ -185,13 +187,18 @@ function minAgeMsOf(given: unknown): number {
   throw wrongType('minAgeMs must be a number of ms, from 0 on', given);
 }
 
-/** For earlier releases: `consume` of 0.7.0 ignored this option, so a wrong value gets only a warning. */
-function minAgeMsOrNone(given: unknown): number {
+/** For earlier releases: `consume` of 0.7.0 ignored this option, so a wrong value gets only a warning here. */
+function minAgeOrFault(given: unknown): Pick<Settings, 'minAgeMs' | 'minAgeFault'> {
   try {
-    return minAgeMsOf(given);
+    return { minAgeMs: minAgeMsOf(given) };
   } catch (thrown) {
-    warnOnce('consume minAgeMs value', describeCause(thrown), 'It is ignored, so each event runs at once');
-    return 0;
+    const minAgeFault = describeCause(thrown);
+    warnOnce(
+      'consume minAgeMs value',
+      minAgeFault,
+      'A consumer that had no minAgeMs runs each event at once',
+    );
+    return { minAgeMs: 0, minAgeFault };
   }
 }
 

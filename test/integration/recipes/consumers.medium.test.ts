@@ -97,6 +97,17 @@ test('the webhook sends an order again after the time in Retry-After', async () 
   expect(times.map((time) => time - (times[0] ?? 0) >= 2000)).toEqual([false, true]);
 });
 
+test('the webhook waits for a date in Retry-After', async () => {
+  const date = new Date(Date.now() + 3000).toUTCString();
+  const times: number[] = [];
+  const fetch = () =>
+    new Response(null, times.push(Date.now()) === 1 ? { status: 429, headers: { 'retry-after': date } } : {});
+  await run('A target with a rate limit', { fetch, url: '', RetryLater });
+  await handled(await node.log.append('order/1', ORDER));
+  // A Date counts whole ms.
+  expect(times[1]).toBeGreaterThanOrEqual(Date.parse(date) - 1);
+});
+
 test('the search gets parsed items in a batch, with a signal', async () => {
   const index = jest.fn();
   await node.log.append('item/1', '{"name":"tea"}');
