@@ -2,6 +2,8 @@ import type { HandlerContext } from '../consumerContract';
 import type { LogEntry } from '../contract';
 import { NOTHING, onAbort } from '../waits';
 import type { Backlog } from './Backlog';
+import type { Blocking } from './Blocking';
+import { batchBlocks } from './consumerErrors';
 import { BATCH_LENGTH_MAX, BATCHES_IN_MEMORY } from './consumerLimits';
 import type { ConsumerStore } from './ConsumerStore';
 import type { EventTaker } from './EventReads';
@@ -17,6 +19,7 @@ export interface BatchParts {
   readonly store: ConsumerStore;
   readonly backlog: Backlog;
   readonly rounds: Rounds;
+  readonly blocking: Blocking;
   readonly report: Report;
   readonly signal: AbortSignal;
 }
@@ -41,7 +44,9 @@ export class Batches implements EventTaker {
   private readerWaits = false;
   /** The most events of the next batch. */
   private size: number;
-  /** Of the last call: the indexes of its batch, and what the codec has made of that batch. */
+  private hasReportedBlock = false;
+  /** Of the last call: its start, the indexes of its batch, and what the codec has made of that batch. */
+  private calledAt = 0;
   private indexes: readonly number[] = [];
   private outcome: Pick<Batch, 'count' | 'hasReachedHandler'> = { count: 0, hasReachedHandler: false };
   private wakeReader = NOTHING;
@@ -106,19 +111,20 @@ export class Batches implements EventTaker {
     const { lock, store, backlog, rounds } = this.parts;
     const { needed, finishedBefore = null } = backlog;
     if (backlog.failures.has(needed)) this.size = 1;
-    const size = Math.min(this.size, rounds.maxEventsOf(needed));
+    this.size = Math.min(this.size, rounds.maxEventsOf(needed));
     const entries = [first];
     const indexes = [needed];
     let batchLength = lengthOf(first);
     for (const { entry, index, length } of this.queue) {
       if (store.isSkipped(index)) continue;
       batchLength += length;
-      if (entries.length >= size || batchLength > BATCH_LENGTH_MAX) break;
+      if (entries.length >= this.size || batchLength > BATCH_LENGTH_MAX) break;
       entries.push(entry);
       indexes.push(index);
     }
     const count = entries.length;
     const batch = { entries, identity: lock.identity, finishedBefore, count, hasReachedHandler: false };
+    this.calledAt = performance.now();
     this.outcome = batch;
     this.indexes = indexes;
     return this.handleBatch(batch, context);
@@ -126,12 +132,12 @@ export class Batches implements EventTaker {
 
   /** The call has returned. Call it before the backlog learns that the first event is done. */
   succeeded(): void {
-    const { settings, backlog } = this.parts;
+    const { backlog } = this.parts;
     const next = (this.indexes[this.outcome.count - 1] ?? 0) + 1;
     this.dropBefore(next);
     backlog.passTo(next);
     if (this.outcome.hasReachedHandler) backlog.finishedBefore = next;
-    this.size = Math.min(settings.maxEvents, 2 * this.size);
+    this.resize();
   }
 
   /** The call has failed. Returns whether it had several events. None of them is to blame then. */
@@ -144,6 +150,17 @@ export class Batches implements EventTaker {
       this.parts.report(thrown, undefined, what);
     }
     return count > 1;
+  }
+
+  /** The size doubles after a success, unless the batch has blocked long enough to endanger the lock. */
+  private resize(): void {
+    const { settings, blocking, report } = this.parts;
+    const { count } = this.outcome;
+    const excess = count > 1 ? blocking.excessSince(this.calledAt) : 0;
+    this.size = excess > 0 ? Math.ceil(count / excess) : Math.min(settings.maxEvents, 2 * this.size);
+    if (excess === 0 || this.hasReportedBlock) return;
+    this.hasReportedBlock = true;
+    report(batchBlocks(settings, count, this.size));
   }
 
   /** Whether the queue has enough events for this many full batches. */

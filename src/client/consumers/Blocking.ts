@@ -82,6 +82,12 @@ export class Blocking {
     this.sample = emptySample();
   }
 
+  /** The last block since this time as a multiple of the budget, if it has exceeded that; or else 0. */
+  excessSince(at: number): number {
+    const { ms, endedAt } = this.longBlock;
+    return endedAt > at ? ms / this.budgetMs : 0;
+  }
+
   /** Ends the measuring. Returns the length of a recent block that may have cost the lock, ms; or else 0. */
   close(): number {
     if (this.cancelTimer !== null) this.check();

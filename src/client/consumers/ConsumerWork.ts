@@ -148,7 +148,7 @@ export class ConsumerWork {
     const failureRecords = new FailureRecords(settings, store.generation, failures);
     const saves = new Saves({ ...parts, rounds }, failureRecords, this.givingUp.signal);
     const commits = new SharedCommits(settings);
-    const calls = callsOf({ ...parts, rounds }, progress);
+    const calls = callsOf({ ...parts, rounds, blocking }, progress);
     const scheduler = new Scheduler({ ...parts, ...calls, reads, recovery, rounds, saves, commits });
     const cancelMonitor = onUncaught(() => rounds.exceptionThrown());
     onAbort(signal, () => {

@@ -34,7 +34,7 @@ export class PausedKeys {
     clearTimeout(this.timers.get(key));
     if (!this.timers.delete(key)) return;
     if (this.pausingAll.delete(key)) this.ended.push(key);
-    else this.ready.add(key);
+    else this.ready.addResumed(key);
     if (this.pausesAll) return;
     // The oldest event goes first. Otherwise new ones could use up the target's limit after each pause.
     for (const each of this.ended.splice(0).sort((a, b) => b.first - a.first)) this.ready.putBack(each);

@@ -1,14 +1,21 @@
 import type { BehindKey } from './BehindKey';
 
-/** Decides which key gets the next free slot. Keys take turns, with one event each. */
+/**
+ * Decides which key gets the next free slot. Keys take turns, with one event each. Those whose pauses have
+ * ended share every second turn, or thousands of them could hold up all others.
+ */
 export class ReadyKeys {
   private readonly ready: BehindKey[] = [];
   /** The ready keys that have had no turn since the main reader has brought them, in the same order. */
   private readonly newKeys: BehindKey[] = [];
+  private readonly resumed: BehindKey[] = [];
+  private wasResumed = false;
+  /** The keys that keep their turns. The last one goes first. */
+  private readonly returned: BehindKey[] = [];
 
   /** The number of keys that wait for nothing but a slot. */
   get size(): number {
-    return this.ready.length;
+    return this.ready.length + this.resumed.length + this.returned.length;
   }
 
   get newCount(): number {
@@ -24,12 +31,19 @@ export class ReadyKeys {
     this.ready.push(key);
   }
 
+  addResumed(key: BehindKey): void {
+    this.resumed.push(key);
+  }
+
   /** Returns a key that keeps its turn, such as one that has used its slot only to read its events. */
   putBack(key: BehindKey): void {
-    this.ready.unshift(key);
+    this.returned.push(key);
   }
 
   take(): BehindKey | undefined {
+    if (this.returned.length > 0) return this.returned.pop();
+    this.wasResumed = this.resumed.length > 0 && (!this.wasResumed || this.ready.length === 0);
+    if (this.wasResumed) return this.resumed.shift();
     const key = this.ready.shift();
     if (key === this.newKeys[0]) this.newKeys.shift();
     return key;

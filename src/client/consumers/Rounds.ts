@@ -194,7 +194,8 @@ export class Rounds {
       this.confirmedCount--;
     }
     this.started++;
-    this.parts.blocking.callStarts(!this.isHealthy);
+    const { settings, blocking } = this.parts;
+    blocking.callStarts(!this.isHealthy || settings.maxEvents > 1);
   }
 
   /** Lists as many of the waiting keys as fit. Returns whether no other call may start. */

@@ -180,10 +180,11 @@ export class Scheduler {
     else if (rounds.enter(key)) void this.useSlot(key);
   }
 
-  private pause(key: BehindKey, pause: Pause): void {
+  private pause(key: BehindKey, { ms, allKeys }: Pause): void {
+    const { settings, backlog } = this.parts;
     this.failing.retries.endTurn(key);
-    this.parts.backlog.postpone(key);
-    this.paused.add(key, pause);
+    backlog.postpone(key);
+    this.paused.add(key, { ms, allKeys: allKeys || settings.order === 'log' });
     this.admitRetries();
   }
 

@@ -196,6 +196,13 @@ export function callsBlock(settings: Settings, callMs: number, slots: number): R
   );
 }
 
+export function batchBlocks(settings: Settings, count: number, size: number): RequestError {
+  return new RequestError(
+    'BUSY',
+    `${theConsumer(settings)} takes smaller batches to keep its lock, because the event loop was blocked too long during one of ${count} events: lower maxEvents to ${size}, raise ttlMs, or move the work to a worker thread`,
+  );
+}
+
 export function timedOut(timeoutMs: number): RequestError {
   return new RequestError(
     'BUSY',

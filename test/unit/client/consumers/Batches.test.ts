@@ -18,7 +18,7 @@ function batchesOf(maxEvents: number) {
   const end = new AbortController();
   const sizes: number[] = [];
   const batches = new Batches(
-    { ...parts, rounds: { maxEventsOf: () => Infinity } as never, signal: end.signal },
+    { ...parts, blocking: {} as never, rounds: { maxEventsOf: () => Infinity } as never, signal: end.signal },
     ({ entries }: Batch) => sizes.push(entries.length),
     parts.backlog.progress(),
   );

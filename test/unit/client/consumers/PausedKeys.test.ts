@@ -32,7 +32,7 @@ test('pauses of all keys last until the last one ends, and their oldest event th
   jest.advanceTimersByTime(199);
   expect(paused.pausesAll).toBe(true);
   jest.advanceTimersByTime(1);
-  expect([paused.pausesAll, takeAll()]).toEqual([false, [1, 2, 3, 9, 4]]);
+  expect([paused.pausesAll, takeAll()]).toEqual([false, [1, 2, 3, 4, 9]]);
 });
 
 test('a key whose pause was ended early gets the whole of its next pause', () => {

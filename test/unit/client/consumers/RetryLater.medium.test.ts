@@ -57,6 +57,20 @@ test('a pausing key keeps its order, takes no slot, and counts as waiting but no
   expect(runs).toEqual(['a1', 'b1', 'c1', 'a1', 'a2']);
 });
 
+test('slow keys that keep pausing get only every second turn, so other keys go on', async () => {
+  const eventsOf = (value: string) =>
+    Array.from({ length: 20 }, (_, at) => ({ key: `${value}${at}`, value }));
+  await node.appendMany(eventsOf('limited'));
+  const { runs } = await node.start({ concurrency: 1 }, async ({ value }) => {
+    await sleep(10);
+    if (value === 'limited') throw new RetryLater(10);
+  });
+  await pass(600);
+  await node.appendMany(eventsOf('healthy'));
+  await pass(700);
+  expect(runs.filter((value) => value === 'healthy')).toHaveLength(20);
+});
+
 test('with allKeys, no call starts until the pause ends, and its event goes first', async () => {
   await node.append('a1 b1 c1');
   const { runs } = await node.start(

@@ -13,7 +13,7 @@ import { BATCH_LENGTH_MAX } from '../../../../src/client/consumers/consumerLimit
 import { DueTimes } from '../../../../src/client/consumers/DueTimes';
 import { batchSettingsOf, settingsOf } from '../../../../src/client/consumers/settings';
 import { upTo } from './parts';
-import { awaited, containing, fail, hang, never, pass, sleep, TestedNode } from './TestedNode';
+import { awaited, block, containing, fail, hang, never, pass, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
 
@@ -159,6 +159,34 @@ test.each([false, true])('RetryLater with allKeys: %s keeps the size of a batch'
   expect(batches).toEqual(['1 2 3']);
   await pass(300);
   expect([batches, errors]).toEqual([['1 2 3', '1 2 3', '4 5'], []]);
+});
+
+test('a batch that pauses runs again after a forced trim of its events', async () => {
+  await appendItems(2);
+  const { batches, done } = await node.startBatches({}, jest.fn().mockRejectedValueOnce(new RetryLater(300)));
+  await awaited(node.log.trim(2, { force: true }));
+  await pass(300);
+  expect([batches, done.outcome]).toEqual([['1 2', '1 2'], 'open']);
+});
+
+describe('a handler that blocks for 50 ms for each event', () => {
+  const blocking: BatchHandler = (events) => block(50 * events.length);
+
+  test('gets smaller batches before it loses its lock, and that is reported once', async () => {
+    await appendItems(180);
+    const { batches, errors } = await node.startBatches({ maxEvents: 50 }, blocking);
+    await pass(500);
+    expect(sizesOf(batches)).toEqual([50, 20, 40, 20, 40, 10]);
+    expect(errors).toEqual([containing('during one of 50 events: lower maxEvents to 20')]);
+  });
+
+  test('keeps its lock after the batch that has cost it was split', async () => {
+    await appendItems(300);
+    const { batches, errors } = await node.startBatches({ maxEvents: 30, ttlMs: 1000 }, blocking);
+    for (let step = 0; step < 300 && batches.at(-1)?.endsWith('300') !== true; step++) await pass(100, 20);
+    expect(batches.at(-1)).toMatch(/300$/);
+    expect(errors.filter((error) => error.startsWith('LOCK_LOST'))).toHaveLength(3);
+  });
 });
 
 describe('batches leave out', () => {

@@ -177,6 +177,14 @@ describe('consume', () => {
     expect([runs, node.warnings]).toEqual([['a1'], [containing(advice)]]);
   });
 
+  test('with a wrong minAgeMs runs no event of a consumer that had a right one', async () => {
+    await (await node.start({ minAgeMs: DAY })).stop();
+    await node.append('a1');
+    const { runs, done } = await node.start({ minAgeMs: -1 });
+    expect([runs, done.outcome]).toEqual([[], containing(`had ${DAY}, so it runs no event`)]);
+    expect(await node.record('progress')).toMatchObject({ minAgeMs: DAY });
+  });
+
   test.each([
     [0.5, 1],
     ['60000', 60_000],
