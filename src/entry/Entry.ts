@@ -292,8 +292,10 @@ export function hasKey({ kind, bytes }: Entry, key: Buffer): boolean {
 
 /** Whether an entry is a log whose key begins with these bytes. */
 export function hasKeyPrefix({ kind, bytes }: Entry, prefix: Buffer): boolean {
-  const end = KEY_AT + prefix.length;
-  return kind === EntryKind.Log && end <= keyEnd(bytes) && prefix.compare(bytes, KEY_AT, end) === 0;
+  if (kind !== EntryKind.Log || KEY_AT + prefix.length > keyEnd(bytes)) return false;
+  // Prefixes are short, so this is quicker than a call of Buffer's `compare`.
+  for (let at = prefix.length - 1; at >= 0; at--) if (bytes[KEY_AT + at] !== prefix[at]) return false;
+  return true;
 }
 
 /** The key of a log, and its value as UTF-8 bytes. Only for entries of kind Log. */

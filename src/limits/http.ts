@@ -221,8 +221,8 @@ export const HTTP_POLL_MS = 2000;
 export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
 
 /**
- * The size in bytes of the longest entry whose JSON is built as a string. The JSON of a longer entry is
- * written straight into a Buffer, when it is sent.
+ * The longest JSON of logs that is sent as a string, in bytes. Node.js writes a string together with the
+ * headers. Longer JSON is sent as the Buffer into which it was written.
  */
 export const LOG_TEXT_LENGTH_MAX = 4096;
 

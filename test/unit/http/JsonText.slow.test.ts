@@ -24,6 +24,20 @@ test('the JSON of a short or long log equals that of JSON.stringify, and has the
   );
 });
 
+test('numbers of any length have the digits of JSON.stringify', () => {
+  const numbers = Array.from({ length: 16 }, (_, digits) => [10 ** digits - 1, 10 ** digits]).flat();
+  for (const nonce of [...numbers, 2 ** 31, 2 ** 32, 2 ** 53 - 3]) {
+    const number = Math.min(nonce, 2 ** 48 - 1);
+    const payload = encodePayload({ id: { session: '00000000000000aa', nonce }, key: '"', value: '' });
+    const entry = buildEntry(
+      { index: number, term: number, logNumber: number, createdAt: number },
+      payload,
+      null,
+    );
+    expect(new JsonText().addLog(entry).toSend()).toBe(JSON.stringify(toLogEntry(entry)));
+  }
+});
+
 test('a long log has the same escapes as JSON.stringify makes', () => {
   const all = Array.from({ length: 0x3000 }, (_, code) => String.fromCharCode(code)).join('');
   const entry = entryOf('key', all);
