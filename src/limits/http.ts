@@ -221,8 +221,8 @@ export const HTTP_POLL_MS = 2000;
 export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
 
 /**
- * The longest JSON of logs that is sent as a string, in bytes. Node.js writes a string together with the
- * headers. Longer JSON is sent as the Buffer into which it was written.
+ * The longest value of a log, and the longest JSON of logs, that becomes a string, in bytes. Longer ones are
+ * only written into a Buffer, when they are sent.
  */
 export const LOG_TEXT_LENGTH_MAX = 4096;
 

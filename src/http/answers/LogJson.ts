@@ -11,23 +11,26 @@ import {
   type Entry,
 } from '../../entry/Entry';
 import { HASH_BYTES } from '../../entry/LogPoint';
+import { LOG_TEXT_LENGTH_MAX } from '../../limits/http';
 
 const ASCII_CONTROLS_END = 0x20;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
 const DIGIT_ZERO = 0x30;
 const HEX_DIGITS = Buffer.from('0123456789abcdef');
 
-/** From this many bytes on, a copy by Buffer is quicker than a loop. */
-const COPY_BYTES_MIN = 256;
+/** Beyond this many bytes, Node.js copies or escapes a text faster than a loop does. */
+const LOOP_BYTES_MAX = 160;
 
-/** The escape of each byte in a JSON string; undefined for a byte that needs none. */
-const ESCAPES: readonly (Buffer | undefined)[] = Array.from({ length: 256 }, (_, byte) =>
-  byte < ASCII_CONTROLS_END || byte === 0x22 || byte === 0x5c
-    ? Buffer.from(JSON.stringify(String.fromCharCode(byte)).slice(1, -1))
-    : undefined,
+/** The escape of each control character in a JSON string. */
+const CONTROLS = Array.from({ length: ASCII_CONTROLS_END }, (_, byte) =>
+  Buffer.from(JSON.stringify(String.fromCharCode(byte)).slice(1, -1)),
 );
 
 /** The length in JSON of each byte of UTF-8. */
-const LENGTHS = Uint8Array.from(ESCAPES, (escape) => escape?.length ?? 1);
+const LENGTHS = Uint8Array.from({ length: 256 }, (_, byte) =>
+  byte === QUOTE || byte === BACKSLASH ? 2 : (CONTROLS[byte]?.length ?? 1),
+);
 
 /** The JSON before each field of a log, and after its nonce. */
 const BEFORE = {
@@ -42,54 +45,73 @@ const BEFORE = {
 const PLAIN_END = Buffer.from('}}}');
 const FIXED_LENGTH = Object.values(BEFORE).reduce((sum, { length }) => sum + length, 2 * HASH_BYTES);
 
-/**
- * The JSON of `toLogEntry(entry)`, written from the entry's bytes. Making strings would take longer,
- * and V8 would keep a long value until it collects its whole heap.
- */
+/** The JSON of `toLogEntry(entry)`, written from the entry's bytes. Strings for all fields would take longer. */
 export class LogJson {
   /** In bytes. */
   readonly length: number;
+  /**
+   * The escaped value, if it has a medium length. A long one never becomes a string, which V8 would keep until
+   * it collects its whole heap.
+   */
+  private readonly value: string | null;
+  private readonly valueLength: number;
   private readonly end: Buffer;
-  private readonly hasEscapes: boolean;
 
   constructor(private readonly entry: Entry) {
     const { logNumber, term, createdAt, bytes } = entry;
+    const from = keyEnd(bytes);
     const to = valueEnd(bytes);
-    let escapedLength = 0;
-    for (let at = KEY_AT; at < to; at++) escapedLength += LENGTHS[bytes[at] ?? 0] ?? 0;
-    const digits = digitsOf(logNumber) + digitsOf(term) + digitsOf(createdAt) + digitsOf(entryNonce(entry));
-    this.hasEscapes = escapedLength > to - KEY_AT;
+    const isMedium = to - from > LOOP_BYTES_MAX && to - from <= LOG_TEXT_LENGTH_MAX;
+    this.value = isMedium ? JSON.stringify(bytes.toString('utf8', from, to)).slice(1, -1) : null;
+    this.valueLength = this.value === null ? escapedLength(bytes, from, to) : Buffer.byteLength(this.value);
     this.end = isPlainLog(entry) ? PLAIN_END : Buffer.from(`}}${optionalFieldsOf(entry)}}`);
-    this.length = FIXED_LENGTH + digits + escapedLength + this.end.length;
+    const digits = digitsOf(logNumber) + digitsOf(term) + digitsOf(createdAt) + digitsOf(entryNonce(entry));
+    const keyLength = escapedLength(bytes, KEY_AT, from);
+    this.length = FIXED_LENGTH + digits + keyLength + this.valueLength + this.end.length;
   }
 
-  /** Returns the offset after the JSON, as do all functions below. */
+  /** Returns the offset after the JSON. Each function below that writes does the same. */
   writeTo(target: Buffer, start: number): number {
     const { entry } = this;
     const { bytes } = entry;
-    const valueAt = keyEnd(bytes);
     let at = writeNumber(entry.logNumber, target, writeBytes(BEFORE.index, target, start));
     at = writeNumber(entry.term, target, writeBytes(BEFORE.term, target, at));
     at = writeHash(bytes, target, writeBytes(BEFORE.hash, target, at));
     at = writeNumber(entry.createdAt, target, writeBytes(BEFORE.createdAt, target, at));
-    at = this.writeText(KEY_AT, valueAt, target, writeBytes(BEFORE.key, target, at));
-    at = this.writeText(valueAt, valueEnd(bytes), target, writeBytes(BEFORE.value, target, at));
+    at = writeEscaped(bytes, KEY_AT, keyEnd(bytes), target, writeBytes(BEFORE.key, target, at));
+    at = this.writeValue(target, writeBytes(BEFORE.value, target, at));
     at = writeNumber(entryNonce(entry), target, writeBytes(BEFORE.nonce, target, at));
     return writeBytes(this.end, target, at);
   }
 
-  private writeText(from: number, to: number, target: Buffer, start: number): number {
+  private writeValue(target: Buffer, at: number): number {
+    if (this.value !== null) return at + target.write(this.value, at);
     const { bytes } = this.entry;
-    if (!this.hasEscapes && to - from >= COPY_BYTES_MIN) return start + bytes.copy(target, start, from, to);
-    let at = start;
-    for (let read = from; read < to; read++) {
-      const byte = bytes[read] ?? 0;
-      const escape = ESCAPES[byte];
-      if (escape === undefined) target[at++] = byte;
-      else at = writeBytes(escape, target, at);
-    }
-    return at;
+    const from = keyEnd(bytes);
+    const to = valueEnd(bytes);
+    const isCopied = to - from > LOOP_BYTES_MAX && this.valueLength === to - from;
+    return isCopied ? at + bytes.copy(target, at, from, to) : writeEscaped(bytes, from, to, target, at);
   }
+}
+
+function escapedLength(bytes: Buffer, from: number, to: number): number {
+  let length = 0;
+  for (let at = from; at < to; at++) length += LENGTHS[bytes[at] ?? 0] ?? 0;
+  return length;
+}
+
+function writeEscaped(bytes: Buffer, from: number, to: number, target: Buffer, start: number): number {
+  let at = start;
+  for (let read = from; read < to; read++) {
+    const byte = bytes[read] ?? 0;
+    const control = byte < ASCII_CONTROLS_END ? CONTROLS[byte] : undefined;
+    if (control !== undefined) at = writeBytes(control, target, at);
+    else {
+      if (byte === QUOTE || byte === BACKSLASH) target[at++] = BACKSLASH;
+      target[at++] = byte;
+    }
+  }
+  return at;
 }
 
 function writeBytes(bytes: Buffer, target: Buffer, at: number): number {

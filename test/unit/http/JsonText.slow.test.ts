@@ -11,16 +11,16 @@ function entryOf(key: string, value: string): Entry {
 
 const text = fc.string({ unit: 'binary', minLength: 1, maxLength: 50 });
 
-test('the JSON of a short or long log equals that of JSON.stringify, and has the announced length', () => {
+test('the JSON of a short, medium or long log equals that of JSON.stringify, and has the announced length', () => {
   fc.assert(
-    fc.property(text, text, fc.boolean(), (key, part, isLong) => {
-      const entry = entryOf(key, isLong ? part.repeat(LOG_TEXT_LENGTH_MAX) : part);
+    fc.property(text, text, fc.constantFrom(1, 20, LOG_TEXT_LENGTH_MAX), (key, part, times) => {
+      const entry = entryOf(key, part.repeat(times));
       const json = new JsonText().add('[').addLog(entry).add(',"é"]');
       const sent = Buffer.from(json.toSend());
       expect(sent.toString()).toBe(JSON.stringify([toLogEntry(entry), 'é']));
       expect(json.length).toBe(sent.length);
     }),
-    { numRuns: 60 },
+    { numRuns: 90 },
   );
 });
 
@@ -38,9 +38,9 @@ test('numbers of any length have the digits of JSON.stringify', () => {
   }
 });
 
-test('a long log has the same escapes as JSON.stringify makes', () => {
-  const all = Array.from({ length: 0x3000 }, (_, code) => String.fromCharCode(code)).join('');
-  const entry = entryOf('key', all);
+test.each([0x88, 0x200, 0x3000])('a value of %i characters has the escapes of JSON.stringify', (length) => {
+  const all = Array.from({ length }, (_, code) => String.fromCharCode(code)).join('');
+  const entry = entryOf(all.slice(0, 0x100), all);
   expect(Buffer.from(new JsonText().addLog(entry).toSend()).toString()).toBe(
     JSON.stringify(toLogEntry(entry)),
   );
