@@ -1,6 +1,6 @@
 import { TrimmedError } from '../clientErrors';
 import type { HeldLock } from '../locks/HeldLock';
-import { ENDED, NOTHING, onAbort, onTimeout, wait, waitAtMost, type Cancel } from '../waits';
+import { ENDED, onAbort, onTimeout, wait, waitAtMost, type Cancel } from '../waits';
 import { Backlog } from './Backlog';
 import { Batches, type BatchParts } from './Batches';
 import { Blocking } from './Blocking';
@@ -164,7 +164,7 @@ export class ConsumerWork {
     };
     scheduler.fillSlots();
     calls.batches?.feed(scheduler).catch(fail);
-    this.follow(reads, calls.batches ?? takerOf(backlog, scheduler), parts, saves).catch(fail);
+    this.follow(reads, calls.batches ?? scheduler, parts, saves).catch(fail);
     store.watchControl(obey).catch(fail);
     this.saveWhileIdle(reads, saves).catch(fail);
     await saves.run(signal);
@@ -206,16 +206,4 @@ function callsOf(parts: BatchParts, progress: Progress): { handle: HandleEvent; 
   if ('handle' in handler) return { handle: handler.handle, batches: null };
   const batches = new Batches(parts, handler.handleBatch, progress);
   return { handle: batches.handle, batches };
-}
-
-/** Without batches, the main reader moves the backlog itself. */
-function takerOf(backlog: Backlog, scheduler: Scheduler): EventTaker {
-  return {
-    get next() {
-      return backlog.next;
-    },
-    passTo: (next) => backlog.passTo(next),
-    take: (event) => scheduler.take(event),
-    onWait: NOTHING,
-  };
 }

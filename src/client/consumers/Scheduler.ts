@@ -6,6 +6,7 @@ import type { BehindKey } from './BehindKey';
 import { skipped, theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
 import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, LAST_SAVE_MS, WARNINGS_INTERVAL_MS } from './consumerLimits';
 import type { DueTimes } from './DueTimes';
+import type { EventTaker } from './EventReads';
 import { FailingKeys, type FailingParts } from './FailingKeys';
 import { HandlerCall, type CallParts } from './HandlerCall';
 import { PausedKeys } from './PausedKeys';
@@ -28,7 +29,8 @@ interface SchedulerParts extends CallParts, FailingParts {
  * in {@link FailingKeys}, {@link PausedKeys}, {@link ReadyKeys} or {@link Rounds}, uses a slot, or is in
  * {@link StoppedKeys}. So its events never overlap.
  */
-export class Scheduler {
+export class Scheduler implements EventTaker {
+  readonly onWait = NOTHING;
   /** Resolves when the aborted handlers have returned. Only this class sets it. */
   abortedCalls: Promise<void> = Promise.resolve();
   private readonly keys = new ReadyKeys();
@@ -62,6 +64,14 @@ export class Scheduler {
       else this.keys.add(key);
     saves.onSaved = lock.onRenewal = () => this.fillSlots();
     onAbort(signal, () => this.abort(signal.reason));
+  }
+
+  get next(): number {
+    return this.parts.backlog.next;
+  }
+
+  passTo(next: number): void {
+    this.parts.backlog.passTo(next);
   }
 
   /** Takes the main reader's next event, as soon as there is capacity for it. */
