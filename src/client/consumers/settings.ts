@@ -42,7 +42,7 @@ export interface Settings {
   readonly ttlMs: number;
   /** 0 if each event is due at once. */
   readonly minAgeMs: number;
-  /** What is wrong with that option. It must not replace a saved one, or all waiting events would run. */
+  /** The fault of a wrong `minAgeMs`. It must not replace a saved one, or all waiting events would run. */
   readonly minAgeFault?: string;
   /** The most events of one call. */
   readonly maxEvents: number;

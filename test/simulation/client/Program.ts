@@ -160,6 +160,8 @@ export class Program {
     process.note(`${name} begins`);
     try {
       await times.during(work, () => {
+        // An event may crash the process during its stop.
+        if (process.hasCrashed) return;
         if (times.since(begunAt) > within)
           process.violated(`In time: ${name} has not ended within ${within} ms`);
         if (process.clockRate * times.since(begunAt) > deadline + CLIENT_WAKE_MS_MAX + wait)

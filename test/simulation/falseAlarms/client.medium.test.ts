@@ -119,3 +119,17 @@ test.each([
   });
   expect(broken).toEqual(rules);
 });
+
+test.each([
+  ['is excused if its process has crashed', true, []],
+  ['is reported in a process that runs', false, ['In time']],
+])('a call that never ends %s', async (_, hasCrashed, rules) => {
+  const broken = await brokenRules((program) => {
+    const { process, world } = program;
+    process.handle(() => void program.call('stop', {}, { within: 100 }, () => new Promise(NOTHING)));
+    process.hasCrashed = hasCrashed;
+    world.cluster.runUntil(1000 * MS);
+    for (const watch of world.times.watches) watch();
+  });
+  expect(broken).toEqual(rules);
+});

@@ -1,3 +1,4 @@
+import { WALL_START } from '../../simulator/Machine';
 import { generationAt, RECORDS } from '../consumers/plan';
 import type { Program } from '../Program';
 import type { Run } from './ConsumerChecks';
@@ -90,11 +91,11 @@ export class InstanceChecks {
     return performance.now() / this.program.process.clockRate;
   }
 
-  /** An event is due by the true time, or by the instance's wall clock before that was set back. */
+  /** An event is due by the true time, which the nodes have, or by the instance's wall clock before that was set back. */
   private checkAge({ event }: Run, createdAt: number): void {
     const { process } = this.program;
     const byDate = Date.now() - process.wallAhead + process.mostAhead - createdAt;
-    const ageMs = Math.max(byDate, this.now - event.log.at);
+    const ageMs = Math.max(byDate, WALL_START + this.now - createdAt);
     if (ageMs < this.minAgeMs - ROUNDING_MS)
       process.violated(`Due: event ${event.log.index} runs at ${Math.round(ageMs)} of ${this.minAgeMs} ms`);
   }
