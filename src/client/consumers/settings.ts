@@ -187,7 +187,7 @@ function minAgeMsOf(given: unknown): number {
   throw wrongType('minAgeMs must be a number of ms, from 0 on', given);
 }
 
-/** For earlier releases: `consume` of 0.7.0 ignored this option, so a wrong value gets only a warning here. */
+/** For earlier releases: `consume` of 0.7.0 ignored this option, so a wrong value only gets a warning. */
 function minAgeOrFault(given: unknown): Pick<Settings, 'minAgeMs' | 'minAgeFault'> {
   try {
     return { minAgeMs: minAgeMsOf(given) };

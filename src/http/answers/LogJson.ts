@@ -45,13 +45,13 @@ const BEFORE = {
 const PLAIN_END = Buffer.from('}}}');
 const FIXED_LENGTH = Object.values(BEFORE).reduce((sum, { length }) => sum + length, 2 * HASH_BYTES);
 
-/** The JSON of `toLogEntry(entry)`, written from the entry's bytes. Strings for all fields would take longer. */
+/** The JSON of `toLogEntry(entry)`, written from the entry's bytes. Strings would take longer. */
 export class LogJson {
   /** In bytes. */
   readonly length: number;
   /**
-   * The escaped value, if it has a medium length. A long one never becomes a string, which V8 would keep until
-   * it collects its whole heap.
+   * The escaped value, if it has a medium length. A long one never becomes a string, which V8 would keep
+   * until it collects its whole heap.
    */
   private readonly value: string | null;
   private readonly valueLength: number;
