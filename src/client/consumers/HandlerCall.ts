@@ -8,6 +8,7 @@ import { COMMIT_DEADLINE_MS } from './consumerLimits';
 import { GenerationEnded, type ConsumerStore } from './ConsumerStore';
 import { HandlerRun } from './HandlerRun';
 import { formatRecord } from './records';
+import type { Saves } from './Saves';
 import type { Settings } from './settings';
 import type { SharedCommits } from './SharedCommits';
 import type { TimeSlices } from './TimeSlices';
@@ -19,6 +20,7 @@ export interface CallParts {
   readonly lock: HeldLock;
   readonly store: ConsumerStore;
   readonly backlog: Backlog;
+  readonly saves: Saves;
   readonly commits: SharedCommits;
   readonly handle: HandleEvent;
   /** Aborted when the work under this lock ends. From then on, no result of a call counts. */
@@ -104,18 +106,17 @@ export class HandlerCall {
   }
 
   private mark(transaction: TransactionAttempt): void {
-    const { settings, backlog, commits } = this.parts;
+    const { settings, backlog, saves, commits } = this.parts;
     this.throwIfSkipped();
     const mark = backlog.beginCommit(this.key);
     const markLog = { key: settings.keys.marks, value: formatRecord(mark) };
     transaction.write(markLog);
     // A task that the handler has not awaited may write after the mark.
-    transaction.commit = () =>
-      commits.add(
-        transaction,
-        mark,
-        transaction.writes.filter((log) => log !== markLog),
-      );
+    transaction.commit = () => {
+      const writes = transaction.writes.filter((log) => log !== markLog);
+      const send = (): Promise<LogEntry[]> => commits.add(transaction, mark, writes);
+      return saves.commitBegins(this.key)?.then(send) ?? send();
+    };
     this.isCommitting = true;
   }
 

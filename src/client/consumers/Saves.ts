@@ -48,6 +48,8 @@ export class Saves {
   private dueAt = Infinity;
   private progressDueAt = Infinity;
   private isFull = false;
+  /** It stays after an unknown outcome: that mark may still arrive, so no later commit is sent. */
+  private markInFlight: Promise<void> | null = null;
   private wake = NOTHING;
 
   constructor(
@@ -79,6 +81,15 @@ export class Saves {
       this.change = 'other';
     else if (!backlog.hasMark(key)) this.unmarked.set(key.hash, key.first);
     this.logsPassed();
+  }
+
+  /**
+   * Call it before a commit for the key is sent. Returns what that commit must wait for. A successor believes
+   * a key's last mark, so no mark of an earlier event may be stored after the commit.
+   */
+  commitBegins({ hash }: BehindKey): Promise<void> | null {
+    this.unmarked.delete(hash);
+    return this.markInFlight;
   }
 
   logsPassed(): void {
@@ -190,10 +201,11 @@ export class Saves {
     this.change = 'none';
     this.unmarked.clear();
     this.progressDueAt = Math.min(this.progressDueAt, performance.now() + REPLACED_SAVE_MS);
-    if (done.length > 0)
-      await this.write([
-        { key: settings.keys.marks, value: formatRecord({ generation: store.generation, done }) },
-      ]);
+    if (done.length === 0) return;
+    const value = formatRecord({ generation: store.generation, done });
+    this.markInFlight = this.write([{ key: settings.keys.marks, value }]);
+    await this.markInFlight;
+    this.markInFlight = null;
   }
 
   /** These pairs are written apart, so that the progress is saved even at a cluster's limit of pairs. */
@@ -220,6 +232,7 @@ export class Saves {
     const message = `${theConsumer(settings)} cannot save ${what}: ${cause.message}`;
     if (!this.isFull) report(new RequestError('STORE_FULL', message, { cause }));
     this.isFull = true;
+    this.markInFlight = null;
     // Only a put of the progress shows whether handlers may go on. Else they could use up their attempts.
     this.progressChanged();
   }

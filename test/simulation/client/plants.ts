@@ -54,7 +54,7 @@ export type { ClientPlant };
  *   it. No progress or mark passes an event before that. Stopped keys go on when their loss is accepted.
  * - Key's order: an event runs only after the previous one of its key has succeeded.
  * - Writes once: an event's writes through `tx` are stored once. Then neither it nor an earlier event of its
- *   key runs again. None are stored after its skip, or for the generation before a reset.
+ *   key runs again, or gets a mark. None are stored after its skip, or for the generation before a reset.
  * - No repeat: an event runs after its success only if that instance has crashed, or has reported trouble.
  * - Other keys: events that crash or block their process get a rising `attempt`, and all others get done.
  *   Without faults, none of those runs under more than five locks for each bad event, or beside its retry.

@@ -212,6 +212,8 @@ export class ConsumerChecks {
       const event = this.present.events.get(index);
       if (event === undefined || !isDone(event))
         this.violated(`Every event: ${index} has a mark, but is not done`);
+      else if (index < event.sequence.written)
+        this.violated(`Writes once: the mark of ${index} follows the commit for ${event.sequence.written}`);
     }
   }
 

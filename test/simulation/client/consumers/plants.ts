@@ -100,6 +100,12 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     plant: () => wrap(ConsumerStore.prototype, 'readMarks', () => Promise.resolve()),
   },
   {
+    name: 'old-mark-follows-commit',
+    story: 'A mark that replaces a save lists an event whose key has committed a later one since.',
+    rule: 'Writes once',
+    plant: () => wrap(Saves.prototype, 'commitBegins', () => null),
+  },
+  {
     name: 'doubt-is-failure',
     story: 'After a commit with an unknown outcome, the event is tried again under the same lock.',
     rule: 'Writes once',

@@ -5,6 +5,7 @@ import type { Failure } from '../../../../src/client/consumers/records';
 import type { Rounds } from '../../../../src/client/consumers/Rounds';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { FAILED, keyAt, partsWith, upTo, useFakeTime } from './parts';
+import { outcomeOf } from './TestedNode';
 
 useFakeTime();
 
@@ -24,7 +25,7 @@ function start(behindKeys = 100, stored = new Map<number, Failure | null>()) {
   const { signal } = new AbortController();
   const failures = new FailureRecords(parts.settings, 'g', stored);
   const saves = new Saves({ ...parts, rounds: rounds as unknown as Rounds }, failures, signal);
-  void saves.run(signal);
+  const run = outcomeOf(saves.run(signal));
   const finish = (index: number, { usesTx = false } = {}) => {
     const key = keyAt(index);
     if (usesTx) backlog.beginCommit(key);
@@ -41,7 +42,7 @@ function start(behindKeys = 100, stored = new Map<number, Failure | null>()) {
     await jest.advanceTimersByTimeAsync(ms);
     return written.splice(0);
   };
-  return { saves, failures, backlog, rounds, commit, finish, askForRound, writesIn };
+  return { saves, run, failures, backlog, rounds, commit, finish, askForRound, writesIn };
 }
 
 describe('a finished event', () => {
@@ -83,6 +84,19 @@ describe('a finished event', () => {
     expect(await writesIn(1)).toEqual(['progress']);
     expect(await writesIn(60_000)).toEqual([]);
   });
+});
+
+test.each([
+  ['is sent if a full store has refused the mark before it', 'STORE_FULL', 'resolved'],
+  ['fails if the mark before it may still arrive', 'UNKNOWN_OUTCOME', 'UNKNOWN_OUTCOME lost'],
+] as const)('a handler’s commit %s', async (_, code, outcome) => {
+  const { saves, run, commit, finish, writesIn } = start();
+  commit.mockRejectedValueOnce(new RequestError(code, 'lost'));
+  finish(2);
+  expect(await writesIn(20)).toEqual(['marks']);
+  const wait = outcomeOf(Promise.resolve(saves.commitBegins(keyAt(3))));
+  await writesIn(0);
+  expect([wait.outcome, run.outcome]).toEqual([outcome, code === 'STORE_FULL' ? 'open' : outcome]);
 });
 
 describe('the save of a round', () => {

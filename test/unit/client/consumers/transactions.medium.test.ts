@@ -226,6 +226,30 @@ describe('writes of tx happen once', () => {
     expect([(await node.start({}, copy)).runs, await copied()]).toEqual([[], 'a1']);
   });
 
+  test.each([
+    ['has not begun', 0],
+    ['is on its way', 100],
+  ])('if the mark that saves their key’s earlier event %s', async (_, afterMs) => {
+    const handler: EventHandler = (event, context) =>
+      event.value === 'bad' ? fail() : event.value === 'a2' && copy(event, context);
+    await node.appendMany(Array.from({ length: 20 }, (_, key) => ({ key: `${key}`, value: 'bad' })));
+    const old = await node.start({ retryMs: 300_000 }, handler);
+    await pass(3000);
+    old.onMark = (commit) => {
+      if (afterMs === 0) return commit();
+      old.onMark = (next) => next();
+      return sleep(2 * afterMs).then(commit);
+    };
+    await node.append('a1');
+    await pass(afterMs);
+    await node.append('a2');
+    await pass(500);
+    await old.crash();
+    await node.start({ retryMs: 300_000 }, handler);
+    await pass(1000);
+    expect(await copied()).toBe('a2');
+  });
+
   test('after two crashes, if the second instance has saved before it reached a marked event', async () => {
     const first = await node.start({}, (event, context) => event.key === 'z' && copy(event, context));
     first.onSave = never;
