@@ -1,6 +1,6 @@
 import type { LogContent } from '../appends/appendRequests';
 import { RequestError } from '../clientErrors';
-import { NOTHING, onTimeout, onAbort, wait } from '../waits';
+import { NOTHING, onAbort, wait } from '../waits';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
 import { theConsumer } from './consumerErrors';
@@ -29,9 +29,7 @@ interface SaveParts {
 
 /** Saves the progress and the failures of the working instance when they have changed, one save at a time. */
 export class Saves {
-  /** Whether a save is late, or the progress was refused. No handler may start then. */
-  isStuck = false;
-  /** `next` of the saved progress. Only this class sets these three. */
+  /** `next` of the saved progress. Only this class sets these two. */
   savedNext: number;
   hasSaved = false;
   /** Called when handlers may start again. */
@@ -47,6 +45,9 @@ export class Saves {
   /** When the next save is due, and when one that no mark may replace, monotonic ms. */
   private dueAt = Infinity;
   private progressDueAt = Infinity;
+  /** When the save in flight is late, monotonic ms. A handler that blocks would delay a timer. */
+  private lateAt = Infinity;
+  private isProgressRefused = false;
   private isFull = false;
   /** It stays after an unknown outcome: that mark may still arrive, so no later commit is sent. */
   private markInFlight: Promise<void> | null = null;
@@ -61,6 +62,11 @@ export class Saves {
     this.savedNext = parts.backlog.next;
     this.savedNeeded = parts.backlog.needed;
     if (failureRecords.hasAny) this.failuresChanged();
+  }
+
+  /** Whether a save is late, or the progress was refused. No handler may start then. */
+  get isStuck(): boolean {
+    return this.isProgressRefused || (this.lateAt < Infinity && performance.now() >= this.lateAt);
   }
 
   progressChanged(): void {
@@ -157,7 +163,7 @@ export class Saves {
 
   /** @param isHurried whether the last save waits for this one. The failures are then left to it. */
   private async save(isHurried: () => boolean): Promise<void> {
-    const cancelTimer = onTimeout(SAVE_LATE_MS, () => (this.isStuck = true));
+    this.lateAt = performance.now() + SAVE_LATE_MS;
     const failures = this.failureRecords.prepareWrites(this.parts.backlog.failures);
     let isProgressSaved = false;
     this.dueAt = Infinity;
@@ -172,10 +178,9 @@ export class Saves {
       if (this.givingUp.aborted && isProgressSaved && !isHurried()) return;
       if (!(thrown instanceof RequestError && thrown.code === 'STORE_FULL')) throw thrown;
       this.refused(thrown, isProgressSaved);
-    } finally {
-      cancelTimer();
     }
-    this.isStuck = !isProgressSaved;
+    this.lateAt = Infinity;
+    this.isProgressRefused = !isProgressSaved;
     if (isProgressSaved) this.parts.rounds.saved();
     this.onFirst();
     this.onSaved();

@@ -9,7 +9,6 @@ import { PausedKeys } from '../../../../src/client/consumers/PausedKeys';
 import { Recovery } from '../../../../src/client/consumers/Recovery';
 import { Retries } from '../../../../src/client/consumers/Retries';
 import { Saves } from '../../../../src/client/consumers/Saves';
-import { Scheduler } from '../../../../src/client/consumers/Scheduler';
 import { SharedCommits } from '../../../../src/client/consumers/SharedCommits';
 import { StoppedKeys } from '../../../../src/client/consumers/StoppedKeys';
 import { redefine, undoAll, wrap, type ClientPlant, type Undo } from '../wrap';
@@ -166,11 +165,7 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     name: 'starts-without-saves',
     story: 'Handlers start while the progress cannot be saved.',
     rule: 'Starts',
-    plant: () =>
-      wrap(Scheduler.prototype, 'fillSlots', (fillSlots, scheduler) => {
-        scheduler['parts'].saves.isStuck = false;
-        fillSlots();
-      }),
+    plant: () => redefine(Saves.prototype, 'isStuck', false),
   },
   {
     name: 'read-means-handled',

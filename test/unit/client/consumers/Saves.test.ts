@@ -5,7 +5,7 @@ import type { Failure } from '../../../../src/client/consumers/records';
 import type { Rounds } from '../../../../src/client/consumers/Rounds';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { FAILED, keyAt, partsWith, upTo, useFakeTime } from './parts';
-import { outcomeOf } from './TestedNode';
+import { block, never, outcomeOf } from './TestedNode';
 
 useFakeTime();
 
@@ -131,6 +131,17 @@ describe('the save of a round', () => {
     expect(await writesIn(999)).toEqual(['progress']);
     expect(await writesIn(2)).toEqual(['progress']);
   });
+});
+
+test('a save is late after a second, also if a block has kept all timers from firing', async () => {
+  const { saves, commit, finish, writesIn } = start();
+  commit.mockImplementationOnce(never);
+  finish(1);
+  await writesIn(20);
+  block(999);
+  expect(saves.isStuck).toBe(false);
+  block(1);
+  expect(saves.isStuck).toBe(true);
 });
 
 test('a stored failure whose event no longer fails is deleted at the start, without any other change', async () => {
