@@ -72,6 +72,22 @@ test.each([
 });
 
 test.each([
+  ['is excused if a slow cluster has had it for 2 s', true, {}, 2000, []],
+  ['is reported if that cluster has had it for a second', true, {}, 1000, ['No end']],
+  ['is reported if only an ordinary save was sent', true, { lock: 1 }, 2000, ['No end']],
+  ['is reported if a quick cluster has had it for 2 s', false, {}, 2000, ['No end']],
+])('an unanswered last save %s', async (_, isSlow, work, afterMs, rules) => {
+  const broken = await brokenRules((program) => {
+    const { world } = program;
+    const worker = new Worker(program, new ConsumerChecks(world, { ...PLAN, isSlow }), NOTHING, NOTHING);
+    worker.instance.sent(JSON.stringify({ value: JSON.stringify({ next: 1, needed: 1, work }) }));
+    world.cluster.runUntil(afterMs * MS);
+    worker['reported'](String(lastSaveLate({ name: NAME } as Settings)));
+  });
+  expect(broken).toEqual(rules);
+});
+
+test.each([
   ['is excused while a slow cluster may scan 100 pages', {}, []],
   ['is reported if the log fits on one page', { pageLogs: 500 }, ['Handled']],
   ['is reported in a quick cluster', { isSlow: false }, ['Handled']],

@@ -16,6 +16,8 @@ export class InstanceChecks {
   /** The lock of its last run; 0 before the first. */
   lock = 0;
   isStopped = false;
+  /** When it first sent a save that names no lock, as the last save does, ms. */
+  lastSaveAt = Infinity;
   /** Its options; `maxEvents` is null for `consume`. */
   minAgeMs = 0;
   maxEvents: number | null = null;
@@ -50,6 +52,7 @@ export class InstanceChecks {
     for (const [save] of body.matchAll(/\\"next\\".*?\\"needed\\"/g)) {
       if (!this.sentSaves.has(save)) this.saves.push({ at: times.now, last: logs.last });
       this.sentSaves.add(save);
+      if (!body.includes('\\"lock\\"')) this.lastSaveAt = Math.min(this.lastSaveAt, times.now);
     }
   }
 

@@ -151,7 +151,7 @@ export class Worker {
       world.profile.faults !== 'none' ||
       this.checks.plan.harm !== null ||
       /did not stop within|an aborted call|are trimmed|was reset/.test(text) ||
-      (text.includes('the last save') && this.isDelayedByOperator)
+      (text.includes('the last save') && (this.isDelayedByOperator || this.isDelayedByCluster))
     )
       this.instance.troubled();
     else process.violated(`No end: without a fault, the consumer reports ${text}`);
@@ -163,6 +163,12 @@ export class Worker {
     const { isSlow, hasOperator } = this.checks.plan;
     const requestedAt = logs.all[logs.lastOf(RECORDS.control) - 1]?.at ?? -Infinity;
     return isSlow && hasOperator && times.now - requestedAt < STOP_OVERRUN_MS;
+  }
+
+  /** A stop has time for three commits. A slow cluster may take longer than that share for the last one. */
+  private get isDelayedByCluster(): boolean {
+    const waitedMs = this.program.world.times.now - this.instance.lastSaveAt;
+    return this.checks.plan.isSlow && waitedMs > STOP_OVERRUN_MS / 3;
   }
 
   private async end(consumer: Consumer, done: Promise<void>): Promise<void> {
