@@ -103,12 +103,18 @@ export class FailingKeys {
 
   private inheritedPauseMs(key: BehindKey): number {
     const { settings, backlog, recovery } = this.parts;
-    const ms = pauseMsAfter(this.attemptsOf(key), settings.retryMs);
-    // With equal pauses, the same event would always crash first.
-    if (recovery.wasBlamed(key.first))
-      return recovery.pausesFirst ? Math.max(spread(CRASH_PAUSE_MS_MIN), ms) : 0;
+    if (recovery.wasBlamed(key.first)) return recovery.pausesFirst ? this.crashPauseMs(key) : 0;
     if (!recovery.keepsPauses || recovery.runsAlone(key.first)) return 0;
+    const ms = pauseMsAfter(this.attemptsOf(key), settings.retryMs);
     return ms - Math.max(0, Date.now() - (backlog.failures.get(key.first)?.failedAt ?? 0));
+  }
+
+  /** Blamed events with equal pauses take turns. Otherwise a bad one could always end the process first. */
+  private crashPauseMs(key: BehindKey): number {
+    const { settings, recovery } = this.parts;
+    const share = recovery.shareBefore(key.first);
+    const ms = pauseMsAfter(this.attemptsOf(key), settings.retryMs, share);
+    return Math.max(ms, spread(CRASH_PAUSE_MS_MIN, share));
   }
 
   private attemptsOf({ first }: BehindKey): number {

@@ -35,6 +35,7 @@ export class Recovery {
   private lostCalls = 0;
   /** Whether those calls cover a batch that was listed at a crash. */
   private splitsBatch = false;
+  /** In the order of their last crashes. */
   private readonly alone: Set<number>;
   /** The unfinished events that have had a turn under this lock, and have not ended it. */
   private readonly tried = new Set<number>();
@@ -75,6 +76,11 @@ export class Recovery {
 
   runsAlone(index: number): boolean {
     return this.alone.has(index);
+  }
+
+  /** Of the events that run alone, the share whose last crash is older than this one's. */
+  shareBefore(index: number): number {
+    return [...this.alone].indexOf(index) / this.alone.size;
   }
 
   /** Whether the event's next listed call may be a batch. A crash is blamed only on a single event. */
@@ -138,7 +144,10 @@ export class Recovery {
       this.splitsBatch = true;
       return;
     }
-    for (const index of running) this.alone.add(index);
+    for (const index of running) {
+      this.alone.delete(index);
+      this.alone.add(index);
+    }
     // Further calls were running at the save, and this lock may start them all in another order.
     if (otherCalls > 0) this.lostCalls = otherCalls + UNSAVED_CALLS_A_SLOT * settings.concurrency;
     else if (running.length === 1)

@@ -98,14 +98,19 @@ export class Retries {
   }
 }
 
-/** The pause after this many failed attempts, ms. */
-export function pauseMsAfter(attempts: number, [firstMs, longestMs]: Settings['retryMs']): number {
-  return spread(Math.max(firstMs, Math.min(longestMs / (1 + PAUSE_SPREAD), firstMs * 2 ** (attempts - 1))));
+/** The pause after this many failed attempts, ms. @param share as for {@link spread} */
+export function pauseMsAfter(
+  attempts: number,
+  [firstMs, longestMs]: Settings['retryMs'],
+  share = Math.random(),
+): number {
+  const doubledMs = firstMs * 2 ** (attempts - 1);
+  return spread(Math.max(firstMs, Math.min(longestMs / (1 + PAUSE_SPREAD), doubledMs)), share);
 }
 
-/** Lengthens a pause a little, so that keys do not retry in step. */
-export function spread(ms: number): number {
-  return Math.min(TIMER_MS_MAX, ms * (1 + PAUSE_SPREAD * Math.random()));
+/** Lengthens a pause a little, so that keys do not retry in step. @param share of the most, from 0 to 1 */
+export function spread(ms: number, share: number): number {
+  return Math.min(TIMER_MS_MAX, ms * (1 + PAUSE_SPREAD * share));
 }
 
 /** A key with few attempts is the most likely to succeed. A key that fails quickly holds up no other. */

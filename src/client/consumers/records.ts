@@ -69,7 +69,7 @@ export interface SavedWork {
   /** How many more calls must be listed in `running` before they start, and whether each has one event. */
   readonly lostCalls?: number | undefined;
   readonly splitsBatch?: boolean | undefined;
-  /** The events that were listed at a crash, and have not ended a call since. Each runs alone. */
+  /** The events that were listed at a crash, and have not ended a call since, oldest crash first. */
   readonly alone?: readonly number[] | undefined;
   /** The control record's `retries` when an event was last listed. */
   readonly retries?: number | undefined;

@@ -15,7 +15,7 @@ function start(event: LogEntry | null = EVENT) {
   const first = new Promise<void>((resolve) => (confirmSave = resolve));
   const saves = { first, progressChanged: jest.fn(), failuresChanged: jest.fn() };
   const reads = { eventAt: () => Promise.resolve(event) };
-  const recovery = new Recovery(parts, { lock: PREVIOUS });
+  const recovery = new Recovery(parts, { lock: PREVIOUS, alone: [9, 1] });
   const failing = new FailingKeys({ ...parts, recovery, saves, reads } as unknown as FailingParts, NOTHING);
   const fail = (index: number, callMs = 0) => {
     const key = keyAt(index);
@@ -47,10 +47,9 @@ describe('an event that is blamed for a crash', () => {
   test.each([
     [1, 1050],
     [6, 3360],
-  ])('after attempt %d pauses for %d ms, with half of the spread', (attempts, ms) => {
+  ])('after attempt %d pauses for %d ms, if it was the second of two to crash', (attempts, ms) => {
     const { failing, backlog } = start();
     const key = keyAt(1);
-    jest.spyOn(Math, 'random').mockReturnValue(0.5);
     backlog.failures.set(1, { ...BLAMED, attempts });
     failing.inherit(key);
     expect(failing.retries.dueAtOf(key)).toBeCloseTo(ms);

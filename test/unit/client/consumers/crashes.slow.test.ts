@@ -246,6 +246,17 @@ describe('an event that was blamed for a crash', () => {
     expect(process.callsOf(index)).toHaveLength(1);
   });
 
+  test('takes turns with two others that have the same pause', async () => {
+    await appendOrders(3);
+    const process = new Supervisor((die) => sleep(100).then(die), { retryMs: [1000, 1000] });
+    await process.until(() => [1, 2, 3].every((index) => process.callsOf(index).at(-1)?.attempt === 2));
+    process.calls.length = 0;
+    await process.until(() => process.calls.length === 12);
+    const order = process.calls.map(({ index }) => index);
+    expect(new Set(order).size).toBe(3);
+    expect(order.slice(3)).toEqual(order.slice(0, -3));
+  });
+
   test('leaves no trace after a skip', async () => {
     await blamed();
     await awaited(skipEvent(node.log, 'c', 1));
