@@ -149,6 +149,13 @@ describe.each([
   });
 });
 
+test('the field trimsTo of 0.8.0 is read today, and 0.7.0 reads the rest of its heartbeat', async () => {
+  const fields = '"round":9,"keepsLogs":true';
+  const text = await sentBy(TODAY, PacketType.HEARTBEAT, `${fields},"trimsTo":41`, 3);
+  expect(readBy(TODAY, text)).toMatchObject({ data: { keepsLogs: true, trimsTo: 41 } });
+  expect(readBy(RELEASE_070, text)).toEqual(JSON.parse(await sentBy(RELEASE_070, 10, fields, 3)));
+});
+
 describe.each([RELEASED, RELEASE_040, RELEASE_050, RELEASE_060, RELEASE_070, TODAY])(
   'the hello of $version',
   (release) => {
