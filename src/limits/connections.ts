@@ -32,7 +32,10 @@ export const PACKET_BYTES_MAX = FRAME_BYTES_MAX - 64;
  */
 export const LINK_BYTES_UNANSWERED_MAX = 16 * MiB;
 
-/** Unanswered requests to one peer. This bounds axon's table of callbacks (docs/consensus.md, axon 1). */
+/**
+ * Unanswered requests to one peer. This bounds axon's table of callbacks. axon keeps a callback for ever if
+ * no answer comes, and never calls it if the connection is lost.
+ */
 export const LINK_REQUESTS_UNANSWERED_MAX = 16_384;
 
 /** Bytes of answers to a member that does not read them. Above this its connection is closed. */

@@ -197,7 +197,7 @@ export const TRIM_SAVES_PAUSE_MS = 250;
 
 /**
  * `consumers reset` and `remove` end a count at this many events, or after this many ms. A person waits for
- * it, and the log has no index by prefix.
+ * it, and the count reads each event.
  */
 export const CONSUMER_QUESTION_EVENTS_MAX = 10_000;
 export const CONSUMER_QUESTION_MS_MAX = 5000;

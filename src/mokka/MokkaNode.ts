@@ -91,7 +91,7 @@ export class MokkaNode implements ElectionNode {
 
   /**
    * Sets the members whose votes count. Mokka reads them from two public fields (docs/consensus.md, mokka
-   * 13).
+   * 12).
    */
   private countBy(publicKeys: readonly string[]): void {
     if (this.members.register === null) return;

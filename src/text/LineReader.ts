@@ -20,10 +20,13 @@ export class RefusedLine {
 export type InputLine = string | RefusedLine;
 
 /**
- * Splits bytes into lines. Only LF ends a line: a lone CR or U+2028 does not (docs/consensus.md, readline 2).
+ * Splits bytes into lines. Only LF ends a line: a lone CR or U+2028 does not.
  * One CR before the LF is dropped. The last line needs no LF. A line is decoded as a whole, so that no
  * character is cut, and must be UTF-8. A line over the limit is read to its end in bounded memory, and
  * refused.
+ *
+ * readline would split a line at a lone CR, and on Node.js 24 at U+2028. It can also damage a character
+ * that is split over two reads.
  *
  * The caller must push a chunk, and then take lines until there are none before it pushes the next one. So at
  * most one chunk and one unfinished line are in memory.

@@ -13,9 +13,11 @@ const ID_SPARE_BYTES = 32;
 
 /**
  * Cuts a stream of bytes into axon's frames (AMP: one byte with version and argument count, then each
- * argument with a 32-bit length prefix). It is stricter than axon's own parser (docs/consensus.md, axon 6):
- * it checks version, count and each length as soon as they arrive. So a frame uses at most `bytesMax` bytes
- * of memory.
+ * argument with a 32-bit length prefix). It checks version, count and each length as soon as they arrive. So
+ * a frame uses at most `bytesMax` bytes of memory.
+ *
+ * axon's own parser refuses no length. A frame with malformed JSON, a single argument or the reply id
+ * `__proto__` would end the process there.
  */
 export class FrameParser {
   /**

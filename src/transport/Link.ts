@@ -49,7 +49,7 @@ export interface LinkPeer {
 /**
  * This node's connection to one peer: an axon req socket with a single encrypted connection. It reconnects
  * until it is closed. Each packet is a request, and the peer's answer may contain packets too. While there is
- * no connection, packets are dropped.
+ * no connection, packets are dropped. With several connections, axon would use them in turn.
  *
  * A peer that does not know this node's key sends its hello, and then closes the connection without a reason.
  * So after such an end, the next connection counts as connected only once the peer has answered a request. If
@@ -93,7 +93,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     const { host, port } = hostAndPort(peer.address);
     this.port = port;
     this.addresses = new PeerAddresses(host, lookUp);
-    // Disables axon's queue: queued packets would be stale when they arrive (docs/consensus.md, axon 2).
+    // Disables axon's queue. It grows without bound while a peer is away, and its packets would arrive stale.
     this.set('hwm', 0);
     this.on('socket error', (error: NodeJS.ErrnoException) => this.noteConnectError(error));
     // 'socket error' has reported the error already. Without this listener the event would end the process.
@@ -159,8 +159,8 @@ export class Link extends ReqSocket implements ConnectionOwner {
     this.clearTimers();
     const { raw } = this;
     if (raw !== null) await new Promise((resolve) => raw.once('close', resolve).destroy());
-    // axon's reconnect timer cannot be stopped (docs/consensus.md, axon 4). But it is short, and does nothing
-    // once the link is closed.
+    // axon's `close` does not stop its reconnect timer, which keeps the process alive. But that timer is
+    // short, and does nothing once the link is closed.
     if (this.isRetryDue) await new Promise((resolve) => this.once('reconnect attempt', resolve));
   }
 
@@ -322,7 +322,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
 
   /**
    * Sets the pause before the next attempt to connect. axon reads `retry` right after 'socket close'. Its own
-   * back-off would be reset before the handshake has succeeded.
+   * back-off grows to 5 s, and would be reset before the handshake has succeeded.
    */
   private scheduleRetry(): void {
     this.raw = null;

@@ -26,7 +26,8 @@ interface PendingReply {
 /**
  * Accepts the members' connections to this node: an axon rep socket with encrypted connections, and only the
  * latest one of each member. Unauthenticated connections (strangers) get a few slots for a short time, and
- * cannot take a member's slot. Each request is answered (docs/consensus.md, axon 1) when its handlers return.
+ * cannot take a member's slot. Each request is answered when its handlers return, because the peer's axon
+ * would otherwise keep its callback for ever.
  *
  * Emits 'message' (packet: Buffer, publicKey: string, protocolVersion: number), 'refused' (peer: string,
  * reason: string), 'bound' (the host's addresses that this machine lacks: string[]) and, when it cannot
@@ -73,8 +74,8 @@ export class Listener extends RepSocket implements ConnectionOwner {
   }
 
   /**
-   * Listens at tcp://host:port: on those addresses of the host that this machine has, and on no others
-   * (docs/consensus.md, axon 8).
+   * Listens at tcp://host:port: on those addresses of the host that this machine has, and on no others.
+   * axon's default host would be 0.0.0.0.
    */
   override bind(address: string): this {
     const { host, port } = hostAndPort(address);
@@ -232,6 +233,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
         else if (absent.push(host) === hosts.length) this.unbound(isElsewhere(advice, hosts, error));
         decided();
       };
+      // Without this listener right after `bind`, a taken port would be an uncaught exception.
       server.on('error', (error: NodeJS.ErrnoException) => {
         if (server.listening) return;
         if (error.code !== 'EADDRINUSE') notListening(error);

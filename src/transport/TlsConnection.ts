@@ -99,6 +99,7 @@ export class TlsConnection {
     private readonly hello: () => Hello,
     private readonly owner: ConnectionOwner,
   ) {
+    // axon would set TCP_NODELAY only on the side that connects.
     raw.setNoDelay(true);
     raw.once('close', () => this.close('lost', this.isOpen ? BROKE : CLOSED_EARLY));
     this.setDeadline(HANDSHAKE_MS_MAX, 'the handshake timed out');

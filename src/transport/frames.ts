@@ -5,7 +5,7 @@ import { writeUint32 } from '../entry/numbers';
 /**
  * Encodes requests and answers as axon's req and rep sockets do. A request is [packet, id] or only [id]. An
  * answer is [error, packet…, id], and its error is always null. Each packet has an extra byte before it, so
- * that it never looks like axon's strings or JSON (docs/consensus.md, axon 7).
+ * that it never begins with `s:` or `j:`. axon would deliver such a packet as a string or as parsed JSON.
  */
 const VERSION_BITS = 1 << 4;
 const META_BYTES = 1;

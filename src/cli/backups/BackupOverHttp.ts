@@ -27,7 +27,13 @@ import type { BackupSource, PageRequest } from '../../storage/backup/BackupSourc
 import { escapeControls } from '../../text/escapeControls';
 import { ShellRequests, type RemoteCluster } from '../remote/ShellRequests';
 
-/** A cluster as the source of a backup. Any of its nodes may answer each request. */
+/**
+ * A cluster as the source of a backup. Each request for entries names the identity and the last entry, so any
+ * node may answer it. A node that lacks that entry waits for it.
+ *
+ * Entries with a wrong hash are requested from another node. A node that checked them would stop at the
+ * damage, and one backup could so stop a majority.
+ */
 export class BackupOverHttp implements BackupSource {
   private readonly requests: ShellRequests;
   private readonly damaged = new Set<string>();

@@ -3,8 +3,8 @@ import { LineReader, type InputLine } from '../../text/LineReader';
 
 /**
  * Calls `take` with each line of a stream, as {@link LineReader} splits them. readline is not used, because
- * some versions of Node.js also end a line at U+2028, which may be in a record (docs/consensus.md, readline
- * 2). For a line over `lineMax` bytes, `take` only gets the beginning. Without `lineMax` there is no limit.
+ * some versions of Node.js also end a line at U+2028, which may be in a record. For a line over `lineMax`
+ * bytes, `take` only gets the beginning. Without `lineMax` there is no limit.
  */
 export function eachLine(stream: Readable, take: (line: string) => void, lineMax = Infinity): void {
   const reader = new LineReader(lineMax);

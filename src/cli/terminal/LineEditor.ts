@@ -24,7 +24,7 @@ interface EditorOptions {
 
 /**
  * The line being typed, which node:readline edits. readline does not read the terminal itself, because it
- * would handle each character of a paste as a key.
+ * would handle each character of a paste as a key, and only close its input at the first Ctrl-C.
  */
 export class LineEditor {
   private readonly keys = new PassThrough();
@@ -47,6 +47,7 @@ export class LineEditor {
       completer,
     });
     this.internals = new ReadlineInternals(this.readline, (edited) => this.show(edited));
+    // readline's `question` would lose lines that arrive together. The 'line' event has them all.
     this.readline.on('line', (line) => onLine(withLineFeeds(line)));
     this.readline.on('SIGTSTP', onSuspend);
     this.readline.once('close', onClose);

@@ -67,10 +67,7 @@ export class ReadlineInternals {
     });
   }
 
-  /**
-   * Inserts text at the cursor. Unlike readline's `write`, it never ends the line at U+2028 or U+2029
-   * (docs/consensus.md, readline 2).
-   */
+  /** Inserts text at the cursor. Unlike readline's `write`, it never ends the line at U+2028 or U+2029. */
   insert(text: string): void {
     const edited = replaced(this.readline, this.readline.cursor, text);
     if (this.insertString !== undefined && this.show(edited).line === edited.line) this.insertString(text);

@@ -205,7 +205,7 @@ const BRACE = '{'.charCodeAt(0);
 
 /**
  * Whether a received message is a packet of the election (JSON) and not a message of the log (a msgpack
- * array). Neither starts like one of axon's own encodings (docs/consensus.md, axon 7).
+ * array). Neither starts like one of axon's own encodings, `s:` and `j:`.
  */
 export function isElectionPacket(bytes: Buffer): boolean {
   return bytes[0] === BRACE;

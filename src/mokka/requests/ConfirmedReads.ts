@@ -19,7 +19,8 @@ interface WaitingRead {
  * Reads of committed logs by their numbers, which users call indexes. A hit is answered from the own log,
  * since a committed entry never changes. A miss is answered only after the leader has confirmed its
  * commitIndex with a quorum, and this node has reached it: so no read is stale (Raft dissertation, 6.4).
- * Misses that come together share one confirmation.
+ * Misses that come together share one confirmation. With three voters, that takes one round trip at any
+ * node. With five, it takes two at a follower.
  */
 export class ConfirmedReads {
   /** Reads that missed in this node's log, and for which no confirmation was requested yet. */

@@ -21,7 +21,8 @@ const STORE_FORMAT = 6;
 
 /**
  * The format of the marker in a cluster whose {@link LogStore.level} is above 0, and of a restored store
- * whose cluster has no identity yet. Release 0.2.0 refuses it, and names the release that is needed.
+ * whose cluster has no identity yet. Release 0.2.0 refuses it, and names the release that is needed. It
+ * would give such a restored store the old identity.
  */
 const LEVEL_FORMAT = 7;
 

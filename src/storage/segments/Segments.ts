@@ -134,7 +134,10 @@ export class Segments {
     }
   }
 
-  /** If the log has only one segment, closes it early. Entries must be appended next. */
+  /**
+   * If the log has only one segment, closes it early. A short disk needs that before copies of the segment's
+   * pairs, so that their trim can remove it. Entries must be appended next.
+   */
   closeOnlySegment(): void {
     const [only] = this.list;
     if (only === undefined || this.list.length > 1) return;

@@ -37,8 +37,9 @@ export function connectTls(secureContext: SecureContext): Handshake {
 
 /**
  * The accepting side of TLS. It uses Node's tls.Server, which does not listen here, but gets connections
- * through its 'connection' event, as documented. A TLSSocket made directly on an accepted socket reports no
- * errors after the handshake, and keeps reading (docs/consensus.md, tls 1).
+ * through its 'connection' event, as documented. A TLSSocket made directly on an accepted socket reports
+ * errors after the handshake only by `_tlsError`, to which tls.Server listens. It emits neither 'error' nor
+ * 'close', and keeps buffering what arrives.
  */
 export class TlsAcceptor {
   private readonly server: Server;
