@@ -1,4 +1,4 @@
-import { section } from '../support/pages';
+import { textOf } from '../support/pages';
 import { CLIENT_PLANTS } from './client/plants';
 import { searchInNodes } from './plants/caught/searches';
 import { plantField, plantInLeaders } from './plants/inside';
@@ -23,9 +23,7 @@ test('a plant that no longer fits the code fails, and does not count as caught',
   );
 });
 
-test('docs/developing.md names the rules of the planted bugs, and each of its rules has one', () => {
-  const [, names = ''] =
-    /these rules: (.*)/.exec(section('docs/developing.md', 'The client in the simulator')) ?? [];
-  const listed = [...names.matchAll(/`(.+?)`/g)].map(([, rule]) => rule);
-  expect(listed).toEqual([...new Set(CLIENT_PLANTS.map(({ rule }) => rule))]);
+test('the client’s plants.ts explains the rules of its planted bugs, and each of its rules has one', () => {
+  const explained = textOf('test/simulation/client/plants.ts').match(/(?<=^ \* - )[^:]+/gm);
+  expect(new Set(explained)).toEqual(new Set(CLIENT_PLANTS.map(({ rule }) => rule)));
 });
