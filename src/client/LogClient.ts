@@ -162,6 +162,9 @@ export class LogClient {
    * stored. It is not atomic: it stops at the first failure, and the logs before that stay. Logs of other
    * programs may come between them.
    *
+   * A failed call closes the iterator. To keep a stream open, pass
+   * `stream.iterator({ destroyOnReturn: false })`. End an endless source before `close`, which waits for it.
+   *
    * @throws AppendManyError, which says how many logs are stored; RequestError BAD_ARGUMENT before the first
    * log.
    */
@@ -343,6 +346,10 @@ export class LogClient {
    * or none is. If a key that it has read changes before the commit, the function is called again, until the
    * deadline. So it must have no side effects.
    *
+   * After a conflict, the client's transactions take turns on that key. If the turn is taken, a first run
+   * reads at once. If it then writes, it is discarded, and a second run waits for its turn. A consumer's
+   * handler waits in its first run.
+   *
    * @throws the function's own error, and then nothing is stored; ConditionFailedError if keys kept changing
    * until the deadline; RequestError, with LOCK_LOST if the lock in `holding` is gone; the signal's reason,
    * after which the logs may have been stored.
@@ -361,7 +368,8 @@ export class LogClient {
    * `close` waits until each earlier `append`, `appendMany` and `transaction` has its result, and then
    * releases all locks. It never rejects, and may be called again.
    *
-   * Before all that, it stops each `keepHolding`. The client takes calls until their work has ended.
+   * Before all that, it stops each `keepHolding` and consumer. The client takes calls until their work has
+   * ended.
    */
   close(): Promise<void> {
     return this[LOCKS].afterLoops(() => {

@@ -21,11 +21,17 @@ export interface HandlerContext {
   readonly tx: Transaction;
   /** Aborts after `timeoutMs`, when the instance loses its lock, and at the deadline of a stop. */
   readonly signal: AbortSignal;
-  /** 1, and one more after each failure of this event, at whichever instance. */
+  /**
+   * 1, and one more after each failure of this event, at whichever instance. At 1,000 failing keys, a call
+   * may come before its pause is over, and then repeats the last number.
+   */
   readonly attempt: number;
 }
 
-/** Handles an event. The event is done when the handler returns, and fails when it throws. */
+/**
+ * Handles an event. The event is done when the handler returns, and fails when it throws. Each call begins in
+ * the `AsyncLocalStorage` context of `consume`, and so does `onError`.
+ */
 export type EventHandler<Value = string> = (event: ConsumedEvent<Value>, context: HandlerContext) => unknown;
 
 /** The second argument of a batch's handler. */
@@ -37,7 +43,7 @@ export interface BatchContext extends Pick<HandlerContext, 'signal'> {
   /**
    * The index after the last event that the handler has finished, as far as the consumer knows. A database
    * whose own position is lower has lost events. It is null before the first such event, after a reset, and
-   * after a save by `consume`.
+   * after a save by `consume` or by release 0.7.0.
    */
   readonly finishedBefore: number | null;
 }
@@ -56,19 +62,34 @@ export interface HandlingOptions<Value = string> {
   readonly keyPrefix?: string | undefined;
   /** `key`, the default, keeps the order of each key; `log` that of all events. A consumer keeps it too. */
   readonly order?: 'key' | 'log' | undefined;
-  /** Where a new consumer begins; by default at the first log that exists. An existing one ignores it. */
+  /**
+   * Where a new consumer begins. An existing one ignores it. By default it begins at the first log that
+   * exists, and follows trims until its first save.
+   *
+   * A consumer exists once an instance has got its lock. If the first instance ends before that, `'end'`
+   * finds a later end.
+   */
   readonly from?: LogStart | undefined;
   /** Parses the values, as `JSON` does. A returned promise is awaited. */
   readonly codec?: Codec<Value> | { parse(text: string): Value | PromiseLike<Value> } | undefined;
-  /** An event runs only when its `createdAt` is this old, ms, by the clock of the instance. */
+  /**
+   * An event runs only when its `createdAt` is this old, ms, by the clock of the instance. A date in the
+   * future counts as the time when the instance first knew of that index. Each restart begins that wait anew.
+   *
+   * A wrong value, such as NaN, gets a warning, and counts as 0. If the consumer had a `minAgeMs` before,
+   * `done` rejects instead.
+   */
   readonly minAgeMs?: number | undefined;
-  /** The most calls of the handler at once; 16 by default. */
+  /**
+   * The most calls of the handler at once; 16 by default. Retries take at most half of them, rounded up.
+   * Those with the fewest attempts usually come first.
+   */
   readonly concurrency?: number | undefined;
   /** A call fails after this time, ms; 60,000 by default. The reads and the commit of `tx` do not count. */
   readonly timeoutMs?: number | undefined;
   /**
    * The pause after an event's first failure, ms. It doubles with each further failure. Two numbers also set
-   * the longest pause; `[1000, 300_000]` by default.
+   * the longest pause; `[1000, 300_000]` by default. Pauses vary by up to 10 %.
    */
   readonly retryMs?: number | readonly [first: number, longest: number] | undefined;
   /** Another instance takes over this long after a crash, ms: 1,000 to 300,000; 5,000 by default. */
@@ -90,11 +111,16 @@ export interface Consumer {
    * Finishes the running calls, saves the progress, and hands over to another instance. Calls that still run
    * at the deadline are aborted, and their events are repeated. Errors of the consumer go to `done` only.
    *
+   * After the deadline, it waits up to 4 s for aborted calls to return. If one runs on, the next instance
+   * waits until the lock expires. If no node answers, it resolves up to 4.5 s after the deadline, and the
+   * process may live on for `ttlMs`.
+   *
    * @param options the deadline, ms; 10,000 by default
    */
   readonly stop: (options?: { readonly deadline?: number | undefined }) => Promise<void>;
   /**
-   * Waits until all events of the consumer up to this index are done, at whichever instance.
+   * Waits until all events of the consumer up to this index are done, at whichever instance. The working
+   * instance resolves as soon as they are. Others wait for its next save, up to a second later.
    *
    * @throws RequestError, with BUSY if an event is not done at the deadline; the signal's reason; the error
    * of `done`

@@ -256,7 +256,8 @@ export interface ConnectOptions {
    * lack their beginning.
    *
    * A given position that is trimmed still fails with a TrimmedError. So do a reader that a trim overtakes,
-   * and `ifKeyLast: 0`. See docs/client.md.
+   * and `ifKeyLast: 0`. The option does not change where consumers, watches and locks read. It works with
+   * nodes of earlier releases. See docs/client.md.
    */
   readonly trimmedAsMissing?: boolean | undefined;
 }
@@ -295,8 +296,9 @@ export interface AppendOptions extends RequestOptions {
    */
   readonly ifKeyLast?: number;
   /**
-   * Identifies the append, for instance by a UUID or the id of a row: up to 255 bytes. Repeating the append
-   * with this idempotency key, from any program, returns the entry of the first.
+   * Identifies the append, for instance by a UUID or the id of a row: up to 255 bytes, with no control
+   * character, and no space at either end. Repeating the append with this idempotency key, from any program,
+   * returns the entry of the first.
    */
   readonly idempotencyKey?: string;
   /**

@@ -106,11 +106,14 @@ export interface Lock {
   /**
    * Aborts when the lock ends: before its pair can expire, before it is released, or when the pair is found
    * changed. The reason has the code LOCK_LOST.
+   *
+   * This signal reads the clock, so it shows a loss right after a pause. A copy from `AbortSignal.any` aborts
+   * only later. Outside Node.js, and before Node.js 20.16, setting the clock forward may abort it.
    */
   readonly signal: AbortSignal;
   /**
    * Aborts the signal, and deletes the pair. It sends nothing for a lost lock. It never rejects: the pair
-   * expires in any case.
+   * expires in any case. If no node answers, it gives up after `ttlMs` or the client's `deadline`.
    */
   release(): Promise<void>;
   /** Releases the lock at the end of an `await using`. */

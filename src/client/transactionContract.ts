@@ -37,6 +37,9 @@ export interface TransactionOptions extends RequestOptions {
   /**
    * The transaction succeeds only while this lock is held. Otherwise it fails with LOCK_LOST, and is not run
    * again.
+   *
+   * In an outage, the commit is retried until its deadline, even after a loss of the lock.
+   * `signal: lock.signal` ends it sooner, but leaves its outcome unknown.
    */
   readonly holding?: Lock | undefined;
 }

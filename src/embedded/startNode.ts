@@ -35,6 +35,10 @@ export interface EmbeddedNode {
   /**
    * Settles each pending call with its outcome, disconnects from the cluster, and frees the node's ports and
    * files. It may be called at any time, and never rejects.
+   *
+   * First it ends each `keepHolding` and consumer, as `log.close()` does. Then running calls get up to 1.5 s.
+   * An unfinished write gets UNKNOWN_OUTCOME if it may be stored. `follow` and `watch` end without an error.
+   * Other calls get NODE_UNREACHABLE.
    */
   readonly stop: () => Promise<void>;
   /** Stops the node at the end of an `await using`. */

@@ -31,11 +31,17 @@ export class Recovery {
   private crashedOnceBefore = 0;
   /** Those before this index have seen two. */
   private crashedTwiceBefore = 0;
-  /** The calls that must still run in rounds, to cover those that the second crash has lost. */
+  /**
+   * The calls that must still run in rounds, to cover those that the second crash has lost. Without this
+   * bound, a long backlog would need a save for each round up to its end.
+   */
   private lostCalls = 0;
   /** Whether those calls cover a batch that was listed at a crash. */
   private splitsBatch = false;
-  /** In the order of their last crashes. */
+  /**
+   * The events that run alone, in the order of their last crashes. Those with equal pauses take turns in this
+   * order. So one that was blamed by mistake does not wait behind bad ones.
+   */
   private readonly alone: Set<number>;
   /** The unfinished events that have had a turn under this lock, and have not ended it. */
   private readonly tried = new Set<number>();
@@ -102,7 +108,8 @@ export class Recovery {
   }
 
   /**
-   * An event only waits in its pause, or is trimmed. Returns whether this needs a save.
+   * An event only waits in its pause, or is trimmed. So it no longer counts as having seen a crash. Returns
+   * whether this needs a save.
    */
   acquit(index: number): boolean {
     const isNew = this.followsCrash && !this.tried.has(index);

@@ -7,7 +7,10 @@ const PAUSE = Symbol.for('mokka-cluster:retry later');
 
 /** The second argument of {@link RetryLater}. */
 export interface RetryLaterOptions {
-  /** Starts no call for any key until then, as for a target with one rate limit. */
+  /**
+   * Starts no call for any key until then, as for a target with one rate limit. Running calls go on, and a
+   * conflict of their `tx` still repeats them.
+   */
   readonly allKeys?: boolean | undefined;
 }
 
@@ -19,7 +22,7 @@ export class RetryLater extends Error {
   override readonly name: string = 'RetryLater';
 
   /**
-   * @param when the pause in ms, or its end. NaN, 0 or a past time mean a second.
+   * @param when the pause in ms, or its end. NaN, 0 or a past time mean a second. There is no upper limit.
    * @throws RequestError BAD_ARGUMENT
    */
   constructor(when: number | Date, options: RetryLaterOptions = {}) {

@@ -22,7 +22,8 @@ interface RoundsParts {
  * Starts no call that the saved progress does not allow. So the next lock knows what may have run at a crash.
  *
  * A healthy instance saves once that any call may start. After a crash, each save allows a number of calls.
- * After two, each save lists a round: the only events that may run.
+ * After two, each save lists a round: the only events that may run. A round does not wait for its slowest
+ * call: each save lists the running calls, and those that start next.
  */
 export class Rounds {
   /** The events that the last save has listed. Only this class sets it. */

@@ -40,6 +40,10 @@ export function consume<Value = string>(
 /**
  * As {@link consume} with `order: 'log'`, but each call gets all events that are there, up to `maxEvents`. It
  * never waits to fill a batch. After a batch fails, the next has one event, and then the sizes double.
+ * `onError` gets the error of a batch without an event. `RetryLater` keeps the size.
+ *
+ * A batch ends before a value that the codec refuses, and leaves out skipped events. After a batch has
+ * blocked the event loop for a fifth of `ttlMs`, the next is smaller, and the consumer reports that.
  *
  * @throws RequestError BAD_ARGUMENT; BAD_COMMAND if the client is closed. Later errors reject `done`.
  */

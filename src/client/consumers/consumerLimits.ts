@@ -46,7 +46,8 @@ export const PROBE_INTERVAL_MS = 2000;
 
 /**
  * The retries that one successful probe brings forward. Those count as probes too. So all pauses end soon if
- * many keys succeed, and one lucky call does not flood a target that is down.
+ * many keys succeed, and one lucky call does not flood a target that is down. A target with a rate limit
+ * refuses most of these retries, so its handler should throw `RetryLater`.
  */
 export const RETRIES_A_SUCCESS = 16;
 

@@ -73,7 +73,7 @@ export interface SavedWork {
   readonly alone?: readonly number[] | undefined;
   /** The control record's `retries` when an event was last listed. */
   readonly retries?: number | undefined;
-  /** How long a call blocks the event loop, ms, while that limits the concurrency. */
+  /** How long a call blocks the event loop, ms, while that limits the concurrency. It outlasts deploys. */
   readonly blockMs?: number | undefined;
 }
 

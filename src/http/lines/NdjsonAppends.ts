@@ -245,6 +245,7 @@ export class NdjsonAppends {
       this.window.remove(bytes);
       return;
     }
+    // A line that cannot be parsed is answered as `add_log`, even if it was meant as a transaction.
     const slot: Slot = { answer: null, bytes, command: 'add_log' };
     this.slots.push(slot);
     try {

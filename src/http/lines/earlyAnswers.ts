@@ -1,7 +1,15 @@
 /**
  * Decides when an NDJSON request may get an early answer: one that begins while the body still arrives. Some
  * senders need that, and some proxies cannot carry it (docs/consensus.md, proxies).
- * docs/network.md#early-answers has the cases that no rule can distinguish.
+ * docs/network.md#early-answers has the advice for senders.
+ *
+ * No rule can distinguish these three cases, so they need `Prefer: answers=last`:
+ * - A proxy in Go adds neither X-Forwarded-For nor Via. The node does not see it, so lines can be spliced.
+ * - Behind Caddy or Traefik, a sender with Content-Length pauses for 2 s after its first line. The node
+ *   assumes that it waits, and answers. If the sender continues without that answer, the request may fail,
+ *   with lines missing in its middle.
+ * - Behind nginx without request buffering, a slow or pausing sender gets early answers. If it then sends
+ *   faster than nginx forwards, the request may break after 60 s. Unanswered lines may be stored.
  *
  * In doubt the answers are buffered until the body ends: a request that hangs is better than a body with
  * bytes missing from its middle. Add no further guess about proxies: a new case gets a `Prefer` header, or a

@@ -78,6 +78,9 @@ export const NDJSON: StreamFormat = {
 /**
  * Sends the logs from an index on, and new ones as they are committed, as fast as the client reads them. For
  * a slow reader, the text of one page waits in memory.
+ *
+ * A trim does not end a filtered stream that waits for its next log, unless this node never received the
+ * trimmed logs.
  */
 export class FollowStream {
   /** Releases the memory that is reserved for the next page. */
