@@ -96,6 +96,7 @@ test('the package holds the build, its sources, the pages, the deployment files 
       'outbox.sql',
       'reconcile.sql',
       'relay.ts',
+      'shop.ts',
       'wallet.ts',
     ].map((name) => `scripts/examples/${name}`),
   ]);

@@ -1,0 +1,95 @@
+/** A whole service. It takes orders over HTTP, mails each one, and reminds of unpaid ones: see docs/recipes.md. */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { connect, consume, type ConsumedEvent, type Transaction } from 'mokka-cluster/client';
+
+const { MOKKA_URL = '', MOKKA_TOKEN = '', PORT = '8080', REMIND_MS = '1800000' } = process.env;
+const ORDERS = 'shop/orders/';
+const BODY_BYTES_MAX = 1024;
+const WAIT_MS_MAX = 5000;
+/** Pairs are limited, so those of an order expire. Until then, it can be repeated and paid. */
+const FOR_A_MONTH = { ttlMs: 30 * 86_400_000 };
+
+type Order = Readonly<{ item: string; customer: number }>;
+type Reply = readonly [status: number, text: string];
+
+const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: WAIT_MS_MAX });
+
+/** The pair `placed` is stored together with the event, so a repeated request finds it. */
+async function place(tx: Transaction, id: string, order: string): Promise<Reply> {
+  const placed = await tx.kv('shop/placed/').get(id);
+  if (placed) return placed.value === order ? [200, 'ordered before'] : [409, 'another order has this id'];
+  tx.kv('shop/placed/').put(id, order, FOR_A_MONTH);
+  tx.kv('shop/unpaid/').put(id, '', FOR_A_MONTH);
+  tx.append(ORDERS + id, order);
+  return [201, 'ordered'];
+}
+
+async function pay(tx: Transaction, id: string): Promise<Reply> {
+  if (!(await tx.kv('shop/placed/').get(id))) return [404, 'there is no such order'];
+  tx.kv('shop/unpaid/').delete(id);
+  return [200, 'paid'];
+}
+
+function isOrder(body: unknown): body is Order {
+  if (typeof body !== 'object' || body === null || !('item' in body && 'customer' in body)) return false;
+  return typeof body.item === 'string' && body.item !== '' && Number.isSafeInteger(body.customer);
+}
+
+async function route(request: IncomingMessage): Promise<Reply> {
+  const [, id, payment] = /^\/orders\/([\w-]{1,64})(\/payment)?$/.exec(request.url ?? '') ?? [];
+  if (request.method !== 'PUT' || id === undefined) return [404, 'use PUT /orders/ID or /orders/ID/payment'];
+  if (payment !== undefined) return (await log.transaction((tx) => pay(tx, id))).result;
+
+  const bytes = Number(request.headers['content-length'] ?? Infinity);
+  if (bytes > BODY_BYTES_MAX) return [400, `send a Content-Length of at most ${BODY_BYTES_MAX}`];
+  const body = await json(request).catch(() => null);
+  if (!isOrder(body)) return [400, 'send JSON such as {"item":"tea","customer":7}'];
+  const order = JSON.stringify({ item: body.item, customer: body.customer });
+  return (await log.transaction((tx) => place(tx, id, order))).result;
+}
+
+function unavailable(error: unknown): Reply {
+  console.error(error);
+  return [503, 'the request may have been stored: send it again'];
+}
+
+/** Stands for your mail service. A crash can repeat a call, so the service must ignore an id that it knows. */
+function sendMail(subject: string, { id, key, value }: ConsumedEvent<Order>): void {
+  console.log(`${subject} for ${key} to customer ${value.customer}, id ${subject}-${id}`);
+}
+
+async function remind(event: ConsumedEvent<Order>): Promise<void> {
+  if (await log.kv('shop/unpaid/').get(event.key.slice(ORDERS.length))) sendMail('reminder', event);
+}
+
+async function main(): Promise<void> {
+  const stopped = once(process, 'SIGTERM');
+  const orders = { keyPrefix: ORDERS, codec: JSON };
+  const consumers = [
+    consume<Order>(log, 'shop/mailer', orders, (event) => sendMail('thanks', event)),
+    consume<Order>(log, 'shop/reminder', { ...orders, minAgeMs: Number(REMIND_MS) }, remind),
+  ];
+  const server = createServer((request, response) => {
+    const reply = route(request).catch(unavailable);
+    void reply.then(([status, text]) => {
+      if (!server.listening) response.setHeader('connection', 'close'); // or more requests would come
+      response.writeHead(status).end(`${text}\n`);
+    });
+  });
+  await once(server.listen(Number(PORT), '127.0.0.1'), 'listening');
+  console.log('listening on', server.address());
+  await Promise.race([stopped, ...consumers.map(({ done }) => done)]);
+
+  // Requests and mails in flight get time to end. Another instance then takes over, and repeats no mail.
+  setTimeout(() => server.closeAllConnections(), WAIT_MS_MAX).unref();
+  const stops = consumers.map(({ stop }) => stop({ deadline: WAIT_MS_MAX }));
+  await Promise.all([once(server.close(), 'close'), ...stops]);
+  await log.close();
+}
+
+main().catch((error: unknown) => {
+  console.error(error);
+  process.exit(1);
+});
