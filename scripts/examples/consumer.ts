@@ -5,6 +5,7 @@ import { openPool } from './database';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
 
+/** Give each model its own name. */
 const NAME = 'balances';
 const PREFIX = 'account/';
 
@@ -70,8 +71,10 @@ async function readPosition(db: ClientBase, lock = ''): Promise<{ next: number; 
 
 async function main(): Promise<void> {
   const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN });
+  // Replace this name too. Each new connection ends its stuck sessions, so a frozen instance holds up the
+  // others for only about 15 s.
   const transaction = openPool('bank-consumer');
-  // Only a new consumer uses `from`. It then begins where the database is.
+  // Only a new consumer uses `from`. It then begins where the database is, so it can continue a loop of your own.
   const { next: from } = await transaction(readPosition);
   const consumer = consumeBatches(
     log,

@@ -1,4 +1,14 @@
-/** A worker of a group that counts the logs of each key under `clicks/`, each exactly once: see docs/recipes.md. */
+/**
+ * A worker of a group that counts the logs of each key under `clicks/`, each exactly once: see docs/recipes.md.
+ * A hash divides the keys into partitions. Each has a lock and a position in a pair.
+ *
+ * Unlike a consumer, the group has no retries or timeouts. A log that always throws ends each worker in turn,
+ * and a call that hangs blocks its partition. An effect outside the log can happen twice whenever a worker
+ * joins or leaves.
+ *
+ * Trim only below every value of `kv list group/positions/`, and give `settings.retain` a wide margin.
+ * Otherwise the workers end with TRIMMED, and their unread logs are only in backups.
+ */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { hostname } from 'node:os';
@@ -6,6 +16,13 @@ import { setImmediate } from 'node:timers/promises';
 import { connect, keepHolding, type Lock, type Transaction } from 'mokka-cluster/client';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '', TTL_MS = '10000' } = process.env;
+
+/**
+ * Each partition reads all logs. For a busy stream, divide the keys by prefix, with a consumer for each.
+ *
+ * To change this number, stop the writers, and then the workers when they have caught up. Give each new
+ * partition the highest position.
+ */
 const PARTITIONS = 8;
 
 const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: Infinity });
@@ -14,6 +31,12 @@ const ttlMs = Number(TTL_MS);
 const partitionOf = (key: string): number =>
   createHash('sha256').update(key).digest().readUInt32BE() % PARTITIONS;
 
+/**
+ * The results and the position of a page are one transaction, so a page may cause 255 writes and 255 reads.
+ * For two writes a log, set `limit: 127` in `count`.
+ *
+ * Write results and positions outside the prefix that you read, or the workers get them as new work.
+ */
 async function store(tx: Transaction, keys: string[], partition: string, next: number): Promise<void> {
   tx.kv('group/positions/', JSON).put(partition, next);
   const counts = tx.kv<number>('counts/', JSON);

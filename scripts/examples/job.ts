@@ -9,11 +9,19 @@ const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: Infini
 const name = `${hostname()}-${process.pid}`;
 const period = Number(PERIOD_MS);
 
-/** Stands for your work. It takes half a period, and ends at its signal. */
+/**
+ * Stands for your work. It takes half a period, and ends at its signal. Let each run do all the work that is
+ * due, because periods without a holder are skipped.
+ */
 function makeReport(time: number, signal: AbortSignal): Promise<string> {
   return setTimeout(period / 2, `the report of ${new Date(time).toISOString()}`, { signal });
 }
 
+/**
+ * To have an effect outside the log at most once, store the time before the work.
+ *
+ * A clock that is ahead runs the job early, and the next holder waits for that time.
+ */
 async function runEachPeriod(signal: AbortSignal, holding: Lock): Promise<void> {
   let last = (await log.kv<number>('jobs/', JSON).get('report', { signal }))?.value ?? 0;
   for (;;) {

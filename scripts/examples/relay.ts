@@ -9,7 +9,11 @@ const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
 const ROWS_MAX = 1000;
 const BYTES_MAX = 4_000_000;
 
-/** Returns the first unsent rows. Each gets its `since` before its first try, and keeps it. */
+/**
+ * Returns the first unsent rows. Each gets its `since` before its first try, and keeps it.
+ *
+ * Never select `id > last` instead: row 7 can commit after row 8 was sent.
+ */
 const TAKE = `
   WITH unsent AS (
     SELECT id, octet_length(value) AS bytes FROM outbox WHERE NOT sent ORDER BY id LIMIT ${ROWS_MAX}
@@ -26,6 +30,7 @@ type Row = Record<'id' | 'key' | 'value' | 'since', string>;
 
 async function relay(): Promise<void> {
   const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN });
+  // Replace this name by your own. Each start ends the stuck database sessions that have it.
   const db = await openDatabase('bank-relay');
   for (;;) {
     const { rows } = await db.query<Row>(TAKE, [await log.since()]);
@@ -33,6 +38,7 @@ async function relay(): Promise<void> {
       await delay(100);
       continue;
     }
+    // Give each outbox table its own prefix, because idempotency keys must be unique in the cluster.
     await log.appendMany(
       rows.map(({ id, key, value, since }) => ({ key, value, since, idempotencyKey: `bank-outbox-${id}` })),
     );

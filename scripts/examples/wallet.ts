@@ -1,5 +1,8 @@
-/** A wallet with events and their sum. `wallet.ts alice 100 -30` deposits 100, then withdraws 30: see docs/recipes.md. */
-import { connect, type Transaction } from 'mokka-cluster/client';
+/**
+ * A wallet with events and their sum: see docs/recipes.md. `wallet.ts alice 100 -30` deposits 100, then
+ * withdraws 30. `wallet.ts alice` replays the events.
+ */
+import { connect, type LogClient, type Transaction } from 'mokka-cluster/client';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
 
@@ -35,11 +38,25 @@ async function handle(tx: Transaction, name: string, amount: number): Promise<st
   return `stored, balance ${balance}`;
 }
 
+/** Loads the events of one key, oldest first. After a trim it fails with TRIMMED, since some may be gone. */
+async function load(log: LogClient, name: string): Promise<WalletEvent[]> {
+  const events: WalletEvent[] = [];
+  for await (const entry of log.scan({ key: `wallet/${name}` }))
+    events.push(JSON.parse(entry.log.value.value) as WalletEvent);
+  return events;
+}
+
+function statementOf(events: readonly WalletEvent[]): string {
+  const lines = events.map(({ type, amount }) => `${type} ${amount}`);
+  return [...lines, `balance ${events.reduce(evolve, 0)}`].join(', ');
+}
+
 async function main([name, ...words]: string[]): Promise<void> {
   const amounts = words.map(Number);
-  if (name === undefined || amounts.length === 0 || !amounts.every(Number.isSafeInteger))
+  if (name === undefined || !amounts.every(Number.isSafeInteger))
     throw new Error('give a name and whole numbers, such as  alice 100 -30');
   const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN });
+  if (amounts.length === 0) console.log(statementOf(await load(log, name)));
   for (const amount of amounts) {
     const { result } = await log.transaction((tx) => handle(tx, name, amount));
     console.log(result);

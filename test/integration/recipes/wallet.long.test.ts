@@ -61,5 +61,8 @@ describe('the event sourcing recipe', () => {
     await wallet(['trimmed', '100', '-30']);
     await log.trim((await log.append('last', '')).index);
     expect(await wallet(['trimmed', '5'])).toMatchObject({ status: 0, stdout: 'stored, balance 74\n' });
+    const replay = await wallet(['trimmed']);
+    expect(replay).toMatchObject({ status: 1, stdout: '' });
+    expect(replay.stderr).toContain('TRIMMED');
   });
 });
