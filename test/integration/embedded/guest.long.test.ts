@@ -98,11 +98,11 @@ test('the first program of docs/library.md runs as three members, survives kill 
   const env = { START_PORT: String(await freeStartPort()), DATA_DIR: temporaryFolder() };
   const startAll = () => ['0', '1', '2'].map((INDEX) => run(code, { ...env, INDEX }));
   const first = startAll();
-  for (const member of first) await prints(member, '3 order tea');
+  for (const member of first) await prints(member, '3 greeting hello');
   for (const { child } of first) child.kill('SIGKILL');
   for (const { ended } of first) await ended;
   const second = startAll();
-  for (const member of second) await prints(member, '6 order tea');
+  for (const member of second) await prints(member, '6 greeting hello');
   const command = [process.execPath, 'dist/bin/mokkaCluster.js', 'add_log', 'color', 'blue'];
   expect(await runToEnd(command, { env: { ...process.env, ...env } })).toMatchObject({ status: 0 });
   for (const member of second) await prints(member, '7 color blue');

@@ -8,6 +8,7 @@ import { until } from '../../support/until';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
+import { blocksOf } from '../recipes/examples';
 
 /** Runs the examples of the pages for each language, unchanged, at real nodes. */
 
@@ -20,6 +21,7 @@ let env: NodeJS.ProcessEnv;
 const running: StartedProgram[] = [];
 beforeAll(async () => {
   home = temporaryFolder();
+  writeFileSync(join(home, 'mokka.py'), example('http', 'From Python', 'python'));
   cluster = await Cluster.started();
   env = {
     ...process.env,
@@ -36,10 +38,10 @@ afterAll(async () => {
 });
 
 /** The example below a heading of a page in docs. */
-function example(page: string, heading: string, language: string): string {
+function example(page: string, heading: string, language: string, nth = 0): string {
   const text = readFileSync(join(REPOSITORY, 'docs', `${page}.md`), 'utf8');
   const section = text.split(`\n## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
-  const code = new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``).exec(section)?.[1];
+  const code = blocksOf(section, language)[nth];
   if (code === undefined) throw new Error(`"${heading}" has no example in ${language}`);
   return code;
 }
@@ -85,7 +87,7 @@ withProgram('curl', '--version')('curl adds, reads and follows', async () => {
 });
 
 withProgram('python3', '--version')('Python adds, reads and follows', async () => {
-  const text = example('http', 'From Python', 'python');
+  const text = example('http', 'From Python', 'python', 1);
   expect(text.trim().split('\n').length).toBeLessThan(15);
   const program = start(['python3', '-c', text]);
   await prints(program, /^\d+\n\d+\n(?:.*\n)*milk\n/);
@@ -169,7 +171,7 @@ test.each(['commonjs', 'module'] as const)(
     const ended = await start([process.execPath, join(directory, 'program.js'), TOKEN, url]).ended;
     expect(ended).toMatchObject({ status: 0, stderr: '' });
     expect(ended.stdout).toMatch(
-      /"tea"[^]*\n\d+ logs, go on from \d+; committed: \d+\nthe last log is \d+\nafter log \d+: order is \{"item":"tea"\}\n$/,
+      /"tea"[^]*\n\d+ logs, go on from \d+; committed: \d+\nthe last log is \d+\nafter log \d+: order\/15 is \{"item":"tea","customer":7\}\n$/,
     );
   },
 );

@@ -1,5 +1,4 @@
 import { EventEmitter } from 'node:events';
-import { compileFunction } from 'node:vm';
 import {
   consume,
   consumeBatches,
@@ -13,10 +12,11 @@ import { all } from '../../support/all';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { section } from '../../support/pages';
 import { until } from '../../support/until';
+import { blocksOf, runBlock } from './examples';
 
 /** The examples of docs/consumers.md and docs/consumer-operations.md, taken from the pages. */
 
-const ORDER = JSON.stringify({ email: 'ann@example.com' });
+const ORDER = JSON.stringify({ item: 'tea', customer: 7 });
 
 let node: ServedNode;
 const consumers: Consumer[] = [];
@@ -44,12 +44,9 @@ const consumeWithShortPauses: typeof consume = (log, name, options, handler) => 
 };
 
 /** Runs the example of a section with these variables. */
-function run(heading: string, variables: object = {}, page = 'docs/consumers.md'): Promise<void> {
-  const code = /```js\n([^]*?)```/.exec(section(page, heading))?.[1]?.replace(/^import .*/, '') ?? '';
-  const contextExtensions = [{ log: node.log, consume: consumeWithShortPauses, ...variables }];
-  return (
-    compileFunction(`return (async () => { ${code} })()`, [], { contextExtensions }) as () => Promise<void>
-  )();
+function run(heading: string, variables: object = {}, page = 'docs/consumers.md'): Promise<unknown> {
+  const [code = ''] = blocksOf(section(page, heading), 'js');
+  return runBlock(code, { log: node.log, consume: consumeWithShortPauses, ...variables });
 }
 
 test('the mailer sends an order with its id and a signal, and ends at SIGTERM', async () => {
@@ -60,7 +57,7 @@ test('the mailer sends an order with its id and a signal, and ends at SIGTERM', 
   process.emit('SIGTERM');
   await running;
   expect(sendMail.mock.calls).toEqual([
-    ['ann@example.com', { idempotencyKey: order.hash, signal: expect.any(AbortSignal) as unknown }],
+    [7, { idempotencyKey: order.hash, signal: expect.any(AbortSignal) as unknown }],
   ]);
 });
 

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { compileFunction } from 'node:vm';
 import { connect, listConsumers, type LogClient } from '../../../src/client';
 import { section } from '../../support/pages';
 import type { HttpCluster } from '../../support/cluster/HttpCluster';
@@ -17,6 +18,17 @@ export function examplePath(name: string): string {
 /** The lines of the first block of shell commands in a section of the page. */
 export function commandsOf(heading: string): string[] {
   return /```bash\n([^]*?)\n```/.exec(section('docs/recipes.md', heading))?.[1]?.split('\n') ?? [];
+}
+
+/** The blocks of code in this language in a text. */
+export function blocksOf(text: string, language: string): string[] {
+  return [...text.matchAll(new RegExp('```' + language + '\n([^]*?)```', 'g'))].map(([, code = '']) => code);
+}
+
+/** Runs a block of JavaScript in this process. The variables stand for its imports too. */
+export function runBlock(code: string, variables: object): Promise<unknown> {
+  const body = `return (async () => { ${code.replaceAll(/^import .*/gm, '')} })()`;
+  return (compileFunction(body, [], { contextExtensions: [variables] }) as () => Promise<unknown>)();
 }
 
 export function clientOf(http: HttpCluster): LogClient {
