@@ -1,58 +1,111 @@
 import { connect, type LogClient } from '../../../src/client';
 import type { Cluster } from '../../support/cluster/Cluster';
-import { without, type Outcome } from './checks';
+import type { BackupOutcome } from './backupChecks';
+import { Backups } from './Backups';
+import type { Outcome } from './checks';
+import { without } from './compare';
+import { History } from './History';
 import { MEMBERS, Nodes } from './Nodes';
 import { Observer } from './Observer';
-import { ACKNOWLEDGED_FILE, ITEMS, MAILS_FILE, SOLD } from './programs/model';
+import {
+  ACKNOWLEDGED_FILE,
+  ANSWERS_FILE,
+  BATCHES_FILE,
+  ITEMS,
+  MAILS_FILE,
+  REMIND_AFTER_MS,
+  REMINDERS_FILE,
+  SOLD,
+  type Batch,
+  type Reminder,
+} from './programs/model';
+import { prepareReleases } from './releases';
 import { Service, type ProgramName } from './Service';
 import { Supervisor } from './Supervisor';
 
-/** The nodes, the programs, and an observer of their log. */
+/** The nodes, the programs, the backups, and an observer of their log. */
 export class Application {
   readonly observer = new Observer();
   readonly supervisor: Supervisor;
   readonly nodes: Nodes;
   readonly services: Readonly<Record<ProgramName, Service>>;
   readonly log: LogClient;
+  readonly history: History;
+  readonly backups: Backups;
 
-  constructor(cluster: Cluster) {
-    this.supervisor = new Supervisor(cluster.dataDirectory);
-    this.nodes = new Nodes(cluster, this.supervisor);
+  constructor(cluster: Cluster, { logs, seed }: { logs: number; seed: number }) {
+    this.supervisor = new Supervisor(cluster.dataDirectory, logs);
+    const releases = prepareReleases(cluster.dataDirectory);
+    this.nodes = new Nodes(cluster, this.supervisor, releases);
     const { endpoints, token } = this.nodes;
     this.log = connect({ endpoints, token });
-    const env = { MOKKA_URL: endpoints.join(','), MOKKA_TOKEN: token };
-    const service = (name: ProgramName): Service => new Service(name, this.supervisor, env);
+    this.history = new History(logs, this.log, this.supervisor);
+    this.backups = new Backups(this.nodes, this.observer, this.supervisor, seed);
+    const env = {
+      MOKKA_URL: endpoints.join(','),
+      MOKKA_TOKEN: token,
+      PAST_ORDER_COUNT: String(this.history.orders),
+    };
+    const service = (name: ProgramName): Service => new Service(name, this.supervisor, releases, env);
     this.services = {
       shop: service('shop'),
       mailer: service('mailer'),
       sales: service('sales'),
       billing: service('billing'),
+      clerk: service('clerk'),
+      reminder: service('reminder'),
+      audit: service('audit'),
     };
   }
 
-  async start(): Promise<void> {
-    for (const index of MEMBERS) this.nodes.start(index);
-    await this.nodes.healthy();
-    this.observer.read(this.log.follow()).catch((error: unknown) => this.supervisor.fail(error));
-    await Promise.all(Object.values(this.services).map((service) => service.startAll()));
+  /** Starts the nodes, and writes the history. */
+  async prepare(): Promise<void> {
+    const { nodes, history, observer, supervisor } = this;
+    nodes.segmentBytes = history.segmentBytes;
+    for (const index of MEMBERS) nodes.start(index);
+    await nodes.healthy();
+    observer.read(this.log.follow()).catch((error: unknown) => supervisor.fail(error));
+    await history.write();
+    await supervisor.untilLogIsRead(
+      'the observer reads the history',
+      () => observer.lastIndex >= history.lastIndex,
+    );
   }
 
-  /** Waits for a new order, and until the programs have handled all orders up to it. */
+  async start(): Promise<void> {
+    const { supervisor } = this;
+    await Promise.all(Object.values(this.services).map((service) => service.startAll()));
+    this.backups.start();
+    await supervisor.untilLogIsRead(
+      'the consumers of orders search past the history',
+      () => this.sold > 0 && supervisor.linesOf(MAILS_FILE).length > 0 && this.reminded.length > 0,
+    );
+  }
+
+  /** Waits for a new order and a new claim, and until the programs have handled all orders up to it. */
   async working(): Promise<void> {
-    const { orders } = this.observer;
+    const { supervisor, observer, history } = this;
+    const { orders, claims, events } = observer;
     await this.observed();
-    const before = orders.length;
-    await this.supervisor.until('a shop places an order', () => orders.length > before);
-    await this.ordersHandled();
+    const before = { orders: orders.length, claims: claims.length, audited: this.audited };
+    await supervisor.until('a shop places an order', () => orders.length > before.orders);
+    // Faults shall meet the audit inside the history, so there it only has to get on.
+    const due = before.audited < history.lastIndex ? before.audited + 1 : (events.at(-1) ?? 0);
+    // Waiting for the reminders of the newest orders would make each round longer by their age.
+    const oldBefore = Date.now() - 2 * REMIND_AFTER_MS;
+    await this.ordersHandled(orders.filter(({ createdAt }) => createdAt < oldBefore).length);
+    await supervisor.until(`the audit reaches log ${due}`, () => this.audited >= due);
+    await supervisor.until('a clerk stores a claim', () => claims.length > before.claims);
   }
 
   /** Closes the shops, lets the other programs finish, and stops them. */
-  async finish(): Promise<Omit<Outcome, 'counts'>> {
+  async finish(): Promise<Omit<Outcome, 'counts' | keyof BackupOutcome>> {
     const { supervisor, observer, nodes } = this;
-    const { shop, ...others } = this.services;
-    await shop.stopAll();
+    const { shop, clerk, ...others } = this.services;
+    await Promise.all([shop.stopAll(), clerk.stopAll(), this.backups.stop()]);
     await this.observed();
-    await this.ordersHandled();
+    await this.ordersHandled(observer.orders.length);
+    await supervisor.until('the audit reaches the last event', () => this.audited === observer.events.at(-1));
     await Promise.all(Object.values(others).map((service) => service.stopAll()));
     await this.observed();
     await supervisor.until(
@@ -66,6 +119,9 @@ export class Application {
       members: await Promise.all(MEMBERS.map((index) => nodes.stateOf(index))),
       acknowledged: supervisor.linesOf(ACKNOWLEDGED_FILE),
       mails: supervisor.linesOf(MAILS_FILE),
+      reminders: supervisor.recordsOf(REMINDERS_FILE),
+      batches: supervisor.recordsOf(BATCHES_FILE),
+      answers: supervisor.recordsOf(ANSWERS_FILE),
     };
   }
 
@@ -74,18 +130,32 @@ export class Application {
   }
 
   /** Waits until the observer has read all logs that are committed now. */
-  private async observed(): Promise<void> {
+  async observed(): Promise<void> {
     const { next } = await this.log.entries({ from: 'end' });
     await this.supervisor.until('the observer reaches the end', () => this.observer.lastIndex >= next - 1);
   }
 
-  private async ordersHandled(): Promise<void> {
+  private get sold(): number {
+    return ITEMS.reduce((sum, item) => sum + Number(this.observer.pairs.get(SOLD + item) ?? 0), 0);
+  }
+
+  /** The id of the order of each reminder. */
+  private get reminded(): string[] {
+    return this.supervisor.recordsOf<Reminder>(REMINDERS_FILE).map(({ id }) => id);
+  }
+
+  /** The last event of the latest batch. */
+  private get audited(): number {
+    const line = this.supervisor.linesOf(BATCHES_FILE).at(-1);
+    return line === undefined ? 0 : ((JSON.parse(line) as Batch).ranges.at(-1)?.[1] ?? 0);
+  }
+
+  /** Only the first `remindedOrders` need their reminder. */
+  private async ordersHandled(remindedOrders: number): Promise<void> {
     const { supervisor, observer } = this;
-    const ids = observer.orders.map(({ id }) => id);
+    const all = observer.orders.map(({ id }) => id);
     const ordered = observer.orders.reduce((sum, { quantity }) => sum + quantity, 0);
-    const sold = (): number =>
-      ITEMS.reduce((sum, item) => sum + Number(observer.pairs.get(SOLD + item) ?? 0), 0);
-    const eachHas = (what: string, done: () => readonly string[]): Promise<void> =>
+    const eachHas = (what: string, done: () => readonly string[], ids = all): Promise<void> =>
       supervisor.until(
         `each order has ${what}`,
         () => without(ids, done()).length === 0,
@@ -93,10 +163,11 @@ export class Application {
       );
     await supervisor.until(
       `the read model counts ${ordered}`,
-      () => sold() >= ordered,
-      () => `but only ${sold()}`,
+      () => this.sold >= ordered,
+      () => `but only ${this.sold}`,
     );
     await eachHas('an invoice', () => observer.invoices);
     await eachHas('a mail', () => supervisor.linesOf(MAILS_FILE));
+    await eachHas('a reminder', () => this.reminded, all.slice(0, remindedOrders));
   }
 }

@@ -1,5 +1,4 @@
-import { execFileSync } from 'node:child_process';
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeInfo } from '../../../src/api';
 import { eachLine } from '../../../src/cli/lines/eachLine';
@@ -8,55 +7,68 @@ import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../../src/config/httpConf
 import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import { formatTokenFile, hashToken, randomToken, SCOPES } from '../../../src/http/access/tokenFile';
 import type { Cluster } from '../../support/cluster/Cluster';
-import { REPOSITORY } from '../../support/repository';
-import type { MemberState } from './checks';
+import type { MemberState } from './compare';
+import type { Releases, Version } from './releases';
 import { MEASURED, type Supervisor } from './Supervisor';
 
 export const MEMBERS = [0, 1, 2];
 
-export type Version = '0.6.0' | 'today';
-
 /**
- * `retain.logs` of each release. The application writes about 170 logs a second. Nodes of 0.6.0 protect no
- * consumer, so they keep a minute, which is several times the longest outage that a fault causes.
+ * `retain.logs`. The application writes about 200 logs a second, so this outlasts the longest freeze of a
+ * program. After that, a repeated write could get STALE_NONCE.
  */
-export const RETAINED_LOGS = { '0.6.0': 10_000, today: 2500 };
+export const RETAINED_LOGS = 3000;
 
-const EARLIER_PACKAGE = join(REPOSITORY, 'test', 'released', '73b580f', 'mokka-cluster-0.6.0.tgz');
+/** The application fills such a segment in a few seconds. */
+export const SMALL_SEGMENT_BYTES = 256 * 1024;
+
+const RETAINING_FILE_NAME = 'cluster-retaining.json';
 const SMALL_LIMITS = ['-r', join(__dirname, 'preloads', 'smallLimits.ts')];
 
 /** Log records for which no fault of this run is a reason. */
-const ALARM = /"event":"(?:consumer_passed|error|failed|unexpected_error|command_failed|http_failed)"/;
+const ALARM =
+  /"event":"(?:consumer_passed|error|failed|unexpected_error|command_failed|http_failed|segment_damaged|search_index_fails)"/;
 
-/** Three nodes with HTTP and retention, each of which runs 0.6.0 or today's version. */
+/** Three nodes with HTTP and retention, each of which runs 0.7.0 or today's version. */
 export class Nodes {
   readonly token = randomToken();
+  /** For the nodes that start from now on. */
+  segmentBytes = SMALL_SEGMENT_BYTES;
   private readonly versions: Version[] = [];
-  private readonly packages: Record<Version, string>;
+  private clusterFileName = RETAINING_FILE_NAME;
 
   constructor(
     readonly cluster: Cluster,
     private readonly supervisor: Supervisor,
+    private readonly releases: Releases,
   ) {
     const tokens = [{ sha256: hashToken(this.token).toString('hex'), scopes: SCOPES }];
     writeFileSync(join(cluster.configDirectory, TOKENS_FILE_NAME), formatTokenFile(tokens), { mode: 0o600 });
     const file = JSON.parse(readFileSync(join(cluster.configDirectory, CLUSTER_FILE_NAME), 'utf8')) as object;
-    for (const [version, logs] of Object.entries(RETAINED_LOGS))
-      writeFileSync(this.clusterFileOf(version), JSON.stringify({ ...file, settings: { retain: { logs } } }));
-    this.packages = { '0.6.0': unpackEarlier(supervisor.folder), today: REPOSITORY };
+    const settings = { retain: { logs: RETAINED_LOGS } };
+    writeFileSync(join(cluster.configDirectory, RETAINING_FILE_NAME), JSON.stringify({ ...file, settings }));
   }
 
   get endpoints(): string[] {
     return MEMBERS.map((index) => this.endpointOf(index));
   }
 
+  versionOf(index: number): Version {
+    return this.versions[index] ?? '0.7.0';
+  }
+
   /** By default, a node starts with the version that it ran last. */
-  start(index: number, version = this.versions[index] ?? '0.6.0'): void {
+  start(index: number, version = this.versionOf(index)): void {
     const { cluster, supervisor } = this;
     this.versions[index] = version;
-    const program = [...MEASURED, ...SMALL_LIMITS, join(this.packages[version], 'dist', 'cluster_node.js')];
+    const program = [
+      ...MEASURED,
+      ...SMALL_LIMITS,
+      join(this.releases[version].folder, 'dist', 'cluster_node.js'),
+    ];
     const own = {
-      CLUSTER_CONFIG: this.clusterFileOf(version),
+      CLUSTER_CONFIG: join(cluster.configDirectory, this.clusterFileName),
+      SEGMENT_BYTES: String(this.segmentBytes),
       HTTP_PORT: new URL(this.endpointOf(index)).port,
       USAGE_DIRECTORY: cluster.directoryOf(index),
     };
@@ -73,17 +85,34 @@ export class Nodes {
     return this.supervisor.stop(this.cluster.node(index).child, signal);
   }
 
+  /** Restarts all nodes without `retain`. */
+  async endRetention(): Promise<void> {
+    this.clusterFileName = CLUSTER_FILE_NAME;
+    await Promise.all(MEMBERS.map((index) => this.stop(index, 'SIGTERM')));
+    for (const index of MEMBERS) this.start(index);
+    await this.healthy();
+  }
+
   /** Waits until all are voters without a problem that have committed this log. Returns the leader's state. */
   async healthy(index = 0): Promise<NodeInfo> {
     let infos: NodeInfo[] = [];
     const isWell = (info: NodeInfo): boolean =>
       info.membership === 'voter' && info.problem === null && info.committedIndex >= index;
-    await this.supervisor.until(
+    // A wiped member copies the whole log.
+    await this.supervisor.untilLogIsRead(
       'all nodes are healthy',
       async () => (infos = await this.cluster.infos()).every(isWell),
       () => JSON.stringify(infos),
     );
     return (await this.cluster.leader()).info();
+  }
+
+  /** The segments whose search index a node has yet to build. 0.7.0 builds none. */
+  async unindexedSegments(index: number): Promise<number> {
+    // A node that wakes from a freeze may close an idle connection just as it is used again.
+    const headers = { authorization: `Bearer ${this.token}`, connection: 'close' };
+    const metrics = await (await fetch(`${this.endpointOf(index)}/metrics`, { headers })).text();
+    return Number(/^mokka_store_unindexed_segments\S* (\d+)$/m.exec(metrics)?.[1] ?? 0);
   }
 
   async stateOf(index: number): Promise<MemberState> {
@@ -98,15 +127,4 @@ export class Nodes {
   private endpointOf(index: number): string {
     return `http://127.0.0.1:${this.cluster.startPort + HTTP_PORT_OFFSET + index}`;
   }
-
-  private clusterFileOf(version: string): string {
-    return join(this.cluster.configDirectory, `cluster-${version}.json`);
-  }
-}
-
-/** Returns the folder of the package. `unpackRelease` does the same, but works only inside jest. */
-function unpackEarlier(folder: string): string {
-  execFileSync('tar', ['xzf', EARLIER_PACKAGE, '-C', folder]);
-  symlinkSync(join(REPOSITORY, 'node_modules'), join(folder, 'package', 'node_modules'));
-  return join(folder, 'package');
 }

@@ -1,23 +1,39 @@
 import type { ChildProcess } from 'node:child_process';
+import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { StartedProgram } from '../../support/processes/StartedProgram';
+import type { Releases, Version } from './releases';
 import { MEASURED, type Supervisor } from './Supervisor';
 
 /** A program in the folder `programs`. */
-export type ProgramName = 'shop' | 'mailer' | 'sales' | 'billing';
+export type ProgramName = 'shop' | 'mailer' | 'sales' | 'billing' | 'clerk' | 'reminder' | 'audit';
 
-/** Both shops work. Of the other programs, one instance works, and the second waits to take over. */
+/** These use what 0.7.0 lacks, so they are never rolled. */
+const ONLY_TODAY: readonly ProgramName[] = ['reminder', 'audit'];
+
+/** Both shops and both clerks work. Of the other programs, one instance works, and the second waits to take over. */
 export const INSTANCES = [0, 1];
 
 /** The instances of one program. */
 export class Service {
   private readonly instances: ChildProcess[] = [];
+  private readonly versions: Version[] = [];
 
   constructor(
     readonly name: ProgramName,
     private readonly supervisor: Supervisor,
+    private readonly releases: Releases,
     private readonly env: NodeJS.ProcessEnv,
   ) {}
+
+  get isRolled(): boolean {
+    return !ONLY_TODAY.includes(this.name);
+  }
+
+  /** Chooses the release whose client an instance uses from its next start on. */
+  install(instance: number, version: Version): void {
+    this.versions[instance] = version;
+  }
 
   processOf(instance: number): ChildProcess {
     const child = this.instances[instance];
@@ -29,14 +45,21 @@ export class Service {
   async start(instance: number): Promise<void> {
     const { supervisor } = this;
     const name = `${this.name}-${instance}`;
-    const command = [process.execPath, ...MEASURED, join(__dirname, 'programs', `${this.name}.ts`)];
+    const { folder, programs } =
+      this.releases[this.versions[instance] ?? (this.isRolled ? '0.7.0' : 'today')];
+    const command = [process.execPath, ...MEASURED, join(programs, `${this.name}.ts`)];
     const program = supervisor.start(
       name,
       (env) =>
         new StartedProgram(command, { cwd: supervisor.folder, env: { ...process.env, ...this.env, ...env } }),
     );
     this.instances[instance] = program.child;
-    await supervisor.until(`${name} starts`, () => program.lines.includes('started'));
+    const started = `started with ${realpathSync(join(folder, 'dist', 'client', 'index.js'))}`;
+    await supervisor.until(
+      `${name} has ${started}`,
+      () => program.lines.includes(started),
+      () => program.printed,
+    );
   }
 
   async startAll(): Promise<void> {

@@ -3,7 +3,8 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
-import { BY_SWC } from '../../support/processes/programs';
+import { BY_SWC, MOKKA_CLUSTER } from '../../support/processes/programs';
+import { StartedProgram, type Ending } from '../../support/processes/StartedProgram';
 import { until } from '../../support/until';
 import type { Samples, Usage } from './growth';
 
@@ -13,9 +14,15 @@ export const MEASURED = ['--expose-gc', ...BY_SWC, '-r', join(__dirname, 'preloa
 /** The lines of stderr that are shown for an unasked exit: enough for an error with its stack. */
 const LAST_LINES = 15;
 
+/** The time for work that reads a whole log, for each of its logs. A quiet machine needs a tenth of it. */
+const MS_A_LOG = 0.3;
+
+type Holds = () => boolean | Promise<boolean>;
+
 /** Owns the processes of a run and their files. The first failure ends all waits, and prevents new processes. */
 export class Supervisor {
   private readonly names = new Map<ChildProcess, string>();
+  private readonly commands = new Set<ChildProcess>();
   private readonly askedToEnd = new WeakSet<ChildProcess>();
   private readonly failure = new AbortController();
   /** Rejects with the first failure. */
@@ -23,9 +30,18 @@ export class Supervisor {
     this.failure.signal.addEventListener('abort', () => reject(this.failure.signal.reason as Error));
   });
 
-  constructor(readonly folder: string) {
+  /** @param logs those of the history, which {@link untilLogIsRead} allows for */
+  constructor(
+    readonly folder: string,
+    private readonly logs = 0,
+  ) {
     // A run that has passed no longer waits for a failure when it ends.
     this.failed.catch(() => undefined);
+  }
+
+  /** Aborts at the first failure. */
+  get signal(): AbortSignal {
+    return this.failure.signal;
   }
 
   fail(error: unknown): void {
@@ -46,6 +62,34 @@ export class Supervisor {
       this.fail(new Error(`${name} exited unasked, with ${String(signal ?? status)}:\n${lastLines}`));
     });
     return started;
+  }
+
+  /** Starts today's `mokka-cluster`. Unlike other processes, it may exit, and gives no samples. */
+  startCommand(words: readonly string[], env: NodeJS.ProcessEnv): StartedProgram {
+    this.failure.signal.throwIfAborted();
+    const program = new StartedProgram([process.execPath, ...MOKKA_CLUSTER, ...words], { env });
+    const { child } = program;
+    this.commands.add(child);
+    child.once('close', () => this.commands.delete(child));
+    return program;
+  }
+
+  /** Waits for the end of a command, and saves what it has printed in commands.log. */
+  async endOf(program: StartedProgram): Promise<Ending> {
+    const words = program.child.spawnargs.slice(2).join(' ');
+    await this.untilLogIsRead(`${words} ends`, () => !this.commands.has(program.child));
+    appendFileSync(
+      join(this.folder, 'commands.log'),
+      `${new Date().toISOString()} ${words}\n${program.printed}`,
+    );
+    return program.ended;
+  }
+
+  /** The stdout of a command that must succeed without a warning. */
+  async outputOf(words: readonly string[], env: NodeJS.ProcessEnv): Promise<string> {
+    const { status, stdout, stderr } = await this.endOf(this.startCommand(words, env));
+    if (status === 0 && stderr === '') return stdout;
+    throw new Error(`${words.join(' ')} ended with ${String(status)}: ${stdout}${stderr}`);
   }
 
   /** Ends a process. After SIGTERM, its status must be 0. */
@@ -69,12 +113,13 @@ export class Supervisor {
     return delay(ms, undefined, { signal: this.failure.signal });
   }
 
-  async until(what: string, holds: () => boolean | Promise<boolean>, seen?: () => string): Promise<void> {
-    const poll = async (): Promise<true | undefined> => {
-      this.failure.signal.throwIfAborted();
-      return (await holds()) || undefined;
-    };
-    await until(SERVES_WITHIN_MS, what, poll, seen);
+  until(what: string, holds: Holds, seen?: () => string): Promise<void> {
+    return this.within(SERVES_WITHIN_MS, what, holds, seen);
+  }
+
+  /** Like `until`, for something that may have to read or copy the whole history. */
+  untilLogIsRead(what: string, holds: Holds, seen?: () => string): Promise<void> {
+    return this.within(SERVES_WITHIN_MS + this.logs * MS_A_LOG, what, holds, seen);
   }
 
   requestSamples(): void {
@@ -83,8 +128,7 @@ export class Supervisor {
 
   /** The samples of the running processes. */
   samples(): Samples {
-    const read = (name: string): Usage[] =>
-      this.linesOf(`${name}.usage`).map((line) => JSON.parse(line) as Usage);
+    const read = (name: string): Usage[] => this.recordsOf(`${name}.usage`);
     return new Map([...this.names.values()].sort().map((name) => [name, read(name)]));
   }
 
@@ -94,9 +138,23 @@ export class Supervisor {
     return existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
   }
 
+  /** The same for a file with lines of JSON. */
+  recordsOf<Item>(name: string): Item[] {
+    return this.linesOf(name).map((line) => JSON.parse(line) as Item);
+  }
+
   async end(): Promise<void> {
     this.fail(new Error('the run is over'));
-    for (const child of this.names.keys()) child.kill('SIGKILL');
-    await until(SERVES_WITHIN_MS, 'all processes end', () => this.names.size === 0 || undefined);
+    const left = (): ChildProcess[] => [...this.names.keys(), ...this.commands];
+    for (const child of left()) child.kill('SIGKILL');
+    await until(SERVES_WITHIN_MS, 'all processes end', () => left().length === 0 || undefined);
+  }
+
+  private async within(ms: number, what: string, holds: Holds, seen?: () => string): Promise<void> {
+    const poll = async (): Promise<true | undefined> => {
+      this.failure.signal.throwIfAborted();
+      return (await holds()) || undefined;
+    };
+    await until(ms, what, poll, seen);
   }
 }

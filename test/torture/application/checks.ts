@@ -1,26 +1,45 @@
 /** Checks the outcome of a run against what the application relies on. */
-import { FIRST_STOCK, ITEMS, SESSIONS, SOLD, STOCK, UNBILLED, type Order } from './programs/model';
+import { backupOffenders, type BackupOutcome } from './backupChecks';
+import { batchOffenders } from './batchChecks';
+import { differences, repeated, without, type MemberState, type Offenders } from './compare';
+import { conditionOffenders, type ClaimedLog } from './conditionChecks';
+import {
+  FIRST_STOCK,
+  ITEMS,
+  REMIND_AFTER_MS,
+  SESSIONS,
+  SOLD,
+  STOCK,
+  UNBILLED,
+  type Answer,
+  type Batch,
+  type Order,
+  type Reminder,
+} from './programs/model';
 
-/** The state of one member at the end. */
-export interface MemberState {
-  readonly lastHash: string;
-  readonly pairs: ReadonlyMap<string, string>;
+export interface ObservedOrder extends Omit<Order, 'note'> {
+  readonly createdAt: number;
 }
 
 /** The content of the whole log, trimmed or not. `pairs` is the result of its puts and deletes. */
-export interface ObservedLog extends MemberState {
-  readonly orders: readonly Omit<Order, 'note'>[];
+export interface ObservedLog extends MemberState, ClaimedLog {
+  /** The indexes of all logs that a consumer without a prefix gets. */
+  readonly events: readonly number[];
+  readonly orders: readonly ObservedOrder[];
   /** The id of the order of each invoice. */
   readonly invoices: readonly string[];
 }
 
-export interface Outcome {
+export interface Outcome extends BackupOutcome {
   readonly log: ObservedLog;
   readonly members: readonly MemberState[];
   /** The ids of the orders whose transaction has returned. */
   readonly acknowledged: readonly string[];
   /** The id of the order of each mail. */
   readonly mails: readonly string[];
+  readonly reminders: readonly Reminder[];
+  readonly batches: readonly Batch[];
+  readonly answers: readonly Answer[];
   /** How often each thing happened that a run must include. */
   readonly counts: ReadonlyMap<string, number>;
 }
@@ -28,13 +47,14 @@ export interface Outcome {
 const EXAMPLES_MAX = 3;
 
 /** Returns a line for each check that fails. */
-export function findViolations({ log, members, acknowledged, mails, counts }: Outcome): string[] {
+export function findViolations(outcome: Outcome): string[] {
+  const { log, members, acknowledged, mails, counts } = outcome;
   const orders = log.orders.map(({ id }) => id);
   const keys = [...log.pairs.keys()];
   const numberAt = (key: string, initial: number): number => Number(log.pairs.get(key) ?? initial);
   const ordered = (item: string): number =>
     log.orders.reduce((sum, order) => sum + (order.item === item ? order.quantity : 0), 0);
-  const offenders = {
+  const offenders: Offenders = {
     'acknowledged orders that the log lacks': without(acknowledged, orders),
     'orders that are stored twice': repeated(orders),
     'orders without an invoice': without(orders, log.invoices),
@@ -51,6 +71,10 @@ export function findViolations({ log, members, acknowledged, mails, counts }: Ou
     'members that differ from the observed log': members.flatMap((member, index) =>
       differences(member, log).map((what) => `node ${index} in ${what}`),
     ),
+    ...reminderOffenders(log.orders, outcome.reminders),
+    ...batchOffenders(log.events, outcome.batches),
+    ...conditionOffenders(log, outcome.answers),
+    ...backupOffenders(outcome),
     'things that never happened': [...counts.keys()].filter((name) => counts.get(name) === 0),
   };
   return Object.entries(offenders)
@@ -58,17 +82,15 @@ export function findViolations({ log, members, acknowledged, mails, counts }: Ou
     .map(([check, found]) => `${check} (${found.length}): ${found.slice(0, EXAMPLES_MAX).join(', ')}`);
 }
 
-export function without(ids: readonly string[], others: readonly string[]): string[] {
-  const known = new Set(others);
-  return ids.filter((id) => !known.has(id));
-}
-
-function repeated(ids: readonly string[]): string[] {
-  return ids.toSorted().filter((id, at, sorted) => id === sorted[at - 1]);
-}
-
-function differences(one: MemberState, other: MemberState): string[] {
-  if (one.lastHash !== other.lastHash) return ['the last hash'];
-  const keys = new Set([...one.pairs.keys(), ...other.pairs.keys()]);
-  return [...keys].filter((key) => one.pairs.get(key) !== other.pairs.get(key));
+function reminderOffenders(orders: readonly ObservedOrder[], reminders: readonly Reminder[]): Offenders {
+  const dueAt = new Map(orders.map(({ id, createdAt }) => [id, createdAt + REMIND_AFTER_MS]));
+  const reminded = reminders.map(({ id }) => id);
+  return {
+    'orders without a reminder': without([...dueAt.keys()], reminded),
+    'reminders without an order': without(reminded, [...dueAt.keys()]),
+    'reminders that came early': reminders.flatMap(({ id, at }) => {
+      const earlyMs = (dueAt.get(id) ?? at) - at;
+      return earlyMs > 0 ? `${id} by ${earlyMs} ms` : [];
+    }),
+  };
 }

@@ -9,7 +9,7 @@ function samples(change: (at: number) => Partial<Usage>, length = 30): Samples {
 test.each([
   ['live MB', 1, '30 to 50'],
   ['resident MB', 5, '150 to 250'],
-  ['descriptors', 2, '80 to 120'],
+  ['descriptors', 3, '80 to 140'],
   ['disk MB', 0.5, '6 to 16'],
 ] as const)('a process whose %s rise by %d with each sample fails', (figure, step, range) => {
   const rising = samples((at) => ({ [figure]: LEVEL[figure] + at * step }));

@@ -7,7 +7,7 @@ const GROWTH_MAX = {
   /** V8's young generation alone may grow by 48 MiB. */
   'resident MB': 60,
   /** The programs have about this many connections, which move to the node that leads. */
-  descriptors: 30,
+  descriptors: 45,
   /** A node's directory. The journal may get two more files of 1.5 MiB. */
   'disk MB': 4,
 };

@@ -16,11 +16,10 @@ function set(limits: Limits, name: string, value: number): void {
 
 set(load('./limits/trims'), 'RETAIN_POLL_MS', 1000);
 set(load('./limits/log'), 'REMEMBERED_PUSHES_MAX', 2048);
-set(load('./storage/StoreLimits')['STORE_LIMITS'] as Limits, 'SEGMENT_BYTES', 256 * 1024);
+set(
+  load('./storage/StoreLimits')['STORE_LIMITS'] as Limits,
+  'SEGMENT_BYTES',
+  Number(process.env['SEGMENT_BYTES']),
+);
 // A cache that still fills would look like a leak.
 set(load('./limits/pairs'), 'CACHED_PAIR_BYTES_MAX', 16 * 1024);
-
-// A leader of 0.6.0 can end with DATA_DAMAGED when a wiped member requests receipts, if a trim has left more
-// than RECEIPTS_MAX entries. So that release keeps the real limit, which its retention here never reaches.
-if (load('../package.json')['version'] === '0.6.0')
-  set(load('./storage/StoreLimits'), 'RECEIPTS_MAX', 131_072);

@@ -7,6 +7,38 @@ export interface Order {
   readonly note: string;
 }
 
+/** The value of a conditional append. */
+export interface Claim {
+  readonly id: string;
+  readonly ifKeyLast: number;
+  /** Whether `ifKeyLast` is a floor, which stands for a key without a later log. */
+  readonly isFloor: boolean;
+}
+
+/** `index` is that of the stored log, the `lastIndex` of CONDITION_FAILED, or the `floor` of TRIMMED. */
+export type Decision =
+  { readonly kind: 'stored' | 'refused' | 'trimmed'; readonly index: number } | { readonly kind: 'unknown' };
+
+export interface Answer extends Claim {
+  readonly key: string;
+  /** A log that was committed before the append began. */
+  readonly committed: number;
+  readonly decision: Decision;
+}
+
+export interface Reminder {
+  /** That of the order. */
+  readonly id: string;
+  /** In ms since 1970, by the clock that also dates the logs. */
+  readonly at: number;
+}
+
+export interface Batch {
+  /** The indexes of its events, in their order. */
+  readonly ranges: readonly (readonly [first: number, last: number])[];
+  readonly finishedBefore: number | null;
+}
+
 export const ITEMS = ['tea', 'coffee', 'cocoa', 'milk', 'sugar'];
 /** More of each item than any run sells. */
 export const FIRST_STOCK = 1_000_000_000;
@@ -14,6 +46,9 @@ export const FIRST_STOCK = 1_000_000_000;
 /** Events, by the id of their order. */
 export const ORDERS = 'order/';
 export const INVOICES = 'invoice/';
+
+/** Conditional appends, besides those to past orders. */
+export const CLAIMS = 'claim/';
 
 /** Pairs, by the id of their order. */
 export const UNBILLED = 'unbilled/';
@@ -26,6 +61,14 @@ export const SOLD = 'sold/';
 /** Files in the programs' working directory. Each line is the id of an order. */
 export const ACKNOWLEDGED_FILE = 'acknowledged.txt';
 export const MAILS_FILE = 'mails.txt';
+
+/** Such files with a line of JSON for each {@link Answer}, {@link Reminder} and {@link Batch}. */
+export const ANSWERS_FILE = 'answers.ndjson';
+export const REMINDERS_FILE = 'reminders.ndjson';
+export const BATCHES_FILE = 'batches.ndjson';
+
+/** Far longer than an event takes to reach a consumer, so a reminder that does not wait is early. */
+export const REMIND_AFTER_MS = 2000;
 
 /** The TTL of the billing lock. Consumers have the same by default. */
 export const LOCK_TTL_MS = 5000;
