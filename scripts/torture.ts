@@ -9,20 +9,8 @@ import { tortureApplication } from '../test/torture/application/tortureApplicati
 import { torture } from '../test/torture/torture';
 import { runTrial } from './trial';
 
-/** The run keeps about 100 bytes of memory for each. */
+/** The run keeps about 100 bytes of memory for each log of the history. */
 const LOGS_MAX = 10_000_000;
-
-/** Takes `--logs N` out of the arguments, because `runTrial` knows only the options that all trials have. */
-function takeLogs(args: string[]): number {
-  const at = args.indexOf('--logs');
-  if (at < 0) return 0;
-  const [, text = ''] = args.splice(at, 2);
-  if (/^\d+$/.test(text) && Number(text) <= LOGS_MAX && args.includes('--application')) return Number(text);
-  console.error(`torture: --logs needs --application, and a whole number up to ${LOGS_MAX}`);
-  process.exit(2);
-}
-
-const logs = takeLogs(process.argv);
 
 runTrial({
   name: 'torture',
@@ -40,12 +28,11 @@ runTrial({
   },
   mode: {
     option: '--application',
-    run: async ({ amount, ...options }) => {
+    size: { option: '--logs', most: LOGS_MAX },
+    run: ({ amount, ...options }, logs) => {
       // These nodes and programs do not start by an npm script, which would compile the package.
       execFileSync(process.execPath, [join(__dirname, 'build')], { stdio: 'inherit' });
-      const result = await tortureApplication({ seconds: amount, logs, ...options });
-      if (result.fault === null || logs === 0) return result;
-      return { ...result, fault: `${result.fault}\nadd --logs ${logs} to the next command` };
+      return tortureApplication({ seconds: amount, logs, ...options });
     },
   },
 });

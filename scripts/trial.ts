@@ -40,8 +40,15 @@ export interface Trial {
   readonly most: number;
   readonly usual: number;
   readonly run: (options: TrialOptions) => Promise<TrialResult>;
-  /** Another run, and the option that chooses it. */
-  readonly mode?: { readonly option: `--${string}`; readonly run: Trial['run'] };
+  readonly mode?: Mode;
+}
+
+/** Another run of a trial, and the option that chooses it. */
+interface Mode {
+  readonly option: `--${string}`;
+  /** A number that only this run takes. It is 0 unless its option is given. */
+  readonly size: { readonly option: `--${string}`; readonly most: number };
+  readonly run: (options: TrialOptions, size: number) => Promise<TrialResult>;
 }
 
 /** Runs a trial as a program: status 0 only if nothing was wrong, 1 if something was, 2 for wrong options. */
@@ -57,12 +64,14 @@ export function runTrial(trial: Trial): void {
 
 async function statusOf(trial: Trial): Promise<number> {
   const { name, unit, least, most, usual, mode } = trial;
-  const modeUsage = mode === undefined ? '' : `[${mode.option}] `;
+  const modeUsage = mode === undefined ? '' : `[${mode.option} [${mode.size.option} 0..${mode.size.most}]] `;
   const usage = `usage: npm run ${name} -- ${modeUsage}--${unit} N --seed N (whole numbers, ${unit} from ${least} to ${most})`;
   const { values }: { values: Record<string, string | boolean | undefined> } = parseArgs({
     options: {
       help: { type: 'boolean' },
-      ...(mode === undefined ? {} : { [mode.option.slice(2)]: { type: 'boolean' } }),
+      ...(mode === undefined
+        ? {}
+        : { [mode.option.slice(2)]: { type: 'boolean' }, [mode.size.option.slice(2)]: { type: 'string' } }),
       [unit]: { type: 'string', default: String(usual) },
       seed: { type: 'string', default: String(Math.floor(Math.random() * 2 ** 31)) },
     },
@@ -73,14 +82,16 @@ async function statusOf(trial: Trial): Promise<number> {
   }
   const amount = wholeNumber(values[unit]);
   const seed = wholeNumber(values['seed']);
-  if (!(amount >= least && amount <= most && seed <= SEED_MAX)) {
+  const chosen = mode !== undefined && values[mode.option.slice(2)] === true ? mode : null;
+  const size = wholeNumber(values[mode?.size.option.slice(2) ?? ''] ?? '0');
+  if (!(amount >= least && amount <= most && seed <= SEED_MAX && size <= (chosen?.size.most ?? 0))) {
     console.error(usage);
     return 2;
   }
   const options = `--${unit} ${amount} --seed ${seed}`;
-  if (mode === undefined || values[mode.option.slice(2)] !== true)
-    return passed(trial, amount, seed, options);
-  return passed({ ...trial, run: mode.run }, amount, seed, `${mode.option} ${options}`);
+  if (chosen === null) return passed(trial, amount, seed, options);
+  const run: Trial['run'] = (trialOptions) => chosen.run(trialOptions, size);
+  return passed({ ...trial, run }, amount, seed, `${chosen.option} ${chosen.size.option} ${size} ${options}`);
 }
 
 async function passed(trial: Trial, amount: number, seed: number, options: string): Promise<number> {
