@@ -31,6 +31,7 @@ import { type LogRecord, StartedNode } from '../cli/cluster/StartedNode';
 const USAGE = `npx mokka-cluster start, or in a clone npm start
 
 Runs three nodes with the demo keys on this machine, with one prompt: type help there to list the commands.
+The nodes stop at the end of its input, so a script must keep stdin open.
 It takes no arguments, and reads these environment variables:
 
   DATA_DIR    where the nodes store their data (default: data)

@@ -196,7 +196,7 @@ function minAgeOrFault(given: unknown): Pick<Settings, 'minAgeMs' | 'minAgeFault
     warnOnce(
       'consume minAgeMs value',
       minAgeFault,
-      'A consumer that had no minAgeMs runs each event at once',
+      'It counts as 0, so events run at once. If the consumer has saved a minAgeMs, it ends instead',
     );
     return { minAgeMs: 0, minAgeFault };
   }

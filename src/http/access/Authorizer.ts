@@ -100,13 +100,7 @@ export class Authorizer {
 
   private knownGrant(authorization: string | undefined): Grant {
     const token = BEARER.exec(authorization ?? '')?.[1];
-    if (token === undefined)
-      throw unauthenticated(
-        authorization === undefined
-          ? 'the request has no token: send Authorization: Bearer TOKEN'
-          : 'the Authorization header must have the form Bearer TOKEN',
-        CHALLENGE,
-      );
+    if (token === undefined) throw unauthenticated(whyNoToken(authorization), CHALLENGE);
     const grant = this.tokens.grantOf(token);
     if (grant === null)
       throw unauthenticated(
@@ -127,4 +121,11 @@ function isSame(one: Buffer, other: Buffer): boolean {
 
 function unauthenticated(message: string, challenge: string): StatusError {
   return new StatusError(401, 'UNAUTHENTICATED', message, { 'www-authenticate': challenge });
+}
+
+function whyNoToken(authorization: string | undefined): string {
+  if (authorization === undefined) return 'the request has no token: send Authorization: Bearer TOKEN';
+  if (/^Bearer *$/i.test(authorization))
+    return 'the token is empty: check the variable or file that you read it from';
+  return 'the Authorization header must have the form Bearer TOKEN';
 }

@@ -56,6 +56,11 @@ describe('tokens', () => {
     },
   );
 
+  test('an empty token, as from a variable that is not set, is named as the cause', async () => {
+    const answer = await opened.fetch('/v1/info', { headers: { authorization: 'Bearer ' } });
+    expect(await answer.text()).toContain('the token is empty');
+  });
+
   test('probes and the OpenAPI document need no token, and a log needs one', async () => {
     const headers = { authorization: '' };
     for (const path of ['/livez', '/readyz', '/openapi.json'])
