@@ -5,6 +5,9 @@ import { json } from 'node:stream/consumers';
 import { connect, consume, type ConsumedEvent, type Transaction } from 'mokka-cluster/client';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '', PORT = '8080', REMIND_MS = '1800000' } = process.env;
+if (!MOKKA_URL || !MOKKA_TOKEN) throw new Error('set MOKKA_URL and MOKKA_TOKEN');
+if (!/^\d+$/.test(REMIND_MS)) throw new Error('REMIND_MS must be a number of ms');
+
 const ORDERS = 'shop/orders/';
 const BODY_BYTES_MAX = 1024;
 const WAIT_MS_MAX = 5000;
@@ -34,7 +37,8 @@ async function pay(tx: Transaction, id: string): Promise<Reply> {
 
 function isOrder(body: unknown): body is Order {
   if (typeof body !== 'object' || body === null || !('item' in body && 'customer' in body)) return false;
-  return typeof body.item === 'string' && body.item !== '' && Number.isSafeInteger(body.customer);
+  const isText = typeof body.item === 'string' && /^[^\uFFFD]+$/.test(body.item); // U+FFFD: it was not UTF-8
+  return isText && Number.isSafeInteger(body.customer);
 }
 
 async function route(request: IncomingMessage): Promise<Reply> {
@@ -45,7 +49,7 @@ async function route(request: IncomingMessage): Promise<Reply> {
   const bytes = Number(request.headers['content-length'] ?? Infinity);
   if (bytes > BODY_BYTES_MAX) return [400, `send a Content-Length of at most ${BODY_BYTES_MAX}`];
   const body = await json(request).catch(() => null);
-  if (!isOrder(body)) return [400, 'send JSON such as {"item":"tea","customer":7}'];
+  if (!isOrder(body)) return [400, 'send JSON in UTF-8, such as {"item":"tea","customer":7}'];
   const order = JSON.stringify({ item: body.item, customer: body.customer });
   return (await log.transaction((tx) => place(tx, id, order))).result;
 }
@@ -65,7 +69,7 @@ async function remind(event: ConsumedEvent<Order>): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  const stopped = once(process, 'SIGTERM');
+  const signals = [once(process, 'SIGTERM'), once(process, 'SIGINT')];
   const orders = { keyPrefix: ORDERS, codec: JSON };
   const consumers = [
     consume<Order>(log, 'shop/mailer', orders, (event) => sendMail('thanks', event)),
@@ -80,7 +84,7 @@ async function main(): Promise<void> {
   });
   await once(server.listen(Number(PORT), '127.0.0.1'), 'listening');
   console.log('listening on', server.address());
-  await Promise.race([stopped, ...consumers.map(({ done }) => done)]);
+  await Promise.race([...signals, ...consumers.map(({ done }) => done)]);
 
   // Requests and mails in flight get time to end. Another instance then takes over, and repeats no mail.
   setTimeout(() => server.closeAllConnections(), WAIT_MS_MAX).unref();

@@ -84,8 +84,9 @@ test('bad input gets its reason, and stores nothing', async () => {
     '{"item":"tea"}',
     '{"item":"","customer":7}',
     TEA.replace('7', '"7"'),
+    Buffer.from(TEA.replace('tea', 'café'), 'latin1'),
   ])
-    expect(await shop.put('bad', body)).toBe(`400 send JSON such as ${TEA}`);
+    expect(await shop.put('bad', body)).toBe(`400 send JSON in UTF-8, such as ${TEA}`);
   for (const body of [TEA.padEnd(1025), new Blob([TEA]).stream()])
     expect(await shop.put('bad', body)).toBe('400 send a Content-Length of at most 1024');
   expect(await shop.put('x'.repeat(65), TEA)).toMatch(/^404 use PUT/);
@@ -94,6 +95,17 @@ test('bad input gets its reason, and stores nothing', async () => {
 
   expect(await shop.put('bad', '{"item":"tea","customer":7,"email":"ann"}'.padEnd(1024))).toBe('201 ordered');
   expect(await eventsOf('bad')).toMatchObject([{ log: { value: { value: TEA } } }]);
+});
+
+test.each([
+  ['MOKKA_URL', ''],
+  ['MOKKA_TOKEN', ''],
+  ['REMIND_MS', ''],
+  ['REMIND_MS', '30m'],
+])('with %s set to "%s", the shop names the variable and does not start', async (name, value) => {
+  const env = { ...environmentOf(http), PORT: '0', [name]: value };
+  const { status, stdout, stderr } = await runToEnd(compiled('shop.ts'), { env, timeout: STEP_MS_MAX });
+  expect([status, stdout, /^Error: .*/m.exec(stderr)?.[0]]).toEqual([1, '', expect.stringContaining(name)]);
 });
 
 test('after kill -9, each order is stored once and mailed, and only the unpaid one gets a reminder', async () => {
@@ -155,12 +167,12 @@ test('SIGTERM ends the request in flight and frees the consumers, and no mail is
   expect(second.mails('thanks', 'before')).toEqual([]);
 });
 
-test('a request whose body never comes does not hold up the stop', async () => {
+test('a request whose body never comes does not hold up the stop by Ctrl-C', async () => {
   const { host, program } = await startShop();
   const headers = { expect: '100-continue', 'content-length': TEA.length };
   const silent = request(`http://${host}/orders/silent`, { method: 'PUT', headers, agent: false });
   await once(silent, 'continue');
-  program.child.kill('SIGTERM');
+  program.child.kill('SIGINT');
   await once(silent, 'error');
   expect(await program.ended).toMatchObject({ status: 0, stderr: '' });
 });
