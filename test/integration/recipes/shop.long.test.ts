@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { listConsumers, type LogClient } from '../../../src/client';
+import { randomToken } from '../../../src/http/access/tokenFile';
 import { all } from '../../support/all';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
@@ -84,6 +85,7 @@ test('bad input gets its reason, and stores nothing', async () => {
     '{"item":"tea"}',
     '{"item":"","customer":7}',
     TEA.replace('7', '"7"'),
+    TEA.replace('7', '7.5'),
     Buffer.from(TEA.replace('tea', 'café'), 'latin1'),
   ])
     expect(await shop.put('bad', body)).toBe(`400 send JSON in UTF-8, such as ${TEA}`);
@@ -95,6 +97,22 @@ test('bad input gets its reason, and stores nothing', async () => {
 
   expect(await shop.put('bad', '{"item":"tea","customer":7,"email":"ann"}'.padEnd(1024))).toBe('201 ordered');
   expect(await eventsOf('bad')).toMatchObject([{ log: { value: { value: TEA } } }]);
+});
+
+test('the pairs of an order expire after a month, and its payment needs PUT and can be repeated', async () => {
+  const shop = await startShop();
+  await shop.put('bill', TEA);
+  const response = await fetch(`http://${shop.host}/orders/bill/payment`);
+  expect(`${response.status} ${await response.text()}`).toMatch(/^404 use PUT/);
+  for (const prefix of ['shop/placed/', 'shop/unpaid/'])
+    expect(await log.kv(prefix).get('bill')).toMatchObject({ ttlMs: 30 * 86_400_000 });
+  expect([await shop.put('bill/payment'), await shop.put('bill/payment')]).toEqual(['200 paid', '200 paid']);
+});
+
+test('with a refused token, the shop ends and says why', async () => {
+  const env = { ...environmentOf(http), PORT: '0', MOKKA_TOKEN: randomToken() };
+  const { status, stderr } = await runToEnd(compiled('shop.ts'), { env, timeout: STEP_MS_MAX });
+  expect([status, stderr]).toEqual([1, expect.stringContaining('UNAUTHENTICATED')]);
 });
 
 test.each([
@@ -145,7 +163,7 @@ test('SIGTERM ends the request in flight and frees the consumers, and no mail is
   const first = await startShop();
   await first.put('before', TEA);
   await first.mailed('thanks', 'before');
-  const headers = { expect: '100-continue', 'content-length': TEA.length };
+  const headers = { expect: '100-continue', 'content-length': TEA.length, connection: 'keep-alive' };
   const inFlight = request(`http://${first.host}/orders/during`, { method: 'PUT', headers, agent: false });
   const responded = once(inFlight, 'response') as Promise<[IncomingMessage]>;
   await once(inFlight, 'continue');
@@ -159,6 +177,7 @@ test('SIGTERM ends the request in flight and frees the consumers, and no mail is
   inFlight.end(TEA);
   const [response] = await responded;
   expect(response.resume().statusCode).toBe(201);
+  expect(response.headers.connection).toBe('close');
   expect(await first.program.ended).toMatchObject({ status: 0, stderr: '' });
   expect((await listConsumers(log)).consumers).toMatchObject([{ instance: null }, { instance: null }]);
 

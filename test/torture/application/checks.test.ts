@@ -2,6 +2,8 @@ import type { Backup, KeptLog, RestoredSeries } from './backupChecks';
 import { findViolations, type ObservedLog, type Outcome } from './checks';
 import type { StoredClaim } from './conditionChecks';
 import { FIRST_STOCK, REMIND_AFTER_MS, type Answer, type Batch, type Decision } from './programs/model';
+import { PAST_ORDERS } from './programs/pastOrders';
+import { tally } from './tally';
 
 /** Its key has the logs 2 and 4 before it, and log 8 after it. */
 const WINNER: StoredClaim = { id: 'winner', key: 'old', index: 6, ifKeyLast: 4, isFloor: false };
@@ -31,6 +33,8 @@ const FIRST: Backup = {
   committed: 4,
 };
 const SECOND: Backup = { ...FIRST, series: '2', newSeries: 'trimmed', lastIndex: 8, logs: 3 };
+/** It extends the first series. */
+const ADDED: Backup = { ...FIRST, newSeries: null, lastIndex: 6, logs: 2 };
 const KEPT: KeptLog = { ...LOG, floor: 5, lastIndex: 8, digest: 'd1' };
 const EARLIER: RestoredSeries = {
   name: '1',
@@ -79,6 +83,17 @@ test.each<[string, Partial<Outcome>]>([
   ['a final refusal by a deposed leader', { answers: [answer(0, { kind: 'refused', index: 2 })] }],
   ['a refused condition that is ahead', { answers: [answer(5, { kind: 'refused', index: 4 })] }],
   ['a refusal for a trimmed key', { answers: [answer(4, { kind: 'trimmed', index: 5 })] }],
+  [
+    'an append at a floor that is the last log of its key',
+    withLog({ claims: [{ ...WINNER, isFloor: true }] }),
+  ],
+  ['the first append of a key', withLog({ claims: [{ ...WINNER, key: 'new', ifKeyLast: 0 }] })],
+  [
+    'a refusal for a key without logs',
+    { answers: [{ ...answer(4, { kind: 'refused', index: 0 }), key: 'new' }] },
+  ],
+  ['a series of two backups', { backups: [FIRST, ADDED], restored: [{ ...LAST, name: '1' }] }],
+  ['a trim just past the end of a series', { backups: [FIRST, { ...SECOND, logs: 4 }] }],
 ])('an outcome with %s passes', (_, change) => {
   expect(findViolations({ ...GOOD, ...change })).toEqual([]);
 });
@@ -110,9 +125,11 @@ test.each<[string, Partial<Outcome>]>([
   ['invoices without an order (1): c', withLog({ invoices: ['a', 'b', 'c'] })],
   ['orders without a mail (1): b', { mails: ['a', 'a'] }],
   ['mails without an order (1): c', { mails: ['a', 'b', 'c'] }],
+  ['mails without an order (4): c, d, e', { mails: ['a', 'b', 'c', 'd', 'e', 'f'] }],
   ['items with a wrong read model (1): tea', withPair('sold/tea', '2')],
   ['items with a wrong read model (1): milk', withPair('sold/milk', '1')],
   ['items with a wrong stock (1): tea', withPair('stock/tea', String(FIRST_STOCK - 2))],
+  ['items with a wrong stock (1): tea', withPair('stock/tea', String(FIRST_STOCK - 4))],
   ['pairs of orders that remain (1): unbilled/a', withPair('unbilled/a', '')],
   ['sessions that remain (1): session/a', withPair('session/a', '')],
   [
@@ -127,6 +144,10 @@ test.each<[string, Partial<Outcome>]>([
     'members that differ from the observed log (1): node 0 in lost',
     { ...withPair('lost', ''), members: [LOG] },
   ],
+  [
+    'members that differ from the observed log (1): node 0 in sold/tea',
+    { members: [withPair('sold/tea', '2').log] },
+  ],
   ['orders without a reminder (1): b', { reminders: [reminder('a', 100)] }],
   ['reminders without an order (1): c', { reminders: [...GOOD.reminders, reminder('c', 0)] }],
   ['reminders that came early (1): b by 1 ms', { reminders: [...GOOD.reminders, reminder('b', 199)] }],
@@ -138,20 +159,30 @@ test.each<[string, Partial<Outcome>]>([
     'batches whose finishedBefore is too high (1): the batch from log 4',
     { batches: [batch([1, 2]), { ...batch([4, 6], [8, 8]), finishedBefore: 4 }] },
   ],
+  [
+    'batches whose finishedBefore is too high (1): the batch from log 1',
+    { batches: [{ ...batch([1, 2]), finishedBefore: 2 }, ...GOOD.batches] },
+  ],
   ['events after the last batch (1): log 8', { batches: GOOD.batches.slice(0, -1) }],
   [FALSE_CONDITION, withLog({ claims: [{ ...WINNER, ifKeyLast: 2 }] })],
   [FALSE_CONDITION, withLog({ claims: [{ ...WINNER, ifKeyLast: 5 }] })],
   [FALSE_CONDITION, withLog({ claims: [{ ...WINNER, ifKeyLast: 3, isFloor: true }] })],
   [`${CONTRADICTION}: loser`, { answers: [answer(4, { kind: 'stored', index: 6 })] }],
+  [`${CONTRADICTION}: winner`, { answers: [answer(4, { kind: 'stored', index: 8 }, 'winner')] }],
   [`${CONTRADICTION}: winner`, { answers: [answer(4, { kind: 'refused', index: 6 }, 'winner')] }],
   [FALSE_REASON, { answers: [answer(4, { kind: 'refused', index: 4 })] }],
   [FALSE_REASON, { answers: [answer(4, { kind: 'refused', index: 5 })] }],
   [FALSE_REASON, { answers: [answer(4, { kind: 'refused', index: 0 })] }],
   [FALSE_REASON, { answers: [answer(4, { kind: 'trimmed', index: 3 })] }],
+  [FALSE_REASON, { answers: [{ ...answer(2, { kind: 'trimmed', index: 3 }), committed: 4 }] }],
   ['backups that lack a committed log (1): 1 to log 4', { backups: [{ ...FIRST, committed: 5 }, SECOND] }],
   [`${NO_REASON} damaged`, { backups: [FIRST, { ...SECOND, newSeries: 'damaged' }] }],
   [`${NO_REASON} first`, { backups: [FIRST, { ...SECOND, newSeries: 'first' }] }],
   [`${NO_REASON} trimmed`, { backups: [FIRST, { ...SECOND, logs: 5 }] }],
+  [
+    `${NO_REASON} trimmed`,
+    { backups: [FIRST, ADDED, SECOND], restored: [{ ...EARLIER, lastIndex: 6 }, LAST] },
+  ],
   ['backups that no restore reaches (1): 1 to log 4', { restored: [{ ...EARLIER, lastIndex: 3 }, LAST] }],
   [`${WRONG_SERIES} the last hash`, { restored: [{ ...EARLIER, found: { ...LOG, lastHash: 'bad' } }, LAST] }],
   [`${WRONG_SERIES} deleted`, { restored: [{ ...EARLIER, found: withPair('deleted', '').log }, LAST] }],
@@ -164,4 +195,37 @@ test.each<[string, Partial<Outcome>]>([
   ['things that never happened (1): trims', { counts: new Map([['trims', 0]]) }],
 ])('an outcome with one flaw fails with "%s"', (line, flaw) => {
   expect(findViolations({ ...GOOD, ...flaw })).toEqual([line]);
+});
+
+describe('the tally', () => {
+  const OF_HISTORY = 'conditions that held for a log of the history';
+
+  test('counts the answers and the backups of each kind apart', () => {
+    const answers = [
+      ...GOOD.answers,
+      answer(2, { kind: 'refused', index: 6 }),
+      answer(4, { kind: 'trimmed', index: 5 }),
+    ];
+    const backups: Backup[] = [FIRST, ADDED, { ...SECOND, version: 'today' }];
+    expect(Object.fromEntries(tally({ ...GOOD, answers, backups }, 0))).toMatchObject({
+      'conditions that got CONDITION_FAILED': 2,
+      'conditions that got TRIMMED': 1,
+      'backups at a node of 0.7.0': 2,
+      'backups at a node of today': 1,
+      'series that a trim has passed': 1,
+    });
+  });
+
+  test('counts a condition for the history only if it names a log of it, and no floor', () => {
+    const past = { ...WINNER, key: `${PAST_ORDERS}a` };
+    const count = (claim: StoredClaim) =>
+      new Map(tally({ ...GOOD, ...withLog({ claims: [claim] }) }, 4)).get(OF_HISTORY);
+    expect([past, { ...past, ifKeyLast: 5 }, { ...past, isFloor: true }, WINNER].map(count)).toEqual([
+      1, 0, 0, 0,
+    ]);
+  });
+
+  test('asks for no such condition in a run without a history', () => {
+    expect(new Map(tally(GOOD, 0)).has(OF_HISTORY)).toBe(false);
+  });
 });
