@@ -1,4 +1,3 @@
-# syntax=docker/dockerfile:1
 # From the root of the repository: docker build -f scripts/deploy/Dockerfile -t mokka-cluster .
 
 FROM node:22-bookworm-slim AS build

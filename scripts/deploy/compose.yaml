@@ -11,6 +11,8 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
   ulimits: { nofile: 65536 }
+  # Docker's own logs have no limit, and share a disk with the volumes.
+  logging: { driver: json-file, options: { max-size: 10m, max-file: '5' } }
   healthcheck:
     test: ['CMD', 'mokka-cluster', 'health']
     interval: 10s

@@ -77,6 +77,13 @@ describe('the systemd unit', () => {
     expect(Number(values('TimeoutStopSec')[0]) * 1000).toBeGreaterThan(STOP_MS_MAX);
   });
 
+  test('never gives up on a node that cannot listen yet', () => {
+    expect(values('RestartPreventExitStatus').map(Number)).not.toContain(
+      new StartError('CANNOT_LISTEN', '').exitStatus,
+    );
+    expect(values('StartLimitIntervalSec')).toEqual(['0']);
+  });
+
   const analyze = (...args: readonly string[]): SpawnSyncReturns<string> =>
     spawnSync('systemd-analyze', args, { encoding: 'utf8' });
   const installed = analyze('--version').status === 0;
