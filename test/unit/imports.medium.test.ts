@@ -36,7 +36,7 @@ test('the short tests import no development package that npm test leaves out', (
   const { devDependencies } = jest.requireActual<{ devDependencies: object }>('../../package.json');
   const files = new Set(
     namesBelow(join(REPOSITORY, 'test'))
-      .filter((name) => /(?<!\.(medium|slow|long|wine))\.test\.ts$/.test(name))
+      .filter((name) => /(?<!\.(medium|slow|long|wine|guest))\.test\.ts$/.test(name))
       .map((name) => join(REPOSITORY, 'test', name)),
   );
   for (const file of files) for (const imported of importsOf(file)) files.add(imported);
