@@ -13,8 +13,8 @@ const KILL_EVERY = 4;
 /** A small increment is complete about this long after it was begun. */
 const KILL_AFTER_MS_MAX = 10;
 
-/** The errors of a backup whose node is down, rejoins, has no leader, or trims faster than the copy. */
-const EXCUSED = ['NODE_UNREACHABLE', 'NO_LEADER', 'TRIMMED'];
+/** The errors of a backup whose node is down, has no leader, still reads its pairs, or trims faster than the copy. */
+const EXCUSED = ['NODE_UNREACHABLE', 'NO_LEADER', 'BUSY', 'TRIMMED'];
 
 interface Printed {
   readonly result?: Pick<Backup, 'series' | 'newSeries' | 'lastIndex' | 'logs'>;
