@@ -47,7 +47,7 @@ export class Guest {
     await until(STEP_MS_MAX / 2, what, succeeds, () => printed);
   }
 
-  /** Cuts the power, and boots again. What the guest has not synced is lost. */
+  /** Cuts the power, and boots again. The guest loses all writes that it has not synced. */
   async reset(): Promise<void> {
     await this.end();
     this.qemu = this.emulate();

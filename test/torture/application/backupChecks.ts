@@ -2,7 +2,7 @@
 import { differences, type MemberState, type Offenders } from './compare';
 import type { Version } from './releases';
 
-/** What `backup --into --json` has printed, and the state before it. */
+/** The result of `backup --into --json`, and the state before that backup. */
 export interface Backup {
   /** The name of the series' folder. */
   readonly series: string;

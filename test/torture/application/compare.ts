@@ -1,4 +1,4 @@
-/** What the checks share. */
+/** The types and comparisons that all checks of the application use. */
 
 /** For each check, by its name, the things that fail it. */
 export type Offenders = Record<string, readonly string[]>;
