@@ -162,7 +162,15 @@ test('folders run their files of every kind and no others, with all planted bugs
     'git -c user.name=a -c user.email=a@example.com -c commit.gpgsign=false commit -q --allow-empty -m a';
   const hash = await runToEnd(['sh', '-c', `git init -q && ${commit} && git rev-parse HEAD`], { cwd: clone });
   const seed = Number.parseInt(hash.stdout.slice(0, 7), 16);
-  const ran = [SHORT, MEDIUM, SLOW, WINE, GUEST, ...LONG.slice(0, 2), `plants ${SHARES.join()} of ${seed}`].sort();
+  const ran = [
+    SHORT,
+    MEDIUM,
+    SLOW,
+    WINE,
+    GUEST,
+    ...LONG.slice(0, 2),
+    `plants ${SHARES.join()} of ${seed}`,
+  ].sort();
   const ended = await run(['test/a', 'test/c'], { CI_SEED: undefined });
   expect(ended).toMatchObject({ status: 0, ran, last: '8 passed, 0 failed' });
   expect(ended.stdout.match(/(?<=^installed ).*/gm)).toEqual(['basic', 'long', 'wine', 'guest']);
