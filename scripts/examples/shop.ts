@@ -89,7 +89,7 @@ async function main(): Promise<void> {
   // Requests and mails in flight get time to end. Another instance then takes over, and repeats no mail.
   setTimeout(() => server.closeAllConnections(), WAIT_MS_MAX).unref();
   const stops = consumers.map(({ stop }) => stop({ deadline: WAIT_MS_MAX }));
-  await Promise.all([once(server.close(), 'close'), ...stops]);
+  await Promise.all([new Promise((closed) => server.close(closed)), ...stops]);
   await log.close();
 }
 

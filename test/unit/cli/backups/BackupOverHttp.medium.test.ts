@@ -59,7 +59,7 @@ beforeEach(() => {
   jest.spyOn(Math, 'random').mockReturnValue(0.001);
 });
 afterEach(() => jest.restoreAllMocks());
-afterAll(() => once(server.close(), 'close'));
+afterAll(() => new Promise((resolve) => server.close(resolve)));
 
 /** A source whose node gives these answers in turn. */
 function answering(...given: Answer[]): BackupOverHttp {
