@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { backupOutput, seriesOutput } from '../cli/backups/backupOutput';
 import { backupSourceOf, type BackupExtent } from '../cli/backups/backupSource';
 import { connectToChosen } from '../cli/local/runningNodes';
+import { limitHeap } from '../cli/process/limitHeap';
 import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
 import { chosenNode, localDirectory, NODE_OPTION, type ChosenNode } from '../cli/shell/chosenNode';
 import { badArgument, oneFile, type Values } from '../cli/shell/parseOptions';
@@ -53,6 +54,7 @@ export const program = defineProgram(USAGE, {
   laterOptions: ['into', 'full', 'token-file', 'ca'],
   run: async (values, words, { env, progress }) => {
     checkOptions(values, words);
+    limitHeap();
     const { into, url, full = false, unconfirmed = false, all = false, json = false } = values;
     const path = resolve(
       into === undefined ? oneFile(words, 'backup OUT') : oneFile([into], 'backup --into FOLDER'),

@@ -6,7 +6,7 @@ import { withPrefixAdvice } from '../cli/shell/prefixAdvice';
 import { defineProgram, type Shell } from '../cli/shell/Program';
 import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
-import { limitHeap } from '../cli/transfer/limitHeap';
+import { limitHeap } from '../cli/process/limitHeap';
 import { stdoutJson } from '../cli/process/stdoutJson';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { indexOrTime, TIME_FORMS } from '../cli/shell/indexOrTime';

@@ -1,5 +1,6 @@
 /** `mokka-cluster import FILE`: appends the logs in a file of NDJSON, or in stdin. See docs/import.md. */
 import { fstatSync } from 'node:fs';
+import { limitHeap } from '../cli/process/limitHeap';
 import { grouped } from '../cli/process/ProgressLine';
 import { REMOTE_OPTIONS, requireOwnStdin, type RemoteValues } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
@@ -12,7 +13,6 @@ import { ConsumerRecords } from '../cli/transfer/ConsumerRecords';
 import { FileImport } from '../cli/transfer/FileImport';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { importStream } from '../cli/transfer/importStream';
-import { limitHeap } from '../cli/transfer/limitHeap';
 import { PROGRESS_ENDING, ProgressFile } from '../cli/transfer/ProgressFile';
 import { withEnding } from '../cli/transfer/transferErrors';
 import { commandFor } from '../client/consumers/consumerErrors';

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { backupOutput, pointInWords } from '../cli/backups/backupOutput';
 import { chooseBackup, chooseEnd, laterEndWarnings, parseUntil, untilOf } from '../cli/backups/restoreChoice';
+import { limitHeap } from '../cli/process/limitHeap';
 import { TIME_FORMS } from '../cli/shell/indexOrTime';
 import { oneFile } from '../cli/shell/parseOptions';
 import { defineProgram, JSON_OPTION, type Output } from '../cli/shell/Program';
@@ -41,6 +42,7 @@ export const program = defineProgram(USAGE, {
     const { 'same-cluster': sameCluster = false } = values;
     const path = oneFile(words, 'restore FILE');
     const until = values.until === undefined ? undefined : parseUntil(values.until);
+    limitHeap();
     const config = readConfig(env);
     const owner = { clusterId: foundersOf(config).fingerprint, publicKey: config.keys.publicKey };
     const members = changedMembers(config);

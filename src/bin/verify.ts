@@ -12,6 +12,7 @@ import { allSeries, type Series } from '../storage/backup/Series';
 import { MARKER_NAME } from '../storage/directory/MarkerFile';
 import { escapeControls } from '../text/escapeControls';
 import { verifyBackup } from '../storage/backup/verifyBackup';
+import { limitHeap } from '../cli/process/limitHeap';
 import { grouped, type ProgressLine } from '../cli/process/ProgressLine';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { verifyStore, type VerifiedStore } from '../storage/durable/verifyStore';
@@ -36,6 +37,7 @@ export const program = defineProgram(USAGE, {
         'expected a directory such as data/node-0, or a backup: npx mokka-cluster verify DIRECTORY',
       );
     paths.forEach(requireWorkingDirectory);
+    limitHeap();
     const series = mayHaveSeries(first) ? allSeries(first) : [];
     if (!isFile(first) && series.length === 0) return verifyDirectories(paths, progress);
     if (others.length > 0)

@@ -1,4 +1,4 @@
-/** The programs `import` and `export`. */
+/** The programs `import` and `export`. The limits of the heap also hold for backups. */
 
 import { KiB, MiB } from './bytes';
 

@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { namesBelow } from '../../support/namesBelow';
 import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Says how many calls of a small function V8 takes to optimise it, up to a million. */
 const COUNT_CALLS = `
@@ -171,7 +172,7 @@ test.each([
     process.env.MOKKA_V8_FLAGS = '${value}';
     globalThis.setInterval = (fit) => (fit(), { unref() {} });
     const { tuneForIdle, tuneForLoad, tuneByPairs } = require('./dist/node/tuneForLoad.js');
-    const { limitHeap } = require('./dist/cli/transfer/limitHeap.js');
+    const { limitHeap } = require('./dist/cli/process/limitHeap.js');
     for (const tune of [tuneForIdle, tuneForLoad, () => tuneByPairs(() => 1e6), limitHeap]) {
       let isSet = false;
       require('v8').setFlagsFromString = () => (isSet = true);
@@ -182,6 +183,18 @@ test.each([
     expect(output([], code, 'tuned')).toBe(`${setsFlags}\n`.repeat(4));
   },
 );
+
+test.each(['backup', 'verify', 'restore', 'import'])('the command %s limits its heap', (command) => {
+  const folder = temporaryFolder();
+  const printFlags = join(folder, 'printFlags.js');
+  writeFileSync(printFlags, `require('v8').setFlagsFromString = console.log;`);
+  const { stdout } = spawnSync(
+    process.execPath,
+    ['--require', printFlags, join(REPOSITORY, 'dist/bin/mokkaCluster.js'), command, 'missing'],
+    { cwd: folder, encoding: 'utf8' },
+  );
+  expect(stdout).toContain('--heap-growing-percent=100\n--semi-space-growth-factor=');
+});
 
 test('only v8Flags.ts sets flags, so that its switch covers all', () => {
   const setting = namesBelow(join(REPOSITORY, 'src')).filter(

@@ -1,7 +1,10 @@
 import { TRANSFER_HEAP_GROWTH_PERCENT, TRANSFER_YOUNG_BYTES } from '../../limits';
 import { limitYoungGeneration, setHeapGrowth } from '../../system/v8Flags';
 
-/** Keeps the heap of an import or export small. V8 would let it grow, though it holds few logs at a time. */
+/**
+ * Keeps the heap small in a command that reads or writes a whole log. V8 would let it grow, though it holds
+ * few logs at a time.
+ */
 export function limitHeap(): void {
   setHeapGrowth(TRANSFER_HEAP_GROWTH_PERCENT);
   limitYoungGeneration(TRANSFER_YOUNG_BYTES);
