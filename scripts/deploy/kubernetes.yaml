@@ -108,7 +108,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 2
           resources:
-            # Enough for a million pairs with keys of 60 bytes: see Sizes in docs/performance.md.
+            # Enough for a million pairs with keys of 50 bytes: see Sizes in docs/performance.md.
             requests: { cpu: 250m, memory: 768Mi }
           securityContext:
             allowPrivilegeEscalation: false
