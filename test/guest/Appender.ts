@@ -35,16 +35,18 @@ export class Appender {
     }
   }
 
-  /** Checks that each node has all acknowledged logs, and no other. */
+  /**
+   * Checks that each node has all acknowledged logs, and no other. A node refuses the read during an election.
+   * Its first answer must be complete, since the leader confirms it.
+   */
   async expectAll(): Promise<void> {
+    await this.ready();
     for (const member of MEMBERS) {
-      await this.guest.until(
-        `node ${member} has the last log`,
-        this.ask(member, `/v1/log/${this.values.length}`),
+      const page = await this.guest.until(
+        `node ${member} answers a read`,
+        this.ask(member, '/v1/log?from=1'),
       );
-      const { logs } = JSON.parse(await this.guest.run(this.ask(member, '/v1/log?from=1'))) as {
-        logs: { log: { value: { value: string } } }[];
-      };
+      const { logs } = JSON.parse(page) as { logs: { log: { value: { value: string } } }[] };
       expect(logs.map(({ log }) => log.value.value)).toEqual(this.values);
     }
   }

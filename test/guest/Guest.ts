@@ -36,15 +36,15 @@ export class Guest {
     return stdout.trim();
   }
 
-  /** Repeats a script until it succeeds. */
-  async until(what: string, script: string): Promise<void> {
+  /** Repeats a script until it succeeds, and returns the stdout of that run. */
+  async until(what: string, script: string): Promise<string> {
     let printed = '';
-    const succeeds = async (): Promise<true | undefined> => {
+    const succeeds = async (): Promise<string | undefined> => {
       const { status, stdout, stderr } = await this.attempt(`(${script}) || { sleep 2; exit 1; }`);
       printed = stdout + stderr;
-      return status === 0 || undefined;
+      return status === 0 ? stdout.trim() : undefined;
     };
-    await until(STEP_MS_MAX / 2, what, succeeds, () => printed);
+    return until(STEP_MS_MAX / 2, what, succeeds, () => printed);
   }
 
   /** Cuts the power, and boots again. The guest loses all writes that it has not synced. */
