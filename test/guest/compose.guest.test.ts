@@ -76,11 +76,11 @@ const OVERRIDE = { services: Object.fromEntries(MEMBERS.map((member) => [`node-$
       ${makeFolder}
       (umask 077; echo "MOKKA_TOKEN=$(CLUSTER_CONFIG=cluster/shared/cluster.json npx mokka-cluster token create --scope read)" >/srv/mokka-backup.env)
       echo '${backup.join('\n')}' >/root/backup.sh
+      sh /root/backup.sh
       echo '* * * * * root flock -n /run/backup sh /root/backup.sh >>/root/backup.log 2>&1' >/etc/cron.d/backup`);
-    await guest.until('cron has begun a series', `cat backup.log && grep -qF ', written to ' backup.log`);
     await appender.append();
     await guest.until(
-      'cron has added the new logs',
+      'cron has run',
       `cat backup.log && grep -qF ' to ${appender.values.length}), written' backup.log`,
     );
     await guest.run('rm /etc/cron.d/backup; flock /run/backup true');
