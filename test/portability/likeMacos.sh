@@ -42,10 +42,13 @@ as_user=()
 if [ "$(id -u)" -eq 0 ]; then
   # The plain user gets copies: the originals may be in root's home, and stay root's.
   node scripts/build
-  cp "$node" "$place/node"
+  mkdir -p "$place"/node/{bin,lib}
+  cp "$node" "$place/node/bin/node"
+  # conda-forge's build loads its libraries from ../lib.
+  ldd "$node" | sed -n 's|.* => \(.*/bin/\.\./lib/.*\) (.*|\1|p' | xargs -r -d '\n' cp -t "$place/node/lib"
   cp -RL "$npm" "$place/npm"
   cp -a . "$place/checkout"
-  node=$place/node npm=$place/npm checkout=$place/checkout
+  node=$place/node/bin/node npm=$place/npm checkout=$place/checkout
   rm -f "$checkout"/test-results*.json
   chown -hR "$NOBODY:$NOBODY" "$place"
   as_user=(setpriv --reuid "$NOBODY" --regid "$NOBODY" --clear-groups)
