@@ -21,6 +21,8 @@ export class Instance {
   readonly ended: Promise<void>;
   private failure: { readonly thrown: unknown } | null = null;
   private work: ConsumerWork | null = null;
+  /** The error that has ended the last work. */
+  private workError: unknown;
   private readonly stopping = new AbortController();
   private readonly ownLocks = new OwnLocks();
   private readonly report: Report;
@@ -92,7 +94,11 @@ export class Instance {
         await log[LOCKS].keepHolding(put, options, (ending, lock) => this.workUnder(lock, ending));
         return;
       } catch (thrown) {
-        if (this.isStopped) return;
+        if (this.isStopped) {
+          // The stop has begun during the release of the lock. The failed work's events may be repeated.
+          if (thrown === this.workError) onError(thrown);
+          return;
+        }
         if (!isRetryable(thrown)) throw thrown;
         onError(thrown);
         // Without a lock, a consumer that was just reset would look stopped, and could be removed.
@@ -111,6 +117,9 @@ export class Instance {
     this.work = new ConsumerWork({ settings, report, start, ownLocks, dueTimes, stopping }, lock);
     try {
       await this.work.run();
+    } catch (thrown) {
+      this.workError = thrown;
+      throw thrown;
     } finally {
       unlisten();
       this.work = null;

@@ -1,4 +1,5 @@
 import { RequestError } from '../../../../src';
+import { LockWrites } from '../../../../src/client/locks/LockWrites';
 import {
   awaited,
   containing,
@@ -105,6 +106,29 @@ describe('an instance that is stopped', () => {
       [containing('no node has confirmed the last save')],
     ]);
   });
+
+  test.each([
+    ['stop', 'UNKNOWN_OUTCOME'],
+    ['stop', 'FORBIDDEN'],
+    ['close', 'UNKNOWN_OUTCOME'],
+  ] as const)(
+    'by %s while it releases its lock after a save with %s reports that error',
+    async (by, code) => {
+      const instance = node.startAtOnce();
+      instance.onSave = (commit, [log]) =>
+        log?.key.endsWith('#progress') ? Promise.reject(new RequestError(code, 'of the save')) : commit();
+      jest.spyOn(LockWrites.prototype, 'delete').mockImplementation(async () => {
+        void (by === 'stop' ? instance.consumer.stop() : instance.client.log.close());
+        await sleep(10);
+        return 0;
+      });
+      await pass(1000);
+      expect([instance.done.outcome, instance.errors]).toEqual([
+        'resolved',
+        [containing(`${code} of the save`)],
+      ]);
+    },
+  );
 
   test.each([0, 1, 2, 4, 8, 12, 16, 20, 24, 28, 32, 40])(
     '%d turns after its start ends quietly, and leaves no lock',
