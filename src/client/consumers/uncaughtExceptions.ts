@@ -10,9 +10,14 @@ const LISTENERS = Symbol.for('mokka-cluster:listeners for uncaught exceptions');
 
 /** Calls `listener` at each uncaught exception, before the program's own listeners. */
 export function onUncaught(listener: () => void): Cancel {
-  const listeners = ((globalThis as { [LISTENERS]?: Set<() => void> })[LISTENERS] ??= startMonitor());
+  const listeners = uncaughtListeners();
   listeners.add(listener);
   return () => void listeners.delete(listener);
+}
+
+/** The listeners of this process. */
+export function uncaughtListeners(): Set<() => void> {
+  return ((globalThis as { [LISTENERS]?: Set<() => void> })[LISTENERS] ??= startMonitor());
 }
 
 /** A monitor does not change whether the process ends. Unhandled rejections have no monitor of their own. */

@@ -7,6 +7,7 @@ import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { working } from '../../../../src/client/consumers/ownProcess';
 import { recordKeysOf } from '../../../../src/client/consumers/records';
 import { Saves } from '../../../../src/client/consumers/Saves';
+import { uncaughtListeners } from '../../../../src/client/consumers/uncaughtExceptions';
 import { Random } from '../../../support/Random';
 import { HARM_SEEDS, OPERATOR_SEEDS, profileOf, usesWaitsAndBatches } from '../profiles';
 import { redefine, undoAll, wrap, type Undo } from '../wrap';
@@ -102,6 +103,8 @@ export function simulateConsumers({ keyEvents, pageLogs, prefersMarks }: Consume
   const instances = Object.assign(working(), { add: () => undefined });
   return undoAll([
     () => Reflect.deleteProperty(instances, 'add'),
+    // A crashed instance leaves its listener, which would keep the whole schedule in memory.
+    () => uncaughtListeners().clear(),
     redefine(Backlog.prototype, 'keyBudget', (keyEvents + 0.5) * EVENT_OVERHEAD_LENGTH),
     redefine(Saves.prototype as unknown as { isMarkSmaller: boolean }, 'isMarkSmaller', prefersMarks),
     wrap(reads, 'page', (page, _, keys, from, to, limit) => page(keys, from, to, Math.min(limit, pageLogs))),
