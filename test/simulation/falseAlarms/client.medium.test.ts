@@ -1,5 +1,5 @@
 /** The exceptions in the client's rules. Each must excuse its own case, and no other. */
-import type { ConsumedEvent, EventHandler } from '../../../src/client';
+import type { ConsumedEvent, Consumer, EventHandler } from '../../../src/client';
 import { lastSaveLate } from '../../../src/client/consumers/consumerErrors';
 import { STOP_OVERRUN_MS } from '../../../src/client/consumers/consumerLimits';
 import type { Settings } from '../../../src/client/consumers/settings';
@@ -145,6 +145,25 @@ test.each([
     process.handle(() => void program.call('stop', {}, { within: 100 }, () => new Promise(NOTHING)));
     process.hasCrashed = hasCrashed;
     world.cluster.runUntil(1000 * MS);
+    for (const watch of world.times.watches) watch();
+  });
+  expect(broken).toEqual(rules);
+});
+
+test.each([
+  ['is excused on a slow clock', 0.95, []],
+  ['is reported on an exact clock', 1, ['In time']],
+])('a stop that ends 5,250 ms after its deadline of 10 s %s', async (_, clockRate, rules) => {
+  const broken = await brokenRules((program) => {
+    const { process, world, random } = program;
+    jest.spyOn(process, 'after').mockImplementationOnce(NOTHING);
+    const worker = new Worker(program, new ConsumerChecks(world, PLAN), NOTHING, NOTHING);
+    process.clockRate = clockRate;
+    jest.spyOn(random, 'perMille').mockReturnValue(false);
+    jest.spyOn(random, 'pick').mockReturnValue(10_000);
+    const consumer = { stop: () => new Promise(NOTHING) } as unknown as Consumer;
+    process.handle(() => void worker['end'](consumer, Promise.resolve()));
+    world.cluster.runUntil(15_250 * MS);
     for (const watch of world.times.watches) watch();
   });
   expect(broken).toEqual(rules);

@@ -178,7 +178,8 @@ export class Worker {
     const what = closes ? 'close' : `stop within ${deadline} ms`;
     const givesUpAt = program.process.now() + deadline + STOP_OVERRUN_MS;
     this.instance.isStopped = true;
-    await program.call(what, {}, { within: deadline + OVERRUN_MS }, async () => {
+    const within = deadline / program.process.clockRate + OVERRUN_MS;
+    await program.call(what, {}, { within }, async () => {
       await (closes ? program.client.close() : consumer.stop({ deadline }));
       await done;
     });
