@@ -31,6 +31,8 @@ export class ClientProcess {
   private readonly timers = new Map<SimulatedTimer, number>();
   private readonly lateTimers: (() => void)[] = [];
   private readonly arrived: (() => void)[] = [];
+  /** The events that are left of the event loop's present turn. */
+  private readonly turn: (() => void)[] = [];
 
   constructor(
     readonly name: string,
@@ -105,10 +107,16 @@ export class ClientProcess {
     }
   }
 
-  /** As in Node.js, the timers that are due run before the sockets are read. */
+  /**
+   * As in Node.js, the timers that are due run before the sockets are read. A timer that becomes due during a
+   * block waits for the rest of that turn.
+   */
   resume(): void {
     this.isPaused = false;
-    for (const event of [...this.lateTimers.splice(0), ...this.arrived.splice(0)]) this.handle(event);
+    const { turn, lateTimers, arrived } = this;
+    for (const event of turn.splice(0)) this.handle(event, turn);
+    if (this.cluster.now < this.blockedUntil) return;
+    for (const event of [...lateTimers.splice(0), ...arrived.splice(0)]) this.handle(event, turn);
   }
 
   /** Adds a line to the trace. */

@@ -168,3 +168,17 @@ test.each([
   });
   expect(broken).toEqual(rules);
 });
+
+test('a timer that becomes due during a block fires after the other blocks of that turn, as in Node.js', async () => {
+  const order: string[] = [];
+  await brokenRules(({ process }) => {
+    const block = (): void => {
+      order.push('block');
+      process.block(150);
+    };
+    process.handle(() => setTimeout(() => order.push('timer'), 200));
+    for (let call = 0; call < 4; call++) process.after(5, block);
+    process.cluster.runUntil(1000 * MS);
+  });
+  expect(order).toEqual(['block', 'block', 'block', 'block', 'timer']);
+});
