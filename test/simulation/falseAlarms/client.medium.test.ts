@@ -72,6 +72,25 @@ test.each([
 });
 
 test.each([
+  ['is excused if the next save was stored during the stop', 'other', 5000, []],
+  ['is reported if that save was stored before the stop', 'other', 1000, ['No end']],
+  ['is reported if the lock was taken after the request', RECORDS.lock, 5000, ['No end']],
+])('a late last save 6 s after an operator’s request %s', async (_, keyBetween, storedAt, rules) => {
+  const broken = await brokenRules((program) => {
+    const { world } = program;
+    const logs = [RECORDS.control, keyBetween, RECORDS.progress].map((key, before) => {
+      const at = key === RECORDS.progress ? storedAt : 0;
+      return { index: before + 1, key, tag: '', kv: 'put', runEnd: before + 1, at } as const;
+    });
+    jest.spyOn(world.logs, 'all', 'get').mockReturnValue(logs);
+    world.cluster.runUntil(6000 * MS);
+    const worker = new Worker(program, new ConsumerChecks(world, PLAN), NOTHING, NOTHING);
+    worker['reported'](String(lastSaveLate({ name: NAME } as Settings)));
+  });
+  expect(broken).toEqual(rules);
+});
+
+test.each([
   ['is excused if a slow cluster has had it for 2 s', true, {}, 2000, []],
   ['is reported if that cluster has had it for a second', true, {}, 1000, ['No end']],
   ['is reported if only an ordinary save was sent', true, { lock: 1 }, 2000, ['No end']],

@@ -157,12 +157,20 @@ export class Worker {
     else process.violated(`No end: without a fault, the consumer reports ${text}`);
   }
 
-  /** An operator's request refuses a save in flight. A slow cluster may lack the time for a second try. */
+  /**
+   * An operator's request refuses the next save under the same lock. A slow cluster may lack the time for a
+   * second try. That try may also fall into a stop that has begun after the request.
+   */
   private get isDelayedByOperator(): boolean {
     const { logs, times } = this.program.world;
     const { isSlow, hasOperator } = this.checks.plan;
-    const requestedAt = logs.all[logs.lastOf(RECORDS.control) - 1]?.at ?? -Infinity;
-    return isSlow && hasOperator && times.now - requestedAt < STOP_OVERRUN_MS;
+    const index = logs.lastOf(RECORDS.control);
+    const secondTry =
+      logs.lastOf(RECORDS.lock) < index
+        ? logs.all.slice(index).find(({ key }) => key === RECORDS.progress)
+        : undefined;
+    const delayedAt = (secondTry ?? logs.all[index - 1])?.at ?? -Infinity;
+    return isSlow && hasOperator && times.now - delayedAt < STOP_OVERRUN_MS;
   }
 
   /** A stop has time for three commits. A slow cluster may take longer than that share for the last one. */
