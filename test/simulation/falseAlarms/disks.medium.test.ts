@@ -3,7 +3,9 @@ import { LOG_LIMITS } from '../../../src/mokka/context';
 import { story } from '../scenarios/Scenario';
 import { DURABLE } from '../scenarios/stories/lateSyncs';
 import { Trace } from '../simulator/checks/Trace';
+import type { Clients } from '../simulator/clients/Clients';
 import type { Machine } from '../simulator/Machine';
+import { settlePairs } from '../simulator/pairs/settlePairs';
 import { planOf } from '../simulator/plan';
 import { Schedule } from '../simulator/Schedule';
 import { QUIET_CLUSTER, SimulatedCluster } from '../simulator/SimulatedCluster';
@@ -92,4 +94,25 @@ test('a healed cluster gets 22 s to copy 340 entries only if each entry waits fo
   }
   expect(() => copyWith({ APPEND_ENTRIES_MAX: 1, APPENDS_IN_FLIGHT_MAX: 1 })).not.toThrow();
   expect(() => copyWith(LOG_LIMITS)).toThrow('not reached within 20000 ms');
+});
+
+test.each([
+  ['trims again if other clients have stored logs since the trim', 20, [10, 30]],
+  ['gets no second trim if none has', 0, [10]],
+])('a refused put in a healed cluster %s', (_, newLogs, trims) => {
+  const cluster = new SimulatedCluster({ ...QUIET_CLUSTER, seed: 1, size: 1 }, new Trace(false));
+  const checks = { committedLogs: { length: 10 }, trimmedTo: 0, pairs: { present: new Map() } };
+  const trim = jest.fn((_: number, index: number) => (checks.trimmedTo = index));
+  const clients = { trim, push: ({ kv }: { kv: string }) => ({ index: kv === 'put' ? null : 1 }) };
+  const retries: (() => void)[] = [];
+  jest.spyOn(cluster, 'at').mockImplementation((_, retry) => void retries.push(retry));
+  const reach = (what: string): void => {
+    if (what !== 'a put') return;
+    checks.committedLogs.length += newLogs;
+    retries.at(-1)?.();
+    throw new Error('enough');
+  };
+  Object.assign(cluster, { checks });
+  expect(() => settlePairs(cluster, clients as unknown as Clients, reach)).toThrow('enough');
+  expect(trim.mock.calls.map(([, index]) => index)).toEqual(trims);
 });

@@ -63,7 +63,12 @@ export function settlePairs(
   const hasExpired = (): boolean =>
     [...checks.pairs.present.values()].every(({ ttlMs = Infinity }) => ttlMs > RENEWABLE_MS_MAX);
   if (!hasExpired()) reach('the expiry of all renewable pairs', hasExpired);
-  demand(cluster, reach, 'a put', () => write('put'));
+  let puts = 0;
+  demand(cluster, reach, 'a put', () => {
+    // The retries of earlier clients may have used up the room that the trim has made.
+    if (puts++ > 0 && cluster.retain === null && checks.trimmedTo < checks.committedLogs.length) trim();
+    return write('put');
+  });
   if (bank !== null)
     demand(cluster, reach, 'a move of money', () => {
       // Deletes and trims make room for it.
