@@ -121,6 +121,7 @@ export class Hold {
       } catch (thrown) {
         this.signal.throwIfAborted();
         if (!mayReadAgain(thrown)) throw thrown;
+        if (thrown.code === 'STALE_NONCE') this.parts.gets.renewSince();
         // An error such as TRIMMED concerns one request, and would mislead the caller.
         this.failure = READ_AGAIN.includes(thrown.code) ? null : thrown;
         this.step = 'waiting';

@@ -107,6 +107,11 @@ export class GetQueue {
     void this.sendBatch(takeBatch(new Set(gets), gets.length, lane, Infinity)).then(this.requestEnded);
   }
 
+  /** Call it when a node has refused the `since` of a get. Later gets then bring a new one. */
+  renewSince(): void {
+    this.sender.renewSince();
+  }
+
   /** Call it when the client is closed. Running gets go on, but no request stays open for later ones. */
   close(): void {
     this.sender.close();

@@ -43,6 +43,8 @@ export class GetSender {
   private open: Lane | null = null;
   /** Whether a batch is using the open stream. */
   private isOpenTaken = false;
+  /** A lane that must take no further batch. */
+  private retired: Lane | null = null;
   private isClosed = false;
   /** Ends the search for the leader; null: no search has begun since the last call of {@link pause}. */
   private searching: AbortController | null = null;
@@ -109,6 +111,11 @@ export class GetSender {
     this.open?.stream?.pause();
   }
 
+  /** Makes later batches use a new stream. All answers of a stream have the `since` of its first one. */
+  renewSince(): void {
+    this.retired = this.open;
+  }
+
   /** Call it when the client is closed. The stream then ends after the last batch. */
   close(): void {
     this.isClosed = true;
@@ -157,8 +164,8 @@ export class GetSender {
 
   private closeStaleStream(): void {
     const stream = this.open?.stream;
-    if (stream?.isFresh(this.keepOpenMs) !== false) return;
+    if (stream == null || (this.open !== this.retired && stream.isFresh(this.keepOpenMs))) return;
     stream.close();
-    this.open = null;
+    this.open = this.retired = null;
   }
 }

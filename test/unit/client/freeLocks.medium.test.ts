@@ -1,6 +1,15 @@
-import { ConditionFailedError, type HoldOptions, type LogClient } from '../../../src/client';
+import {
+  ConditionFailedError,
+  connect,
+  RequestError,
+  type HoldOptions,
+  type LogClient,
+} from '../../../src/client';
 import { LockWrites } from '../../../src/client/locks/LockWrites';
 import { startNode } from '../../../src/embedded/startNode';
+import { loneMember } from '../../support/embedded/startedNodes';
+import { freePort } from '../../support/ports';
+import { runInProcess } from '../../support/processes/runInProcess';
 import { LockCluster } from './LockCluster';
 
 const hold = (log: LogClient, options: Partial<HoldOptions> = {}) =>
@@ -57,6 +66,31 @@ describe('a hold whose key gets a plain log before each of its puts', () => {
     await expect(hold(log, { deadline: 0 })).rejects.toThrow(ConditionFailedError);
     expect(await log.kv().get('a')).toMatchObject({ value: 'other' });
   });
+});
+
+test('a hold whose put has a stale `since` reads a new one, although its gets share an open request', async () => {
+  const [{ options }, httpPort] = [await loneMember(), await freePort()];
+  const env = { INDEX: '0', CLUSTER_CONFIG: options.clusterConfig, DATA_DIR: options.dataDir };
+  const { stdout } = await runInProcess(['token', 'create', '--scope', 'admin'], { env });
+  const node = await startNode({ ...options, httpPort, env: {}, logLevel: 'fatal' });
+  const log = connect({ endpoints: [`http://127.0.0.1:${httpPort}`], token: stdout.trim() });
+  try {
+    await log.append('other', 'first');
+    for (let gets = 0; gets < 3; gets++) await log.kv().get('a');
+    const put = Reflect.get(LockWrites.prototype, 'put');
+    const tries: unknown[] = [];
+    jest.spyOn(LockWrites.prototype, 'put').mockImplementation(async function (this: LockWrites, ...given) {
+      if (tries.push(given[1].since) > 1) return put.apply(this, given);
+      await log.append('other', 'second');
+      throw new RequestError('STALE_NONCE', 'as after a trim');
+    });
+    await hold(log);
+    expect(tries).toEqual([expect.any(String), expect.any(String)]);
+    expect(tries[1]).not.toBe(tries[0]);
+  } finally {
+    await log.close();
+    await node.stop();
+  }
 });
 
 test('a waiter gets a lock that the holds of a nearer client keep passing on', async () => {
