@@ -107,6 +107,22 @@ test.each([
 });
 
 test.each([
+  ['is excused if a slow cluster has spent 3 s of the stop on another commit', true, 6000, 9000, []],
+  ['is reported if that commit took a second', true, 8000, 9000, ['No end']],
+  ['is reported if that commit was slow before the stop', true, 3000, 6000, ['No end']],
+  ['is reported if a quick cluster has spent those 3 s', false, 6000, 9000, ['No end']],
+])('a late last save %s', async (_, isSlow, from, to, rules) => {
+  const broken = await brokenRules((program) => {
+    const { world } = program;
+    world.cluster.runUntil(10_000 * MS);
+    const worker = new Worker(program, new ConsumerChecks(world, { ...PLAN, isSlow }), NOTHING, NOTHING);
+    worker['commits'].push({ from, to });
+    worker['reported'](String(lastSaveLate({ name: NAME } as Settings)));
+  });
+  expect(broken).toEqual(rules);
+});
+
+test.each([
   ['is excused while a slow cluster may scan 100 pages', {}, []],
   ['is reported if the log fits on one page', { pageLogs: 500 }, ['Handled']],
   ['is reported in a quick cluster', { isSlow: false }, ['Handled']],

@@ -23,6 +23,8 @@ export class Worker {
   handledTo = 0;
   private readonly concurrency: number;
   private readonly ttlMs: number;
+  /** When each of its commits began and ended, ms. */
+  private readonly commits: { readonly from: number; readonly to: number }[] = [];
   private wake = (): void => undefined;
   private readonly stopped = new Promise<void>((wake) => (this.wake = wake));
 
@@ -74,6 +76,7 @@ export class Worker {
 
   private async run(): Promise<void> {
     const { program, checks, instance } = this;
+    this.timeCommits();
     this.doubtCommits();
     const consumer = this.consume();
     const done = consumer.done.then(
@@ -96,6 +99,18 @@ export class Worker {
     if (instance.lock === 0 || program.world.profile.faults !== 'none') lingerAfterHold(program, this.ttlMs);
     await program.checkNothingLeft();
     program.hasEnded = true;
+  }
+
+  private timeCommits(): void {
+    const { client, world } = this.program;
+    const commit = client[CALLS].commit.bind(client[CALLS]);
+    client[CALLS].commit = (...parts) => {
+      const from = world.times.now;
+      const result = commit(...parts);
+      const ended = (): void => void this.commits.push({ from, to: world.times.now });
+      result.then(ended, ended);
+      return result;
+    };
   }
 
   /** Replaces the results of some commits by errors. Such a commit is stored, refused, or still on its way. */
@@ -173,10 +188,12 @@ export class Worker {
     return isSlow && hasOperator && times.now - delayedAt < STOP_OVERRUN_MS;
   }
 
-  /** A stop has time for three commits. A slow cluster may take longer than that share for the last one. */
+  /** A stop has time for three commits. A slow cluster may take longer than that share for any of them. */
   private get isDelayedByCluster(): boolean {
-    const waitedMs = this.program.world.times.now - this.instance.lastSaveAt;
-    return this.checks.plan.isSlow && waitedMs > STOP_OVERRUN_MS / 3;
+    const { now } = this.program.world.times;
+    const commits = [...this.commits, { from: this.instance.lastSaveAt, to: now }];
+    const waits = commits.map(({ from, to }) => to - Math.max(from, now - STOP_OVERRUN_MS));
+    return this.checks.plan.isSlow && waits.some((ms) => ms > STOP_OVERRUN_MS / 3);
   }
 
   private async end(consumer: Consumer, done: Promise<void>): Promise<void> {
