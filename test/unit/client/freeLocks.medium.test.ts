@@ -71,7 +71,7 @@ describe('a hold whose key gets a plain log before each of its puts', () => {
 test('a hold whose put has a stale `since` reads a new one, although its gets share an open request', async () => {
   const [{ options }, httpPort] = [await loneMember(), await freePort()];
   const env = { INDEX: '0', CLUSTER_CONFIG: options.clusterConfig, DATA_DIR: options.dataDir };
-  const { stdout } = await runInProcess(['token', 'create', '--scope', 'admin'], { env });
+  const { stdout = '' } = await runInProcess(['token', 'create', '--scope', 'admin'], { env });
   const node = await startNode({ ...options, httpPort, env: {}, logLevel: 'fatal' });
   const log = connect({ endpoints: [`http://127.0.0.1:${httpPort}`], token: stdout.trim() });
   try {
