@@ -592,6 +592,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       clock: context.clock,
       level: this.clusterLevel,
       reports: this.memberReports,
+      saved: this.savedRegisters,
       links: this,
     });
     const changes = new MemberChanges(members, this.savedRegisters, leader);

@@ -158,6 +158,7 @@ export interface LeaderOfMembersParts {
   readonly links: { linkState(publicKey: string): LinkState };
   readonly joined: JoinedMembers;
   readonly reports: MemberReports;
+  readonly saved: SavedRegisters;
 }
 
 /** This node, as {@link ChangingLeader}. */
@@ -188,6 +189,14 @@ export class LeaderOfMembers implements ChangingLeader {
 
   behind(publicKey: string): number | null {
     return this.parts.log.leading?.behindOf(publicKey) ?? null;
+  }
+
+  lacksDisk(publicKey: string): boolean {
+    return this.parts.saved.lacksDisk(publicKey);
+  }
+
+  hasRegister(publicKey: string): boolean {
+    return this.parts.saved.hasRegister(publicKey);
   }
 
   begin(done: (refusal: ChangeRefusal | null) => void): void {

@@ -17,10 +17,14 @@ export interface MembersView {
   /** Whether a member has answered lately. */
   hears(publicKey: string): boolean;
   /**
-   * How many entries a member lacks. null: its disk is new or was lost, and the leader has not readmitted it
-   * yet.
+   * How many entries a member lacks. null: it has answered no append of this term, or it waits for its
+   * readmission.
    */
   behind(publicKey: string): number | null;
+  /** Whether a member has reported that its disk is new or was lost. */
+  lacksDisk(publicKey: string): boolean;
+  /** Whether a member that may vote has reported that it has the present register on disk. */
+  hasRegister(publicKey: string): boolean;
 }
 
 /** The leader's next action in a change of members. */
@@ -65,7 +69,7 @@ function promote(
 ): NextChange | null {
   const old = members.find(({ number }) => number === learner.replaces);
   const isFull = members.filter(votes).length >= MEMBERS_MAX;
-  if (old !== undefined && votes(old) && (isFull || !answers(old, view)))
+  if (old !== undefined && votes(old) && (isFull || !isRunning(old, view) || view.lacksDisk(keyOf(old))))
     return leave({ ...old, role: 'leaving' }, members, view);
   const behind = view.behind(keyOf(learner));
   if (isFull || behind === null || behind > LEARNER_BEHIND_MAX) return null;
@@ -90,8 +94,16 @@ function leave(
   return others.some(votes) ? { do: 'hand over' } : null;
 }
 
+/**
+ * A step waits until a majority of the next voters has saved the present register. An answer from before the
+ * request is not enough: that member may have lost its disk since, and the next voters could not readmit it.
+ */
 function saveIfReachable(members: readonly RegisteredMember[], view: MembersView): NextChange | null {
-  return missingVoters(members, view) === null ? { do: 'save', members } : null;
+  const voters = members.filter(votes);
+  const ready = voters.filter(
+    (member) => keyOf(member) === view.self || (answers(member, view) && view.hasRegister(keyOf(member))),
+  );
+  return ready.length >= quorumOf(voters.length) ? { do: 'save', members } : null;
 }
 
 function answers(member: RegisteredMember, view: MembersView): boolean {

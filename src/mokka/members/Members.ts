@@ -273,6 +273,17 @@ export class SavedRegisters {
     return report?.incarnation === incarnation && this.isPresent(report) && this.isSavedWithout(member);
   }
 
+  /** Whether a member has reported that its disk is new or was lost. */
+  lacksDisk(member: string): boolean {
+    return this.reports.get(member)?.voter === false;
+  }
+
+  /** Whether a member that may vote has reported that it has the present register on disk. */
+  hasRegister(member: string): boolean {
+    const report = this.reports.get(member);
+    return report?.voter === true && this.isPresent(report);
+  }
+
   private isSavedWithout(left: string | null): boolean {
     return hasQuorum(
       this.members,

@@ -127,7 +127,7 @@ export class Leader {
     return this.quorumIndex() >= this.log.commitIndex;
   }
 
-  /** How many entries a follower lacks. null: its disk is new or was lost, and it is not readmitted yet. */
+  /** How many entries a follower lacks. null: it has not answered yet, or waits for its readmission. */
   behindOf(peer: string): number | null {
     const progress = this.progress.get(peer);
     return progress?.voter === true ? this.log.lastIndex - progress.matchIndex : null;

@@ -18,6 +18,25 @@ export const twoChangesAtOnce: Plant = {
   onStart(mokka) {
     const changes = mokka['memberRequests']['parts'].changes;
     plantField(changes, 'saved', changes['saved'], { isSaved: true });
+    mokka['savedRegisters'].hasRegister = () => true;
+  },
+};
+
+export const removalByOldAnswer: Plant = {
+  name: 'removal-by-old-answer',
+  story: 'A leader removes a voter, and counts on another that has not answered since the request.',
+  scenario: 'removal-after-unseen-wipe',
+  onStart(mokka) {
+    mokka['savedRegisters'].hasRegister = () => true;
+  },
+};
+
+export const lateVoterIsRemoved: Plant = {
+  name: 'late-voter-is-removed',
+  story: 'A leader takes a voter that has answered no append yet for one that lost its disk.',
+  scenario: 'replacement-of-late-voter',
+  onStart(mokka) {
+    mokka['savedRegisters'].lacksDisk = (member) => mokka['replicatedLog'].leading?.behindOf(member) === null;
   },
 };
 

@@ -105,6 +105,59 @@ export function wipedDuringReplacement(scenario: Scenario): boolean {
 }
 
 /**
+ * A follower is cut off and loses its disk. Before the leader misses it, the other follower is to be removed. That one must stay until
+ * the first is readmitted, since the leader alone could not readmit it.
+ */
+export function removalAfterUnseenWipe(scenario: Scenario): boolean {
+  const { cluster } = scenario;
+  scenario.push(0);
+  // A first change needs all members. This one adds a learner that is out of reach.
+  scenario.cut([3]);
+  const founders = [0, 1, 2];
+  const leader = scenario.leader(founders);
+  const [wiped = 0, removed = 0] = founders.filter((node) => node !== leader);
+  let isSaved = false;
+  cluster.operators.ask(leader, { type: 'add', address: cluster.addressOf(3) }, (done) => (isSaved = done));
+  scenario.until('the members have changed', () => isSaved);
+  scenario.wait(500);
+  scenario.cut([wiped]);
+  scenario.wipe(wiped);
+  isSaved = false;
+  cluster.operators.ask(leader, { type: 'remove', node: removed }, (done) => (isSaved = done));
+  scenario.wait(1000);
+  const wasAccepted = isSaved;
+  scenario.heal();
+  scenario.start(wiped);
+  scenario.until('the wiped member votes', () => scenario.membership(wiped) === 'voter');
+  scenario.until('the other has left', () => !votersOn(scenario, leader).includes(String(removed)));
+  scenario.push(leader);
+  return wasAccepted;
+}
+
+/** A new leader is asked to replace a voter whose answers to appends are late. The new member is out of reach, so that voter must stay. */
+export function replacementOfLateVoter(scenario: Scenario): boolean {
+  const { cluster } = scenario;
+  const founders = [0, 1, 2];
+  const late = 2;
+  scenario.cut([3]);
+  scenario.push(0);
+  scenario.intercept((from, _, words) => (from === late && words.startsWith('appended') ? [] : null));
+  const first = scenario.leader(founders);
+  scenario.crash(first);
+  scenario.start(first);
+  const leader = scenario.leader(founders);
+  if (leader === late) return false;
+  let isSaved = false;
+  const wanted = { type: 'replace', node: late, address: cluster.addressOf(3) } as const;
+  cluster.operators.ask(leader, wanted, (done) => (isSaved = done));
+  scenario.until('the replacement is saved', () => isSaved);
+  scenario.wait(1000);
+  if (votersOn(scenario, leader) !== '0 1 2')
+    throw new Error('a running voter has left before its successor votes');
+  return true;
+}
+
+/**
  * Two of three founders are replaced. All three then start without data and with their first cluster.json. They must form no second
  * cluster, although the later members call only the one that stayed.
  */

@@ -1,4 +1,10 @@
-import { olderRegister, wipedDuringReplacement, wipedFounders } from '../changes';
+import {
+  olderRegister,
+  removalAfterUnseenWipe,
+  replacementOfLateVoter,
+  wipedDuringReplacement,
+  wipedFounders,
+} from '../changes';
 import { QUIET_NETWORK, type NetworkSettings } from '../../simulator/SimulatedNetwork';
 import type { Plant } from '../../simulator/Plant';
 import {
@@ -128,6 +134,8 @@ const stories = {
   'sync-of-leader-hangs': { size: 3, ...DURABLE, play: syncOfLeaderHangs },
   'older-register': { size: 5, play: olderRegister },
   'wiped-during-replacement': { size: 3, spares: 1, play: wipedDuringReplacement },
+  'removal-after-unseen-wipe': { size: 3, spares: 1, play: removalAfterUnseenWipe },
+  'replacement-of-late-voter': { size: 3, spares: 1, play: replacementOfLateVoter },
   'wiped-founders': { size: 3, spares: 2, play: wipedFounders },
   'clocks-jump': { size: 3, ...RETAINING, play: clocksJump },
   'restarts-after-jump': { size: 5, ...RETAINING, play: restartsAfterJump },

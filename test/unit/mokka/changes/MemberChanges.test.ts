@@ -64,6 +64,8 @@ beforeEach(() => {
     isCommitShared: true,
     hears: (key) => key !== d,
     behind: () => 0,
+    lacksDisk: () => false,
+    hasRegister: () => true,
     begin: (done) => void begun.push(done),
     change: (next) => saveRegister(next, members.version.version + 1),
     handOver: jest.fn(),

@@ -34,6 +34,8 @@ const view: MembersView = {
   self: addressOf(0).split('/').at(-1) ?? '',
   hears: (publicKey) => !silent.includes(numberOf(publicKey)),
   behind: (publicKey) => behind[numberOf(publicKey)] ?? 0,
+  lacksDisk: () => false,
+  hasRegister: () => true,
 };
 
 beforeEach(() => {
@@ -88,6 +90,22 @@ describe('the leader’s next step', () => {
     silent = [2];
     behind = { 3: 5000 };
     expect(step(...THREE, member(3, 'learner', 2))).toEqual(['0 voter', '1 voter', '3 learner']);
+  });
+
+  test('a running member that has answered no append yet stays, unless it has lost its disk', () => {
+    const members = registerOf(...THREE, member(3, 'learner', 2));
+    const late = { ...view, behind: (key: string) => (numberOf(key) < 2 ? 0 : null) };
+    expect(nextChange(members, late)).toBeNull();
+    expect(nextChange(members, { ...late, lacksDisk: (key) => numberOf(key) === 2 })).toEqual({
+      do: 'save',
+      members: [member(0), member(1), member(3, 'learner', 2)],
+    });
+  });
+
+  test('a voter leaves only when a majority of the others has saved the present register', () => {
+    const members = registerOf(member(0), member(1), member(2, 'leaving'));
+    expect(nextChange(members, { ...view, hasRegister: (key) => numberOf(key) === 2 })).toBeNull();
+    expect(nextChange(members, { ...view, hasRegister: (key) => numberOf(key) === 1 })).not.toBeNull();
   });
 
   test('with seven voters the old one is removed first', () => {
