@@ -172,7 +172,7 @@ export class ClientSchedule implements World {
     readonly profile: Profile,
   ) {
     this.logs = new CommittedLogs(cluster);
-    this.appends = new AppendChecks(cluster, this.logs);
+    this.appends = new AppendChecks(cluster, this.logs, profile.sync > 0);
     this.transactions = new TransactionChecks(cluster, this.logs);
     this.times = new TimeChecks(cluster);
     this.locks = new LockChecks(cluster, profile, this.logs, this.times);

@@ -35,7 +35,7 @@ export type { ClientPlant };
  * - Every log: a reader gets each selected log once, in order.
  * - In time: a call ends within 2 s, and a waiting reader gets a log within 3 s. Behind the balancer, both have 5 s.
  * - No end: no call fails, and no stream ends, without a reason.
- * - Slow is not dead: without faults, few bodies are sent twice, and none more often.
+ * - Slow is not dead: without faults, few bodies are sent twice, and none more often unless slow disks stall.
  * - Nothing left: soon after the last call, there is no listener, timer or open request; without `close`, a second later.
  * - Pairs: a read of pairs is never stale. A watch never goes back, and at each mark has the pairs of that index.
  * - Transactions: one attempt at most is stored, under its own name, and its reads are current then. Results and watches show only

@@ -4,6 +4,7 @@ import { lastSaveLate } from '../../../src/client/consumers/consumerErrors';
 import { STOP_OVERRUN_MS } from '../../../src/client/consumers/consumerLimits';
 import type { Settings } from '../../../src/client/consumers/settings';
 import { NOTHING, onTimeout } from '../../../src/client/waits';
+import { AppendChecks } from '../client/checks/AppendChecks';
 import { ConsumerChecks, type Run } from '../client/checks/ConsumerChecks';
 import { InstanceChecks } from '../client/checks/InstanceChecks';
 import { MS } from '../client/ClientProcess';
@@ -52,6 +53,28 @@ test.each([
     process.cluster.runUntil(10_000 * MS);
   });
   expect(checked).toHaveBeenCalled();
+  expect(broken).toEqual(rules);
+});
+
+test.each([
+  ['is excused the third time if slow disks have committed nothing for 3 s', true, 3000, 3, []],
+  ['is reported the fourth time', true, 3000, 4, ['Slow is not dead']],
+  [
+    'is reported the third time if those disks have committed a second ago',
+    true,
+    1000,
+    3,
+    ['Slow is not dead'],
+  ],
+  ['is reported the third time with quick disks', false, 3000, 3, ['Slow is not dead']],
+])('a body that is sent again %s', async (_, hasSlowDisks, afterMs, sends, rules) => {
+  const broken = await brokenRules(({ world }) => {
+    const last = { index: 1, key: 'a', tag: '', kv: 'put', runEnd: 1, at: 5000 } as const;
+    jest.spyOn(world.logs, 'all', 'get').mockReturnValue([last]);
+    world.cluster.runUntil((last.at + afterMs) * MS);
+    const checks = new AppendChecks(world.cluster, world.logs, hasSlowDisks);
+    for (let send = 0; send < sends; send++) checks.sent('<1>');
+  });
   expect(broken).toEqual(rules);
 });
 

@@ -1,5 +1,6 @@
 import { RequestError } from '../../../../src/client/clientErrors';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
+import { MS } from '../ClientProcess';
 import { TAGS, type CommittedLogs } from './CommittedLogs';
 
 /** After these errors an append may be stored. */
@@ -10,6 +11,12 @@ export const SENDS_MAX = 2;
 
 /** The clients of a schedule have learnt how slow it is after this many repeated bodies. */
 const REPEATS_MAX = 10;
+
+/**
+ * Slow disks can commit nothing for this long, ms. No client can tell that from lost connections, so it may send a body once
+ * more.
+ */
+const STALL_MS = 3000;
 
 /** Each append is stored at most once, in its client's order, and never after a refusal. CommittedLogs finds a second copy. */
 export class AppendChecks {
@@ -23,6 +30,7 @@ export class AppendChecks {
   constructor(
     private readonly cluster: SimulatedCluster,
     private readonly logs: CommittedLogs,
+    private readonly hasSlowDisks: boolean,
   ) {}
 
   /** Returns a function that makes tags. Those whose appends succeed must be in the log in that order. */
@@ -59,10 +67,13 @@ export class AppendChecks {
     const tags: readonly string[] = body.match(TAGS) ?? [];
     if (tags.some((tag) => this.sends.has(tag)) && ++this.repeats > REPEATS_MAX)
       this.cluster.violated(`Slow is not dead: ${this.repeats} bodies are repeats`);
+    const isStalled =
+      this.hasSlowDisks && this.cluster.now / MS - (this.logs.all.at(-1)?.at ?? 0) >= STALL_MS;
     for (const tag of tags) {
       const sends = (this.sends.get(tag) ?? 0) + 1;
       this.sends.set(tag, sends);
-      if (sends > SENDS_MAX) this.cluster.violated(`Slow is not dead: ${tag} is sent ${sends} times`);
+      if (sends > SENDS_MAX + (isStalled ? 1 : 0))
+        this.cluster.violated(`Slow is not dead: ${tag} is sent ${sends} times`);
     }
   }
 
