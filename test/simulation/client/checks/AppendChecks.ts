@@ -13,8 +13,8 @@ export const SENDS_MAX = 2;
 const REPEATS_MAX = 10;
 
 /**
- * Slow disks can commit nothing for this long, ms. No client can tell that from lost connections, so it may send a body once
- * more.
+ * A cluster with slow disks is stalled after so many ms without a commit. A client cannot tell a stall from lost connections. So
+ * it may send a body once more.
  */
 const STALL_MS = 3000;
 
