@@ -1,7 +1,14 @@
 import type { Backup, KeptLog, RestoredSeries } from './backupChecks';
 import { findViolations, type ObservedLog, type Outcome } from './checks';
 import type { StoredClaim } from './conditionChecks';
-import { FIRST_STOCK, REMIND_AFTER_MS, type Answer, type Batch, type Decision } from './programs/model';
+import {
+  falseIndexes,
+  FIRST_STOCK,
+  REMIND_AFTER_MS,
+  type Answer,
+  type Batch,
+  type Decision,
+} from './programs/model';
 import { PAST_ORDERS } from './programs/pastOrders';
 import { tally } from './tally';
 
@@ -104,6 +111,12 @@ test('a second winner fails, and so does its false condition', () => {
     'appends that are stored although their condition was false (1): log 8',
     'conditions with a second winner (1): old after 4',
   ]);
+});
+
+test.each([0, 1, 17_852])('the false conditions for index %i name no floor that a trim can reach', (last) => {
+  const indexes = falseIndexes(last);
+  expect(indexes).not.toEqual([]);
+  expect(indexes.filter((index) => index >= last && index < 1e9)).toEqual([]);
 });
 
 const FALSE_CONDITION = 'appends that are stored although their condition was false (1): log 6';

@@ -3,7 +3,7 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConditionFailedError, RequestError, TrimmedError, type LogClient } from 'mokka-cluster/client';
-import { ANSWERS_FILE, CLAIMS, type Answer, type Claim, type Decision } from './model';
+import { ANSWERS_FILE, CLAIMS, falseIndexes, type Answer, type Claim, type Decision } from './model';
 import { pastOrderKey } from './pastOrders';
 import { runProgram } from './runProgram';
 
@@ -31,7 +31,7 @@ async function trueCondition(log: LogClient, key: string): Promise<Condition> {
 }
 
 function falseCondition({ ifKeyLast: last }: Condition): Condition {
-  const others = [0, last - 1, last + 1].filter((index) => index >= 0 && index !== last);
+  const others = falseIndexes(last);
   return { ifKeyLast: others[randomInt(others.length)] ?? 0, isFloor: false };
 }
 

@@ -15,6 +15,17 @@ export interface Claim {
   readonly isFloor: boolean;
 }
 
+/** No run writes this many logs. */
+const UNREACHED_INDEX = 2 ** 40;
+
+/**
+ * Values of `ifKeyLast` that stay false for ever, given the true one. `last + 1` does not: a trim may move the
+ * floor there while the append is in flight.
+ */
+export function falseIndexes(last: number): number[] {
+  return [0, last - 1, UNREACHED_INDEX].filter((index) => index >= 0 && index !== last);
+}
+
 /** `index` is that of the stored log, the `lastIndex` of CONDITION_FAILED, or the `floor` of TRIMMED. */
 export type Decision =
   { readonly kind: 'stored' | 'refused' | 'trimmed'; readonly index: number } | { readonly kind: 'unknown' };
