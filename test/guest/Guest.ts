@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { StartedProgram } from '../support/processes/StartedProgram';
 import { until } from '../support/until';
 
-/** Of a boot, a script or a wait, ms. Emulated, the build of the image took 8 minutes on two cores. */
-export const STEP_MS_MAX = 1_800_000;
+/** Of a boot, a script or a wait, ms. Emulated, the build of the image took 8 to 22 minutes on two cores. */
+export const STEP_MS_MAX = 3_600_000;
 
 const CONSOLE_LINES_SHOWN = 20;
 
