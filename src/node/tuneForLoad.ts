@@ -16,10 +16,11 @@ const LOAD_WINDOW_MS = 500;
 const FIRST_COMMITS = 32;
 
 /**
- * Under load, the young generation doubles until it holds this much. So it ends at 16 MiB, as on Node.js 20.
- * Node.js 24 would take four times as much, and append no faster.
+ * Under load, the young generation doubles until it holds this much. So it ends at 32 MiB on Node.js 24,
+ * which would take twice as much and append no faster. With 16 MiB, many clients would lose 2% of their speed.
+ * Node.js 20 never takes more than 16 MiB.
  */
-const YOUNG_BYTES = 12 * MiB;
+const YOUNG_BYTES = 24 * MiB;
 
 /**
  * By how many percent the heap grows before V8 collects all of it. The base is the data that survived the

@@ -20,10 +20,16 @@ let youngObserver: PerformanceObserver | undefined;
  * With lower values, the compiler costs more time than it saves.
  */
 export function optimise(when: 'early' | 'usual'): void {
-  // After 22, a quicker compiler runs first. With 300, a new node would lose a quarter of its speed there.
-  const earlyCalls = VERSION === 22 ? 300 : 1000;
-  if (VERSION === 20) setFlag(`--interrupt-budget=${when === 'early' ? 4000 : 67_584}`);
-  else setFlag(`--invocation-count-for-turbofan=${when === 'early' ? earlyCalls : 3000}`);
+  const isEarly = when === 'early';
+  if (VERSION === 20) {
+    setFlag(`--interrupt-budget=${isEarly ? 4000 : 67_584}`);
+    // V8 would optimise short functions first, although it compiles them again inside their callers.
+    setFlag(`--max-bytecode-size-for-early-opt=${isEarly ? 0 : 81}`);
+    return;
+  }
+  // After 22, a quicker compiler runs first. There, 300 slows a new node, and 1,000 one with several clients.
+  const earlyCalls = VERSION === 22 ? 300 : 600;
+  setFlag(`--invocation-count-for-turbofan=${isEarly ? earlyCalls : 3000}`);
 }
 
 /**

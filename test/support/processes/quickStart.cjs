@@ -6,7 +6,8 @@ const Module = require('node:module');
 const v8 = require('node:v8');
 
 /** The flags of tuneForLoad that concern the compiler. Those of the heap stay, since tests measure memory. */
-const OPTIMISES_EARLY = /^--(?:interrupt-budget|invocation-count-for-turbofan)=/;
+const OPTIMISES_EARLY =
+  /^--(?:interrupt-budget|max-bytecode-size-for-early-opt|invocation-count-for-turbofan)=/;
 
 /** The module of warmUpVoting. It was named warmUp before 0.4.0. */
 const WARMS_UP = /\/(?:MokkaNode|warmUp)$/;

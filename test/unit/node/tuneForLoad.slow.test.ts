@@ -65,6 +65,19 @@ test('a function is optimised after less than half of the usual calls', () => {
   expect(2 * callsUntilOptimised('tuned')).toBeLessThan(callsUntilOptimised('as usual'));
 });
 
+test('on Node.js 20, short functions are not optimised first under load, and are again when idle', () => {
+  const code = `
+    Object.defineProperty(process.versions, 'node', { value: '20.11.0' });
+    require('v8').setFlagsFromString = (flag) => flag.includes('early-opt') && console.log(flag);
+    const { tuneForIdle, tuneForLoad } = require('./dist/node/tuneForLoad.js');
+    tuneForLoad();
+    tuneForIdle();
+  `;
+  expect(output([], code, 'tuned')).toBe(
+    '--max-bytecode-size-for-early-opt=0\n--max-bytecode-size-for-early-opt=81\n',
+  );
+});
+
 test('the heap grows to four times its surviving data before it is collected again', () => {
   expect(heapGrowth('as usual')).toBeLessThan(2.5);
   expect(heapGrowth('tuned')).toBeGreaterThanOrEqual(4);
@@ -124,7 +137,7 @@ test('code that first runs for the first commits is optimised early, and later c
   expect(2 * callsAfter(2)).toBeLessThan(callsAfter(40));
 });
 
-test('the young generation of a node under load grows until it holds 16 MiB', () => {
+test('the young generation of a node under load grows until it holds 32 MiB', () => {
   const code = `
     require('./dist/node/startSmall.js');
     globalThis.setTimeout = () => ({ unref() {} });
@@ -141,10 +154,10 @@ test('the young generation of a node under load grows until it holds 16 MiB', ()
       else console.log(String(Math.round(bytes / 2 ** 20)));
     })(0);
   `;
-  // Node.js 24 may report a few MiB above the capacity. Another doubling would give 32.
+  // V8 may report a few MiB more or less than the capacity. Another doubling would give 64.
   const mebibytes = Number(output(['--max-semi-space-size=64'], code, 'tuned'));
-  expect(mebibytes).toBeGreaterThanOrEqual(16);
-  expect(mebibytes).toBeLessThan(30);
+  expect(mebibytes).toBeGreaterThanOrEqual(30);
+  expect(mebibytes).toBeLessThan(60);
 });
 
 test('the young generation does not grow while a node loads its modules', () => {
