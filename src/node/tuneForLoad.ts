@@ -17,8 +17,8 @@ const FIRST_COMMITS = 32;
 
 /**
  * Under load, the young generation doubles until it holds this much. So it ends at 32 MiB on Node.js 24,
- * which would take twice as much and append no faster. With 16 MiB, many clients would lose 2% of their speed.
- * Node.js 20 never takes more than 16 MiB.
+ * which would take twice as much and append no faster. With 16 MiB, many clients would lose 2% of their
+ * speed. Node.js 20 never takes more than 16 MiB.
  */
 const YOUNG_BYTES = 24 * MiB;
 

@@ -13,6 +13,11 @@ export class Backlog {
   next: number;
   /** That field of the progress. Only `consumeBatches` sets it. */
   finishedBefore: number | undefined;
+  /**
+   * The marks up to this index were trimmed before this instance could read them; 0 if none were. So it is
+   * unknown which events up to there are done, and none of them may run.
+   */
+  marksFloor = 0;
   /** The keys with unfinished events before `next`, by their hashes. Only this class changes it. */
   behind = new Map<string, BehindKey>();
   /** The failures by the indexes of their events. Only this class changes it. */
@@ -21,16 +26,18 @@ export class Backlog {
   private readonly inherited = new Map<string, { readonly event: number; readonly at: number }>();
   /** For each key whose commit may be stored: the lowest index that its mark can have. */
   private readonly commits = new Map<BehindKey, number>();
+  private readonly inheritedMarksFrom: number;
   readonly generation: string;
 
   constructor(
-    { generation, next, behind }: Progress,
+    { generation, next, behind, marksFrom }: Progress,
     readonly hashOf: (key: string) => string,
     /** The index of a committed log. The mark of each later commit comes after it. */
     private committed: number,
   ) {
     this.generation = generation;
     this.next = next;
+    this.inheritedMarksFrom = marksFrom;
     for (const [hash, first] of Object.entries(behind)) this.behind.set(hash, new BehindKey(hash, first));
   }
 
@@ -50,7 +57,7 @@ export class Backlog {
   progress(): Progress {
     const { generation, next, needed, finishedBefore } = this;
     const behind = Object.fromEntries([...this.behind].map(([hash, { first }]) => [hash, first]));
-    return { generation, next, behind, marksFrom: this.marksFrom(), needed, finishedBefore };
+    return { generation, next, behind, marksFrom: this.marksFrom(needed), needed, finishedBefore };
   }
 
   /** Takes a predecessor's mark, which has the index `at`. Call it in the log's order, before any event. */
@@ -146,7 +153,9 @@ export class Backlog {
   }
 
   /** The lowest index of a mark whose event the progress does not show as done. */
-  private marksFrom(): number {
+  private marksFrom(needed: number): number {
+    // A successor must either read the trimmed marks, or learn of their trim.
+    if (needed <= this.marksFloor) return this.inheritedMarksFrom;
     let from = this.committed + 1;
     for (const at of this.commits.values()) from = Math.min(from, at);
     // A marked event may have been skipped with the trimmed ones, and then was never closed.

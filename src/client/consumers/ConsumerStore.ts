@@ -74,9 +74,9 @@ export class ConsumerStore {
 
   /**
    * Reads the marks of all predecessors. None can come after the put of this lock, because their commits have
-   * their own locks as conditions. A trimmed mark is no loss: its event is trimmed too, and cannot run again.
+   * their own locks as conditions. Returns the floor of the last trim that has hidden marks; 0 if none has.
    */
-  async readMarks(from: number, take: (event: MarkedEvent, at: number) => void): Promise<void> {
+  async readMarks(from: number, take: (event: MarkedEvent, at: number) => void): Promise<number> {
     const { log, keys } = this.settings;
     const { index: to, identity } = this.lock;
     try {
@@ -84,9 +84,10 @@ export class ConsumerStore {
         const mark = this.ofGeneration(entry.log.value.value, isMark);
         for (const event of mark?.done ?? []) take(event, entry.index);
       }
+      return 0;
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError)) throw thrown;
-      await this.readMarks(thrown.floor + 1, take);
+      return Math.max(thrown.floor, await this.readMarks(thrown.floor + 1, take));
     }
   }
 

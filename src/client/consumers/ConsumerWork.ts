@@ -132,12 +132,13 @@ export class ConsumerWork {
     instance.start.seenIn = lock.identity;
     const hashOf = keyHashOf({ generation: progress.generation, order: settings.order });
     const backlog = new Backlog(progress, hashOf, lock.index);
-    const [failures] = await Promise.all([
+    const [failures, marksFloor] = await Promise.all([
       store.readFailures(),
       store.readMarks(progress.marksFrom, (mark, at) => backlog.inheritMark(mark, at)),
     ]);
     signal.throwIfAborted();
     backlog.inheritFailures(failures);
+    backlog.marksFloor = marksFloor;
 
     const parts = { ...instance, lock, store, backlog, signal, fail };
     const reads = new EventReads(parts);

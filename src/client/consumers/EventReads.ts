@@ -49,6 +49,7 @@ export class EventReads {
   /** The main reader. It gives each event to the taker when it is due, and ends with the signal. */
   async follow(taker: EventTaker): Promise<void> {
     const { settings, lock, dueTimes, signal } = this.parts;
+    this.checkFloor(taker.next);
     const { requests, isStrict } = settings.source[CALLS];
     const deadline = new Deadline(READ_DEADLINE_MS, signal);
     const position = { next: taker.next, identity: lock.identity };
@@ -187,11 +188,21 @@ export class EventReads {
     return key;
   }
 
-  private page(keys: KeyOptions, from: number, to: number, limit: number): Promise<LogPage> {
+  private async page(keys: KeyOptions, from: number, to: number, limit: number): Promise<LogPage> {
+    this.checkFloor(from);
     const { settings, lock, signal } = this.parts;
     const request = { deadline: READ_DEADLINE_MS, signal };
     const pages = new LogPages(settings.source[CALLS], { ...keys, identity: lock.identity }, request, true);
     return pages.read(from, to, limit);
+  }
+
+  /**
+   * Each node carries out a trim at another time. So one may still have events whose marks were trimmed at
+   * another. @throws TrimmedError for a read of such events
+   */
+  private checkFloor(from: number): void {
+    const floor = this.parts.backlog.marksFloor;
+    if (from <= floor) throw new TrimmedError(floor, `the logs up to ${floor} are trimmed`);
   }
 
   private misfit({ first }: BehindKey): Error {

@@ -96,7 +96,7 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     name: 'marks-unread',
     story: 'A successor trusts the progress, and reads no marks.',
     rule: 'Writes once',
-    plant: () => wrap(ConsumerStore.prototype, 'readMarks', () => Promise.resolve()),
+    plant: () => wrap(ConsumerStore.prototype, 'readMarks', () => Promise.resolve(0)),
   },
   {
     name: 'old-mark-follows-commit',

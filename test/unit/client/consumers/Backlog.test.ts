@@ -27,6 +27,14 @@ test('inherited marks no longer count when their events were skipped with the tr
   expect(backlog.progress().marksFrom).toBe(31);
 });
 
+test('trimmed marks count until no event up to their floor is needed', () => {
+  const backlog = backlogOf({});
+  backlog.marksFloor = 10;
+  expect(backlog.progress().marksFrom).toBe(1);
+  backlog.passTo(11);
+  expect(backlog.progress().marksFrom).toBe(31);
+});
+
 test('a late read does not move the position back', () => {
   const backlog = backlogOf({});
   backlog.passTo(9);

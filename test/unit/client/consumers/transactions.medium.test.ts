@@ -1,6 +1,7 @@
-import { RequestError, type EventHandler, type Transaction } from '../../../../src';
+import { RequestError, TrimmedError, type EventHandler, type Transaction } from '../../../../src';
 import { CLIENT_CONFLICT_PAUSE_MS_MAX } from '../../../../src/client/clientLimits';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
+import { LogPages } from '../../../../src/client/reads/LogPages';
 import { ContendedKeys } from '../../../../src/client/transactions/ContendedKeys';
 import { KeyTurns } from '../../../../src/client/transactions/KeyTurns';
 import { TransactionReads } from '../../../../src/client/transactions/TransactionReads';
@@ -283,6 +284,49 @@ describe('writes of tx happen once', () => {
       expect((await node.start({ order })).runs).toEqual(repeated);
     },
   );
+});
+
+describe('an event whose mark is trimmed, while another node still has the event,', () => {
+  /** Only reads of marks reach a node that has trimmed the first mark. */
+  async function trimMarks() {
+    const { logs } = await awaited(node.log.entries({ key: `${RECORDS}marks` }));
+    const floor = logs[0]?.index ?? 0;
+    const read = Reflect.get(LogPages.prototype, 'read');
+    jest.spyOn(LogPages.prototype, 'read').mockImplementation(function (this: LogPages, from, ...rest) {
+      const { query } = Reflect.get(this, 'filter') as { query: string };
+      if (query.endsWith('marks') && from <= floor) return Promise.reject(new TrimmedError(floor, 'trimmed'));
+      return read.call(this, from, ...rest);
+    });
+  }
+
+  test('is not taken by the main reader, and the instance ends with TRIMMED', async () => {
+    const old = await node.start({}, copy);
+    old.onSave = never;
+    await node.append('a1');
+    await old.crash();
+    await trimMarks();
+    const { done } = await node.start({}, copy);
+    expect([await copied(), done.outcome]).toEqual(['a1', containing('TRIMMED')]);
+  });
+
+  test('stops its key at each later instance, and other keys go on', async () => {
+    const handler: EventHandler = (event, context) => event.key === 'a' && copy(event, context);
+    const old = await node.start({}, handler);
+    old.onMark = (commit) => commit().then(never);
+    for (const events of ['a1 b1', 'b2']) {
+      await node.append(events);
+      await pass(1100);
+    }
+    await old.crash();
+    await trimMarks();
+    for (const event of ['b3', 'b4']) {
+      await node.append(event);
+      const next = await node.start({}, handler);
+      await next.stop();
+      expect([next.runs, next.errors]).toEqual([[event], [containing('has stopped a key')]]);
+    }
+    expect(await copied()).toBe('a1');
+  });
 });
 
 describe.each([true, false])('a change of the control pair, with a watch that works: %s,', (isWatched) => {
