@@ -37,6 +37,8 @@ interface Expected {
   readonly codes?: readonly string[];
   /** ms; by default that of the profile. */
   readonly within?: number;
+  /** When its deadline has last begun, ms; by default with the call. */
+  readonly deadlineFrom?: () => number;
 }
 
 /** After the last call, the end of an open request may take this long, ms, and the time of one more answer. */
@@ -164,7 +166,8 @@ export class Program {
         if (process.hasCrashed) return;
         if (times.since(begunAt) > within)
           process.violated(`In time: ${name} has not ended within ${within} ms`);
-        if (process.clockRate * times.since(begunAt) > deadline + CLIENT_WAKE_MS_MAX + wait)
+        const deadlineFrom = expected.deadlineFrom?.() ?? begunAt;
+        if (process.clockRate * times.since(deadlineFrom) > deadline + CLIENT_WAKE_MS_MAX + wait)
           process.violated(`In time: ${name} has passed its deadline`);
         if (signal !== undefined && getEventListeners(signal, 'abort').length > LISTENERS_MAX)
           process.violated(`Nothing left: a signal has more than ${LISTENERS_MAX} listeners`);

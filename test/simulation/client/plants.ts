@@ -47,7 +47,8 @@ export type { ClientPlant };
  * - Lock's index: it rises from holder to holder.
  * - Lock is kept: a lock of 5 s outlasts the failure of one node.
  * - Waiter: a lock with a waiter soon has a holder.
- * - Takeover: an outage of the cluster deletes no pair whose program holds it again.
+ * - Takeover: an outage of the cluster deletes no pair whose program holds it again. The new pair may expire
+ *   while its put has no answer, if its TTL is under 5 s.
  * - Taken: a hold fails with CONDITION_FAILED only if it has seen a pair of its key.
  * - Work ends first: `keepHolding` releases no lock while its work runs.
  * - Every event: a consumer's handler succeeds for each event, unless a trim is reported or an operator skips

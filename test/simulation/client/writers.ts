@@ -54,14 +54,24 @@ function appendMany(program: Program): Promise<boolean> {
   const { appends } = program.world;
   const tags = Array.from({ length: random.between(1, 20) }, appends.newOrder());
   const logs = tags.map((tag) => logOf(program, tag, 20));
+  // The deadline applies to each log, from when the client takes it.
+  let takenAt = process.now();
+  const take = (log: NewLog): NewLog => {
+    takenAt = process.now();
+    return log;
+  };
+  function* atOnce(): Generator<NewLog> {
+    for (const log of logs) yield take(log);
+  }
   async function* slowly(): AsyncGenerator<NewLog> {
-    for (const log of logs) yield await process.sleep(random.below(3)).then(() => log);
+    for (const log of logs) yield await process.sleep(random.below(3)).then(() => take(log));
   }
   const options = program.someOptions();
-  return program.call(`appendMany ${tags.join('')}`, options, { codes: codesOf(program, logs) }, async () => {
+  const expected = { codes: codesOf(program, logs), deadlineFrom: () => takenAt };
+  return program.call(`appendMany ${tags.join('')}`, options, expected, async () => {
     program.openAppends++;
     try {
-      await program.client.appendMany(random.perMille(500) ? logs : slowly(), options);
+      await program.client.appendMany(random.perMille(500) ? atOnce() : slowly(), options);
       for (const tag of tags) appends.stored(tag);
     } catch (thrown) {
       if (!(thrown instanceof AppendManyError)) throw thrown;

@@ -7,12 +7,14 @@ import { NOTHING, onTimeout } from '../../../src/client/waits';
 import { AppendChecks } from '../client/checks/AppendChecks';
 import { ConsumerChecks, type Run } from '../client/checks/ConsumerChecks';
 import { InstanceChecks } from '../client/checks/InstanceChecks';
+import { LASTING_MS, LockChecks } from '../client/checks/LockChecks';
 import { MS } from '../client/ClientProcess';
 import { ClientSchedule } from '../client/ClientSchedule';
 import { Handlers } from '../client/consumers/handler';
 import { consumerPlanOf, NAME, RECORDS, type ConsumerPlan } from '../client/consumers/plan';
 import { Worker } from '../client/consumers/Worker';
 import { Workers } from '../client/consumers/Workers';
+import type { Fault } from '../client/faults';
 import { OPERATOR_SEEDS, profileOf } from '../client/profiles';
 import { Program } from '../client/Program';
 import { Trace } from '../simulator/checks/Trace';
@@ -74,6 +76,39 @@ test.each([
     world.cluster.runUntil((last.at + afterMs) * MS);
     const checks = new AppendChecks(world.cluster, world.logs, hasSlowDisks);
     for (let send = 0; send < sends; send++) checks.sent('<1>');
+  });
+  expect(broken).toEqual(rules);
+});
+
+test.each([
+  ['is excused if its put has no answer, and its TTL is short', 1, 1000, []],
+  ['is reported if its put has no answer, and its TTL is long', 1, LASTING_MS, ['Takeover']],
+  ['is reported if its program has got the lock', 2, 1000, ['Takeover']],
+])('a pair that expires after an outage %s', async (_, heldIndex, ttlMs, rules) => {
+  const broken = await brokenRules(({ world }) => {
+    const { cluster, logs, profile, times } = world;
+    const checks = new LockChecks(cluster, { ...profile, faults: 'single' }, logs, times);
+    const put = { index: 1, key: 'a', tag: '', kv: 'put', runEnd: 1, at: 0 } as const;
+    const all = [put, { ...put, index: 2 }, { ...put, index: 3, kv: 'delete', at: ttlMs } as const];
+    jest.spyOn(logs, 'all', 'get').mockReturnValue(all);
+    checks['indexes'].set('a', heldIndex);
+    checks.faultBegins({ stopsCluster: true } as Fault, 0);
+    cluster.runUntil(ttlMs * MS);
+    checks.staysAlive('a', 1);
+  });
+  expect(broken).toEqual(rules);
+});
+
+test.each([
+  ['is excused if it has taken a log within that time', 1000, []],
+  ['is reported if it has taken none', 0, ['In time']],
+])('an appendMany that outlasts its deadline %s', async (_, takenAt, rules) => {
+  const broken = await brokenRules((program) => {
+    const { process, world } = program;
+    const expected = { deadlineFrom: () => takenAt };
+    process.handle(() => void program.call('many', { deadline: 100 }, expected, () => process.sleep(1900)));
+    world.cluster.runUntil(1500 * MS);
+    for (const watch of world.times.watches) watch();
   });
   expect(broken).toEqual(rules);
 });

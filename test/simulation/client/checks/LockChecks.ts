@@ -95,7 +95,11 @@ export class LockChecks {
   staysAlive(key: string, index: number): void {
     const deleted = this.logs.all.slice(index).find((log) => log.key === key && log.kv === 'delete');
     const isNew = deleted !== undefined && deleted.at > this.times.now - 100;
-    if (isNew && this.profile.faults === 'single' && this.fault?.stopsCluster === true)
+    if (!isNew || this.profile.faults !== 'single' || this.fault?.stopsCluster !== true) return;
+    // A link may break as the outage ends. The answer to a takeover can then come after a short TTL.
+    const put = this.logs.all[(this.logs.pairsAt(deleted.index - 1).get(key) ?? 0) - 1];
+    const isUnanswered = put !== undefined && put.index > (this.indexes.get(key) ?? 0);
+    if (!isUnanswered || deleted.at - put.at >= LASTING_MS)
       this.cluster.violated(`Takeover: an outage has deleted ${key}, as log ${deleted.index}`);
   }
 
