@@ -18,7 +18,6 @@ export function libraryLines(clone: string, { types, exports = { '.': { types } 
     strict: true,
     skipLibCheck: true,
     module: ts.ModuleKind.CommonJS,
-    moduleResolution: ts.ModuleResolutionKind.Node10,
     target: ts.ScriptTarget.ES2022,
     types: ['node'],
     typeRoots: [join(clone, 'node_modules', '@types')],

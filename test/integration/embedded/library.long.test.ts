@@ -86,7 +86,6 @@ describe('the TCPMokka program of docs/library.md', () => {
     const tsconfig = {
       extends: join(REPOSITORY, 'tsconfig.json'),
       compilerOptions: {
-        baseUrl: directory,
         paths: { 'mokka-cluster': [join(REPOSITORY, 'dist', 'index.d.ts')] },
         typeRoots: [join(REPOSITORY, 'node_modules', '@types')],
         types: ['node'],
