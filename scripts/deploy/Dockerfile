@@ -1,6 +1,6 @@
 # From the root of the repository: docker build -f scripts/deploy/Dockerfile -t mokka-cluster .
 
-FROM node:22-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /build
 COPY package.json package-lock.json .npmrc tsconfig.json tsconfig.build.json ./
 COPY scripts/build scripts/build
@@ -8,7 +8,7 @@ COPY src src
 # No package has to be compiled here: those with native parts bring them. What compiles this one is left behind.
 RUN npm ci --ignore-scripts && npm run build && npm prune --omit=dev --ignore-scripts
 
-FROM node:22-bookworm-slim
+FROM node:26-bookworm-slim
 ENV NODE_ENV=production DATA_DIR=/var/lib/mokka-cluster
 # The kernel drops a SIGKILL that process 1 sends to itself, and a node whose disk hangs ends in that way. So tini is process 1.
 RUN apt-get update && apt-get install --yes --no-install-recommends tini && rm -rf /var/lib/apt/lists/*

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes two Debian file systems with Node.js 22 in the current folder. It needs root, debootstrap and micromamba.
+# Makes two Debian file systems with Node.js 26 in the current folder. It needs root, debootstrap and micromamba.
 #   system  the guest, with a kernel, systemd and Docker
 #   image   what the guest uses in place of the Dockerfile's base image, which it cannot pull
 set -euo pipefail
@@ -11,7 +11,7 @@ bootstrap image
 # No container starts without apparmor. tini is here so that its package is downloaded.
 bootstrap system --include=linux-image-cloud-amd64,systemd,systemd-sysv,udev,kmod,iproute2,iptables,apparmor,docker.io,tini,sudo,cron,curl,openssl
 
-micromamba create -q -y -p "$PWD/node" -c conda-forge nodejs=22
+micromamba create -q -y -p "$PWD/node" -c conda-forge nodejs=26
 micromamba create -q -y -p "$PWD/compose" -c conda-forge docker-compose
 install -D compose/bin/docker-compose system/usr/local/lib/docker/cli-plugins/docker-compose
 
