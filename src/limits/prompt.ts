@@ -167,6 +167,12 @@ export const REMOTE_ORDER_MS = 250;
 export const REMOTE_LOOKUP_THREADS = 32;
 
 /**
+ * How long, in ms, a command waits for the start of the process that looks up host names. An emulated machine
+ * took up to 6 s. After this time the addresses are checked anyway, within the command's deadline.
+ */
+export const REMOTE_LOOKUP_START_MS_MAX = 15_000;
+
+/**
  * After this time, ms, a command with --url that fails is only repeated if some node is ready. That is
  * several elections. It is less than the 10 s that a node waits for a leader, so that the command ends with
  * that node's first refusal.

@@ -1,7 +1,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import dns from 'node:dns';
-import type { LookupFunction } from 'node:net';
-import { REMOTE_LOOKUP_THREADS } from '../../limits';
+import { isIP, type LookupFunction } from 'node:net';
+import { urlToHttpOptions } from 'node:url';
+import { REMOTE_LOOKUP_START_MS_MAX, REMOTE_LOOKUP_THREADS } from '../../limits';
 import { OWN_SESSION } from '../../system/processes';
 
 type Callback = Parameters<LookupFunction>[2];
@@ -15,8 +16,8 @@ interface LookupAnswer {
 }
 
 /**
- * The child's program. It kills itself when its parent has ended, because an exit would wait for the
- * look-ups.
+ * The child's program. Its first message answers no request, and says that it runs. It kills itself when its
+ * parent has ended, because an exit would wait for the look-ups.
  */
 const PROGRAM = `
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
@@ -24,24 +25,29 @@ process.on('message', ({ id, host, options }) =>
   require('node:dns').lookup(host, options, (error, address, family) =>
     process.send({ id, error: error && { ...error, message: error.message }, address, family }, () => {})));
 if (!process.connected) process.kill(process.pid, 'SIGKILL');
+process.send({ id: 0 }, () => {});
 `;
+
+/** localhost needs no DNS server, and so is not worth the start of a process. */
+const needsChild = (host: string): boolean => host !== 'localhost';
 
 /**
  * Looks host names up in a child process, with the system's resolver. Such a look-up cannot be cancelled, and
  * even `process.exit` waits for it. So in this process a look-up that hangs would delay the end of a command
  * by 10 s or more.
  *
- * The child starts at the first look-up, and does not keep this process alive: the timeout timer of the HTTP
- * request does that.
+ * The child starts when it is first needed, and does not keep this process alive: the timeout timer of the
+ * HTTP request does that.
  */
 export class LookupProcess {
   private child: ChildProcess | null = null;
+  /** Resolves when the child runs, has ended, or is overdue. */
+  private started = Promise.resolve();
   private readonly waiting = new Map<number, Callback>();
   private lastId = 0;
 
   readonly lookup: LookupFunction = (host, options, callback) => {
-    // localhost needs no DNS server, and so is not worth the start of a process.
-    const child = host === 'localhost' ? null : (this.child ??= this.start());
+    const child = needsChild(host) ? (this.child ??= this.start()) : null;
     if (child === null) {
       dns.lookup(host, options, callback);
       return;
@@ -49,6 +55,17 @@ export class LookupProcess {
     this.waiting.set(++this.lastId, callback);
     child.send({ id: this.lastId, host, options });
   };
+
+  /**
+   * Waits until the hosts of these URLs can be looked up. On a busy machine the child starts slowly.
+   * Within the timeout of a request, that time would make a healthy node seem silent.
+   */
+  async prepareFor(urls: readonly string[]): Promise<void> {
+    const hosts = urls.map((url) => urlToHttpOptions(new URL(url)).hostname ?? '');
+    if (!hosts.some((host) => isIP(host) === 0 && needsChild(host))) return;
+    this.child ??= this.start();
+    await this.started;
+  }
 
   /** Returns null if this process may not start another. */
   private start(): ChildProcess | null {
@@ -66,6 +83,7 @@ export class LookupProcess {
       if (child.pid === undefined) return null;
       child.on('message', (answer: LookupAnswer) => this.answer(answer));
       child.on('disconnect', () => this.failAll());
+      this.started = startOf(child);
       child.unref();
       child.channel?.unref();
       return child;
@@ -86,4 +104,16 @@ export class LookupProcess {
     const error = { message: 'the process that looks up host names has ended' };
     for (const id of [...this.waiting.keys()]) this.answer({ id, error, address: '' });
   }
+}
+
+/** Resolves at the child's first message or end, or at the limit. Its timer keeps this process alive. */
+function startOf(child: ChildProcess): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      clearTimeout(timer);
+      resolve();
+    };
+    const timer = setTimeout(done, REMOTE_LOOKUP_START_MS_MAX);
+    child.once('message', done).once('disconnect', done);
+  });
 }

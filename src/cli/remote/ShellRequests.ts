@@ -116,6 +116,7 @@ export class ShellRequests extends NodeRequests {
   private async check(request: HttpRequest): Promise<void> {
     const { endpoints } = this;
     const { node } = request;
+    await request.within(Infinity, () => lookupProcess.prepareFor(endpoints.urls));
     const ending = new AbortController();
     const probes = await request
       .within(Infinity, () => probeNodes(endpoints.inTurn, this.transport, ending.signal))
@@ -189,7 +190,8 @@ export function connectTo(
   return new LogClient({ endpoints: cluster.endpoints, ...options }, new ShellRequests(cluster));
 }
 
-const lookup = sharedLookup(new LookupProcess().lookup);
+const lookupProcess = new LookupProcess();
+const lookup = sharedLookup(lookupProcess.lookup);
 
 function transportTrusting(ca: string | undefined): Transport {
   const plain = new http.Agent({ keepAlive: true, lookup });

@@ -9,6 +9,7 @@ import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../../src/config/httpConf
 import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import { formatTokenFile, hashToken, randomToken } from '../../../src/http/access/tokenFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
+import { REMOTE_PROBE_MS_MAX } from '../../../src/limits';
 import { Cluster } from '../../support/cluster/Cluster';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd } from '../../support/processes/StartedProgram';
@@ -37,7 +38,14 @@ beforeAll(async () => {
   const files = ['-keyout', inConfig('http.key'), '-out', ca];
   execFileSync('openssl', ['req', '-x509', ...kind, ...subject, ...files], { stdio: 'ignore' });
   const content = JSON.parse(readFileSync(inConfig(CLUSTER_FILE_NAME), 'utf8')) as object;
-  const settings = { http: { port, host: 'localhost', tls: { cert: 'http.pem', key: 'http.key' } } };
+  const settings = {
+    http: {
+      port,
+      host: 'localhost',
+      tls: { cert: 'http.pem', key: 'http.key' },
+      origins: [`https://localhost.:${port}`],
+    },
+  };
   writeFileSync(inConfig(CLUSTER_FILE_NAME), JSON.stringify({ ...content, settings }));
   const tokens = [{ sha256: hashToken(TOKEN).toString('hex'), scopes: ['append'] as const }];
   writeFileSync(inConfig(TOKENS_FILE_NAME), formatTokenFile(tokens), { mode: 0o600 });
@@ -58,6 +66,20 @@ test('with --ca and --token-file, a token that may only append adds a log over T
   writeFileSync(file, `${TOKEN}\r\n`);
   const added = await startShell({}, ...trusted(), '--token-file', file, 'add_log', 'k', 'v').ended;
   expect(added).toMatchObject({ status: 0, stdout: expect.stringMatching(/^index +1\n/) as string });
+});
+
+test('a command reaches a node by its host name, although the look-up process starts slowly', async () => {
+  const preload = join(cluster.dataDirectory, 'slowStart.cjs');
+  // Of the two processes, only the child has `send`.
+  writeFileSync(
+    preload,
+    `const dns = require('node:dns'), { lookup } = dns;
+    dns.lookup = (_host, ...rest) => lookup('localhost', ...rest);
+    if (process.send) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${REMOTE_PROBE_MS_MAX + 500});`,
+  );
+  const env = { MOKKA_TOKEN: TOKEN, NODE_OPTIONS: `--require ${JSON.stringify(preload)}` };
+  const shell = startShell(env, '--url', `https://localhost.:${port}`, '--ca', ca, 'add_log', 'k', 'v');
+  expect(await shell.ended).toMatchObject({ status: 0, stderr: '' });
 });
 
 test.each([
