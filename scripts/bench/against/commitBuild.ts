@@ -62,6 +62,9 @@ export async function buildOf(hash: string, { life, progress }: Run): Promise<st
     'false',
     '--incremental',
     'false',
+    // Earlier releases set a moduleResolution that TypeScript 6 refuses without this.
+    '--ignoreDeprecations',
+    '6.0',
   ];
   await execute(process.execPath, require.resolve('typescript/bin/tsc'), ...options);
   const page = (top: string): string => join(folder, top, 'http', 'page');
