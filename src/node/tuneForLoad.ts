@@ -1,6 +1,12 @@
 /** Decides when a node's process changes the flags of `system/v8Flags`. */
 import { MiB } from '../limits/bytes';
-import { limitYoungGeneration, optimise, setHeapGrowth, stopPretenuring } from '../system/v8Flags';
+import {
+  avoidFastApiCalls,
+  limitYoungGeneration,
+  optimise,
+  setHeapGrowth,
+  stopPretenuring,
+} from '../system/v8Flags';
 
 /**
  * A node is under load while it commits this many logs in this time, ms. Below that, early optimising makes
@@ -59,6 +65,7 @@ interface Commits {
  * that runs little else.
  */
 export function tuneForIdle(): void {
+  avoidFastApiCalls();
   optimise('usual');
   // Nearly all objects of a start survive. V8 would conclude that the young generation is too small.
   limitYoungGeneration(0);
@@ -73,6 +80,7 @@ export function tuneForIdle(): void {
  * run once, when they load, is not worth optimising.
  */
 export function tuneForLoad(): void {
+  avoidFastApiCalls();
   Buffer.poolSize = Math.max(Buffer.poolSize, BUFFER_POOL_BYTES);
   // Most of a node's code runs only once for a batch of adds, so V8 would optimise it late.
   optimise('early');

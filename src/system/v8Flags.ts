@@ -60,6 +60,15 @@ export function stopPretenuring(): void {
   setFlag('--no-allocation-site-pretenuring');
 }
 
+/**
+ * On Node.js 25 and 26, V8 aborts the process if it must drop optimised code during a fast call of a native
+ * function: "Lazy deopt after a fast API call". `Buffer.byteLength` did so on 26.10, and `copy` on 26.15.
+ * Code that is optimised from now on calls such functions in the usual way.
+ */
+export function avoidFastApiCalls(): void {
+  if (VERSION >= 25) setFlag('--no-turbo-fast-api-calls');
+}
+
 /** The generation takes up to twice this memory, since a collection copies its objects. */
 function youngCapacity(): number {
   const young = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space');

@@ -1,5 +1,6 @@
 import { rmSync } from 'node:fs';
 import { TestEnvironment } from 'jest-environment-node';
+import { avoidFastApiCalls } from '../../../src/system/v8Flags';
 
 /**
  * jest's own environment, without what a terminal adds to it. There, or where its user wants colours, jest gives its
@@ -15,6 +16,8 @@ export default class PlainEnvironment extends TestEnvironment {
     // This process's own, of which tests get a copy, and child processes without an environment of their own get this.
     for (const name of ['FORCE_COLOR', 'NO_COLOR']) Reflect.deleteProperty(process.env, name);
     super(...given);
+    // Tests run a node's code in this process.
+    avoidFastApiCalls();
     this.global['temporaryFolders'] = this.folders;
     this.global['shareOfRun'] = given[0].globalConfig.shard ?? { shardIndex: 1, shardCount: 1 };
   }

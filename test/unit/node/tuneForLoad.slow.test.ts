@@ -34,6 +34,25 @@ const KEEP_OBJECTS = `
   console.log(kept.slice(0, 100).filter(() => %InYoungGeneration(make(0))).length > 50 ? 'young' : 'old');
 `;
 
+/** A collection inside `Buffer.byteLength` drops the optimised caller. Untuned, Node.js 26.10 aborts. */
+const DROP_CODE_IN_CALL = `
+  require('./dist/node/tuneForLoad.js').tuneForLoad();
+  const measure = (callback, text) => (callback?.() ?? 0) + Buffer.byteLength(text);
+  function optimiseWithGarbage() {
+    const callback = new Function('return 1');
+    %PrepareFunctionForOptimization(measure);
+    for (let call = 0; call < 1000; call++) measure(call % 2 ? callback : null, 'text');
+    %OptimizeFunctionOnNextCall(measure);
+    measure(null, 'text');
+  }
+  %NeverOptimizeFunction(optimiseWithGarbage);
+  const half = 'a'.repeat(2 ** 22);
+  optimiseWithGarbage();
+  let bytes = 0;
+  for (let call = 0; call < 20; call++) bytes += measure(null, half + half);
+  console.log(String(bytes));
+`;
+
 type How = 'tuned' | 'as usual';
 
 /** Runs code, and returns its stdout. V8 says on stderr which flags it does not know. */
@@ -196,6 +215,27 @@ test.each([
     expect(output([], code, 'tuned')).toBe(`${setsFlags}\n`.repeat(4));
   },
 );
+
+test('a tuned process survives a collection that drops optimised code during a native call', () => {
+  const flags = ['--allow-natives-syntax', '--gc-global', '--no-concurrent-recompilation'];
+  expect(Number(output(flags, DROP_CODE_IN_CALL, 'tuned'))).toBe(20 * 2 ** 23);
+});
+
+test.each([
+  ['24.16.0', 0],
+  ['25.0.0', 3],
+  ['26.15.1', 3],
+])('on Node.js %s, %i of the kinds of tuning turn fast API calls off', (version, count) => {
+  const code = `
+    Object.defineProperty(process.versions, 'node', { value: '${version}' });
+    require('v8').setFlagsFromString = console.log;
+    require('./dist/node/tuneForLoad.js').tuneForIdle();
+    require('./dist/node/tuneForLoad.js').tuneForLoad();
+    require('./dist/cli/process/limitHeap.js').limitHeap();
+  `;
+  const flags = output([], code, 'tuned').split('\n');
+  expect(flags.filter((flag) => flag === '--no-turbo-fast-api-calls')).toHaveLength(count);
+});
 
 test.each(['backup', 'verify', 'restore', 'import'])('the command %s limits its heap', (command) => {
   const folder = temporaryFolder();
