@@ -126,10 +126,14 @@ describe('a node exits with STORE_FAILED', () => {
     await expectNodeRefuses(words);
   });
 
-  test('when its limit of open files is too low', () =>
-    expectNodeRefuses(/EMFILE.*ulimit -n/, {
-      prefix: ['sh', '-c', 'ulimit -n 20 && exec "$0" "$@"'],
-    }));
+  test('when its limit of open files is too low', async () => {
+    // Versions of Node.js differ in their own descriptors. This limit loads the code, but opens no store.
+    const count = `fs.promises.stat('.').then(() => process.stdout.write(String(fs.readdirSync('/dev/fd').length)))`;
+    const { stdout } = await runToEnd([process.execPath, '-e', count]);
+    await expectNodeRefuses(/EMFILE.*ulimit -n/, {
+      prefix: ['sh', '-c', `ulimit -n ${Number(stdout) + 1} && exec "$0" "$@"`],
+    });
+  });
 
   mounting.each(['4k', '8k', '64k', '2m'])(
     'when its first start fills a disk of %s, where a store opens once the disk has grown',
