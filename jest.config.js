@@ -16,8 +16,13 @@ module.exports = {
   testTimeout: 600_000,
   setupFilesAfterEnv: ['<rootDir>/test/support/jest/unitTimeout.ts'],
   transform: {
-    '^.+\\.ts$': ['@swc/jest', { swcrc: false, jsc: { parser: { syntax: 'typescript' }, target: 'es2022' } }],
+    '\\.ts$|fast-check\\.js$': [
+      '@swc/jest',
+      { swcrc: false, jsc: { parser: { syntax: 'typescript' }, target: 'esnext' } },
+    ],
   },
+  // fast-check is an ES module, which jest itself loads only with an experimental flag of Node.js.
+  transformIgnorePatterns: ['/node_modules/(?!fast-check/)'],
   // So many files at once keep two cores busy. With more, each test only gets less of them, and misses its deadlines.
   maxWorkers: 3,
   testSequencer: '<rootDir>/test/support/jest/ShareSequencer.cjs',

@@ -5,7 +5,6 @@
  * - {@link StartError}: the process cannot start or go on. It has the exit status for the process.
  * - {@link InvariantError}: a bug. The process must stop rather than go on with wrong data.
  */
-import { isNativeError } from 'node:util/types';
 import * as client from './client/clientErrors';
 import type { RequestErrorCode } from './client/clientErrors';
 
@@ -280,5 +279,5 @@ export function invariant(holds: boolean, describe: () => string): asserts holds
  * jest's tests run in one.
  */
 export function toError(thrown: unknown): Error {
-  return isNativeError(thrown) ? thrown : new Error(String(thrown));
+  return Error.isError(thrown) ? thrown : new Error(String(thrown));
 }

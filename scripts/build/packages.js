@@ -26,7 +26,7 @@ const IS_BEFORE_NPX = process.env.npm_lifecycle_event === 'prepare' && process.e
 /** The development packages that `npm test` uses. */
 const OF_SHORT_TESTS = [
   ...['jest', 'jest-environment-node', '@jest/test-sequencer', '@swc/core', '@swc/jest'],
-  ...['typescript', 'ts-node', 'fast-check', 'yaml'],
+  ...['@typescript/native', 'typescript', 'ts-node', 'fast-check', 'yaml'],
 ];
 
 /** npm writes this file last. So an installation without it was interrupted. */

@@ -1,7 +1,7 @@
 /** Ends the process with one line if Node.js is too old. This file may only use the syntax of ES2015. */
 
 /** The oldest supported major version, as in `engines` of package.json. */
-const NEEDED_MAJOR = 20;
+const NEEDED_MAJOR = 26;
 
 const { node } = process.versions;
 if (Number(node.split('.')[0]) < NEEDED_MAJOR) {

@@ -111,7 +111,7 @@ export class LogClient {
    * @internal For the command-line programs and `startNode`, which send requests through a NodeRequests of
    * their own. Only with a `maker` do errors advise an option.
    */
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the build leaves this one out of the declarations
+  // oxlint-disable-next-line typescript/unified-signatures -- the build leaves this one out of the declarations
   constructor(options: ConnectArguments, requests: NodeRequests, maker?: ClientMaker);
   constructor(options: ConnectArguments, requests?: NodeRequests, maker: ClientMaker = null) {
     checkOptions('connect', options);
@@ -268,7 +268,7 @@ export class LogClient {
    */
   trim(index: number, options?: RequestOptions | TrimOptions): Promise<Trimmed>;
   // For earlier releases: `Parameters` reads the last signature, and an interface cannot extend a union.
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- one signature would have that union
+  // oxlint-disable-next-line typescript/unified-signatures -- one signature would have that union
   trim(index: number, options?: TrimOptions): Promise<Trimmed>;
   async trim(index: number, options: RequestOptions | TrimOptions = {}): Promise<Trimmed> {
     this[CALLS].check('trim', options);

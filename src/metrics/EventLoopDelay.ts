@@ -1,4 +1,4 @@
-import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Sample } from './SnapshotMetrics';
 
 /**
@@ -20,7 +20,7 @@ const SAMPLE_S = EVENT_LOOP_SAMPLE_MS / 1000;
  * about the same time get the same values. Sum and count cover all the time.
  */
 export class EventLoopDelay {
-  private readonly monitor: IntervalHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });
+  private readonly monitor = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });
   private windowSince = performance.now();
   /** The sum of all delays, in seconds, before the monitor's last reset. */
   private pastSum = 0;

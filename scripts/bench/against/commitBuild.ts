@@ -9,6 +9,8 @@ import type { Run } from '../Run';
 /** Git, the linters and the tests ignore this place, and a build in it finds the packages of this clone. */
 const BUILDS = join(ROOT, 'node_modules', '.cache', 'bench');
 
+const TSC = join(ROOT, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
+
 const SOURCES = ['src', 'package.json', 'tsconfig.json', 'tsconfig.build.json'];
 
 /** The hash of the commit that git knows by this name. @throws StartError BAD_CONFIG */
@@ -62,11 +64,8 @@ export async function buildOf(hash: string, { life, progress }: Run): Promise<st
     'false',
     '--incremental',
     'false',
-    // Earlier releases set a moduleResolution that TypeScript 6 refuses without this.
-    '--ignoreDeprecations',
-    '6.0',
   ];
-  await execute(process.execPath, require.resolve('typescript/bin/tsc'), ...options);
+  await execute(process.execPath, TSC, ...options);
   const page = (top: string): string => join(folder, top, 'http', 'page');
   if (existsSync(page('src'))) cpSync(page('src'), page('dist'), { recursive: true });
   // Another run may have built the same commit meanwhile.

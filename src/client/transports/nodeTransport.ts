@@ -26,9 +26,10 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 const agents = new Map<HttpModule, Agent>();
 const shared = new SharedRequests();
 /** `dns.lookup` is read at each call, as Node.js does, since a program may replace it. */
-const lookup = sharedLookup((host, options, callback) =>
-  (runtime().getBuiltinModule?.('node:dns') as typeof import('node:dns')).lookup(host, options, callback),
-);
+const lookup = sharedLookup((host, options, callback) => {
+  const dns = runtime().getBuiltinModule?.('node:dns') as typeof import('node:dns');
+  dns.lookup(host, options, callback);
+});
 
 /**
  * Sends requests by `node:http`, which takes half the CPU of Node's `fetch`. The module is not imported, so

@@ -123,7 +123,7 @@ export class SyncThread {
       this.measured(microseconds / 1000);
       return null;
     }
-    const { code, message } = receiveMessageOnPort(this.errors)?.message as SyncError;
+    const { code, message } = (receiveMessageOnPort(this.errors) as { message: SyncError }).message;
     return Object.assign(new Error(message), { code });
   }
 

@@ -8,7 +8,7 @@ import { CLUSTER_FILE_NAME, writeCluster } from '../../../src/config/writeCluste
 import { freeStartPort } from '../../support/ports';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { until } from '../../support/until';
-import { BY_TS_NODE, LIBRARY } from '../../support/processes/programs';
+import { BY_TS_NODE, LIBRARY, TSC } from '../../support/processes/programs';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
@@ -95,8 +95,7 @@ describe('the TCPMokka program of docs/library.md', () => {
       files: ['program.ts'],
     };
     writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(tsconfig));
-    const tsc = join(REPOSITORY, 'node_modules', 'typescript', 'bin', 'tsc');
-    const run = spawnSync(process.execPath, [tsc, '-p', directory], { encoding: 'utf8' });
+    const run = spawnSync(process.execPath, [TSC, '-p', directory], { encoding: 'utf8' });
     expect(run).toMatchObject({ status: 0, stdout: '' });
   });
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import { Cluster } from '../../support/cluster/Cluster';
 import { unless } from '../../support/processes/disturbances';
+import { TSC } from '../../support/processes/programs';
 import { until } from '../../support/until';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
@@ -164,8 +165,7 @@ test.each(['commonjs', 'module'] as const)(
       JSON.stringify({ compilerOptions: { ...compilerOptions, typeRoots, types: ['node'] } }),
     );
     writeFileSync(join(directory, 'program.ts'), example('client', 'Example', 'ts'));
-    const tsc = join(REPOSITORY, 'node_modules', 'typescript', 'bin', 'tsc');
-    const compiled = spawnSync(process.execPath, [tsc], { cwd: directory, encoding: 'utf8' });
+    const compiled = spawnSync(process.execPath, [TSC], { cwd: directory, encoding: 'utf8' });
     expect(compiled).toMatchObject({ status: 0, stdout: '' });
     const { TOKEN = '', URL: url = '' } = env;
     const ended = await start([process.execPath, join(directory, 'program.js'), TOKEN, url]).ended;

@@ -33,7 +33,7 @@ function build(script = 'scripts/build'): SpawnSyncReturns<string> {
 
 const DONE = { status: 0, stdout: '', stderr: '' };
 
-test('the build compiles only the sources that have changed', () => {
+test('the build replaces only the files that have changed', () => {
   writeFileSync(source, 'export const said: string = "one";\n');
   expect(build()).toMatchObject(DONE);
   expect(readFileSync(compiled, 'utf8')).toContain('"one"');
@@ -57,15 +57,15 @@ test('the build notices an edit of a file deep in src', () => {
   }
 });
 
-test('the build does not load the compiler when nothing has changed', () => {
+test('the build does not run the compiler when nothing has changed', () => {
   writeFileSync(source, 'export const said: string = "one";\n');
   expect(build()).toMatchObject(DONE);
-  const probe = `process.on('exit', () => console.log(Object.keys(require.cache).some((path) => path.endsWith('typescript.js')))); require('./scripts/build')`;
-  const loaded = (): string =>
-    spawnSync(process.execPath, ['-e', probe], { cwd: clone, encoding: 'utf8' }).stdout.trim();
-  expect(loaded()).toBe('false');
+  const atTerminal = `process.stderr.isTTY = true; require('./scripts/build')`;
+  const steps = () =>
+    spawnSync(process.execPath, ['-e', atTerminal], { cwd: clone, encoding: 'utf8' }).stderr;
+  expect(steps()).toBe('');
   writeFileSync(source, 'export const said: string = "two";\n');
-  expect(loaded()).toBe('true');
+  expect(steps()).toBe('checking types and compiling\n');
 });
 
 test('the build prints the position of a type error and exits with status 1, on each run until it is fixed', () => {
@@ -107,6 +107,12 @@ test('the mokka-cluster command is executable after each build', () => {
     expect(build()).toMatchObject(DONE);
     expect(statSync(program).mode & 0o777).toBe(0o755);
   }
+});
+
+test('the type check runs TypeScript 7, although version 6 has a command tsc too', () => {
+  expect(
+    spawnSync('npm', ['run', '-s', 'tsc', '--', '--version'], { cwd: clone, encoding: 'utf8' }).stdout,
+  ).toMatch(/^Version 7\./);
 });
 
 describe('a start', () => {

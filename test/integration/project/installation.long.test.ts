@@ -132,7 +132,7 @@ test('three terminals at once, after an install that was killed, install once an
   // npm reports the node's own status, so the signal has reached the node.
   for (const node of nodes) expect(await node.ended).toMatchObject({ status: 0 });
   const later = () =>
-    ['node_modules/jest', 'node_modules/eslint', 'dist/index.d.ts'].map((name) =>
+    ['node_modules/jest', 'node_modules/oxlint', 'dist/index.d.ts'].map((name) =>
       existsSync(join(clone, name)),
     );
   expect(later()).toEqual([false, false, false]);
@@ -161,7 +161,7 @@ test('npm test passes in a new clone, without the other development packages and
   const { status, stderr } = await new StartedProgram([NPM, 'test'], { cwd: clone, env, detached: true })
     .ended;
   expect([status, stderr.match(/^FAIL .*/gm)]).toEqual([0, null]);
-  expect(['node_modules/eslint', 'dist/index.d.ts'].filter((name) => existsSync(join(clone, name)))).toEqual(
+  expect(['node_modules/oxlint', 'dist/index.d.ts'].filter((name) => existsSync(join(clone, name)))).toEqual(
     [],
   );
 });
@@ -223,7 +223,7 @@ test('prepare, which is a step of an installation, starts no other', () => {
   npmDoes('exit 1');
   const { status, stderr } = run(NPM, ['run', '--silent', 'prepare'], clone);
   expect([status, calls()]).toEqual([2, []]);
-  expect(stderr).toMatch(/^BAD_CONFIG: packages are not installed \(.*typescript\): install .*\n$/);
+  expect(stderr).toMatch(/^BAD_CONFIG: packages are not installed \(.*@typescript\/native\): install .*\n$/);
 });
 
 test.each([
@@ -234,10 +234,10 @@ test.each([
   ['mokka-cluster', [...MOKKA_CLUSTER, 'node']],
 ])('%s reports an old Node.js in one line', (_who, program) => {
   const old = join(home, 'old.js');
-  writeFileSync(old, "Object.defineProperty(process, 'versions', { value: { node: '18.20.8' } });");
+  writeFileSync(old, "Object.defineProperty(process, 'versions', { value: { node: '24.16.0' } });");
   const { status, stdout, stderr } = run(process.execPath, ['-r', old, ...program], REPOSITORY);
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
-  expect(stderr).toMatch(/^BAD_CONFIG: this is Node.js 18.20.8, and 20 or newer is needed: .*\n$/);
+  expect(stderr).toMatch(/^BAD_CONFIG: this is Node.js 24.16.0, and 26 or newer is needed: .*\n$/);
 });
 
 test('mokka-cluster needs the Node.js that package.json names', () => {

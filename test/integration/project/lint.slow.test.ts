@@ -1,6 +1,5 @@
 import { cpSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
-import { unless } from '../../support/processes/disturbances';
+import { dirname, join } from 'node:path';
 import { runToEnd } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
@@ -15,7 +14,7 @@ const functionOf = (line: string, count: number) =>
 type Case = readonly [file: string, text: string, rule: string | null];
 
 const ONE = 'export const one = 1;';
-const PATHS = 'import-x/no-restricted-paths';
+const PATHS = 'layers';
 const CORE = ['log', 'pairs', 'expiry', 'replication', 'pushes', 'election'];
 
 const STRUCTURE: Case[] = [
@@ -24,8 +23,8 @@ const STRUCTURE: Case[] = [
   ),
   ['src/http/downward.ts', importOf('../text/one'), null],
   ['src/system/platform.ts', 'export const { platform } = process;', null],
-  ['src/text/ping.ts', `${importOf('./pong')}\nexport const three = 3;`, 'import-x/no-cycle'],
-  ['src/text/pong.ts', "import { three } from './ping';\nexport const one = three;", 'import-x/no-cycle'],
+  ['src/text/ping.ts', `${importOf('./pong')}\nexport const three = 3;`, 'no-cycle'],
+  ['src/text/pong.ts', "import { three } from './ping';\nexport const one = three;", 'no-cycle'],
   ['src/text/upward.ts', importOf('../http/one'), PATHS],
   ['src/client/calls/upward.ts', importOf('../locks/one'), PATHS],
   ['src/client/index.ts', importOf('../text/one'), PATHS],
@@ -34,20 +33,39 @@ const STRUCTURE: Case[] = [
   ['test/unit/integration.ts', importOf('../integration/one'), PATHS],
   ['src/text/readline.ts', "import 'readline';", 'no-restricted-imports'],
   ['src/text/platform.ts', 'export const { platform } = process;', 'no-restricted-properties'],
-  ['src/text/Hidden.ts', 'export class Hidden { #one = 1; two = this.#one; }', 'no-restricted-syntax'],
+  ['src/text/Hidden.ts', 'export class Hidden { #one = 1; two = this.#one; }', 'no-hash-members'],
   ...['src/text/pair.ts', 'src/http/page/pair.js', 'scripts/pair.ts'].map((file): Case => [
     file,
     'export const [one, two] = [1, 2];',
-    'no-restricted-syntax',
+    'no-parallel-declaration',
   ]),
-  ['src/text/comment.ts', `// ${'word '.repeat(25)}\n${ONE}`, 'max-len'],
+  ['src/text/comment.ts', `// ${'word '.repeat(25)}\n${ONE}`, 'comment-length'],
   ['src/text/longFunction.ts', functionOf('at++;', 70), 'max-lines-per-function'],
   ['src/text/branches.ts', functionOf('if (at > 1) at++;', 20), 'complexity'],
   ['src/text/longFile.ts', `export const list = [\n${'1,\n'.repeat(700)}];`, 'max-lines'],
-  ['src/text/any.ts', 'export type Any = any;', '@typescript-eslint/no-explicit-any'],
-  ['src/text/sure.ts', 'export const one = [1].at(0)!;', '@typescript-eslint/no-non-null-assertion'],
+  ['src/text/any.ts', 'export type Any = any;', 'no-explicit-any'],
+  ['src/text/sure.ts', 'export const one = [1].at(0)!;', 'no-non-null-assertion'],
   ['src/http/page/long.js', `export const list = [\n${'1,\n'.repeat(400)}];`, 'max-lines'],
   ['src/http/page/node.js', 'export const { pid } = process;', 'no-undef'],
+  ['src/new/one.ts', ONE, PATHS],
+  ['src/text/lazy.ts', "export const lazy = import('../http/one');", PATHS],
+  ['src/text/again.ts', "export { one } from '../http/one';", PATHS],
+  [
+    'src/client/using.ts',
+    'export function run(file: Disposable): unknown {\nusing own = file;\nreturn own;\n}',
+    'no-using',
+  ],
+  ['src/client/time.ts', 'export const now = Temporal.Now.instant();', 'no-restricted-globals'],
+  ...['src/text', 'scripts', 'test/unit'].map((folder): Case => [
+    `${folder}/floating.ts`,
+    "import { rm } from 'node:fs/promises';\nrm('a');",
+    'no-floating-promises',
+  ]),
+  [
+    'test/unit/property.ts',
+    "import * as fc from 'fast-check';\nfc.assert(fc.property(fc.nat(), () => true));",
+    'no-floating-promises',
+  ],
   ['src/client/package.ts', "import 'zod';", 'no-restricted-imports'],
   ['src/client/buffer.ts', 'export const bytes = Buffer.alloc(1);', 'no-restricted-globals'],
   ...CORE.flatMap((folder): Case[] => [
@@ -60,8 +78,8 @@ const STRUCTURE: Case[] = [
 
 function cloneWith(cases: readonly Case[]): string {
   const clone = temporaryFolder();
-  for (const name of ['package.json', 'tsconfig.json', 'eslint.config.mjs', '.oxlintrc.json', '.gitignore'])
-    cpSync(join(REPOSITORY, name), join(clone, name));
+  for (const name of ['package.json', 'tsconfig.json', 'scripts/lint', '.oxlintrc.json', '.gitignore'])
+    cpSync(join(REPOSITORY, name), join(clone, name), { recursive: true });
   symlinkSync(join(REPOSITORY, 'node_modules'), join(clone, 'node_modules'));
   const others = ['scripts/build/install.js', 'scripts/empty.ts', 'src/text/empty.ts'].map((file): Case => [
     file,
@@ -75,44 +93,13 @@ function cloneWith(cases: readonly Case[]): string {
   return realpathSync(clone);
 }
 
-function lint(cwd: string) {
-  const options = ['--format=json', `--cache-location=${temporaryFolder()}`];
-  return runToEnd(['npm', 'run', '--silent', 'lint', '--', ...options], { cwd });
-}
-
-const withLinters = unless(
-  process.versions.node.localeCompare('20.19', 'en', { numeric: true }) < 0
-    ? 'the lint, which needs Node.js 20.19'
-    : null,
-);
-
-withLinters('the lint reports each file that breaks a rule of structure, by that rule alone', async () => {
-  const clone = cloneWith(STRUCTURE);
-  const { status, stdout } = await lint(clone);
-  expect(stdout).toContain('[{"filePath"');
-  const results = JSON.parse(stdout.slice(stdout.indexOf('[{"filePath"'))) as {
-    filePath: string;
-    messages: { ruleId: string }[];
-  }[];
-  const reported = results.flatMap(({ filePath, messages }) =>
-    messages.map(({ ruleId }) => `${relative(clone, filePath)} ${ruleId}`),
-  );
+test('the lint reports each file that breaks a rule, by that rule alone', async () => {
+  const { status, stdout } = await runToEnd(['npm', 'run', '--silent', 'lint', '--', '--format=json'], {
+    cwd: cloneWith(STRUCTURE),
+  });
+  const { diagnostics } = JSON.parse(stdout) as { diagnostics: { filename: string; code: string }[] };
+  const reported = diagnostics.map(({ filename, code }) => `${filename} ${code.replace(/.*\((.*)\)/, '$1')}`);
   const expected = STRUCTURE.flatMap(([file, , rule]) => (rule === null ? [] : `${file} ${rule}`));
   expect([...new Set(reported)].sort()).toEqual(expected.sort());
   expect(status).toBe(1);
 });
-
-withLinters('the lint fails for a folder of src that is in no layer', async () => {
-  const { status, stderr } = await lint(cloneWith([['src/new/one.ts', ONE, null]]));
-  expect([status, stderr]).toEqual([2, expect.stringContaining('src/new/one.ts is in no layer')]);
-});
-
-withLinters.each(['src/text', 'scripts', 'test/unit'])(
-  'the lint reports a floating promise in %s, which only types reveal',
-  async (folder) => {
-    const rule = 'no-floating-promises';
-    const text = "import { rm } from 'node:fs/promises';\nrm('a');";
-    const { status, stdout } = await lint(cloneWith([[`${folder}/floating.ts`, text, rule]]));
-    expect([status, stdout]).toEqual([1, expect.stringContaining(rule)]);
-  },
-);

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { readmeProgram } from '../../support/pages';
 import { freeStartPort } from '../../support/ports';
+import { TSC } from '../../support/processes/programs';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
@@ -16,7 +17,6 @@ import { example, install, manifest, pack, PACKAGE } from './packedPackage';
  */
 jest.setTimeout(900_000);
 
-const TSC = join(REPOSITORY, 'node_modules', 'typescript', 'bin', 'tsc');
 const MEMBERS = [0, 1, 2];
 
 /** All pages with their pictures. */

@@ -58,7 +58,7 @@ export const countUntold: Plant = {
     Object.defineProperty(log, name, {
       configurable: true,
       get: () => log.writtenIndex,
-      set: () => undefined,
+      set: () => {},
     });
   },
 };
@@ -70,7 +70,7 @@ export const lateSaveOfReplaced: Plant = {
   onStart(mokka) {
     const log = localLogOf(mokka);
     plantField(log, 'replacements', log['replacements'], 0);
-    Object.defineProperty(log, 'replacements', { get: () => 0, set: () => undefined });
+    Object.defineProperty(log, 'replacements', { get: () => 0, set: () => {} });
   },
 };
 

@@ -25,7 +25,7 @@ export const incompleteNodeReads: Plant = {
   scenario: 'floor-before-copies',
   onStart(mokka) {
     const { pairs } = mokka['replicatedLog'];
-    Object.defineProperty(pairs, 'gaps' satisfies keyof typeof pairs, { get: () => 0, set: () => undefined });
+    Object.defineProperty(pairs, 'gaps' satisfies keyof typeof pairs, { get: () => 0, set: () => {} });
   },
 };
 

@@ -246,4 +246,4 @@ async function main() {
   cluster.worker?.disconnect();
 }
 
-main();
+void main();

@@ -50,7 +50,7 @@ async function run(): Promise<void> {
       process.off('disconnect', leave);
       void node?.disconnect().then(() => {
         report({ is: 'disconnected' });
-        process.disconnect();
+        process.disconnect?.();
       });
     }
   });

@@ -23,3 +23,6 @@ export const WITHOUT_PERIODIC_SAVE = join(__dirname, 'withoutPeriodicSave.cjs');
 
 /** What `require('mokka-cluster')` gives in a program of a user's. */
 export const LIBRARY = join(REPOSITORY, 'dist', 'index.js');
+
+/** The compiler of the build, TypeScript 7. */
+export const TSC = join(REPOSITORY, 'node_modules', '@typescript', 'native', 'bin', 'tsc');

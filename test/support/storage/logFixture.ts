@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KEY_BYTES_MAX } from '../../../src/limits';
 import { buildEntry, type Entry } from '../../../src/entry/Entry';
 import { encodePayload, type PairWrite, type RunPosition } from '../../../src/entry/payload';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AnswerScanner } from '../../../scripts/bench/load/PipeLoad';
 
 const OK = '{"command":"add_log","ok":true,"result":{"index":1,"log":{"key":"k"}}}\n';
@@ -17,8 +17,8 @@ function cutAt(bytes: Buffer, cuts: readonly number[]): Buffer[] {
 }
 
 describe('AnswerScanner', () => {
-  test('reports each answer, however the bytes are split', () => {
-    fc.assert(
+  test('reports each answer, however the bytes are split', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.boolean(), { minLength: 1, maxLength: 20 }),
         fc.array(fc.nat(), { maxLength: 10 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Latencies, median, percentile } from '../../../scripts/bench/report/percentiles';
 
 describe('percentile', () => {
@@ -10,9 +10,9 @@ describe('percentile', () => {
     expect(percentile([], 0.5)).toBeNull();
   });
 
-  test('returns a value that at most the remaining share of the values exceeds', () => {
+  test('returns a value that at most the remaining share of the values exceeds', async () => {
     const values = fc.array(fc.integer({ min: 0, max: 1000 }), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.constantFrom(0.5, 0.9, 0.99, 1), (unsorted, p) => {
         const sorted = unsorted.toSorted((a, b) => a - b);
         const found = percentile(sorted, p);

@@ -46,11 +46,12 @@ export class ModelCluster {
 
   readonly fetch: typeof fetch = async (url, init) => {
     const { random, faults } = this;
-    const node = ENDPOINTS.indexOf(new URL(url).origin);
+    const node = ENDPOINTS.indexOf(new URL(url as string).origin);
     if (random.perMille(faults)) this.leader = random.below(3);
     if (random.perMille(faults / 2)) this.isEarlier[node] = !this.isEarlier[node];
     if (random.perMille(faults)) throw new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
-    if (new URL(url).pathname === '/readyz') return new Response('', { status: faults === 0 ? 503 : 200 });
+    if (new URL(url as string).pathname === '/readyz')
+      return new Response('', { status: faults === 0 ? 503 : 200 });
     const answer = this.serve(node, new Headers(init?.headers), init?.body as string);
     if (random.perMille(faults)) throw new TypeError('fetch failed', { cause: { code: 'ECONNRESET' } });
     return random.perMille(faults / 2) ? new Promise(() => undefined) : answer;

@@ -21,7 +21,7 @@ async function keysOf(pairs: Pairs<unknown>, options: ListOptions = {}): Promise
 /** A client that notes the limit of each page that it requests. */
 function noting(limits: number[]) {
   const send: typeof fetch = (url, init) => {
-    const limit = new URL(url).searchParams.get('limit');
+    const limit = new URL(url as string).searchParams.get('limit');
     if (limit !== null) limits.push(Number(limit));
     return fetch(url, init);
   };

@@ -21,7 +21,7 @@ class Nodes {
   serve = (request: Sent): void => request.answer();
 
   readonly fetch: typeof fetch = (input, init) => {
-    const { origin: node, pathname, searchParams } = new URL(input);
+    const { origin: node, pathname, searchParams } = new URL(input as string);
     const headers = {
       'mokka-role': node === this.leader ? 'leader' : 'follower',
       ...(this.offering.has(node) && { 'mokka-read-keys': '1000' }),

@@ -44,7 +44,7 @@ const toNode = (url: string, init?: RequestInit) =>
 function fetchOf(urls: string[], answer: (url: string, init?: RequestInit) => Promise<Response> | Response) {
   const seen: { hasToken: boolean; body: unknown }[] = [];
   jest.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
-    if (!urls.includes(new URL(url).origin)) throw new TypeError('fetch failed');
+    if (!urls.includes(new URL(url as string).origin)) throw new TypeError('fetch failed');
     seen.push({ hasToken: new Headers(init?.headers).has('authorization'), body: init?.body });
     return answer(url as string, init);
   });

@@ -9,7 +9,7 @@ const pairOf = (key: string) => ({ key, value: key, index: 1 });
 /** A client that has had its first answer. `post` answers the requests for many keys. */
 async function clientOf(post: (keys: string[]) => Promise<Response>) {
   const node: typeof fetch = (url, init) => {
-    const key = new URL(url).searchParams.get('key');
+    const key = new URL(url as string).searchParams.get('key');
     if (init?.method === 'POST') return post((JSON.parse(init.body as string) as { keys: string[] }).keys);
     const page = { pairs: key === null ? [] : [pairOf(key)], next: null, index: 1 };
     return Promise.resolve(Response.json(page, { headers: HEADERS }));

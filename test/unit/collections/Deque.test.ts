@@ -1,7 +1,7 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Deque } from '../../../src/collections/Deque';
 
-test('a Deque has the same content as an array after any sequence of calls', () => {
+test('a Deque has the same content as an array after any sequence of calls', async () => {
   const call = fc.constantFrom('push', 'push', 'push', 'push', 'insert', 'shift', 'pop', 'remove', 'cut');
   const check = fc.property(fc.array(fc.tuple(call, fc.nat()), { size: '+1' }), (calls) => {
     const deque = new Deque<number>();
@@ -24,5 +24,5 @@ test('a Deque has the same content as an array after any sequence of calls', () 
       ]);
     }
   });
-  fc.assert(check);
+  await fc.assert(check);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DURATION_BOUNDS_MS, DurationCounts } from '../../../src/collections/DurationCounts';
 
 test('the bounds are a quarter of a millisecond, doubled up to eight seconds', () => {
@@ -10,9 +10,9 @@ test('the bounds are a quarter of a millisecond, doubled up to eight seconds', (
 /** Around each bound, and what no clock should say. */
 const edges = [0, -1, 1e-9, 1e15, ...DURATION_BOUNDS_MS.flatMap((bound) => [bound, bound * 1.0001])];
 
-test('a duration counts in the bucket of each bound that it does not exceed', () => {
+test('a duration counts in the bucket of each bound that it does not exceed', async () => {
   const duration = fc.oneof(fc.constantFrom(...edges), fc.double({ min: 0, max: 20_000, noNaN: true }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(duration), (durations) => {
       const counts = new DurationCounts();
       for (const ms of durations) counts.took(ms);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PrefixMap } from '../../../src/collections/PrefixMap';
 import { ownSeed } from '../../support/ownSeed';
 import { runs } from '../../support/runs';
@@ -13,8 +13,8 @@ function nodesBelow({ children }: Branch): number {
   return [...children.values()].reduce((sum, child) => sum + 1 + nodesBelow(child), 0);
 }
 
-test('after any sets and deletes, a PrefixMap finds what a search of all prefixes finds, and has no spare nodes', () => {
-  fc.assert(
+test('after any sets and deletes, a PrefixMap finds what a search of all prefixes finds, and has no spare nodes', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), text, text), { minLength: 10, maxLength: 30 }), (steps) => {
       const map = new PrefixMap<string>();
       const model = new Set<string>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SortedList } from '../../../src/collections/SortedList';
 
 interface Value {
@@ -15,12 +15,12 @@ function listOf(numbers: readonly number[]): { list: SortedList<Value>; values: 
 const sorted = (values: readonly Value[]): number[] =>
   values.map(({ number }) => number).sort((a, b) => a - b);
 
-test('a SortedList has the same content as an array after any additions and deletions', () => {
+test('a SortedList has the same content as an array after any additions and deletions', async () => {
   const steps = fc.array(fc.record({ number: fc.nat(700), removes: fc.nat(3) }), {
     minLength: 2000,
     maxLength: 4000,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const { list } = listOf([]);
       const naive: Value[] = [];

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readClusterFile } from '../../../src/config/clusterFile';
 import { demoMembers } from '../../../src/config/members/demoCluster';
 import { findRepeatedName, describeSyntaxFault } from '../../../src/config/input/textFile';
@@ -84,13 +84,13 @@ test.each([
   );
 });
 
-test('findRepeatedName finds nothing in JSON without duplicates, and finds an added duplicate', () => {
-  fc.assert(
+test('findRepeatedName finds nothing in JSON without duplicates, and finds an added duplicate', async () => {
+  await fc.assert(
     fc.property(fc.json(), (text) => {
       expect(findRepeatedName(text)).toBeNull();
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.json(), { minKeys: 1 }), fc.json(), (fields, value) => {
       const pairs = Object.entries(fields).map(([name, json]) => `${JSON.stringify(name)}:${json}`);
       const [name = ''] = Object.keys(fields);
@@ -100,8 +100,8 @@ test('findRepeatedName finds nothing in JSON without duplicates, and finds an ad
   );
 });
 
-test('a stray character at the beginning or end of any line of any JSON is refused with that line', () => {
-  fc.assert(
+test('a stray character at the beginning or end of any line of any JSON is refused with that line', async () => {
+  await fc.assert(
     fc.property(
       fc.jsonValue(),
       fc.nat(),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildEntry, toLogEntry, type Entry } from '../../../src/entry/Entry';
 import { encodePayload } from '../../../src/entry/payload';
 import { JsonText } from '../../../src/http/answers/JsonText';
@@ -11,8 +11,8 @@ function entryOf(key: string, value: string): Entry {
 
 const text = fc.string({ unit: 'binary', minLength: 1, maxLength: 50 });
 
-test('the JSON of a short, medium or long log equals that of JSON.stringify, and has the announced length', () => {
-  fc.assert(
+test('the JSON of a short, medium or long log equals that of JSON.stringify, and has the announced length', async () => {
+  await fc.assert(
     fc.property(text, text, fc.constantFrom(1, 20, LOG_TEXT_LENGTH_MAX), (key, part, times) => {
       const entry = entryOf(key, part.repeat(times));
       const json = new JsonText().add('[').addLog(entry).add(',"é"]');

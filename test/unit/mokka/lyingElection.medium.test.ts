@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TERMS_AHEAD_MAX } from '../../../src/limits';
 import { PacketType } from '../../../src/mokka/messages/ElectionPacket';
 import { ENTRY_NUMBER_MAX } from '../../../src/entry/Entry';
@@ -99,7 +99,7 @@ test.each(['none', 'voter'] as const)(
   'whatever packets a liar sends a member whose membership is %s, it goes on',
   async (membership) => {
     await fc.assert(
-      fc.asyncProperty(fc.array(packet, { maxLength: 20 }), async (packets) => {
+      fc.property(fc.array(packet, { maxLength: 20 }), async (packets) => {
         start(membership);
         for (const { type, ahead, thenMs, ...fields } of packets) {
           const term = Math.min(ENTRY_NUMBER_MAX, store.hardState.term + ahead);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InvariantError } from '../../../src/errors';
 import { EmptyEntries } from '../../../src/storage/EmptyEntries';
 
@@ -15,8 +15,8 @@ const indexes = fc
   .uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength: 40 })
   .map((all) => all.sort((a, b) => a - b));
 
-test('indexOfLog returns the same index as counting through the log', () => {
-  fc.assert(
+test('indexOfLog returns the same index as counting through the log', async () => {
+  await fc.assert(
     fc.property(indexes, fc.integer({ min: 1, max: 80 }), (empties, logNumber) => {
       expect(new EmptyEntries(empties).indexOfLog(logNumber)).toBe(naiveIndexOf(logNumber, new Set(empties)));
     }),
@@ -24,8 +24,8 @@ test('indexOfLog returns the same index as counting through the log', () => {
   );
 });
 
-test('cutFrom removes the empty entries from its index on', () => {
-  fc.assert(
+test('cutFrom removes the empty entries from its index on', async () => {
+  await fc.assert(
     fc.property(
       indexes,
       fc.integer({ min: 1, max: 70 }),
@@ -42,8 +42,8 @@ test('cutFrom removes the empty entries from its index on', () => {
   );
 });
 
-test('after trimTo, logs after the floor keep their indexes', () => {
-  fc.assert(
+test('after trimTo, logs after the floor keep their indexes', async () => {
+  await fc.assert(
     fc.property(indexes, fc.integer({ min: 0, max: 70 }), (empties, floor) => {
       const list = new EmptyEntries(empties);
       const trimmed = empties.filter((index) => index <= floor).length;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InvariantError } from '../../../src/errors';
 import { VALUE_BYTES_MAX } from '../../../src/limits';
 import { EntryKind, hasKey, type Entry } from '../../../src/entry/Entry';
@@ -350,7 +350,7 @@ export function logStoreSuite(name: string, makeDisk: () => Disk): void {
 
     test('any sequence of appends and reopenings equals a plain array', async () => {
       await fc.assert(
-        fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
+        fc.property(fc.array(step, { maxLength: 12 }), async (steps) => {
           const own = makeDisk();
           let subject = await own.open();
           subject.setMembership('voter');

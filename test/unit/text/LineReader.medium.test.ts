@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LineReader, RefusedLine } from '../../../src/text/LineReader';
 import { LINE_BYTES_MAX } from '../../../src/limits';
 
@@ -36,8 +36,8 @@ describe('LineReader', () => {
     expect(readAll(byteByByte(Buffer.from(text)))).toEqual(lines);
   });
 
-  test('however the bytes are cut, the lines are the same', () => {
-    fc.assert(
+  test('however the bytes are cut, the lines are the same', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.string({ unit: 'grapheme' }).map((text) => text.replaceAll('\n', ''))),
         fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../../src/errors';
 import { FrameParser } from '../../../src/transport/FrameParser';
 import { encodeFrame } from '../../../src/transport/frames';
@@ -45,16 +45,16 @@ function bytesTaken(declared: Buffer): number {
   }
 }
 
-test('a frame is encoded as axon encodes it', () => {
-  fc.assert(
+test('a frame is encoded as axon encodes it', async () => {
+  await fc.assert(
     fc.property(frame, (args) => {
       expect(encodeFrame(args).equals(amp.encode(args))).toBe(true);
     }),
   );
 });
 
-test('the parser returns frames that arrive whole, byte by byte, or split anywhere', () => {
-  fc.assert(
+test('the parser returns frames that arrive whole, byte by byte, or split anywhere', async () => {
+  await fc.assert(
     fc.property(fc.array(frame, { maxLength: 4 }), fc.array(fc.nat()), (frames, cuts) => {
       const bytes = Buffer.concat(frames.map((args) => encodeFrame(args)));
       expect(hex(parse([bytes]).frames)).toBe(hex(frames));
@@ -97,8 +97,8 @@ test.each(['00', '10', '21', 'ff', Buffer.from('GET / HTTP/1.1').toString('hex')
   },
 );
 
-test('random bytes either wait for more or are refused, and never hold more than the limit', () => {
-  fc.assert(
+test('random bytes either wait for more or are refused, and never hold more than the limit', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 30 }), (chunks) => {
       let held = 0;
       const parser = new FrameParser(BYTES_MAX, () => (held = 0));

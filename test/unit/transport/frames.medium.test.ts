@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../../src/errors';
 import { ANSWER_PACKETS_MAX, FRAME_BYTES_MAX, PACKET_BYTES_MAX } from '../../../src/limits';
 import { FrameParser } from '../../../src/transport/FrameParser';
@@ -23,16 +23,16 @@ function argsOf(frame: Buffer): Buffer[] {
 const bytes = fc.uint8Array({ maxLength: 100 }).map((array) => Buffer.from(array));
 const requestId = fc.nat().map(String);
 
-test('a request is decoded as it was encoded', () => {
-  fc.assert(
+test('a request is decoded as it was encoded', async () => {
+  await fc.assert(
     fc.property(bytes, requestId, (packet, id) => {
       expect(decodeRequest(argsOf(encodeRequest(packet, id)))).toEqual({ id, packets: [packet] });
     }),
   );
 });
 
-test('an answer is decoded as it was encoded', () => {
-  fc.assert(
+test('an answer is decoded as it was encoded', async () => {
+  await fc.assert(
     fc.property(fc.array(bytes, { maxLength: ANSWER_PACKETS_MAX }), requestId, (packets, id) => {
       expect(decodeAnswer(argsOf(encodeAnswer(packets, id)))).toEqual({ id, packets });
     }),
@@ -83,8 +83,8 @@ test('a keep-alive is a request without packets', () => {
   expect(decodeRequest(argsOf(encodeKeepAlive('7')))).toEqual({ id: '7', packets: [] });
 });
 
-test('decoding any arguments throws nothing but ProtocolError', () => {
-  fc.assert(
+test('decoding any arguments throws nothing but ProtocolError', async () => {
+  await fc.assert(
     fc.property(fc.array(bytes, { maxLength: 15 }), (args) => {
       for (const decode of [decodeRequest, decodeAnswer]) {
         try {

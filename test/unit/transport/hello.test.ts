@@ -1,5 +1,5 @@
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { unknownIdentity } from '../../../src/entry/RestoredEnd';
 import { ProtocolError } from '../../../src/errors';
 import { HELLO_FRAME_BYTES_MAX } from '../../../src/limits';
@@ -102,14 +102,14 @@ test('two clusters of one backup refuse each other', () => {
   expect(identityMismatch(of(one), of(two))).toContain('2b2b2b2b2b2b2b2b there, 1a1a1a1a1a1a1a1a here');
 });
 
-test('a first frame that is no whole hello is refused', () => {
+test('a first frame that is no whole hello is refused', async () => {
   const hello = encodeHello(own);
   for (let length = 0; length < hello.length; length++) {
     if (length === 41) continue; // The whole hello of an earlier release.
     expect(() => decodeHello([hello.subarray(0, length)])).toThrow(ProtocolError);
   }
   expect(() => decodeHello([])).toThrow(ProtocolError);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       expect(() => decodeHello([Buffer.from(bytes)])).toThrow(ProtocolError);
     }),

@@ -73,10 +73,11 @@ export function rememberArithmetic(): () => void {
 }
 
 function replace(functions: object): () => void {
-  const own = { ...cryptoUtils };
-  Object.assign(cryptoUtils, functions);
+  const exported: object = cryptoUtils;
+  const own = { ...exported };
+  Object.assign(exported, functions);
   return () => {
-    Object.assign(cryptoUtils, own);
+    Object.assign(exported, own);
   };
 }
 

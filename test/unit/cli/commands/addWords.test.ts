@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LINE_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../src/limits';
 import {
   exactAddLine,
@@ -71,14 +71,14 @@ test('storesItsWords holds for the three add commands only', () => {
 });
 
 describe('a line of add_base64', () => {
-  test('round-trips every key, value and condition', () => {
+  test('round-trips every key, value and condition', async () => {
     const text = fc.string({ unit: 'grapheme' });
     const condition = fc.oneof(
       fc.constant({}),
       fc.record({ ifLast: fc.nat() }),
       fc.record({ ifKeyLast: fc.nat() }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, condition, (key, value, condition) => {
         const words = { key, value, condition };
         expect(parseExactAdd(exactAddLine(words).slice('add_base64 '.length))).toEqual(words);

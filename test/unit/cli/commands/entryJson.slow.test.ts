@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { entryJson, listJson } from '../../../../src/cli/commands/entryJson';
 import { ANSWER_PIECE_LENGTH } from '../../../../src/limits';
 
@@ -20,11 +20,13 @@ const entryWith = (value: fc.Arbitrary<string>) =>
 const joined = (pieces: string | Iterable<string>): string =>
   typeof pieces === 'string' ? pieces : [...pieces].join('');
 
-test('a log is written as JSON.stringify writes it', () => {
-  fc.assert(fc.property(entryWith(text), (entry) => expect(entryJson(entry)).toBe(JSON.stringify(entry))));
+test('a log is written as JSON.stringify writes it', async () => {
+  await fc.assert(
+    fc.property(entryWith(text), (entry) => expect(entryJson(entry)).toBe(JSON.stringify(entry))),
+  );
 });
 
-test('a long log is written as JSON.stringify writes it, in pieces of bounded length', () => {
+test('a long log is written as JSON.stringify writes it, in pieces of bounded length', async () => {
   const check = fc.property(entryWith(longText), (entry) => {
     const json = entryJson(entry);
     // Not toBe, whose message would show all of both.
@@ -34,12 +36,12 @@ test('a long log is written as JSON.stringify writes it, in pieces of bounded le
     for (const piece of entryJson(entry))
       expect(piece.length).toBeLessThanOrEqual(6 * (ANSWER_PIECE_LENGTH + 1));
   });
-  fc.assert(check, { numRuns: 50 });
+  await fc.assert(check, { numRuns: 50 });
 });
 
-test('a list of logs is written as JSON.stringify writes it', () => {
+test('a list of logs is written as JSON.stringify writes it', async () => {
   const list = fc.record({ logs: fc.array(entryWith(text)), next: number });
-  fc.assert(fc.property(list, (each) => expect(joined(listJson(each))).toBe(JSON.stringify(each))));
+  await fc.assert(fc.property(list, (each) => expect(joined(listJson(each))).toBe(JSON.stringify(each))));
 });
 
 test.each([{}, { kv: 'put' }, { kv: 'put', ttlMs: 1000 }, { kv: 'delete', expired: true }] as const)(
@@ -53,7 +55,7 @@ test.each([{}, { kv: 'put' }, { kv: 'put', ttlMs: 1000 }, { kv: 'delete', expire
   },
 );
 
-test('cached terms, dates and digits do not leak from one log into the next', () => {
+test('cached terms, dates and digits do not leak from one log into the next', async () => {
   const near = fc.constantFrom(
     0,
     7,
@@ -71,7 +73,7 @@ test('cached terms, dates and digits do not leak from one log into the next', ()
     const entry = { index, term, hash: '0f', createdAt, log: { key: 'k', value: { value: 'v', nonce } } };
     expect(entryJson(entry)).toBe(JSON.stringify(entry));
   });
-  fc.assert(check, { numRuns: 500 });
+  await fc.assert(check, { numRuns: 500 });
 });
 
 test.each(['"', '\\', '\u001f', '\ud800', '\udfff'])(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ClusterNode } from '../../../../src/api';
 import { findCommand, helpOf, splitLine } from '../../../../src/cli/commands/CommandTable';
 import { kvPut } from '../../../../src/cli/commands/pairCommands';
@@ -63,9 +63,9 @@ test.each([
   expect(command.warning?.(given, text)).toEqual(warns ? expect.stringContaining('before the key') : null);
 });
 
-test('an exact line carries any key and value', () => {
+test('an exact line carries any key and value', async () => {
   const text = fc.string({ unit: 'binary', minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, fc.nat(), (key, value, ifIndex) => {
       expect(parse(exactPairLine('kv put', { key, value, ifIndex }))).toEqual({ key, value, ifIndex });
       expect(parse(exactPairLine('kv list', { key: '', after: key }))).toEqual({ key: '', after: key });

@@ -1,6 +1,6 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   AppendManyError,
   RequestError,
@@ -119,7 +119,7 @@ const refusal = (code: string, words: string): object => ({
 test('an import that is interrupted anywhere stores each line once and in order, and repeats one part at most', async () => {
   const edges = fc.constantFrom(1, IMPORT_PART_LOGS_MAX, IMPORT_PART_LOGS_MAX + 1, LINES);
   const stops = fc.array(fc.oneof(edges, fc.integer({ min: 1, max: LINES })), { minLength: 1, maxLength: 3 });
-  const property = fc.asyncProperty(stops, async (all) => {
+  const property = fc.property(stops, async (all) => {
     rmSync(progress, { force: true });
     cluster = new ForgetfulCluster();
     for (const stop of all.toSorted((one, other) => one - other)) await interruptAt(stop);

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { entryJson } from '../../../../src/cli/commands/entryJson';
 import type { InputLog } from '../../../../src/cli/transfer/logOfLine';
 import { readLogs } from '../../../../src/cli/transfer/readLogs';
@@ -62,7 +62,7 @@ describe('a good input', () => {
       fc.string({ unit: fc.constantFrom(...Array.from('"\\{}[],: ')) }),
     );
     const json = fc.jsonValue().filter((value) => typeof value !== 'string');
-    const property = fc.asyncProperty(text.filter(Boolean), fc.oneof(text, json), async (key, given) => {
+    const property = fc.property(text.filter(Boolean), fc.oneof(text, json), async (key, given) => {
       const value = typeof given === 'string' ? given : JSON.stringify(given);
       const entry = { index: 1, term: 1, hash: 'ab', createdAt: 1, log: { key, value: { value, nonce: 1 } } };
       const lines = [{ key, value: given }, { value: given, key }, { log: entry.log }].map((line) =>

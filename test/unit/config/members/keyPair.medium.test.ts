@@ -1,7 +1,7 @@
 import { createECDH, createPrivateKey, createPublicKey, sign, verify } from 'node:crypto';
 import { format, inspect } from 'node:util';
 import bunyan from 'bunyan';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   buildPartialSignature,
   partialSignatureVerify,
@@ -60,8 +60,8 @@ function expectMokkaToReadThePoint(keys: NodeKeys): void {
 }
 
 describe('identity from a secret', () => {
-  test('mokka reads every public key as the right point', () => {
-    fc.assert(
+  test('mokka reads every public key as the right point', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (seed) => {
         const keys = keysOfSeed(seed);
         expect(keys.publicKey).toMatch(/^0[23][0-9a-f]{128}$/);

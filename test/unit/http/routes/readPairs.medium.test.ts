@@ -117,7 +117,7 @@ test('a loop of gets by node.log lets the event loop turn', async () => {
 test('a node offers reads of many keys, so that a client sends 200 gets in one request', async () => {
   const paths: string[] = [];
   const counting: typeof fetch = (url, init) => {
-    paths.push(new URL(url).pathname);
+    paths.push(new URL(url as string).pathname);
     return fetch(url, init);
   };
   const pairs = node.connect({ fetch: counting }).kv();

@@ -38,7 +38,8 @@ function agreesWith(from: string, { now = NOW, term = 4, lastTerm = 1, lastPosit
   preVote.answer(packet, now);
   const answer = node.sent.at(-1);
   expect(answer).toMatchObject({ to: from, type: PacketType.PRE_VOTED });
-  return (answer?.data as { agrees: boolean }).agrees;
+  const vote = answer?.data as { agrees: boolean };
+  return vote.agrees;
 }
 
 function answered(from: string, sender = {}): void {

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Timers, type Timer } from '../../../../src/mokka/expiry/Timers';
 import { ownSeed } from '../../../support/ownSeed';
 
 const change = fc.tuple(fc.nat(40), fc.option(fc.nat(20), { freq: 3 }));
 
-test('timers that were set, replaced and deleted come due by time, and then by log number', () => {
+test('timers that were set, replaced and deleted come due by time, and then by log number', async () => {
   const property = fc.property(fc.array(change, { minLength: 60, maxLength: 120 }), (changes) => {
     const [timers, model] = [new Timers(), new Map<number, Timer>()];
     for (const [logNumber, [slot, dueAt]] of changes.entries())
@@ -19,5 +19,5 @@ test('timers that were set, replaced and deleted come due by time, and then by l
     }
     expect([timers.isEmpty, timers.dueBy(Infinity)]).toEqual([true, undefined]);
   });
-  fc.assert(property, { seed: ownSeed(), numRuns: 30 });
+  await fc.assert(property, { seed: ownSeed(), numRuns: 30 });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { REMEMBERED_PUSHES_MAX } from '../../../../src/limits';
 import { RememberedPushes } from '../../../../src/mokka/log/RememberedPushes';
 import type { PushId } from '../../../../src/entry/payload';
@@ -10,12 +10,12 @@ function idOf(session: string | null, nonce: number): PushId | null {
   return session === null ? null : { session, nonce };
 }
 
-test('finds what a naive list of all entries finds, after any adds and cuts', () => {
+test('finds what a naive list of all entries finds, after any adds and cuts', async () => {
   const step = fc.oneof(
     fc.record({ add: fc.constantFrom(...SESSIONS, null) }),
     fc.record({ cutTo: fc.double({ min: 0, max: 1, noNaN: true }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const pushes = new RememberedPushes(REMEMBERED_PUSHES_MAX);
       let naive: { session: string | null; nonce: number }[] = [];
@@ -67,13 +67,13 @@ class NaivePushes {
 describe.each([8, 19])('a window of %i', (WINDOW) => {
   const NONCES = [...Array(2 * WINDOW).keys(), 2 ** 32, 2 ** 40 + 3, 2 ** 53 - 1];
 
-  test('knows what a naive list of all entries knows, after any adds and cuts', () => {
+  test('knows what a naive list of all entries knows, after any adds and cuts', async () => {
     const nonce = fc.constantFrom(...NONCES);
     const step = fc.oneof(
       { weight: 9, arbitrary: fc.record({ add: fc.constantFrom(...SESSIONS, null), nonce }) },
       { weight: 1, arbitrary: fc.record({ cut: fc.nat(WINDOW - 2) }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { size: '+1' }), (steps) => {
         const pushes = new RememberedPushes(WINDOW);
         const naive = new NaivePushes(WINDOW);
@@ -174,7 +174,7 @@ describe('a window that is read back from its end', () => {
 describe('searches between changes', () => {
   const [session = ''] = SESSIONS;
 
-  test.each([8, 19, 40])('find what a naive list finds, in a window of %i', (window) => {
+  test.each([8, 19, 40])('find what a naive list finds, in a window of %i', async (window) => {
     const nonces = [...Array(window).keys()];
     const call = fc.oneof(
       { weight: 6, arbitrary: fc.constantFrom('add', 'add', 'addOlder', 'find') },
@@ -214,7 +214,7 @@ describe('searches between changes', () => {
         }
       }
     });
-    fc.assert(check, { numRuns: runs(250, 50) });
+    await fc.assert(check, { numRuns: runs(250, 50) });
   });
 
   test.each(['truncateFrom', 'restart'] as const)(

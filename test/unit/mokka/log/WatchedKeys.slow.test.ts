@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NEW_KEYS_A_STEP, WATCHED_KEYS_MAX } from '../../../../src/limits';
 import { hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
@@ -48,7 +48,7 @@ class Log {
   }
 }
 
-test('a watched key has the same last log as a plain scan of the log finds, at any time', () => {
+test('a watched key has the same last log as a plain scan of the log finds, at any time', async () => {
   const key = fc.constantFrom('a', 'b', 'c', 'd', '');
   const step = fc.oneof(
     { weight: 4, arbitrary: fc.record({ stage: key }) },
@@ -57,7 +57,7 @@ test('a watched key has the same last log as a plain scan of the log finds, at a
     { weight: 2, arbitrary: fc.record({ search: fc.nat(2) }) },
     { weight: 1, arbitrary: fc.record({ judge: key }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
       const log = new Log();
       for (const next of steps) {

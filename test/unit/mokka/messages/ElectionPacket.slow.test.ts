@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../../../src/errors';
 import { ELECTION_PACKET_BYTES_MAX } from '../../../../src/limits';
 import { decodeElectionPacket, PacketType } from '../../../../src/mokka/messages/ElectionPacket';
@@ -54,14 +54,14 @@ test.each([
   expect(() => decodeElectionPacket(bytes, SENDER)).toThrow(ProtocolError);
 });
 
-test('random and cut bytes never do more than throw a ProtocolError', () => {
+test('random and cut bytes never do more than throw a ProtocolError', async () => {
   const whole = packet({});
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 200 }).map((random) => Buffer.from(random)),
     fc.nat({ max: whole.length - 1 }).map((end) => whole.subarray(0, end)),
     fc.json().map((json) => Buffer.from(json)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (bad) => expect(() => decodeElectionPacket(bad, SENDER)).toThrow(ProtocolError)),
     { numRuns: 1000 },
   );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pack, Unpackr } from 'msgpackr';
 import { ProtocolError } from '../../../../src/errors';
 import { APPEND_ENTRIES_MAX, READERS_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../../../src/limits';
@@ -185,16 +185,16 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
   fc.record({ type: fc.constant('confirmed' as const), id: number, commitIndex: fc.option(entryNumber) }),
 );
 
-test('every message is read back as it was', () => {
-  fc.assert(
+test('every message is read back as it was', async () => {
+  await fc.assert(
     fc.property(message, (sent) =>
       expect(decodeLogMessage(encodeLogMessage(sent, PROTOCOL_VERSION), PROTOCOL_VERSION)).toEqual(sent),
     ),
   );
 });
 
-test('a message that is cut anywhere is refused', () => {
-  fc.assert(
+test('a message that is cut anywhere is refused', async () => {
+  await fc.assert(
     fc.property(message, fc.nat(), (sent, cut) => {
       const bytes = encodeLogMessage(sent, PROTOCOL_VERSION);
       expect(() => decodeLogMessage(bytes.subarray(0, cut % bytes.length), PROTOCOL_VERSION)).toThrow(
@@ -204,8 +204,8 @@ test('a message that is cut anywhere is refused', () => {
   );
 });
 
-test('random bytes never do more than throw a ProtocolError', () => {
-  fc.assert(
+test('random bytes never do more than throw a ProtocolError', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       try {
         decodeLogMessage(Buffer.from(bytes), PROTOCOL_VERSION);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type PendingPush, PendingPushes } from '../../../../src/mokka/pushes/PendingPushes';
 import type { PushId } from '../../../../src/entry/payload';
 import { makePush } from './makePush';
@@ -10,9 +10,9 @@ function pushOf(id: PushId): PendingPush {
   return makePush({ id });
 }
 
-test('finds and lists what a Map by id has, whatever the order of nonces and answers', () => {
+test('finds and lists what a Map by id has, whatever the order of nonces and answers', async () => {
   const id = fc.record({ session: fc.constantFrom(...SESSIONS), nonce: fc.nat(12) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(id, { size: '+1' }), (ids) => {
       const pending = new PendingPushes(OWN);
       const naive = new Map<string, PendingPush>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DIVERGENCE_PROBE_MS } from '../../../../src/limits';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { hashAt, LogBus, run, votingStore } from './LogBus';
@@ -36,9 +36,9 @@ function meet(bus: LogBus, term: number): void {
   bus.settle('c');
 }
 
-test('both nodes find where their histories part, and neither takes anything of the other', () => {
+test('both nodes find where their histories part, and neither takes anything of the other', async () => {
   const count = fc.integer({ min: 1, max: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: 40 }), count, fc.nat({ max: 40 }), (shared, lost, later) => {
       const bus = twoHistories(shared, lost, later);
       const before = bus.store('a').snapshot();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../../../src/errors';
 import { DIVERGENCE_PROBE_MS, PROCESS_MET_MS_MIN } from '../../../../src/limits';
 import type { AppendedMessage, AppendMessage, LogMessage } from '../../../../src/mokka/messages/LogMessage';
@@ -120,8 +120,8 @@ describe('a leader that lies', () => {
     fc.constant({ do: 'lead' as const }),
   );
 
-  test('never stops a follower, nor changes what it knows to be committed', () => {
-    fc.assert(
+  test('never stops a follower, nor changes what it knows to be committed', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const bus = new LogBus(['a', 'b']);
         const log = bus.log('a');
@@ -257,8 +257,8 @@ describe('a follower that lies', () => {
     fc.record({ do: fc.constant('wait' as const), ms: fc.nat({ max: 2000 }) }),
   );
 
-  test('never stops a leader, nor makes it commit entries that no honest follower holds', () => {
-    fc.assert(
+  test('never stops a leader, nor makes it commit entries that no honest follower holds', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         // Five members, since the lie of one of three is a quorum with the leader.
         const bus = new LogBus(['a', 'b', 'c', 'd', 'e']);

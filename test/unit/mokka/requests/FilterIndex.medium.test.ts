@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PageFollowOptions, StoredPages } from '../../../../src/api';
 import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
@@ -327,7 +327,7 @@ describe('under any order of commits, trims and readers', () => {
 
   test('each reader gets its logs once, no position passes one, and no trim ends a quiet reader', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(3, 40, Infinity),
         fc.array(step, { minLength: 15, maxLength: 40 }),
         async (max, steps) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   FILTERED_PAGE_MS_MAX,
   KEY_PAGES_MAX,
@@ -47,7 +47,7 @@ class FakeLogs implements SearchedLogs {
   turn(): Promise<void> {
     this.turns++;
     this.stepsInTurn = 0;
-    return new Promise(setImmediate);
+    return new Promise((resolve) => setImmediate(resolve));
   }
 
   get floor(): LogPoint {
@@ -294,7 +294,7 @@ describe('a page with a filter', () => {
       .map(([one, count]) => Array<EntrySpec>(count).fill(one));
     const bounds = [fc.integer({ min: 1, max: 400 }), fc.integer({ min: 1, max: 400 }), fc.nat(20)] as const;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(run),
         key,
         fc.boolean(),

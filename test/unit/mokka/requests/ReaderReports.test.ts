@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildEntry, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { READERS_REPORT_VALID_MS } from '../../../../src/limits/replication';
@@ -25,9 +25,9 @@ describe('the hashes of filters', () => {
     expect([127, 129].map((bytes) => hashOf(bytes).equals(hashOf(128)))).toEqual([false, true]);
   });
 
-  test('select each log of their key or prefix, however long', () => {
+  test('select each log of their key or prefix, however long', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'é'), minLength: 1, maxLength: 150, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (start, rest) => {
         const ofPrefix = decodeFilters(encodeFilters([filterOf(start, true)]));
         const ofKey = decodeFilters(encodeFilters([filterOf(start, false)]));

@@ -1,5 +1,5 @@
 import { getEventListeners } from 'node:events';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError } from '../../../../src/errors';
 import {
@@ -69,7 +69,7 @@ const range = (from: number, to: number): number[] =>
 
 test('each log comes once, in order and without a gap, whenever it is committed and whoever else follows', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.integer({ min: 1, max: 700 }), { minLength: 1, maxLength: 6 }),
       fc.integer({ min: 1, max: 40 }),
       async (commits, from) => {

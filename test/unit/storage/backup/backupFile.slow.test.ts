@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
@@ -227,7 +227,7 @@ describe('a damaged file', () => {
     const whole = await backupOf(entries);
     const offset = fc.nat(whole.length - 1);
     const piece = fc.uint8Array({ minLength: 1, maxLength: 300 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         offset,
         offset,

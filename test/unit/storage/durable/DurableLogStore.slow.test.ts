@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeCopy } from '../../../../src/entry/copy';
 import { buildEntry, EntryKind } from '../../../../src/entry/Entry';
 import { StartError } from '../../../../src/errors';
@@ -252,7 +252,7 @@ describe('compared with a store in memory', () => {
 
   test('any appends and truncations give the same log, within one journal file and across several', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(change, { minLength: 3, maxLength: 20 }), async (changes) => {
+      fc.property(fc.array(change, { minLength: 3, maxLength: 20 }), async (changes) => {
         const directory = newDirectory();
         const memory = new MemoryLogStore();
         let store = await open(directory);

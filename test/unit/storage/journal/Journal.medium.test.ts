@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { StartError } from '../../../../src/errors';
 import type { Entry } from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
@@ -67,9 +67,9 @@ const sizes = fc.array(fc.tuple(fc.integer({ min: 0, max: 4 }), fc.integer({ min
   maxLength: 4,
 });
 
-test('the last record is read whole or not at all, whichever of its sectors a crash left on disk', () => {
-  fc.assert(
-    fc.property(sizes, fc.infiniteStream(fc.boolean()), (each, coin) => {
+test('the last record is read whole or not at all, whichever of its sectors a crash left on disk', async () => {
+  await fc.assert(
+    fc.property(sizes, fc.iterator(fc.boolean(), { minLength: Infinity }), (each, coin) => {
       const disk = new CrashingDisk();
       const journal = begun(disk);
       const written: Entry[][] = [];

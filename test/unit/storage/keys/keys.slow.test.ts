@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KEY_BYTES_MAX } from '../../../../src/limits';
 import { KEY_HASH_BITS, KeyHash } from '../../../../src/storage/keys/KeyHash';
 import {
@@ -27,8 +27,8 @@ const hash = fc.oneof(
 );
 
 describe('the paged key index', () => {
-  test('finds what a plain search finds, below and from any ordinal', () => {
-    fc.assert(
+  test('finds what a plain search finds, below and from any ordinal', async () => {
+    await fc.assert(
       fc.property(
         fc.array(hash, { maxLength: 3000, size: 'max' }),
         fc.array(fc.nat(4000)),
@@ -96,7 +96,7 @@ describe('the hash of a key', () => {
   });
 });
 
-test('RecentKeys finds the same as a plain list, across cuts and trims', () => {
+test('RecentKeys finds the same as a plain list, across cuts and trims', async () => {
   const step = fc.oneof(
     { weight: 6, arbitrary: fc.record({ add: fc.array(fc.constantFrom('a', 'b', 'c', '')) }) },
     { weight: 2, arbitrary: fc.record({ cut: fc.nat(10) }) },
@@ -104,7 +104,7 @@ test('RecentKeys finds the same as a plain list, across cuts and trims', () => {
   );
   const hash = new KeyHash(HASH_SEED);
   const hashOf = (key: string): number => hash.of(Buffer.from(key), 0, key.length);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const recent = new RecentKeys(1, hash);
       let model: { entry: Entry; key: string }[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KEY_BYTES_MAX } from '../../../../src/limits';
 import { KeyList } from '../../../../src/storage/keys/KeyList';
 import { FilterHash } from '../../../../src/storage/search/BloomFilter';
@@ -59,7 +59,7 @@ function changed(index: SearchIndex, fields: object): SearchIndex {
 const uuidKeys = (count: number, random = new Random(1, 'keys')) =>
   Array.from({ length: count }, () => `order/${random.bytes(18).toString('hex')}`);
 
-test('each prefix of few similar keys finds its keys, wherever it ends', () => {
+test('each prefix of few similar keys finds its keys, wherever it ends', async () => {
   const key = fc.string({ unit: fc.constantFrom('a', 'b', '\0', 'é', '🗝'), minLength: 1, maxLength: 5 });
   const property = fc.property(
     fc.array(key, { minLength: 1, maxLength: 80, size: 'max' }),
@@ -74,7 +74,7 @@ test('each prefix of few similar keys finds its keys, wherever it ends', () => {
       );
     },
   );
-  fc.assert(property, { seed: ownSeed(), numRuns: runs(2000, 100) });
+  await fc.assert(property, { seed: ownSeed(), numRuns: runs(2000, 100) });
 });
 
 test.each([

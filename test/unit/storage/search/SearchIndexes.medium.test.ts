@@ -272,7 +272,7 @@ test.each([
   const read = jest.spyOn(store['entries'], 'read');
   workOn(store, 1);
   expect(read).toHaveBeenCalledTimes(1);
-  expect((read.mock.results[0]?.value as Entry[]).length).toBeLessThanOrEqual(most);
+  expect((read.mock.results[0]?.value as Entry[] | undefined)?.length).toBeLessThanOrEqual(most);
 });
 
 test('a long run of logs with a prefix gives only CANDIDATES_MAX candidates in a step', () => {

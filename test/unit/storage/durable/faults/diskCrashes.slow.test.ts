@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hasKey, type Entry } from '../../../../../src/entry/Entry';
 import { GENESIS, HASH_BYTES, type LogPoint } from '../../../../../src/entry/LogPoint';
 import type { DurableLogStore } from '../../../../../src/storage/durable/DurableLogStore';
@@ -295,9 +295,9 @@ const lateSyncsOfARun = fc.oneof(
   fc.array(fc.boolean(), { minLength: 2, maxLength: 7 }),
 );
 
-test('a crash at any write, or during a sync, loses nothing that was acknowledged', () => {
+test('a crash at any write, or during a sync, loses nothing that was acknowledged', async () => {
   const seen = new Seen();
-  fc.assert(
+  await fc.assert(
     fc.property(stepsOfARun, lateSyncsOfARun, (steps, lateSyncs) =>
       new Run(new CrashingDisk(), lateSyncs, seen).goThrough(steps),
     ),
@@ -318,13 +318,15 @@ const plants: [string, (name: string) => boolean][] = [
   ['the name of a journal’s file, and of the marker, is not synced', (name) => name === ''],
 ];
 
-test.each(plants)('the crash test fails when %s', (_, skips) => {
+test.each(plants)('the crash test fails when %s', async (_, skips) => {
   const property = fc.property(stepsOfARun, lateSyncsOfARun, (steps, lateSyncs) => {
     const disk = new CrashingDisk();
     disk.skipsSync = skips;
     new Run(disk, lateSyncs, new Seen()).goThrough(steps);
   });
-  expect(fc.check(property, { numRuns: RUNS, seed: SEED, endOnFailure: true }).failed).toBe(true);
+  await expect(fc.assert(property, { numRuns: RUNS, seed: SEED, endOnFailure: true })).rejects.toThrow(
+    'Property failed',
+  );
 });
 
 type Change = Extract<Step, { kind: 'append' | 'vote' | 'trim' | 'begin' }>;
