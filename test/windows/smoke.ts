@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { request } from 'node:http';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -44,8 +43,7 @@ class Program {
         ? spawn(command, { env, shell: true })
         : spawn(process.execPath, [PROGRAM, ...command], { env });
     createInterface(this.child.stdout).on('line', (line) => {
-      // Wine's cmd.exe prints a comment of npm.cmd.
-      if (line !== '' && !line.includes('>::')) this.lines.push(line);
+      if (line !== '') this.lines.push(line);
     });
     this.child.stderr.on('data', (text: Buffer) => (this.stderr += text.toString()));
     this.status = once(this.child, 'close').then(([status]: unknown[]) => status);
@@ -83,16 +81,16 @@ async function run(command: string | string[], variables: Variables = {}): Promi
   return program.lines.join('\n');
 }
 
-/** The status of an answer; 0 without one. Not by fetch, whose TCP keep-alive Wine 8 refuses. */
-function httpStatus(port: number, path: string, headers = {}, body?: string): Promise<number> {
-  const method = body === undefined ? 'GET' : 'POST';
-  return new Promise((done) => {
-    request({ host: '127.0.0.1', port, path, method, headers, agent: false }, (answer) =>
-      done(answer.resume().statusCode ?? 0),
-    )
-      .on('error', () => done(0))
-      .end(body);
-  });
+/** The status of an answer; 0 without one. */
+async function httpStatus(port: number, path: string, headers = {}, body?: string): Promise<number> {
+  const options = body === undefined ? { headers } : { method: 'POST', headers, body };
+  try {
+    const answer = await fetch(`http://127.0.0.1:${port}${path}`, options);
+    await answer.arrayBuffer();
+    return answer.status;
+  } catch {
+    return 0;
+  }
 }
 
 function untilReady(node: number): Promise<void> {
