@@ -4,7 +4,8 @@
 #   image   what the guest uses in place of the Dockerfile's base image, which it cannot pull
 set -euo pipefail
 
-mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+source /etc/os-release
+mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' "Release: $VERSION_CODENAME" | sed -n 1p)
 mkdir packages
 bootstrap() { debootstrap --variant=minbase --cache-dir="$PWD/packages" "${@:2}" bookworm "$1" "$mirror"; }
 bootstrap image
