@@ -1,7 +1,7 @@
 /** A read model in PostgreSQL. It applies each event of an account to the table `balances`, once: see docs/recipes.md. */
 import { connect, consumeBatches, type BatchContext, type ConsumedEvent } from 'mokka-cluster/client';
 import { DatabaseError, type ClientBase } from 'pg';
-import { openPool } from './database';
+import { openPool } from './database.mts';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
 

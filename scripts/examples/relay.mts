@@ -1,7 +1,7 @@
 /** Appends each row of the table `outbox` to the log, once. After an error, start it again: see docs/recipes.md. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'mokka-cluster/client';
-import { openDatabase } from './database';
+import { openDatabase } from './database.mts';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
 

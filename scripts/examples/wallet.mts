@@ -1,6 +1,6 @@
 /**
- * A wallet with events and their sum: see docs/recipes.md. `wallet.ts alice 100 -30` deposits 100, then
- * withdraws 30. `wallet.ts alice` replays the events.
+ * A wallet with events and their sum: see docs/recipes.md. `wallet.mts alice 100 -30` deposits 100, then
+ * withdraws 30. `wallet.mts alice` replays the events.
  */
 import { connect, type LogClient, type Transaction } from 'mokka-cluster/client';
 

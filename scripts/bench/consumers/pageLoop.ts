@@ -4,7 +4,7 @@
  */
 import { connect, type LogEntry } from 'mokka-cluster/client';
 import type { Client } from 'pg';
-import { openDatabase } from '../../examples/database';
+import { openDatabase } from '../../examples/database.mts';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
 const [applyPage] = process.argv.slice(2);

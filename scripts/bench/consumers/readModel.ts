@@ -19,7 +19,7 @@ import { compareSides, type Side } from './compareSides';
 import { callEach, now } from './Job';
 import { backlogOf, FILL_INFLIGHT } from './Source';
 
-const RECIPE = join(ROOT, 'scripts', 'examples', 'consumer.ts');
+const RECIPE = join(ROOT, 'scripts', 'examples', 'consumer.mts');
 const TABLES = join(ROOT, 'scripts', 'examples', 'outbox.sql');
 
 /** The name of the recipe's consumer. */

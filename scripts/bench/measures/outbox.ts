@@ -47,7 +47,7 @@ export async function measureOutbox(run: Run): Promise<void> {
       async () => (await db.query<object>('SELECT FROM outbox WHERE id = $1 AND sent', [id])).rows[0],
     );
 
-  const relay = spawn(process.execPath, ['-r', 'ts-node/register', join(EXAMPLES, 'relay.ts')], {
+  const relay = spawn(process.execPath, [join(EXAMPLES, 'relay.mts')], {
     cwd: ROOT,
     env: { ...env, DATABASE_URL: postgres.url },
     stdio: ['ignore', 'ignore', 'inherit'],

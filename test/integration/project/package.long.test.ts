@@ -1,5 +1,13 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+  symlinkSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { readmeProgram } from '../../support/pages';
@@ -87,17 +95,17 @@ test('the package holds the build, its sources, the pages, the deployment files 
     'scripts/deploy/mokka-cluster@.service',
     'scripts/deploy/nginx.conf',
     ...[
-      'config.ts',
-      'consumer.ts',
-      'database.ts',
-      'group.ts',
-      'instances.ts',
-      'job.ts',
+      'config.mts',
+      'consumer.mts',
+      'database.mts',
+      'group.mts',
+      'instances.mts',
+      'job.mts',
       'outbox.sql',
       'reconcile.sql',
-      'relay.ts',
-      'shop.ts',
-      'wallet.ts',
+      'relay.mts',
+      'shop.mts',
+      'wallet.mts',
     ].map((name) => `scripts/examples/${name}`),
   ]);
   const isOfSource = (name: string): boolean =>
@@ -163,6 +171,19 @@ describe.each(['module', 'commonjs'] as const)('in a project of type %s', (type)
   test('the examples of the library and client pages compile, with the package’s types checked too', () => {
     const { status, stdout } = spawnSync(process.execPath, [TSC], { cwd: directory, encoding: 'utf8' });
     expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
+  });
+
+  test('each recipe, copied into the project, runs with plain node until it misses its variables', () => {
+    const recipes = join(directory, 'recipes');
+    cpSync(join(directory, 'node_modules', PACKAGE, 'scripts', 'examples'), recipes, { recursive: true });
+    symlinkSync(join(REPOSITORY, 'node_modules', 'pg'), join(directory, 'node_modules', 'pg'));
+    const programs = readdirSync(recipes).filter((name) => name.endsWith('.mts') && name !== 'database.mts');
+    expect(programs).toHaveLength(8);
+    for (const name of programs) {
+      const { stderr } = spawnSync(process.execPath, [name], { cwd: recipes, env: {}, encoding: 'utf8' });
+      expect(stderr).toMatch(/Error: (set MOKKA_URL|endpoints is empty|give a name)/);
+      expect(stderr).not.toContain('Warning');
+    }
   });
 
   test('the client loads by import and by require', () => {

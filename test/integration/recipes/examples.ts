@@ -1,9 +1,11 @@
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { connect, listConsumers, type LogClient } from '../../../src/client';
 import { section } from '../../support/pages';
 import type { HttpCluster } from '../../support/cluster/HttpCluster';
 import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 import { until } from '../../support/until';
 
 /** How the tests reach the programs of docs/recipes.md, and how those reach a cluster. */
@@ -50,4 +52,20 @@ export async function untilNoConsumerRuns(log: LogClient): Promise<void> {
 
 function addressesOf(http: HttpCluster): string {
   return [0, 1, 2].map((index) => `http://127.0.0.1:${http.portOf(index)}`).join(',');
+}
+
+/** The command that runs an example. */
+export function exampleCommand(name: string): string[] {
+  return [process.execPath, examplePath(name)];
+}
+
+/** The command that runs an edited copy of an example, in a project of a user's. */
+export function editedCommand(name: string, edit: (source: string) => string): string[] {
+  const project = temporaryFolder();
+  cpSync(examplePath(''), project, { recursive: true });
+  mkdirSync(join(project, 'node_modules'));
+  symlinkSync(REPOSITORY, join(project, 'node_modules', 'mokka-cluster'));
+  symlinkSync(join(REPOSITORY, 'node_modules', 'pg'), join(project, 'node_modules', 'pg'));
+  writeFileSync(join(project, name), edit(readFileSync(examplePath(name), 'utf8')));
+  return [process.execPath, join(project, name)];
 }

@@ -3,7 +3,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { LogClient, LogEntry } from '../../../src/client';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { healthy } from '../../support/cluster/onCluster';
-import { BY_TS_NODE } from '../../support/processes/programs';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 import { until } from '../../support/until';
 import { clientOf, commandsOf, environmentOf, STEP_MS_MAX } from './examples';
@@ -29,9 +28,9 @@ afterAll(() => http.cluster.end());
 
 /** Starts a command of the page. */
 function start(heading: string, nth = 0): StartedProgram {
-  const words = /^npx ts-node (.*?) +#/.exec(commandsOf(heading)[nth] ?? '')?.[1]?.split(' ') ?? [];
+  const words = /^node (.*?) +#/.exec(commandsOf(heading)[nth] ?? '')?.[1]?.split(' ') ?? [];
   const env = { ...environmentOf(http), TTL_MS: String(TTL_MS), PERIOD_MS: '200' };
-  const program = new StartedProgram([process.execPath, ...BY_TS_NODE, ...words], { env });
+  const program = new StartedProgram([process.execPath, ...words], { env });
   started.push(program);
   return program;
 }

@@ -11,15 +11,23 @@ import { until } from '../../support/until';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { REPOSITORY } from '../../support/repository';
 import { Bank } from './Bank';
-import { clientOf, commandsOf, environmentOf, STEP_MS_MAX, untilNoConsumerRuns } from './examples';
+import {
+  clientOf,
+  commandsOf,
+  editedCommand,
+  environmentOf,
+  exampleCommand,
+  STEP_MS_MAX,
+  untilNoConsumerRuns,
+} from './examples';
 import { FreezingProxy } from './FreezingProxy';
-import { compiled, Supervised } from './Supervised';
+import { Supervised } from './Supervised';
 
 const SERVER = serverPath('postgres', REPOSITORY);
 const REASON = SERVER === null ? ' (skipped: the program postgres is not installed)' : '';
 
-const RELAY = compiled('relay.ts');
-const CONSUMER = compiled('consumer.ts');
+const RELAY = exampleCommand('relay.mts');
+const CONSUMER = exampleCommand('consumer.mts');
 const ROWS_PER_KILL = rounds(600, runs(600, 150));
 const OTHER_LOGS = REMEMBERED_PUSHES_MAX + runs(REMEMBERED_PUSHES_MAX, 1000);
 const OTHER_IDENTITY = 'f'.repeat(32);
@@ -319,7 +327,7 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     await expectExit(RELAY, 'NONCE_REUSED');
     const foreign = formatSince({ identity: OTHER_IDENTITY, index: 1 });
     await bank.postgres.query(`UPDATE outbox SET since = '${foreign}' WHERE NOT sent`);
-    const renamed = RELAY.map((word) => word.replace('bank-outbox-', 'bank-outbox-2-'));
+    const renamed = editedCommand('relay.mts', (source) => source.replace('bank-outbox-', 'bank-outbox-2-'));
     await expectExit(renamed, 'STALE_NONCE');
 
     await markStoredRows();

@@ -1,6 +1,6 @@
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { textOf } from '../../support/pages';
-import { BY_TS_NODE, MOKKA_CLUSTER } from '../../support/processes/programs';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { until } from '../../support/until';
@@ -14,9 +14,9 @@ afterEach(() => started.splice(0).forEach(({ child }) => child.kill('SIGKILL')))
 
 /** Starts a command of the page. */
 function start(line = ''): StartedProgram {
-  const words = /^npx ts-node (.*?) +#/.exec(line)?.[1]?.split(' ') ?? [];
+  const words = /^node (.*?) +#/.exec(line)?.[1]?.split(' ') ?? [];
   const env = { ...process.env, MOKKA_URL: node.url, MOKKA_TOKEN: node.token };
-  const program = new StartedProgram([process.execPath, ...BY_TS_NODE, ...words], { env, cwd: REPOSITORY });
+  const program = new StartedProgram([process.execPath, ...words], { env, cwd: REPOSITORY });
   started.push(program);
   return program;
 }

@@ -15,14 +15,20 @@ import { REPOSITORY } from '../../support/repository';
 import { runs } from '../../support/runs';
 import { until } from '../../support/until';
 import { Bank } from './Bank';
-import { clientOf, commandsOf, environmentOf, STEP_MS_MAX, untilNoConsumerRuns } from './examples';
+import {
+  clientOf,
+  commandsOf,
+  environmentOf,
+  exampleCommand,
+  STEP_MS_MAX,
+  untilNoConsumerRuns,
+} from './examples';
 import { FreezingProxy } from './FreezingProxy';
-import { compiled } from './Supervised';
 
 const SERVER = serverPath('postgres', REPOSITORY);
 const REASON = SERVER === null ? ' (skipped: the program postgres is not installed)' : '';
 
-const CONSUMER = compiled('consumer.ts');
+const CONSUMER = exampleCommand('consumer.mts');
 const NAME = 'balances';
 const KILLS = runs(10, 4);
 const ACCOUNTS = 7;

@@ -6,10 +6,9 @@ import { all } from '../../support/all';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 import { until } from '../../support/until';
-import { clientOf, commandsOf, environmentOf, STEP_MS_MAX } from './examples';
-import { compiled } from './Supervised';
+import { clientOf, commandsOf, environmentOf, exampleCommand, STEP_MS_MAX } from './examples';
 
-/** scripts/examples/shop.ts as a process, at three real nodes, with a token for its own prefix. */
+/** scripts/examples/shop.mts as a process, at three real nodes, with a token for its own prefix. */
 
 const TEA = '{"item":"tea","customer":7}';
 
@@ -36,7 +35,7 @@ function eventually<T>(what: string, poll: () => Promise<T | undefined> | T | un
 
 async function startShop(variables: NodeJS.ProcessEnv = {}) {
   const env = { ...environmentOf(http), MOKKA_TOKEN: token, PORT: '0', ...variables };
-  const program = new StartedProgram(compiled('shop.ts'), { env });
+  const program = new StartedProgram(exampleCommand('shop.mts'), { env });
   started.push(program);
   const host = `127.0.0.1:${await eventually('it listens', () => /port: (\d+) /.exec(program.stdout)?.[1])}`;
   const mails = (subject: string, id: string): string[] =>
@@ -58,7 +57,7 @@ const eventsOf = (id: string) => all(log.scan({ key: `shop/orders/${id}` }));
 
 test('the commands of the page print the lines in their comments', async () => {
   const [start, ...commands] = commandsOf('A whole service');
-  expect(start).toContain('scripts/examples/shop.ts');
+  expect(start).toContain('scripts/examples/shop.mts');
   expect(commands).not.toEqual([]);
   const shop = await startShop();
   for (const line of commands)
@@ -111,7 +110,7 @@ test('the pairs of an order expire after a month, and its payment needs PUT and 
 
 test('with a refused token, the shop ends and says why', async () => {
   const env = { ...environmentOf(http), PORT: '0', MOKKA_TOKEN: randomToken() };
-  const { status, stderr } = await runToEnd(compiled('shop.ts'), { env, timeout: STEP_MS_MAX });
+  const { status, stderr } = await runToEnd(exampleCommand('shop.mts'), { env, timeout: STEP_MS_MAX });
   expect([status, stderr]).toEqual([1, expect.stringContaining('UNAUTHENTICATED')]);
 });
 
@@ -122,7 +121,10 @@ test.each([
   ['REMIND_MS', '30m'],
 ])('with %s set to "%s", the shop names the variable and does not start', async (name, value) => {
   const env = { ...environmentOf(http), PORT: '0', [name]: value };
-  const { status, stdout, stderr } = await runToEnd(compiled('shop.ts'), { env, timeout: STEP_MS_MAX });
+  const { status, stdout, stderr } = await runToEnd(exampleCommand('shop.mts'), {
+    env,
+    timeout: STEP_MS_MAX,
+  });
   expect([status, stdout, /^Error: .*/m.exec(stderr)?.[0]]).toEqual([1, '', expect.stringContaining(name)]);
 });
 

@@ -2,10 +2,9 @@ import type { LogClient } from '../../../src/client';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { until } from '../../support/until';
-import { clientOf, environmentOf, STEP_MS_MAX } from './examples';
-import { compiled } from './Supervised';
+import { clientOf, editedCommand, environmentOf, STEP_MS_MAX } from './examples';
 
-/** The workers of group.ts as real processes, with synchronous work for each click. */
+/** The workers of group.mts as real processes, with synchronous work for each click. */
 
 /** A page of 10 s. With many more reads, a transaction would give way to the event loop by itself. */
 const CLICKS = 100;
@@ -37,9 +36,8 @@ afterEach(async () => {
 });
 
 function start(ttlMs: number, prelude = ''): StartedProgram {
-  const command = compiled('group.ts');
-  const code = prelude + (command.pop() ?? '');
-  const worker = new StartedProgram([...command, code], {
+  const command = editedCommand('group.mts', (source) => prelude + source);
+  const worker = new StartedProgram(command, {
     env: { ...environmentOf(http), TTL_MS: String(ttlMs) },
   });
   started.push(worker);

@@ -1,9 +1,8 @@
 import type { LogClient } from '../../../src/client';
-import { BY_TS_NODE } from '../../support/processes/programs';
 import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { AppendGate } from './AppendGate';
-import { clientOf, commandsOf, environmentOf, examplePath, STEP_MS_MAX } from './examples';
+import { clientOf, commandsOf, environmentOf, exampleCommand, STEP_MS_MAX } from './examples';
 
 const WRITERS = 4;
 
@@ -16,7 +15,7 @@ beforeAll(async () => {
 afterAll(() => http.cluster.end());
 
 function wallet(words: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Ending> {
-  const command = [process.execPath, ...BY_TS_NODE, examplePath('wallet.ts'), ...words];
+  const command = [...exampleCommand('wallet.mts'), ...words];
   return runToEnd(command, { env: { ...environmentOf(http), ...env }, timeout: STEP_MS_MAX });
 }
 
