@@ -111,10 +111,7 @@ export interface PushOptions {
    * support TTLs.
    */
   readonly ttlMs?: number;
-  /**
-   * @internal Instead of `ifIndex`: writes only if the pair exists, with any index. A leader of 0.5.0 always
-   * fails this condition.
-   */
+  /** @internal Instead of `ifIndex`: writes only if the pair exists, with any index. */
   readonly ifPresent?: true;
 }
 

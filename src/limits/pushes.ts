@@ -75,12 +75,6 @@ export const FORWARD_BYTES_WAITING_MAX = 2 * FORWARD_BYTES_IN_FLIGHT_MAX;
 export const UNANSWERED_PUSHES_MAX = 4 * FORWARDS_IN_FLIGHT_MAX;
 
 /**
- * Tries of a put with `If-Match: *` at a leader of 0.5.0. Each costs a round trip, and fails if another put
- * of the key came first.
- */
-export const IF_PRESENT_TRIES_MAX = 32;
-
-/**
  * Committed entries that a follower searches for its own pushes at a time. They may have to be read from
  * disk.
  */

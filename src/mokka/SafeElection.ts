@@ -467,7 +467,7 @@ export abstract class SafeElection extends Mokka {
     this.packetCame(packet);
     this.writeTimes.reported(from, packet.data.writeMs);
     this.memberReports.vote(from, packet.data.votes, now);
-    this.memberReports.program(from, packet.data, this.protocolVersionOf(from));
+    this.memberReports.program(from, packet.data);
     if ('leader' in packet.data) this.memberReports.follows(from, packet.data.leader, now);
     if (packet.type !== PacketType.HEARTBEAT && packet.type !== PacketType.HEARD) this.nodeTicks.wake();
     if (this.election.receive(packet)) {

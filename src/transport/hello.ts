@@ -9,7 +9,7 @@ import { ProtocolError } from '../errors';
 export const PROTOCOL_VERSION = 11;
 
 /** The lowest version of the protocol between nodes that this release supports. */
-export const PROTOCOL_VERSION_LOWEST = 7;
+export const PROTOCOL_VERSION_LOWEST = 11;
 
 /** The first frame in each direction of a link. It identifies the sender's cluster. */
 export interface Hello {
@@ -35,10 +35,6 @@ const MAGIC = Buffer.from('\x02mokka');
 const VERSION_AT = MAGIC.length;
 const SIZE_AT = VERSION_AT + 2;
 const FINGERPRINT_AT = SIZE_AT + 1;
-/**
- * For earlier releases: the hello of protocol versions up to 3 ends here. They support only the version in
- * it.
- */
 const LOWEST_AT = FINGERPRINT_AT + 32;
 const IDENTITY_AT = LOWEST_AT + 2;
 const HELLO_BYTES = IDENTITY_AT + 16;
@@ -77,27 +73,20 @@ export function isHello(args: readonly Buffer[]): boolean {
 }
 
 /**
- * Reads a hello. It accepts the longer hello of a later protocol version, and the shorter one of an earlier
- * version, so that the message of a refusal can name the version.
+ * Reads a hello. It accepts the longer hello of a later protocol version.
  *
  * @throws ProtocolError when the frame is not a hello.
  */
 export function decodeHello(args: readonly Buffer[]): Hello {
   const [bytes] = args;
-  if (bytes === undefined || bytes.length < LOWEST_AT || !isHello(args))
-    throw new ProtocolError('the first frame is not a hello');
-  const protocolVersion = bytes.readUInt16BE(VERSION_AT);
-  const head = {
-    protocolVersion,
-    clusterSize: bytes.readUInt8(SIZE_AT),
-    fingerprint: bytes.toString('hex', FINGERPRINT_AT, LOWEST_AT),
-  };
-  if (bytes.length === LOWEST_AT) return { ...head, lowestVersion: protocolVersion, identity: null };
+  if (bytes === undefined || !isHello(args)) throw new ProtocolError('the first frame is not a hello');
   if (bytes.length < HELLO_BYTES) throw new ProtocolError('the hello is cut short');
   const identity = bytes.toString('hex', IDENTITY_AT, HELLO_BYTES);
   return {
-    ...head,
+    protocolVersion: bytes.readUInt16BE(VERSION_AT),
     lowestVersion: bytes.readUInt16BE(LOWEST_AT),
+    clusterSize: bytes.readUInt8(SIZE_AT),
+    fingerprint: bytes.toString('hex', FINGERPRINT_AT, LOWEST_AT),
     identity: identity === NO_IDENTITY ? null : identity,
   };
 }

@@ -184,6 +184,7 @@ export class PacketMaker {
     const id = { session, nonce: this.made };
     const payload = encodePayload({ id, key: `fuzz-${this.made}`, value: 'x'.repeat(size) });
     return {
+      serial: this.made,
       since: random.pick([null, this.index()]),
       ifLast: random.pick([null, null, this.index()]),
       ifKeyLast: random.pick([null, null, this.index()]),
@@ -194,7 +195,11 @@ export class PacketMaker {
   private answer(term: number): LogMessage {
     const { random } = this;
     const head = { type: 'answers' as const, term, commitIndex: this.index() };
-    const id = { session: random.bytes(8).toString('hex'), nonce: random.below(1000) };
+    const id = {
+      session: random.bytes(8).toString('hex'),
+      nonce: random.below(1000),
+      serial: random.below(1000),
+    };
     if (random.perMille(500)) {
       const refused = random.pick<Refusal>(['STALE_NONCE', 'NONCE_REUSED', 'NO_LEADER', 'TRIMMED']);
       const lastLogNumber = refused === 'TRIMMED' ? this.index() : null;

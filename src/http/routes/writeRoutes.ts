@@ -49,7 +49,6 @@ import {
 } from '../requests/requestBody';
 import { requireTransactions, transactionIn, transactionOptions } from '../requests/transactionBody';
 import { keepOpenHeader } from './keepOpenHeader';
-import { putIfPresent } from './putIfPresent';
 import { roleHeader } from './roleHeader';
 
 /**
@@ -243,16 +242,29 @@ async function store(
       exchange.query,
       'a put or a delete takes no query, and nothing was stored: send a condition as the header Mokka-If-Index, send ttlMs in the body, and write a ? in a key as %3F',
     );
-  const push = (given: PushOptions): Promise<LogEntry> =>
-    node.logApi.push(key, nonce === undefined ? { value } : { value, nonce }, given);
   const marked = markedAs(log, options, node);
-  const entry = await (needsPair ? putIfPresent(push, marked) : push(marked));
+  const entry = await node.logApi.push(
+    key,
+    nonce === undefined ? { value } : { value, nonce },
+    needsPair ? ifPresent(marked) : marked,
+  );
   const headers = {
     etag: etagOf(entry.hash),
     location: `/v1/log/${entry.index}`,
     ...headersOf(exchange, node, preferences),
   };
   exchange.answer(jsonAnswer(201, preferences.minimal ? minimalEntry(entry) : entry, headers));
+}
+
+/** The options of a put with `If-Match: *`, which is stored only if the pair exists (RFC 9110, 13.1.1). */
+function ifPresent(options: PushOptions): PushOptions {
+  if (options.ifIndex === 0)
+    throw new StatusError(
+      412,
+      'BAD_ARGUMENT',
+      'If-Match: * requires a pair, and Mokka-If-Index: 0 requires none; nothing was stored: send only one of them',
+    );
+  return options.ifIndex === undefined ? { ...options, ifPresent: true } : options;
 }
 
 function minimalEntry({ index, term, hash, createdAt }: LogEntry): object {

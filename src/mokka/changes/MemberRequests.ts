@@ -186,7 +186,7 @@ export class MemberRequests implements MemberApi {
       waiting.sentAt = now;
       if (change === null) waiting.savedAs = members.version.version;
       else this.decide(null, id, change, (answer) => this.answered(answer));
-    } else if (log.leader !== null && outbox.supports(log.leader, 'changeMembers')) {
+    } else if (log.leader !== null) {
       waiting.sentAt = now;
       outbox.send(log.leader, { type: 'changeMembers', id, change });
     }

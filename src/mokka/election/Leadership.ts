@@ -32,10 +32,9 @@ export class Leadership {
   /** The last index of the Raft log, and the time of the first round of heartbeats with that last index. */
   private logEnd = { index: -1, at: 0 };
   /**
-   * The followers that have answered since the last round of heartbeats, and whose release supports announced
-   * pauses.
+   * The followers that have answered since the last round of heartbeats.
    */
-  private readonly mayWait = new Set<string>();
+  private readonly hasAnswered = new Set<string>();
   private lastRoundToAll = 0;
   /** The round that the oldest confirmation waited for at the last tick; null: none waited. */
   private awaitedAtLastTick: number | null = null;
@@ -74,7 +73,7 @@ export class Leadership {
     const index = store.last?.index ?? 0;
     if (index !== this.logEnd.index) this.logEnd = { index, at: now };
     const pauseMs = this.mayPause(now) ? Math.floor(timing.heartbeat) : undefined;
-    this.mayWait.clear();
+    this.hasAnswered.clear();
     this.heartbeatDueAt = now + timing.heartbeat + (pauseMs ?? 0);
     const round = (this.lastRoundToAll = this.contact.beginRound());
     for (const peer of node.peers) node.send(peer, PacketType.HEARTBEAT, { round, pauseMs });
@@ -82,7 +81,7 @@ export class Leadership {
 
   /** A follower answered a heartbeat of this term. */
   heard({ publicKey, data }: PacketOf<typeof PacketType.HEARD>, now: number): void {
-    if (data.knowsPauses === true) this.mayWait.add(publicKey);
+    this.hasAnswered.add(publicKey);
     this.answered(publicKey, data, now);
   }
 
@@ -112,8 +111,8 @@ export class Leadership {
   /** Begins a round for the confirmations that wait, and returns its number. */
   private ask(peers: readonly string[], now: number): number {
     const { node, outbox } = this.parts;
-    // Earlier releases answer only heartbeats. And a new leader has no last quorum yet.
-    if (peers.length === 0 || !peers.every((peer) => outbox.supports(peer, 'askTerm'))) {
+    // A new leader has no last quorum yet.
+    if (peers.length === 0) {
       this.sendHeartbeats(now);
       return this.lastRoundToAll;
     }
@@ -125,7 +124,7 @@ export class Leadership {
   private mayPause(now: number): boolean {
     const { node, timing } = this.parts;
     if (timing.electionTimeout < PAUSE_TIMEOUT_HEARTBEATS_MIN * timing.heartbeat) return false;
-    return now - this.logEnd.at >= IDLE_AFTER_MS && node.peers.every((peer) => this.mayWait.has(peer));
+    return now - this.logEnd.at >= IDLE_AFTER_MS && node.peers.every((peer) => this.hasAnswered.has(peer));
   }
 
   /**

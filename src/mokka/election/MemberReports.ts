@@ -4,20 +4,13 @@ import { PAIRS } from '../members/ClusterLevel';
 import type { SenderState } from '../messages/ElectionPacket';
 
 /**
- * For earlier releases: the releases that do not report their version, by the protocol version that
- * identifies each.
- */
-const SILENT_RELEASES: ReadonlyMap<number | null, string> = new Map([[7, '0.2.0']]);
-
-/**
  * The latest reports of the other members, about themselves and about a leader. `info` and `status` show
  * them. No rule of consensus depends on them. Times are monotonic, in ms. Reports of whether a member may
  * vote, and of who leads, expire after MEMBER_REPORT_MS. Those of a member's release and store do not.
  */
 export class MemberReports {
   private readonly votes = new Map<string, { readonly at: number; readonly mayVote: boolean }>();
-  private readonly programs = new Map<string, MemberProgram>();
-  private readonly stores = new Map<string, SenderState>();
+  private readonly states = new Map<string, SenderState>();
   private leader: { readonly at: number; readonly publicKey: string; readonly heardBy: string } | null = null;
 
   /** A member reported whether it may vote. */
@@ -25,40 +18,37 @@ export class MemberReports {
     this.votes.set(member, { at: now, mayVote });
   }
 
-  /**
-   * Records a member's release, and the state of its store. `protocolVersion` is that of its link, or null
-   * if the link is gone.
-   */
-  program(member: string, state: SenderState, protocolVersion: number | null): void {
-    this.programs.set(member, { version: state.version ?? SILENT_RELEASES.get(protocolVersion) ?? null });
-    this.stores.set(member, state);
+  /** Records a member's release, and the state of its store. */
+  program(member: string, state: SenderState): void {
+    this.states.set(member, state);
   }
 
   /** Whether a member last reported that its store cannot save a register of members. */
   savesNoMembers(member: string): boolean {
-    return this.stores.get(member)?.savesNoMembers === true;
+    return this.states.get(member)?.savesNoMembers === true;
   }
 
   /** Whether a member last reported that it still loads its pairs. */
   loadsPairs(member: string): boolean {
-    return this.stores.get(member)?.loadsPairs === true;
+    return this.states.get(member)?.loadsPairs === true;
   }
 
   /** A leader's last report about the logs that trims keep. */
   trimsOf(member: string): Pick<SenderState, 'disksFull' | 'keepsLogs' | 'trimsTo'> {
-    return this.stores.get(member) ?? {};
+    return this.states.get(member) ?? {};
   }
 
   /** The highest level whose entries a member's store can keep, by its last report. */
   storeLevelOf(member: string): number {
-    const store = this.stores.get(member);
+    const store = this.states.get(member);
     if (store?.keepsNoPairs === true) return PAIRS.level - 1;
     return store?.keepsNoRuns === true ? PAIRS.level : Infinity;
   }
 
   /** The release that a member last reported; null: the member was not heard since this node started. */
   programOf(member: string): MemberProgram | null {
-    return this.programs.get(member) ?? null;
+    const state = this.states.get(member);
+    return state === undefined ? null : { version: state.version ?? null };
   }
 
   /** A member reported whom it follows, or that it leads; null: nobody. */

@@ -68,11 +68,6 @@ export class PushEntries {
     return receipts?.hasPayload(index, payload) === true ? receipts.at(index) : null;
   }
 
-  /** Whether {@link pushes} has a committed entry with this id, whatever its payload. */
-  hasCommitted(id: PushId): boolean {
-    return (this.pushes.find(id) ?? Infinity) <= this.log.commitIndex;
-  }
-
   /** The committed entry or the receipt of a push, if {@link pushes} has it; else null. */
   rememberedEntry(push: StagedPush): PushedEntry | null {
     const index = this.pushes.find(push.id);

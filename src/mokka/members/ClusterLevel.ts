@@ -56,8 +56,7 @@ export const TRANSACTIONS: StoredFeature = {
 export const EXPIRY: StoredFeature = { ...TRANSACTIONS, name: 'pairs that expire' };
 
 /**
- * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0,
- * and release 0.2.0 can run in it.
+ * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0.
  *
  * An upgrade alone changes nothing that an earlier release could not read. So every node can be downgraded.
  * That ends with the first use of a feature that is listed here: {@link ClusterLevel} then raises the
@@ -73,7 +72,7 @@ export function highestLevel(): number {
 /** The lowest protocol version that a node in a cluster of this level supports. */
 export function lowestVersionAt(level: number): number {
   const used = FEATURES.findLast((feature) => feature.level <= level);
-  return used?.protocolVersion ?? PROTOCOL_VERSION_LOWEST;
+  return Math.max(used?.protocolVersion ?? 0, PROTOCOL_VERSION_LOWEST);
 }
 
 /** The highest level whose entries a store can keep. */

@@ -49,23 +49,21 @@ const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
  *   5.4.1).
  * - `votes`: whether it may vote.
  * - `writeMs`: how long its writes to disk take, ms; 0 if they are quick.
- * - `version`: the release that it runs. 0.2.0 does not send it. People see it, and no decision depends on
- *   it.
+ * - `version`: the release that it runs. People see it, and no decision depends on it.
  * - `level`: the cluster's level as the sender has saved it. Left out at level 0. See ClusterLevel.
  * - `members`: term and version of its register of members. Left out if it has none.
- * - `savesNoMembers`: set if its store cannot save a register. A program's own store may be written for
- *   0.2.0.
+ * - `savesNoMembers`: set if its store cannot save a register.
  * - `keepsNoPairs`: set if its store cannot keep pairs.
  * - `keepsNoRuns`: set if its store can keep pairs, but no transactions.
- * - `loadsPairs`: set while it loads its pairs after its start. 0.6.0 does not send it.
+ * - `loadsPairs`: set while it loads its pairs after its start.
  * - `disksFull`, `keepsLogs`: set by a leader whose trims pass every log, or may have to keep some. See
- *   KeptLogs. 0.6.0 sends neither.
- * - `trimsTo`: with `keepsLogs`, the last log of the trims that the leader has begun. 0.7.0 does not send it.
+ *   KeptLogs.
+ * - `trimsTo`: with `keepsLogs`, the last log of the trims that the leader has begun.
  * - `clockPauseMs`: for how much longer it distrusts the clocks after a jump of the cluster's time. Left out
  *   if there is none. See ClockJumps.
- * - `clockPauseId`: identifies that period of distrust. 0.4.0 does not send it.
+ * - `clockPauseId`: identifies that period of distrust.
  *
- * Earlier releases ignore the fields that they do not know.
+ * A node ignores the fields that it does not know.
  */
 const senderState = {
   lastTerm: entryNumber,
@@ -137,7 +135,7 @@ const packetSchema = z.discriminatedUnion('type', [
   z.object({
     ...header,
     type: z.literal(PacketType.HEARD),
-    // For earlier releases: before 0.5.0 a node ignores `pauseMs`, and does not send `knowsPauses`.
+    // For 0.8.0: its leader pauses its heartbeats only if all followers send `knowsPauses`.
     data: z.object({
       ...senderState,
       round,

@@ -6,7 +6,7 @@ import type { Room, Space } from '../../storage/LogStore';
 import type { PushedEntry } from '../../entry/LogPoint';
 
 /**
- * Messages of the log: their meaning. `v7.ts` and the later versions have their encodings. Decoding
+ * Messages of the log: their meaning. The files `*Codecs.ts` have their encodings. Decoding
  * checks the limits of every field, so the code after it trusts them.
  */
 export type LogMessage =
@@ -80,8 +80,7 @@ export interface AppendedMessage {
   /** Which entries the follower's disk has room for. */
   readonly room: Room;
   /**
-   * The space on the follower's disk. Left out while the disk has ample space and some room. Since protocol
-   * 11.
+   * The space on the follower's disk. Left out while the disk has ample space and some room.
    */
   readonly space?: Space | undefined;
 }
@@ -108,8 +107,7 @@ export interface CommitMessage {
 }
 
 /**
- * A follower whose log will begin at the leader's floor asks for receipts of trimmed entries. Since protocol
- * 8.
+ * A follower whose log will begin at the leader's floor asks for receipts of trimmed entries.
  */
 export interface AskReceiptsMessage {
   readonly type: 'askReceipts';
@@ -118,7 +116,7 @@ export interface AskReceiptsMessage {
   readonly from: number;
 }
 
-/** The response to `askReceipts`: as many receipts as fit into a message. Since protocol 8. */
+/** The response to `askReceipts`: as many receipts as fit into a message. */
 export interface ReceiptsMessage {
   readonly type: 'receipts';
   readonly term: number;
@@ -128,7 +126,7 @@ export interface ReceiptsMessage {
 
 /**
  * Allows a follower without room on its disk to store the entries up to `index`. Without them the cluster has
- * no quorum, or the follower cannot trim its log. Since protocol 8.
+ * no quorum, or the follower cannot trim its log.
  */
 export interface NeededMessage {
   readonly type: 'needed';
@@ -137,7 +135,7 @@ export interface NeededMessage {
 }
 
 /**
- * A follower reports that it has live readers, so it wants entries and commitIndex at once. Since protocol 9.
+ * A follower reports that it has live readers, so it wants entries and commitIndex at once.
  */
 export interface ReadersMessage {
   readonly type: 'readers';
@@ -145,7 +143,7 @@ export interface ReadersMessage {
 }
 
 /**
- * All readers of this follower have a key or a prefix. It wants matching entries at once. Since protocol 11.
+ * All readers of this follower have a key or a prefix. It wants matching entries at once.
  */
 export interface FiltersMessage {
   readonly type: 'filters';
@@ -162,7 +160,7 @@ export interface ForwardMessage {
 }
 
 /**
- * Consecutive pushes of one PushSequence, forwarded to the leader, which keeps their order. Since protocol 9.
+ * Consecutive pushes of one PushSequence, forwarded to the leader, which keeps their order.
  */
 export interface ForwardInOrderMessage {
   readonly type: 'forwardInOrder';
@@ -190,7 +188,7 @@ export interface AnswersMessage {
 export interface ConfirmMessage {
   readonly type: 'confirm';
   readonly id: number;
-  /** The follower's term, unless it has lost its disk. Since protocol 11. */
+  /** The follower's term, unless it has lost its disk. */
   readonly votesInTerm?: number | undefined;
 }
 
@@ -204,7 +202,7 @@ export interface ConfirmedMessage {
   readonly commitIndex: number | null;
 }
 
-/** A leader asks whether a follower is still in its term, for reads. Since protocol 11. */
+/** A leader asks whether a follower is still in its term, for reads. */
 export interface AskTermMessage {
   readonly type: 'askTerm';
   readonly term: number;
@@ -224,7 +222,7 @@ export interface InTermMessage extends Omit<AskTermMessage, 'type'> {
   readonly voter: boolean;
 }
 
-/** A user of a follower renews pairs. Since protocol 11. */
+/** A user of a follower renews pairs. */
 export interface RenewMessage {
   readonly type: 'renew';
   readonly id: number;
@@ -285,7 +283,7 @@ export interface TrimRefusedMessage {
 
 /**
  * The copies of pairs that a trim needs do not fit on the disks, so the leader has cancelled the rest of the
- * trim. Since protocol 11.
+ * trim.
  */
 export interface TrimFailedMessage {
   readonly type: 'trimFailed';
@@ -297,7 +295,7 @@ export interface TrimFailedMessage {
 }
 
 /**
- * A user of a follower asks to change the members, or to see them as the leader knows them. Since protocol 8.
+ * A user of a follower asks to change the members, or to see them as the leader knows them.
  */
 export interface ChangeMembersMessage {
   readonly type: 'changeMembers';
@@ -312,7 +310,7 @@ export interface ChangeRefusal {
   readonly message: string;
 }
 
-/** The response to `changeMembers`: a majority has saved the change, or it is refused. Since protocol 8. */
+/** The response to `changeMembers`: a majority has saved the change, or it is refused. */
 export interface MembersChangedMessage {
   readonly type: 'membersChanged';
   readonly id: number;
@@ -325,9 +323,9 @@ export interface MembersChangedMessage {
 export interface OfCall {
   /**
    * A number that distinguishes the call from all others at its node, including calls with the same push id
-   * and calls of earlier processes. Since protocol 11.
+   * and calls of earlier processes.
    */
-  readonly serial?: number | undefined;
+  readonly serial: number;
 }
 
 /**
@@ -348,8 +346,7 @@ export interface ForwardedPush extends OfCall {
   /** The encoded push. For a transaction, the payload of its first log. */
   readonly payload: Buffer;
   /**
-   * For a transaction: its further logs and its conditions. `ifLast` and `ifKeyLast` are null then. Since
-   * protocol 11.
+   * For a transaction: its further logs and its conditions. `ifLast` and `ifKeyLast` are null then.
    */
   readonly transaction?: PushedTransaction | undefined;
 }
@@ -428,7 +425,7 @@ export interface RefusedAnswer extends PushId, OfCall {
    * `ifKeyLast`. With TRIMMED: the floor's log number, after which the key has no log. Else null.
    */
   readonly lastLogNumber: number | null;
-  /** With STORE_FULL: the cause is a limit of pairs, and not a full disk. Since protocol 10. */
+  /** With STORE_FULL: the cause is a limit of pairs, and not a full disk. */
   readonly atPairLimit?: true;
   /**
    * With CONDITION_FAILED of a transaction: which condition failed, and why. `lastLogNumber` is then as in

@@ -4,25 +4,16 @@ import type { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../transport/
 import { invariant, ProtocolError } from '../../errors';
 import type { LogMessage } from './LogMessage';
 import type { AllCodecs, Codecs, Messages } from './fields';
-import { VERSION_7 } from './v7';
-import { VERSION_8 } from './v8';
-import { VERSION_9 } from './v9';
-import { VERSION_10 } from './v10';
-import { VERSION_11 } from './v11';
-
-type Lowest = typeof PROTOCOL_VERSION_LOWEST;
-type Latest = typeof PROTOCOL_VERSION;
+import { PUSH_CODECS } from './pushCodecs';
+import { REPLICATION_CODECS } from './replicationCodecs';
+import { REQUEST_CODECS } from './requestCodecs';
 
 /**
  * The codecs of each protocol version. The latest has a codec for every message: the compiler reports a
  * missing one.
  */
-const CODECS: Readonly<Record<Lowest | 8 | 9 | 10, Codecs> & Record<Latest, AllCodecs>> = {
-  7: VERSION_7,
-  8: VERSION_8,
-  9: VERSION_9,
-  10: VERSION_10,
-  11: VERSION_11,
+const CODECS: Record<typeof PROTOCOL_VERSION_LOWEST, Codecs> & Record<typeof PROTOCOL_VERSION, AllCodecs> = {
+  11: { ...REPLICATION_CODECS, ...PUSH_CODECS, ...REQUEST_CODECS },
 };
 
 /** Decodes a message from an array that starts with the tag of its codec. */

@@ -51,7 +51,7 @@ export type Codecs = Partial<AllCodecs>;
 interface Definition<Message extends LogMessage, Wire extends readonly [number, ...unknown[]]> {
   readonly tag: Wire[0];
   readonly schema: z.ZodType<Wire>;
-  readonly toWire: (message: Message) => Wire;
+  readonly toWire: (message: Message) => Readonly<NoInfer<Wire>>;
   /**
    * Makes the message of an array that has passed the schema. It may throw an error that says what else is
    * wrong.

@@ -1,5 +1,5 @@
 /**
- * The condition of a single push, and its encoding in the two fields that messages have had since protocol 7.
+ * The condition of a single push, and its encoding in the two fields of a forwarded push.
  */
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { payloadPairWrite } from '../../entry/payload';
@@ -25,7 +25,7 @@ type ConditionFields = Pick<ForwardedPush, 'ifLast' | 'ifKeyLast'>;
 
 const NO_CONDITION: ConditionFields = { ifLast: null, ifKeyLast: null };
 
-/** The number that encodes `ifPresent`. No pair ever has it, so a leader of 0.5.0 fails the condition. */
+/** The number that encodes `ifPresent`. No pair ever has it. */
 const PRESENT = ENTRY_NUMBER_MAX;
 
 export function encodeCondition(condition: PushCondition | null): ConditionFields {

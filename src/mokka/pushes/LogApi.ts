@@ -69,7 +69,7 @@ export type PushLog = Pick<
   | 'prefetchKey'
 > & {
   readonly localLog: Pick<ReadableLog, 'commitIndex' | 'entryAt' | 'floor' | 'identity' | 'lastOfKey'> & {
-    readonly pushEntries: Pick<PushEntries, 'hasCommitted' | 'answerTo' | 'rememberedEntry'>;
+    readonly pushEntries: Pick<PushEntries, 'answerTo' | 'rememberedEntry'>;
   };
 };
 
@@ -206,22 +206,14 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const now = clock.now();
     if (!this.endDue(now)) return;
     for (;;) {
-      const keepsOrder = outbox.supports(agreedLeader, 'forwardInOrder');
-      const message = this.unsent.nextForwarded(now, log.clusterCommitIndex, keepsOrder);
+      const message = this.unsent.nextForwarded(now, log.clusterCommitIndex);
       if (message === null) return;
       outbox.send(agreedLeader, message);
     }
   }
 
-  /**
-   * On the leader: the next push for its log, which counts as sent now. See {@link PushSource}.
-   *
-   * For earlier releases, `isReady` may be left out: their public signature has only `now`.
-   */
-  nextProposal(
-    now: number,
-    isReady = (push: PendingPush): boolean => this.parts.log.prepareProposal(push),
-  ): PendingPush | null {
+  /** On the leader: the next push for its log, which counts as sent now. See {@link PushSource}. */
+  nextProposal(now: number, isReady: (push: PendingPush) => boolean): PendingPush | null {
     if (!this.endDue(now)) return null;
     const push = this.unsent.nextProposal();
     if (push === undefined || !isReady(push)) return null;
@@ -394,8 +386,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * Ends the pushes that use a feature which a member lacks. So a leader of an earlier release never gets
-   * one.
+   * Ends the pushes that use a feature which a member lacks. So a leader that lacks it never gets one.
    */
   private endUnsupported(feature: StoredFeature): void {
     const obstacle = this.parts.features.obstacleTo(feature);

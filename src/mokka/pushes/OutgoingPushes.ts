@@ -34,7 +34,7 @@ export class OutgoingPushes {
 
   /** On the leader: the next push for its log, if there is one. */
   nextProposal(): PendingPush | undefined {
-    return this.hasProposable ? this.next(true) : undefined;
+    return this.hasProposable ? this.next() : undefined;
   }
 
   add(push: PendingPush): void {
@@ -116,21 +116,17 @@ export class OutgoingPushes {
    * Returns the next message to the leader, and marks its pushes as sent. Returns null if none waits or the
    * limits of pushes in flight are reached.
    */
-  nextForwarded(
-    now: number,
-    commitIndex: number,
-    leaderKeepsOrder: boolean,
-  ): ForwardMessage | ForwardInOrderMessage | null {
-    const head = this.hasForwardable ? this.next(leaderKeepsOrder) : undefined;
+  nextForwarded(now: number, commitIndex: number): ForwardMessage | ForwardInOrderMessage | null {
+    const head = this.hasForwardable ? this.next() : undefined;
     if (head === undefined) return null;
-    const first = leaderKeepsOrder ? head.order : null;
+    const first = head.order;
     const pushes: ForwardedPush[] = [];
     let bytes = 0;
     const capacity = this.limits.FORWARDS_IN_FLIGHT_MAX - this.unanswered.length;
     const countMax = Math.min(this.limits.FORWARD_PUSHES_MAX, capacity);
     while (pushes.length < countMax) {
-      const push = this.next(leaderKeepsOrder);
-      if (push === undefined || (leaderKeepsOrder && push.sequence !== head.sequence)) break;
+      const push = this.next();
+      if (push === undefined || push.sequence !== head.sequence) break;
       if (first !== null && push.order?.position !== first.position + pushes.length) break;
       bytes += push.bytes;
       if (bytes > FORWARD_BYTES_MAX && pushes.length > 0) break;
@@ -143,10 +139,10 @@ export class OutgoingPushes {
   }
 
   /** The first push that may be sent now. Those before it are held back. */
-  private next(leaderKeepsOrder: boolean): PendingPush | undefined {
+  private next(): PendingPush | undefined {
     for (;;) {
       const push = this.unsent.first;
-      if (push?.sequence?.maySend(push.position, leaderKeepsOrder) !== false) return push;
+      if (push?.sequence?.maySend(push.position) !== false) return push;
       this.hold(push, 'sequence');
     }
   }

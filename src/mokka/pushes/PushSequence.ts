@@ -88,14 +88,9 @@ export class PushSequence<Push extends SequencedPush> {
     return later;
   }
 
-  /**
-   * Whether the push at a position may be sent now.
-   *
-   * @param leaderKeepsOrder for earlier releases: false for a leader of 0.3.0 or before, which gets one push
-   * at a time
-   */
-  maySend(position: number, leaderKeepsOrder: boolean): boolean {
-    return position === this.committed || (leaderKeepsOrder && this.beside(position, -1)?.inFlight === true);
+  /** Whether the push at a position may be sent now. */
+  maySend(position: number): boolean {
+    return position === this.committed || this.beside(position, -1)?.inFlight === true;
   }
 
   /** One of the pushes is committed. Returns the first push that is not. */

@@ -1,6 +1,5 @@
 import type { RequestError } from '../../errors';
 import type { PushedEntry } from '../../entry/LogPoint';
-import type { PushEntries } from '../log/PushEntries';
 import type { AnswersMessage, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
 import type { OutgoingPushes } from './OutgoingPushes';
 import type { PendingPush, PendingPushes, UnansweredPushes } from './PendingPushes';
@@ -14,18 +13,13 @@ interface PushOutcomes {
   search(push: PendingPush): void;
 }
 
-interface OwnLog {
-  readonly commitIndex: number;
-  readonly pushEntries: Pick<PushEntries, 'hasCommitted' | 'rememberedEntry'>;
-}
-
 /**
  * Decides what a leader's answer means for a push of this node. An answer may be late, and so be for an
  * earlier call. A refusal is final only if no other try of the push can still be stored.
  */
 export class ReceivedAnswers {
   constructor(
-    private readonly log: OwnLog,
+    private readonly log: { readonly commitIndex: number },
     private readonly pending: PendingPushes,
     private readonly unsent: OutgoingPushes,
     private readonly unanswered: UnansweredPushes,
@@ -99,22 +93,7 @@ export class ReceivedAnswers {
    */
   private pushOf(answer: PushAnswer): PendingPush | undefined {
     const push = this.pending.find(answer);
-    if (push === undefined) return undefined;
-    const isForPush = answer.serial === undefined ? this.fits(answer, push) : answer.serial === push.serial;
-    return isForPush ? push : undefined;
-  }
-
-  /**
-   * For earlier releases: whether an answer without a serial, from a leader before protocol 11, is for this
-   * push. A success or NONCE_REUSED counts if this node's log agrees, or if no earlier call can have had the
-   * id. Otherwise the push waits until that log has the entry.
-   */
-  private fits(answer: PushAnswer, push: PendingPush): boolean {
-    const isStored = 'committed' in answer;
-    if (!isStored && answer.refused !== 'NONCE_REUSED') return true;
-    const { pushEntries } = this.log;
-    if (pushEntries.hasCommitted(push.id)) return isStored === (pushEntries.rememberedEntry(push) !== null);
-    return !push.named && !this.unanswered.has(push.id);
+    return push?.serial === answer.serial ? push : undefined;
   }
 
   /**

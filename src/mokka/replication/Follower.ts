@@ -254,7 +254,7 @@ export class Follower {
   private lacksReceipts(leader: string, floor: LogPoint): boolean {
     const { outbox } = this.options;
     const from = this.fetched.wantedFrom(floor, this.log.limits.REMEMBERED_PUSHES_MAX);
-    if (from === null || !outbox.supports(leader, 'askReceipts')) return false;
+    if (from === null) return false;
     this.wantedFloor = floor;
     outbox.send(leader, { type: 'askReceipts', term: this.term, from });
     return true;

@@ -8,7 +8,7 @@ export interface Disk {
   readonly room: Room;
   /**
    * The disk's free bytes, and those that its next trim needs. null if the member reports none: it has ample
-   * space, or runs release 0.5.0 or earlier.
+   * space.
    */
   readonly space: Space | null;
 }

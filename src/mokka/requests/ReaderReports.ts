@@ -40,8 +40,7 @@ export class ReaderReports {
     for (const [peer, { at }] of received) if (now - at > READERS_REPORT_VALID_MS) received.delete(peer);
     if (readers.count === 0 || log.leader === null) return;
     const { filters } = readers;
-    // For earlier releases: their leaders know no filters.
-    if (filters === null || !this.context.outbox.supports(log.leader, 'filters')) log.reportReaders(now);
+    if (filters === null) log.reportReaders(now);
     else this.reportFilters(log.leader, filters, now);
   }
 

@@ -131,7 +131,7 @@ export class RenewalRequests implements RenewalApi {
     const { log, outbox, election } = this.parts;
     const { agreedLeader, leading, term } = log;
     const { pairs } = waiting;
-    if (leading === null && (agreedLeader === null || !outbox.supports(agreedLeader, 'renew'))) return;
+    if (leading === null && agreedLeader === null) return;
     waiting.sent = { at: now, term };
     if (agreedLeader === null) this.restartTimers(pairs, (results) => this.answered(id, results));
     else outbox.send(agreedLeader, { type: 'renew', id, votesInTerm: election.votesInTerm, pairs });

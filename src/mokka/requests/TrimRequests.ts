@@ -73,7 +73,7 @@ export class TrimRequests implements TrimApi {
     const { outbox } = this.context;
     if (message.type === 'trim') {
       const refusal = this.propose(message.logNumber);
-      if (refusal !== null && outbox.supports(from, refusal.type)) outbox.send(from, refusal);
+      if (refusal !== null) outbox.send(from, refusal);
     } else if (from === this.log.agreedLeader) this.refused(message);
   }
 

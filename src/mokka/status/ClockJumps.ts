@@ -101,13 +101,9 @@ export class ClockJumps {
 
   /** Adopts the pause that a member's packet reports, unless it is known already. */
   reported({ clockPauseMs, clockPauseId }: PauseReport): void {
-    if (clockPauseMs === undefined) return;
-    const ms = Math.min(clockPauseMs, this.restMs);
-    // For earlier releases: they send no id. They report only jumps that they saw themselves, so such a
-    // report never repeats one of this node.
-    if (clockPauseId === undefined) {
-      if (ms > this.pauseMs) this.pauseFor(ms);
-    } else if (!this.knownIds.includes(clockPauseId)) this.pauseFor(ms, clockPauseId);
+    if (clockPauseMs === undefined || clockPauseId === undefined) return;
+    if (!this.knownIds.includes(clockPauseId))
+      this.pauseFor(Math.min(clockPauseMs, this.restMs), clockPauseId);
   }
 
   /**

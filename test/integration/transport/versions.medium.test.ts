@@ -12,6 +12,11 @@ import { makeMembers, startMember, until, untilLinked, type TestLog } from '../.
 jest.mock('../../../src/mokka/ReplicatedMokka', () =>
   jest.requireActual<object>('../../support/embedded/FakeReplicatedMokka'),
 );
+// This release has one protocol version. These tests need the two that the next one will have.
+jest.mock('../../../src/transport/hello', () => ({
+  ...jest.requireActual<object>('../../../src/transport/hello'),
+  PROTOCOL_VERSION_LOWEST: 7,
+}));
 jest.mock('../../../src/mokka/MokkaNode', () => ({ warmUpVoting: () => () => undefined }));
 
 let node: TCPMokka;

@@ -120,26 +120,3 @@ export const repeatHasSameValue: Plant = {
     logApi['answers']['pushOf'] = (answer) => logApi['pending'].find(answer);
   },
 };
-
-export const answerOverridesLog: Plant = {
-  name: 'answer-overrides-log',
-  story:
-    'A node acknowledges a push by an answer without a serial, although its own log has another value with that name.',
-  scenario: 'old-answer-after-own-log',
-  onStart(mokka) {
-    const answers = mokka.logApi['answers'];
-    const fits = answers['fits'].bind(answers);
-    answers['fits'] = (answer, push) =>
-      mokka['replicatedLog'].localLog.pushEntries.hasCommitted(push.id) || fits(answer, push);
-  },
-};
-
-export const oldAnswerIsTrusted: Plant = {
-  name: 'old-answer-is-trusted',
-  story:
-    'A node acknowledges a named push by an answer without a serial, although its own log lacks that name.',
-  scenario: 'old-answer-after-restart',
-  onStart(mokka) {
-    mokka.logApi['answers']['fits'] = () => true;
-  },
-};

@@ -7,13 +7,3 @@ export const levelBeforeQuorum: Plant = {
     mokka['clusterLevel']['hasQuorum'] = () => true;
   },
 };
-
-export const messageOfLaterRelease: Plant = {
-  name: 'message-of-later-release',
-  story: 'A node sends a message to a member whose release does not know it.',
-  onStart(mokka) {
-    const outbox = mokka['outbox'];
-    const supports = outbox.supports.bind(outbox);
-    outbox.supports = (peer, type) => type !== 'forwardInOrder' || supports(peer, type);
-  },
-};

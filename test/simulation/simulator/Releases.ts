@@ -1,11 +1,14 @@
 import { CHANGING_MEMBERS, PAIRS } from '../../../src/mokka/members/ClusterLevel';
-import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../src/transport/hello';
+import { PROTOCOL_VERSION } from '../../../src/transport/hello';
 import type { Machine } from './Machine';
 import type { SimulatedMokka } from './SimulatedMokka';
 import type { SimulatedProcess } from './SimulatedProcess';
 import { hasExpiry } from './expiry/expiryPlan';
 import { hasTransactions } from './transactions/bankPlan';
 import type { Random } from '../../support/Random';
+
+/** The protocol version of a release that knows no level. */
+const BEFORE_LEVELS = CHANGING_MEMBERS.protocolVersion - 1;
 
 /** The part of the simulated cluster that decides about releases. */
 interface RollingWorld {
@@ -22,7 +25,8 @@ interface RollingWorld {
  * The release that each node runs. It may be another one after each restart, until the cluster has used a feature that the
  * earlier release does not know.
  *
- * An earlier release is today's code without later messages and without the level.
+ * An earlier release is today's code with a lower protocol version, so it counts as lacking the features of later levels.
+ * Its messages are today's. That tests the rules of levels, which the next feature will need.
  */
 export class Releases {
   /** The terms in which the feature was used. */
@@ -44,8 +48,8 @@ export class Releases {
     const { seed } = this.world.settings;
     if ((hasTransactions(seed) || hasExpiry(seed)) && this.random.perMille(200)) return PAIRS.protocolVersion;
     const earlier = this.world.settings.pairs
-      ? this.random.pick([PROTOCOL_VERSION_LOWEST, PAIRS.protocolVersion - 1])
-      : PROTOCOL_VERSION_LOWEST;
+      ? this.random.pick([BEFORE_LEVELS, PAIRS.protocolVersion - 1])
+      : BEFORE_LEVELS;
     return this.random.pick([earlier, PROTOCOL_VERSION, PROTOCOL_VERSION]);
   }
 

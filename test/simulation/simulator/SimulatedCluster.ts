@@ -4,7 +4,7 @@ import { MEMBERS_MAX, RETRY_MS_MAX } from '../../../src/limits';
 import type { LogLimits } from '../../../src/mokka/context';
 import { keyPairFromSecret, type NodeKeys } from '../../../src/config/members/keyPair';
 import nacl from 'tweetnacl';
-import { lowestVersionAt } from '../../../src/mokka/members/ClusterLevel';
+import { FEATURES } from '../../../src/mokka/members/ClusterLevel';
 import { PROTOCOL_VERSION } from '../../../src/transport/hello';
 import { Releases } from './Releases';
 import { Transitions } from './Transitions';
@@ -387,7 +387,8 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     const processes = [this.processAt(one), this.processAt(other)];
     const versions = processes.map((process) => process?.version ?? PROTOCOL_VERSION);
     const levels = processes.map((process) => process?.disk.level ?? 0);
-    return Math.min(...versions) >= lowestVersionAt(Math.max(...levels));
+    const needed = FEATURES.findLast(({ level }) => level <= Math.max(...levels))?.protocolVersion ?? 0;
+    return Math.min(...versions) >= needed;
   }
 
   /** Whether a node that runs has another among its peers. */

@@ -7,6 +7,7 @@ import type { LinkState } from '../../../src/mokka/status/NodeView';
 import { ReplicatedMokka, type ReplicatedMokkaSettings } from '../../../src/mokka/ReplicatedMokka';
 import { Retention } from '../../../src/mokka/Retention';
 import type { Entry } from '../../../src/entry/Entry';
+import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../src/transport/hello';
 
 /** Where the packets of a simulated node go. */
 export interface SimulatedLinks {
@@ -24,6 +25,9 @@ export const RETENTION_PACE = 100;
 /** The pause of trims after a jump of the cluster's time, in simulated ms. */
 export const PAUSE_MS = CLOCK_JUMP_REST_MS / RETENTION_PACE;
 
+/** A simulated earlier release has the messages of the oldest real one: see Releases. */
+const wireVersion = (version: number): number => Math.max(version, PROTOCOL_VERSION_LOWEST);
+
 /** The shipped node on simulated links; nothing else of it is changed. It can be looked into for the checks. */
 export class SimulatedMokka extends ReplicatedMokka {
   constructor(
@@ -32,6 +36,7 @@ export class SimulatedMokka extends ReplicatedMokka {
     limits: Partial<LogLimits> = {},
   ) {
     super(settings, { CLOCK_JUMP_REST_MS: PAUSE_MS, ...limits });
+    this['versionOf'] = (peer) => wireVersion(links.versionTo(peer) ?? PROTOCOL_VERSION);
     const { retention } = this;
     if (retention === undefined) return;
     const tick = retention.tick.bind(retention);
@@ -66,7 +71,7 @@ export class SimulatedMokka extends ReplicatedMokka {
 
   /** A packet of a member arrives, on a link of this version. */
   take(packet: Buffer, sender: string, version: number): void {
-    this.receivedVersion = version;
+    this.receivedVersion = wireVersion(version);
     this.emit('data', packet, sender);
   }
 

@@ -242,7 +242,7 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
   const rolls = happens('rolls', ROLLS_PER_MILLE);
   const sequences = isQuiet ? [] : sequencesOf(seed, machines, faultsEndAt);
   const isTrimmed = trims || retain !== null || hasPairs(seed);
-  const forgets = forgetsPushes(limits, rolls, isTrimmed);
+  const forgets = forgetsPushes(limits);
   const faults = (name: string, weights: Partial<Record<FaultName, number>>): Fault[] =>
     faultsOf(new Random(seed, name), weights, kind, faultsEndAt);
   return {
@@ -340,13 +340,9 @@ function networkOf(kind: ScheduleKind, random: Random, heartbeat: number): Netwo
   };
 }
 
-/** Whether pushes may fall out of the window that is remembered. An earlier release also forgets trimmed ones. */
-function forgetsPushes(
-  { REMEMBERED_PUSHES_MAX: max }: Partial<LogLimits>,
-  rolls: boolean,
-  isTrimmed: boolean,
-): boolean {
-  return (max !== undefined && max < REMEMBERED_PUSHES_MAX) || (rolls && isTrimmed);
+/** Whether pushes may fall out of the window that is remembered. */
+function forgetsPushes({ REMEMBERED_PUSHES_MAX: max }: Partial<LogLimits>): boolean {
+  return max !== undefined && max < REMEMBERED_PUSHES_MAX;
 }
 
 /**
@@ -354,13 +350,13 @@ function forgetsPushes(
  * the log that would show them is trimmed.
  */
 export function errorsOf({ limits, trims, rooms, settings }: SchedulePlan): string[] {
-  const { retain, logBytesMax, rolls, pairs } = settings;
+  const { retain, logBytesMax, pairs } = settings;
   const isTrimmed = trims || retain !== null || pairs;
   return [
     ...DENIALS.filter((code) => rooms || pairs || logBytesMax < Infinity || code !== 'STORE_FULL'),
     'UNKNOWN_OUTCOME',
     ...(pairs ? ['CHANGE_REFUSED'] : []),
-    ...(isTrimmed && forgetsPushes(limits, rolls, isTrimmed) ? ['STALE_NONCE'] : []),
+    ...(isTrimmed && forgetsPushes(limits) ? ['STALE_NONCE'] : []),
     ...(isTrimmed ? ['TRIMMED'] : []),
   ];
 }

@@ -34,8 +34,6 @@ export interface SentPacket {
 export class LoneElection extends SafeElection {
   readonly failures: Error[] = [];
   readonly blamed: Error[] = [];
-  /** That of all links. */
-  protocolVersion: number | null = null;
   protected override readonly needsTicks = false;
   private readonly sent: Buffer[] = [];
 
@@ -120,6 +118,6 @@ export class LoneElection extends SafeElection {
   }
 
   protected override protocolVersionOf(): number | null {
-    return this.protocolVersion;
+    return null;
   }
 }

@@ -2,7 +2,7 @@ import type { LogMessage } from '../../../src/mokka/messages/LogMessage';
 import { LoneNode } from './LoneNode';
 
 const TERM = 2;
-const PUSH = { since: null, ifLast: null, ifKeyLast: null, payload: Buffer.alloc(0) };
+const PUSH = { serial: 1, since: null, ifLast: null, ifKeyLast: null, payload: Buffer.alloc(0) };
 const FIRST = { sequence: 1, position: 5, committed: 3 };
 
 let node: LoneNode;

@@ -123,23 +123,16 @@ describe('versions', () => {
   afterEach(() => node.disconnect());
 
   /** Returns the program of a peer as the node knows it after a packet with this data. */
-  async function versionAfter(data: object, protocolVersion: number | null): Promise<unknown> {
-    node.protocolVersion = protocolVersion;
+  async function versionAfter(data: object): Promise<unknown> {
     await node.receive(PacketType.PRE_VOTE, 0, { round: 1, ...data });
     return node['electionView'].programOf(node.peers[0] ?? '');
   }
 
   test('a member runs what it last reported', async () => {
     expect(node['electionView'].programOf(node.peers[0] ?? '')).toBeNull();
-    expect(await versionAfter({ version: '0.9.1' }, 8)).toEqual({ version: '0.9.1' });
-    expect(await versionAfter({ version: '0.9.2' }, 8)).toEqual({ version: '0.9.2' });
+    expect(await versionAfter({ version: '0.9.1' })).toEqual({ version: '0.9.1' });
+    expect(await versionAfter({ version: '0.9.2' })).toEqual({ version: '0.9.2' });
     expect(node['electionView'].programOf(node.publicKey)).toEqual({ version: packageVersion() });
-  });
-
-  test('a member that reports no version runs 0.2.0 if it speaks protocol 7, else nobody knows', async () => {
-    expect(await versionAfter({}, 7)).toEqual({ version: '0.2.0' });
-    expect(await versionAfter({}, 8)).toEqual({ version: null });
-    expect(await versionAfter({}, null)).toEqual({ version: null });
   });
 
   test('a new link causes a hello with the version, which changes nothing else', async () => {

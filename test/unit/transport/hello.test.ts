@@ -49,12 +49,6 @@ test('a longer hello of a later version is read, so that the version can be name
   expect(helloMismatch(own, decodeHello([later]))).toContain(`protocol version ${PROTOCOL_VERSION + 2}`);
 });
 
-test('the hello of a release before ranges of versions is read, so that its one version can be named', () => {
-  const earlier = encodeHello({ ...own, protocolVersion: 3 }).subarray(0, 41);
-  expect(decodeHello([earlier])).toMatchObject({ protocolVersion: 3, lowestVersion: 3, identity: null });
-  expect(helloMismatch(own, decodeHello([earlier]))).toContain('protocol version 3 there');
-});
-
 test.each([
   [4, 4, 4, 4, 4],
   [4, 4, 4, 6, 4],
@@ -105,7 +99,6 @@ test('two clusters of one backup refuse each other', () => {
 test('a first frame that is no whole hello is refused', async () => {
   const hello = encodeHello(own);
   for (let length = 0; length < hello.length; length++) {
-    if (length === 41) continue; // The whole hello of an earlier release.
     expect(() => decodeHello([hello.subarray(0, length)])).toThrow(ProtocolError);
   }
   expect(() => decodeHello([])).toThrow(ProtocolError);

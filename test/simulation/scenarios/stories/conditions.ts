@@ -244,16 +244,6 @@ export function lateAnswerAfterRestart(scenario: Scenario): boolean {
   return isLate;
 }
 
-/** Plays a story with nodes of protocol 10, whose answers have no serial. */
-export function withoutSerials(play: (scenario: Scenario) => boolean): (scenario: Scenario) => boolean {
-  return (scenario) => {
-    scenario.crash(...scenario.nodes);
-    scenario.cluster.releases.atStart = () => 10;
-    scenario.start(...scenario.nodes);
-    return play(scenario);
-  };
-}
-
 function expectRefused(scenario: Scenario, pushed: Pushed): void {
   scenario.until('it is answered', () => pushed.index !== null || pushed.error !== null);
   expect(pushed).toMatchObject({ index: null, error: { code: 'NONCE_REUSED' } });

@@ -31,7 +31,6 @@ import {
   retryAfterTrim,
   retryAtWipedLeader,
   retryWithSince,
-  withoutSerials,
 } from './conditions';
 import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
 import {
@@ -108,8 +107,6 @@ const stories = {
   'late-answer-after-own-log': { size: 3, play: lateAnswerAfterOwnLog },
   'late-answer-after-deadline': { size: 3, play: lateAnswerAfterDeadline },
   'late-answer-after-restart': { size: 3, play: lateAnswerAfterRestart },
-  'old-answer-after-own-log': { size: 3, play: withoutSerials(lateAnswerAfterOwnLog) },
-  'old-answer-after-restart': { size: 3, play: withoutSerials(lateAnswerAfterRestart) },
   'late-refusal': { size: 3, play: lateRefusal },
   'late-try': { size: 3, play: lateTry },
   'refused-as-trimmed': { size: 3, play: refusedAsTrimmed },

@@ -1,5 +1,4 @@
 import { pairPageSchema, pairSchema } from '../../../../src/http/contract/schemas';
-import { IF_PRESENT_TRIES_MAX } from '../../../../src/limits';
 import { ENTRY_NUMBER_MAX } from '../../../../src/entry/Entry';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
@@ -93,7 +92,7 @@ describe('a node with pairs', () => {
     await send('/v1/kv/busy', PUT);
     const put = async (headers: Record<string, string>) =>
       (await send('/v1/kv/busy', { ...PUT, headers }))[0];
-    const puts = Array.from({ length: 2 * IF_PRESENT_TRIES_MAX }, () => put({ 'if-match': '*' }));
+    const puts = Array.from({ length: 64 }, () => put({ 'if-match': '*' }));
     expect(new Set(await Promise.all(puts))).toEqual(new Set([201]));
     expect(await put({ 'mokka-if-index': String(ENTRY_NUMBER_MAX) })).toBe(412);
   });

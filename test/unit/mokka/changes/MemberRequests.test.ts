@@ -1,16 +1,13 @@
 import type { MemberChange } from '../../../../src/api';
 import { LAGS_DEADLINE_MS, READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
 import { MemberRequests, type MemberRequestsParts } from '../../../../src/mokka/changes/MemberRequests';
-import { LOG_LIMITS } from '../../../../src/mokka/context';
-import { knowsMessage } from '../../../../src/mokka/messages/codec';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
-import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { contextWith } from '../contextWith';
 
 const REMOVE: MemberChange = { type: 'remove', node: 2 };
 
 /** A follower of `leader` whose register has the version 4. */
-function follower(changes = {}, protocolVersion: number = PROTOCOL_VERSION) {
+function follower(changes = {}) {
   const state = { now: 0, version: 4, leader: 'leader' as string | null };
   const sent: LogMessage[] = [];
   const parts = {
@@ -28,7 +25,6 @@ function follower(changes = {}, protocolVersion: number = PROTOCOL_VERSION) {
     },
     ...contextWith({
       send: (_to, message) => sent.push(message),
-      supports: (_peer, type) => knowsMessage(protocolVersion, type),
       clock: { now: () => state.now },
     }),
     changes: { tick: () => undefined, ...changes },
@@ -94,21 +90,6 @@ test('a node that stops returns the members that it knows, and rejects changes a
   expect(await shown).toMatchObject({ version: 4 });
   await expect(changed).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
 });
-
-test.each([
-  [7, 0, 'NO_LEADER'],
-  [8, 1, 'UNKNOWN_OUTCOME'],
-])(
-  'a leader of protocol %i gets a change %i times, and its deadline ends it as %s',
-  async (protocolVersion, times, code) => {
-    const { sent, requests } = follower({}, protocolVersion);
-    const changed = requests.changeMembers(REMOVE);
-    requests.tick(0);
-    requests.tick(LOG_LIMITS.READ_DEADLINE_MS);
-    await expect(changed).rejects.toMatchObject({ code });
-    expect(sent).toHaveLength(times);
-  },
-);
 
 test.each([
   ['an answer', null, 'changed'],

@@ -27,12 +27,9 @@ function rounds(): number[] {
   return all.filter((round, at) => all.indexOf(round) === at);
 }
 
-function answered(from: string, round: number, more = {}): void {
+function answered(from: string, round: number): void {
   const data = { ...OF_SENDER, lastTerm: 0, lastPosition: 0, round, incarnation: INCARNATION, voter: true };
-  leadership.heard(
-    { ...HEAD, type: PacketType.HEARD, term: 0, publicKey: from, data: { ...data, ...more } },
-    NOW,
-  );
+  leadership.heard({ ...HEAD, type: PacketType.HEARD, term: 0, publicKey: from, data }, NOW);
 }
 
 test('a heartbeat goes to all, and the next one a heartbeat after the last', () => {
@@ -46,15 +43,14 @@ test('a heartbeat goes to all, and the next one a heartbeat after the last', () 
 describe('a confirmation', () => {
   let asked: string[];
   let confirmed: string[];
-  let isEarlierRelease: boolean;
   const confirm = (name: string): void =>
     leadership.confirm((leads) => confirmed.push(`${name} ${leads}`), null, NOW);
 
   beforeEach(() => {
-    [asked, confirmed, isEarlierRelease] = [[], [], false];
+    [asked, confirmed] = [[], []];
     const outbox: Outbox = {
       send: (to, message) => message.type === 'askTerm' && asked.push(`${to} ${message.round}`),
-      supports: () => !isEarlierRelease,
+      supports: () => true,
     };
     leadership = new Leadership({ ...partsOf(node, new MemoryLogStore()), outbox }, NOW);
     leadership.sendHeartbeats(NOW);
@@ -87,27 +83,18 @@ describe('a confirmation', () => {
     confirm('second');
     expect([confirmed, asked]).toEqual([['first true'], ['z 2', 'a 3', 'z 3', 'a 4']]);
   });
-
-  test('sends heartbeats if the follower to ask runs an earlier release', () => {
-    isEarlierRelease = true;
-    confirm('first');
-    expect([rounds(), asked]).toEqual([[1, 2], []]);
-    answered('a', 2);
-    expect(confirmed).toEqual(['first true']);
-  });
 });
 
 test.each([
-  ['a pause when it is idle', IDLE_AFTER_MS, { knowsPauses: true }, 4, HEARTBEAT],
-  ['no pause before it is idle', IDLE_AFTER_MS - 1, { knowsPauses: true }, 4, undefined],
-  ['no pause if one follower does not know pauses', IDLE_AFTER_MS, {}, 4, undefined],
-  ['no pause if the election timeout is short', IDLE_AFTER_MS, { knowsPauses: true }, 3, undefined],
-])('a leader announces %s', (_, idleMs, answer, heartbeats, pauseMs) => {
+  ['a pause when it is idle', IDLE_AFTER_MS, ['a', 'z'], 4, HEARTBEAT],
+  ['no pause before it is idle', IDLE_AFTER_MS - 1, ['a', 'z'], 4, undefined],
+  ['no pause if one follower has not answered', IDLE_AFTER_MS, ['a'], 4, undefined],
+  ['no pause if the election timeout is short', IDLE_AFTER_MS, ['a', 'z'], 3, undefined],
+])('a leader announces %s', (_, idleMs, followers, heartbeats, pauseMs) => {
   const timing = { heartbeat: HEARTBEAT, electionTimeout: heartbeats * HEARTBEAT };
   leadership = new Leadership({ ...partsOf(node, new MemoryLogStore()), timing }, NOW);
   leadership.sendHeartbeats(NOW);
-  answered('a', 1, { knowsPauses: true });
-  answered('z', 1, answer);
+  for (const follower of followers) answered(follower, 1);
   leadership.sendHeartbeats(NOW + idleMs);
   expect(node.sent.at(-1)?.data).toEqual({ round: 2, pauseMs });
   expect(leadership.tickDueAt).toBe(NOW + idleMs + HEARTBEAT + (pauseMs ?? 0));

@@ -9,7 +9,7 @@ const LOCK = { pairs: [{ key: 'lock', index: 1 }] };
 const many = (length: number) => ({ pairs: Array.from({ length }, () => ({ key: 'lock', index: 1 })) });
 
 /** The renewals of one node, in a cluster that `a` leads. */
-function renewalsOf(name: string, parts: Partial<RenewalRequestsParts> = {}, supports = true) {
+function renewalsOf(name: string, parts: Partial<RenewalRequestsParts> = {}) {
   const bus = new ExpiryBus();
   bus.put(1000, 'lock');
   const sent: (LogMessage & { id?: number })[] = [];
@@ -18,7 +18,7 @@ function renewalsOf(name: string, parts: Partial<RenewalRequestsParts> = {}, sup
     Parameters<RenewalRequestsParts['election']['confirmLeadership']>
   >();
   const renewals = new RenewalRequests({
-    ...contextWith({ send: (_, message) => sent.push(message), supports: () => supports }),
+    ...contextWith({ send: (_, message) => sent.push(message) }),
     log: bus.log(name),
     election: { confirmLeadership, votesInTerm: 1 },
     gate: { refusal: () => null },
@@ -100,12 +100,12 @@ test('a follower repeats a renewal after a failure, in a new term and after 300 
   await expect(renewed).rejects.toMatchObject({ code: 'NO_LEADER' });
 });
 
-test('a follower sends no renewal to a leader of an earlier release, and ends it when it stops', async () => {
-  const { renewals, sent } = renewalsOf('b', {}, false);
+test('a follower ends a renewal in flight when it stops', async () => {
+  const { renewals } = renewalsOf('b');
   const renewed = renewals.renew(LOCK);
   renewals.close();
   await expect(renewed).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
-  expect([sent, renewals.idle]).toEqual([[], true]);
+  expect(renewals.idle).toBe(true);
 });
 
 test.each([

@@ -322,9 +322,7 @@ test('the entry of a remembered push is returned only once it is committed', () 
   const id = { session: SESSION, nonce: 3 };
   const push = { id, payload: encodePayload({ id, key: 'key', value: 'value' }) };
   expect(log.pushEntries.rememberedEntry(push)).toBeNull();
-  expect(log.pushEntries.hasCommitted(id)).toBe(false);
   log.commitTo(3);
-  expect([id, { ...id, nonce: 4 }].map((each) => log.pushEntries.hasCommitted(each))).toEqual([true, false]);
   expect(log.pushEntries.rememberedEntry(push)).toMatchObject({ index: 3 });
 });
 

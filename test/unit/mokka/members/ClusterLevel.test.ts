@@ -1,9 +1,10 @@
 import {
-  ClusterLevel,
-  type LevelRefusal,
   CHANGING_MEMBERS,
+  ClusterLevel,
   highestLevel,
   lowestVersionAt,
+  TRANSACTIONS,
+  type LevelRefusal,
 } from '../../../../src/mokka/members/ClusterLevel';
 import { PacketType, type ElectionPacket } from '../../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
@@ -229,6 +230,8 @@ test('data of the highest known level are opened, and those of a higher one refu
   expect(start).toThrow('run the release that the other nodes run');
 });
 
-test('each level needs the protocol version of its last feature', () => {
-  expect([0, 1, 2].map(lowestVersionAt)).toEqual([7, 8, 10]);
+test('a level needs the protocol version of its last feature, and never less than the lowest one', () => {
+  const next = jest.replaceProperty(TRANSACTIONS, 'protocolVersion', 12);
+  expect([0, 1, 2, 3].map(lowestVersionAt)).toEqual([11, 11, 11, 12]);
+  next.restore();
 });

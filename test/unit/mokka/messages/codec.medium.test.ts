@@ -4,7 +4,7 @@ import { ProtocolError } from '../../../../src/errors';
 import { APPEND_ENTRIES_MAX, READERS_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../../../src/limits';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
-import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../../src/transport/hello';
+import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { buildEntry, ENTRY_NUMBER_MAX, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload, PAYLOAD_BYTES_MAX } from '../../../../src/entry/payload';
 import { HASH_BYTES } from '../../../../src/entry/LogPoint';
@@ -245,6 +245,19 @@ const committedBytes = (nonce: number): Buffer => {
   return bytes;
 };
 
+const TOO_MANY = Array<number>(FORWARD_PUSHES_MAX + 1).fill(1);
+
+/** The answers with one refusal. */
+const refusing = (refusal: unknown[]) => [5, 1, 1, Buffer.alloc(0), [refusal], [false], [1]];
+
+test.each([
+  [[4, pushBytes(0, 30), [1]]],
+  [[5, 1, 1, committedBytes(1), [], [], [1]]],
+  [refusing([ID, 1, 'STALE_NONCE', null, null])],
+])('a message %# that the next test damages is read while it is whole', (value) => {
+  expect(decodeLogMessage(pack(value), PROTOCOL_VERSION)).toHaveProperty('type');
+});
+
 test.each([
   ['an unknown type', [99, 1]],
   ['no array', { type: 1 }],
@@ -265,41 +278,38 @@ test.each([
   ['a floor with more logs than entries', [1, 1, 1, 5, 1, HASH, 6, 0, emptyEntry(6, 1)]],
   ['a map', new Map([[1, 2]])],
   ['a list too deep', [5, 1, 1, Buffer.alloc(0), [[[1]]]]],
-  ['pushes that are no bytes', [4, 'x']],
-  ['a push that is cut short', [4, pushBytes(0, 30, 29)]],
-  ['a push without its payload', [4, Buffer.alloc(27)]],
-  ['a push larger than any', [4, pushBytes(0, PAYLOAD_BYTES_MAX + 1)]],
-  ['a push since half a position', [4, pushBytes(0.5, 30)]],
-  ['a push since a position that no entry can hold', [4, pushBytes(ENTRY_NUMBER_MAX + 1, 30)]],
-  ['a push behind half a log', [4, pushBytes(0, 30, 30, [0.5])]],
-  ['a push behind a log that cannot be', [4, pushBytes(0, 30, 30, [-2])]],
-  ['a push behind half a log of its key', [4, pushBytes(0, 30, 30, [-1, 0.5])]],
-  ['more pushes than a message may have', [4, Buffer.alloc(28 * (FORWARD_PUSHES_MAX + 1))]],
-  ['half an answer', [5, 1, 1, committedBytes(1).subarray(1), []]],
-  ['an answer to half a nonce', [5, 1, 1, committedBytes(0.5), []]],
-  ['an answer to no nonce', [5, 1, 1, committedBytes(NaN), []]],
-  ['more answers than a message may have', [5, 1, 1, Buffer.alloc(66 * (FORWARD_PUSHES_MAX + 1)), []]],
+  ['pushes that are no bytes', [4, 'x', [1]]],
+  ['a push that is cut short', [4, pushBytes(0, 30, 29), [1]]],
+  ['a push without its payload', [4, Buffer.alloc(27), [1]]],
+  ['a push larger than any', [4, pushBytes(0, PAYLOAD_BYTES_MAX + 1), [1]]],
+  ['a push since half a position', [4, pushBytes(0.5, 30), [1]]],
+  ['a push since a position that no entry can hold', [4, pushBytes(ENTRY_NUMBER_MAX + 1, 30), [1]]],
+  ['a push behind half a log', [4, pushBytes(0, 30, 30, [0.5]), [1]]],
+  ['a push behind a log that cannot be', [4, pushBytes(0, 30, 30, [-2]), [1]]],
+  ['a push behind half a log of its key', [4, pushBytes(0, 30, 30, [-1, 0.5]), [1]]],
+  ['more pushes than a message may have', [4, Buffer.alloc(28 * (FORWARD_PUSHES_MAX + 1)), TOO_MANY]],
+  ['a push without its serial', [4, pushBytes(0, 30), []]],
+  ['a serial without its push', [4, pushBytes(0, 30), [1, 2]]],
+  ['half an answer', [5, 1, 1, committedBytes(1).subarray(1), [], [], [1]]],
+  ['an answer to half a nonce', [5, 1, 1, committedBytes(0.5), [], [], [1]]],
+  ['an answer to no nonce', [5, 1, 1, committedBytes(NaN), [], [], [1]]],
   [
-    'a refusal of no known kind',
-    [5, 1, 1, Buffer.alloc(0), [['00000000000000aa', 1, 'WHY_NOT', null, null]]],
+    'more answers than a message may have',
+    [5, 1, 1, Buffer.alloc(66 * (FORWARD_PUSHES_MAX + 1)), [], [], TOO_MANY],
   ],
-  ['a refusal of a session that is none', [5, 1, 1, Buffer.alloc(0), [['zz', 1, 'STALE_NONCE', null, null]]]],
-  [
-    'a failed condition without the last log',
-    [5, 1, 1, Buffer.alloc(0), [[ID, 1, 'CONDITION_FAILED', 1, null]]],
-  ],
-  ['a forgotten key without the floor', [5, 1, 1, Buffer.alloc(0), [[ID, 1, 'TRIMMED', 1, null]]]],
-  ['a refusal with a field too many', [5, 1, 1, Buffer.alloc(0), [[ID, 1, 'STALE_NONCE', null, null, null]]]],
-  ['a refusal of half a nonce', [5, 1, 1, Buffer.alloc(0), [[ID, 0.5, 'STALE_NONCE', null, null]]]],
+  ['a refusal of no known kind', refusing(['00000000000000aa', 1, 'WHY_NOT', null, null])],
+  ['a refusal of a session that is none', refusing(['zz', 1, 'STALE_NONCE', null, null])],
+  ['a failed condition without the last log', refusing([ID, 1, 'CONDITION_FAILED', 1, null])],
+  ['a forgotten key without the floor', refusing([ID, 1, 'TRIMMED', 1, null])],
+  ['a refusal with a field too many', refusing([ID, 1, 'STALE_NONCE', null, null, null])],
+  ['a refusal of half a nonce', refusing([ID, 0.5, 'STALE_NONCE', null, null])],
   [
     'a refusal since a position that no entry can hold',
-    [5, 1, 1, Buffer.alloc(0), [[ID, 1, 'STALE_NONCE', ENTRY_NUMBER_MAX + 1, null]]],
+    refusing([ID, 1, 'STALE_NONCE', ENTRY_NUMBER_MAX + 1, null]),
   ],
-  ['a last log with another refusal', [5, 1, 1, Buffer.alloc(0), [[ID, 1, 'STALE_NONCE', null, 7]]]],
+  ['a last log with another refusal', refusing([ID, 1, 'STALE_NONCE', null, 7])],
 ])('%s is refused', (_, value) => {
-  // These are forms of the lowest version. Later ones would refuse some only for a missing field.
-  for (const version of [PROTOCOL_VERSION_LOWEST, PROTOCOL_VERSION])
-    expect(() => decodeLogMessage(pack(value), version)).toThrow(ProtocolError);
+  expect(() => decodeLogMessage(pack(value), PROTOCOL_VERSION)).toThrow(ProtocolError);
 });
 
 test('a report of filters is refused with a part of a hash, or with more than a node may have readers', () => {

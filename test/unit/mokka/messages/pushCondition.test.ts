@@ -3,8 +3,8 @@ import { ProtocolError } from '../../../../src/errors';
 import { decodeCondition, encodeCondition } from '../../../../src/mokka/messages/pushCondition';
 
 const ID = { session: '00000000000000aa', nonce: 1 };
-const APPEND = { since: null, payload: encodePayload({ id: ID, key: 'k', value: 'v' }) };
-const PUT = { since: null, payload: encodePayload({ id: ID, key: 'k', value: 'v', kv: 'put' }) };
+const APPEND = { serial: 1, since: null, payload: encodePayload({ id: ID, key: 'k', value: 'v' }) };
+const PUT = { serial: 1, since: null, payload: encodePayload({ id: ID, key: 'k', value: 'v', kv: 'put' }) };
 const HIGHEST = 2 ** 48 - 1;
 
 test.each([
@@ -13,7 +13,7 @@ test.each([
   [{ kind: 'ifKeyLast', logNumber: HIGHEST }, null, HIGHEST, APPEND],
   [{ kind: 'ifIndex', logNumber: 0 }, null, 0, PUT],
   [{ kind: 'ifPresent' }, null, HIGHEST, PUT],
-] as const)('the condition %j travels as %s and %s, as in 0.6.0', (condition, ifLast, ifKeyLast, push) => {
+] as const)('the condition %j travels as %s and %s', (condition, ifLast, ifKeyLast, push) => {
   expect(encodeCondition(condition)).toEqual({ ifLast, ifKeyLast });
   expect(decodeCondition({ ...push, ifLast, ifKeyLast })).toEqual(condition);
 });

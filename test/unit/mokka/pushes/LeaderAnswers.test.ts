@@ -6,8 +6,9 @@ import { encodePayload } from '../../../../src/entry/payload';
 import { contextWith } from '../contextWith';
 
 const ID = { session: '00000000000000aa', nonce: 7 };
+const CALL = { ...ID, serial: 2 };
 const PAYLOAD = encodePayload({ id: ID, key: 'key', value: 'value' });
-const PUSH = { id: ID, since: 4, condition: null, payload: PAYLOAD };
+const PUSH = { id: ID, serial: CALL.serial, since: 4, condition: null, payload: PAYLOAD };
 const TERM = 3;
 
 /** Entries up to here are in flight to the peer. */
@@ -53,7 +54,7 @@ function entryAt(index: number): Entry {
 }
 
 function committedAt(index: number, commitIndex = index): [string, object] {
-  const committed = [{ ...ID, committed: committedPush(entryAt(index)) }];
+  const committed = [{ ...CALL, committed: committedPush(entryAt(index)) }];
   return ['peer', { type: 'answers', term: TERM, commitIndex, committed, refused: [] }];
 }
 
@@ -85,7 +86,7 @@ test('this node’s own user is answered like others, and finds a new entry in t
   answers.proposed(null, PUSH, entryAt(1));
   expect(sent()).toMatchObject([['own', { committed: [ID], refused: [] }]]);
   answers.proposed(null, PUSH, 'NO_LEADER');
-  expect(sent()).toMatchObject([['own', { refused: [{ ...ID, refused: 'NO_LEADER' }] }]]);
+  expect(sent()).toMatchObject([['own', { refused: [{ ...CALL, refused: 'NO_LEADER' }] }]]);
 });
 
 test('a retried push whose entry is older than others that wait is answered with its own entry', () => {
@@ -111,7 +112,7 @@ test('a refusal says which try of the push is refused', () => {
   const { answers, sent } = leaderAnswers();
   answers.proposed('peer', PUSH, 'NO_LEADER');
   expect(sent()).toMatchObject([
-    ['peer', { committed: [], refused: [{ ...ID, refused: 'NO_LEADER', since: 4, lastLogNumber: null }] }],
+    ['peer', { committed: [], refused: [{ ...CALL, refused: 'NO_LEADER', since: 4, lastLogNumber: null }] }],
   ]);
 });
 
@@ -142,7 +143,7 @@ test('a node that leads no more has no answers', () => {
 test('a failed condition is answered with the last log once the entry at which it was checked is committed', () => {
   const { answers, commitTo, sent } = leaderAnswers();
   const refusedWith = (lastLogNumber: number): object => ({
-    refused: [{ ...ID, refused: 'CONDITION_FAILED', since: 4, lastLogNumber }],
+    refused: [{ ...CALL, refused: 'CONDITION_FAILED', since: 4, lastLogNumber }],
     committed: [],
   });
   answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO });
@@ -174,7 +175,7 @@ test.each([true, false])(
     answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO, needsQuorum: true });
     expect(sent()).toEqual([]);
     confirm(leads);
-    const refused = { ...ID, refused: 'CONDITION_FAILED', since: 4, lastLogNumber: 3 };
+    const refused = { ...CALL, refused: 'CONDITION_FAILED', since: 4, lastLogNumber: 3 };
     expect(sent()).toMatchObject(leads ? [['peer', { refused: [refused, refused] }]] : []);
   },
 );
@@ -185,7 +186,7 @@ test('a condition on a key whose last log is trimmed is refused with the floor, 
   expect(sent()).toEqual([]);
   commitTo(SENT_TO);
   expect(sent()).toMatchObject([
-    ['peer', { refused: [{ ...ID, refused: 'TRIMMED', since: 4, lastLogNumber: 3 }], committed: [] }],
+    ['peer', { refused: [{ ...CALL, refused: 'TRIMMED', since: 4, lastLogNumber: 3 }], committed: [] }],
   ]);
 });
 

@@ -13,7 +13,7 @@ import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
 import { buildEntry, entryHashHex } from '../../../../src/entry/Entry';
 import { payloadId } from '../../../../src/entry/payload';
-import { COMMITTED, entryOf, FEW, FEW_MAX, follower, IDENTITY, SESSION } from './follower';
+import { COMMITTED, entryOf, FEW, FEW_MAX, follower, IDENTITY, refuseCall, SESSION } from './follower';
 
 function sinceOf(message: LogMessage | undefined): number | null | undefined {
   return (message as ForwardMessage | undefined)?.pushes[0]?.since;
@@ -81,13 +81,11 @@ test('a push that is refused as stale raises its since only to the leader’s co
   const { api, sent, pass } = follower();
   void api.push('key', { value: 'value', nonce: 7 }).catch(() => undefined);
   const refuse = (since: number, commitIndex: number): void =>
-    api.answered({
-      type: 'answers',
-      term: 1,
+    refuseCall(
+      api,
+      { session: SESSION, nonce: 7, refused: 'STALE_NONCE', since, lastLogNumber: null },
       commitIndex,
-      committed: [],
-      refused: [{ session: SESSION, nonce: 7, refused: 'STALE_NONCE', since, lastLogNumber: null }],
-    });
+    );
   expect(sent.map(sinceOf)).toEqual([COMMITTED]);
 
   refuse(COMMITTED, COMMITTED);
@@ -360,11 +358,7 @@ describe('a push that its caller named', () => {
     refused: Refusal,
     given: number | null,
     lastLogNumber: number | null = null,
-  ): void =>
-    api.answered({
-      ...{ type: 'answers', term: 1, commitIndex: COMMITTED + 6, committed: [] },
-      refused: [{ ...id, refused, since: given, lastLogNumber }],
-    });
+  ): void => refuseCall(api, { ...id, refused, since: given, lastLogNumber }, COMMITTED + 6);
 
   test('keeps its since while its own node has nothing to search, whatever the leader has committed', () => {
     const { api, sent, pass } = follower();

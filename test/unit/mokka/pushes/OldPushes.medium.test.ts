@@ -5,7 +5,7 @@ import { INDEX_IDLE_MS, INDEX_PART_WINDOWS, INDEX_PARTS_MAX } from '../../../../
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { OldPushes } from '../../../../src/mokka/pushes/OldPushes';
 import type { PendingPush } from '../../../../src/mokka/pushes/PendingPushes';
-import { COMMITTED, follower, IDENTITY } from './follower';
+import { COMMITTED, follower, IDENTITY, refuseCall } from './follower';
 import { makePush } from './makePush';
 
 const WINDOW = 128;
@@ -155,10 +155,11 @@ test('new pushes between found ones of a sequence go to the leader together, and
       );
   };
   pushAll(rows(2 * NEW, 2));
-  const refused = [
+  refuseCall(
+    api,
     { ...idOf(2 * NEW), refused: 'STALE_NONCE', since: COMMITTED, lastLogNumber: null },
-  ] as const;
-  api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED + 20, committed: [], refused });
+    COMMITTED + 20,
+  );
   sent.length = 0;
   pushAll([50, NEW, 47, 48, NEW + 1, 60, NEW + 2]);
   pass(1);

@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 
 const next = (): number[] =>
-  (unsent.nextForwarded(0, 0, true)?.pushes ?? []).map(({ payload }) => payloadId(payload).nonce);
+  (unsent.nextForwarded(0, 0)?.pushes ?? []).map(({ payload }) => payloadId(payload).nonce);
 
 test('a push that has ended is not sent, and does not count against the limit in flight', () => {
   for (const push of pushes.slice(0, 4)) unsent.end(push);
@@ -67,7 +67,7 @@ test('a push gets the commitIndex at its first try as its since, unless its call
   const named = makePush({ id: { session: '00000000000000bb', nonce: 1 }, named: true }, 9);
   unsent = new OutgoingPushes(LOG_LIMITS);
   for (const push of [...pushes.slice(0, 1), named]) unsent.add(push);
-  expect((unsent.nextForwarded(0, 44, true)?.pushes ?? []).map(({ since }) => since)).toEqual([44, null]);
+  expect((unsent.nextForwarded(0, 44)?.pushes ?? []).map(({ since }) => since)).toEqual([44, null]);
   unsent.sendAllAgain();
-  expect((unsent.nextForwarded(0, 50, true)?.pushes ?? []).map(({ since }) => since)).toEqual([44, null]);
+  expect((unsent.nextForwarded(0, 50)?.pushes ?? []).map(({ since }) => since)).toEqual([44, null]);
 });

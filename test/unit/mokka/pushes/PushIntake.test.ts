@@ -13,6 +13,7 @@ const LARGE_FIT = Math.floor(FORWARD_BYTES_WAITING_MAX / (VALUE_BYTES_MAX + 100)
 
 function pushOf(nonce: number, valueBytes = 1): ForwardedPush {
   return {
+    serial: nonce,
     since: null,
     ifLast: null,
     ifKeyLast: null,
@@ -55,7 +56,7 @@ function intakeWith(own: number[] = []): {
   const source = {
     nextProposal() {
       const nonce = own.shift();
-      const push = { since: null, condition: null, payload: Buffer.alloc(0), order: null };
+      const push = { serial: 1, since: null, condition: null, payload: Buffer.alloc(0), order: null };
       return nonce === undefined ? null : { id: { session: SESSION, nonce }, ...push };
     },
   };

@@ -1,12 +1,10 @@
-import { isDeepStrictEqual } from 'node:util';
 import { AddCounts } from '../../../../src/mokka/pushes/AddCounts';
-import { buildEntry, entryHasPayload, entryPushId, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, entryHasPayload, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload, type PushId } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FORWARDS_IN_FLIGHT_MAX, PUSH_BYTES_OWN } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import { knowsMessage } from '../../../../src/mokka/messages/codec';
-import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import type { LogMessage, RefusedAnswer } from '../../../../src/mokka/messages/LogMessage';
 import { LogApi, type LogApiParts, type PushLog } from '../../../../src/mokka/pushes/LogApi';
 
 export const SESSION = '00000000000000aa';
@@ -26,7 +24,6 @@ export const FEW = {
 export function follower(
   leader: string | null = 'leader',
   limits = LOG_LIMITS,
-  knowsOrder = true,
   features: LogApiParts['features'] = { obstacleTo: () => null },
 ): {
   api: LogApi;
@@ -73,7 +70,6 @@ export function follower(
       lastOfKey: (key, below) => entries.findLast((entry) => entry.index < below && hasKey(entry, key)) ?? 1,
       pushEntries: {
         answerTo: (_push, index) => entries[index - COMMITTED - 1] ?? null,
-        hasCommitted: (id) => remembered.some((entry) => isDeepStrictEqual(entryPushId(entry), id)),
         rememberedEntry: ({ payload }) => remembered.find((entry) => entryHasPayload(entry, payload)) ?? null,
       },
     },
@@ -88,7 +84,7 @@ export function follower(
     counts,
     outbox: {
       send: (_peer, message) => sent.push(message),
-      supports: (_peer, type) => knowsMessage(knowsOrder ? 9 : 8, type),
+      supports: () => true,
     },
     flushes: {
       schedule: () => {
@@ -136,6 +132,16 @@ export function follower(
     floor = { ...GENESIS, index };
   };
   return { api, sent, pass, commit, hearOfCommit, trim, remembered, answeredLogs, counts };
+}
+
+/** The leader refuses the call that now waits with this push's id. */
+export function refuseCall(
+  api: LogApi,
+  refusal: Omit<RefusedAnswer, 'serial'>,
+  commitIndex = COMMITTED,
+): void {
+  const serial = api['pending'].find(refusal)?.serial ?? 0;
+  api.answered({ type: 'answers', term: 1, commitIndex, committed: [], refused: [{ ...refusal, serial }] });
 }
 
 /** An entry as a leader makes it of a push. */

@@ -3,14 +3,13 @@ import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { RefusedAnswer } from '../../../../src/mokka/messages/LogMessage';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
 import { NewPushes } from '../../../../src/mokka/pushes/NewPushes';
-import { COMMITTED, follower, IDENTITY, SESSION } from './follower';
+import { follower, IDENTITY, refuseCall, SESSION } from './follower';
 
 const put = (api: LogApi, options: object = {}) =>
   api.push('key', { value: 'v', nonce: 1 }, { session: SESSION, kv: 'put', ...options });
 
 function refuse(api: LogApi, answer: Pick<RefusedAnswer, 'refused' | 'lastLogNumber' | 'atPairLimit'>) {
-  const refused = [{ session: SESSION, nonce: 1, since: null, ...answer }];
-  api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED, committed: [], refused });
+  refuseCall(api, { session: SESSION, nonce: 1, since: null, ...answer });
 }
 
 test.each([
@@ -98,7 +97,7 @@ test.each([{ ifIndex: 3 }, { ifPresent: true }, { kv: 'put', ifPresent: false }]
 
 test('if a member cannot keep pairs, a sent put is in doubt, and a new one is refused', async () => {
   const level = { obstacle: null as RequestError | null };
-  const { api, sent } = follower('leader', LOG_LIMITS, true, { obstacleTo: () => level.obstacle });
+  const { api, sent } = follower('leader', LOG_LIMITS, { obstacleTo: () => level.obstacle });
   const first = put(api);
   level.obstacle = new RequestError('CHANGE_REFUSED', 'node 1 cannot keep pairs');
   api.leaderChanged();

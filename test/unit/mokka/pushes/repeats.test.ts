@@ -3,7 +3,7 @@ import { PUSH_RETRY_MS, UNANSWERED_PUSHES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { committedPush, type OfCall, type Refusal } from '../../../../src/mokka/messages/LogMessage';
 import { UnansweredPushes } from '../../../../src/mokka/pushes/PendingPushes';
-import { COMMITTED, entryOf, follower, IDENTITY, SESSION } from './follower';
+import { COMMITTED, entryOf, follower, IDENTITY, refuseCall, SESSION } from './follower';
 
 const ID = { session: '00c0ffee00c0ffee', nonce: 1 };
 
@@ -15,13 +15,7 @@ function pusher() {
       .push('key', { value: 'value', nonce }, { session: ID.session, ...options })
       .catch((error: unknown) => error);
   const refuse = (refused: Refusal, lastLogNumber: number | null, nonce = ID.nonce) =>
-    api.answered({
-      type: 'answers',
-      term: 1,
-      commitIndex: COMMITTED,
-      committed: [],
-      refused: [{ ...ID, nonce, refused, since: null, lastLogNumber }],
-    });
+    refuseCall(api, { ...ID, nonce, refused, since: null, lastLogNumber });
   return { push, refuse, pass };
 }
 
@@ -86,8 +80,7 @@ test('the repeat of a push that was never sent gets a final refusal', async () =
   pass(200);
   await expect(first).rejects.toMatchObject({ code: 'NO_LEADER' });
   const repeat = push(100);
-  const refused = [{ ...ID, refused: 'CONDITION_FAILED', since: null, lastLogNumber: 1 }] as const;
-  api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED, committed: [], refused });
+  refuseCall(api, { ...ID, refused: 'CONDITION_FAILED', since: null, lastLogNumber: 1 });
   await expect(repeat).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
 });
 
@@ -98,16 +91,17 @@ test('the repeat of an unanswered push without a session is not sent again when 
   pass(200);
   await expect(first).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
   const repeat = push().catch((error: unknown) => error);
-  const refused = [
+  refuseCall(
+    api,
     { session: SESSION, nonce: 7, refused: 'STALE_NONCE', since: COMMITTED, lastLogNumber: null },
-  ] as const;
-  api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED + 6, committed: [], refused });
+    COMMITTED + 6,
+  );
   expect(sent).toHaveLength(2);
   pass(200);
   expect(await repeat).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
 });
 
-describe('an answer with a serial', () => {
+describe('an answer', () => {
   const entry = entryOf(ID, 'value');
   const refusal = (refused: Refusal, lastLogNumber: number | null = null) => ({
     refused,
@@ -140,103 +134,6 @@ describe('an answer with a serial', () => {
   });
 });
 
-describe('with two values under one name, and a leader whose answers have no serial', () => {
-  const entry = entryOf(ID, 'stored');
-  const STORED = { index: entry.logNumber };
-  const REUSED = { code: 'NONCE_REUSED' };
-  const CASES = [
-    ['stored', 'other', REUSED],
-    ['other', 'stored', STORED],
-  ] as const;
-
-  function node() {
-    const { api, pass, commit, remembered } = follower();
-    const message = { type: 'answers', term: 1, commitIndex: COMMITTED, committed: [], refused: [] } as const;
-    const refuse = (refused: Refusal) =>
-      api.answered({ ...message, refused: [{ ...ID, refused, since: null, lastLogNumber: null }] });
-    return {
-      refuse,
-      passDeadline: () => pass(200),
-      push: (value: string) =>
-        api
-          .push('key', { value, nonce: ID.nonce }, { session: ID.session, deadline: 100 })
-          .catch((error: unknown) => error),
-      answerTo: (value: string) => {
-        if (value === 'other') refuse('NONCE_REUSED');
-        else api.answered({ ...message, committed: [{ ...ID, committed: committedPush(entry) }] });
-      },
-      catchUp: () => {
-        remembered.push(entry);
-        commit(entry);
-      },
-    };
-  }
-
-  test.each(CASES)(
-    'the late answer to %p, which the own log has ended, does not end %p',
-    async (first, second, result) => {
-      const { push, catchUp, answerTo } = node();
-      void push(first);
-      catchUp();
-      const pushed = push(second);
-      answerTo(first);
-      answerTo(second);
-      expect(await pushed).toMatchObject(result);
-    },
-  );
-
-  test.each(CASES)(
-    'the late answer to %p, whose deadline has passed, does not end %p',
-    async (first, second, result) => {
-      const { push, passDeadline, catchUp, answerTo } = node();
-      void push(first);
-      passDeadline();
-      const pushed = push(second);
-      answerTo(first);
-      catchUp();
-      expect(await pushed).toMatchObject(result);
-    },
-  );
-
-  test.each(CASES)(
-    'the late answer to %p does not end the second call with %p',
-    async (first, second, result) => {
-      const { push, passDeadline, catchUp, answerTo } = node();
-      for (const value of [first, second]) {
-        void push(value);
-        passDeadline();
-      }
-      const pushed = push(second);
-      answerTo(first);
-      catchUp();
-      expect(await pushed).toMatchObject(result);
-    },
-  );
-
-  test('the answer to a call that an earlier call’s refusal has ended does not end a third one', async () => {
-    const { push, passDeadline, refuse, catchUp, answerTo } = node();
-    void push('other');
-    passDeadline();
-    void push('stored');
-    refuse('STORE_FULL');
-    const pushed = push('other');
-    answerTo('stored');
-    catchUp();
-    expect(await pushed).toMatchObject(REUSED);
-  });
-
-  test.each(CASES)(
-    'the late answer to %p, which an earlier process has sent, does not end %p',
-    async (first, second, result) => {
-      const { push, catchUp, answerTo } = node();
-      const pushed = push(second);
-      answerTo(first);
-      catchUp();
-      expect(await pushed).toMatchObject(result);
-    },
-  );
-});
-
 describe('in a trimmed log, a push that is refused as too old', () => {
   /** The oldest `since` that a leader accepts. */
   const OLDEST = COMMITTED - 4;
@@ -253,8 +150,7 @@ describe('in a trimmed log, a push that is refused as too old', () => {
           .push('key', { value: 'value', nonce }, { session: ID.session, since: `${IDENTITY}-${since}` })
           .catch((error: unknown) => (error as { code: string }).code),
       refuse: (since: number, nonce = ID.nonce) => {
-        const refused = [{ ...ID, nonce, refused: 'STALE_NONCE', since, lastLogNumber: null }] as const;
-        node.api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED, committed: [], refused });
+        refuseCall(node.api, { ...ID, nonce, refused: 'STALE_NONCE', since, lastLogNumber: null });
       },
     };
   }

@@ -5,13 +5,13 @@ import { PUSH_BYTES_OWN, PUSH_DEFERRED_RETRY_MS, PUSH_RETRY_MS, SEQUENCES_MAX } 
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { Refusal } from '../../../../src/mokka/messages/LogMessage';
 import { SequencePositions } from '../../../../src/mokka/pushes/PushIntake';
-import { COMMITTED, follower, IDENTITY } from './follower';
+import { COMMITTED, follower, IDENTITY, refuseCall } from './follower';
 
 const SESSION = '00c0ffee00c0ffee';
 const SINCE = 3;
 
-function pusher(knowsOrder = true, limits = LOG_LIMITS) {
-  const node = follower('leader', limits, knowsOrder);
+function pusher(limits = LOG_LIMITS) {
+  const node = follower('leader', limits);
   let index = COMMITTED;
   return {
     ...node,
@@ -46,7 +46,7 @@ function pusher(knowsOrder = true, limits = LOG_LIMITS) {
     },
     refuse: (nonce: number, refused: Refusal) => {
       const answer = { session: SESSION, nonce, refused, since: SINCE, lastLogNumber: null };
-      node.api.answered({ type: 'answers', term: 1, commitIndex: index, committed: [], refused: [answer] });
+      refuseCall(node.api, answer, index);
     },
   };
 }
@@ -65,17 +65,6 @@ describe('the pushes of a sequence', () => {
         [2, 1],
       ].map(([position, committed]) => ({ first: { position, committed } })),
     );
-  });
-
-  test('go to a leader of an earlier release one at a time, as plain forwards', () => {
-    const { api, push, sent, forwarded, store } = pusher(false);
-    const sequence = api.sequence();
-    for (const nonce of [1, 2, 3]) void push(sequence, nonce);
-    void push(api, 9);
-    expect(sent.map(({ type }) => type)).toEqual(['forward', 'forward']);
-    expect(forwarded()).toEqual([1, 9]);
-    store(1);
-    expect(forwarded()).toEqual([2]);
   });
 
   test('wait for an earlier push in flight that one of them repeats', async () => {
@@ -99,7 +88,7 @@ describe('the pushes of a sequence', () => {
   });
 
   test('after one that was refused as BUSY are not sent, even when the node has capacity again', async () => {
-    const { api, push, forwarded, store } = pusher(true, {
+    const { api, push, forwarded, store } = pusher({
       ...LOG_LIMITS,
       PUSHES_WAITING_BYTES_MAX: 2 * PUSH_BYTES_OWN,
     });
@@ -149,15 +138,18 @@ describe('the pushes of a sequence', () => {
   });
 
   test.each([
-    [true, 'UNKNOWN_OUTCOME'],
-    [false, 'BUSY'],
-  ])('after one without an answer are in doubt only if they were sent: %s', async (knowsOrder, code) => {
-    const { api, push, pass } = pusher(knowsOrder);
-    const sequence = api.sequence();
-    const results = [push(sequence, 1, { deadline: 100 }), push(sequence, 2)];
-    pass(200);
-    expect(await Promise.all(results)).toEqual(['UNKNOWN_OUTCOME', code]);
-  });
+    [2, 'UNKNOWN_OUTCOME'],
+    [1, 'BUSY'],
+  ])(
+    'after one without an answer are in doubt only if they were sent: %i in flight',
+    async (FORWARDS_IN_FLIGHT_MAX, code) => {
+      const { api, push, pass } = pusher({ ...LOG_LIMITS, FORWARDS_IN_FLIGHT_MAX });
+      const sequence = api.sequence();
+      const results = [push(sequence, 1, { deadline: 100 }), push(sequence, 2)];
+      pass(200);
+      expect(await Promise.all(results)).toEqual(['UNKNOWN_OUTCOME', code]);
+    },
+  );
 
   test('are all searched for when the first is too old, and the missing ones are sent with the index reached', async () => {
     const { api, push, sent, refuse, store } = pusher();
@@ -220,8 +212,8 @@ test('a push that the leader defers is soon sent again, once, with those behind 
   expect(sent).toEqual([[], [2, 3], []]);
 });
 
-test('a push that is deferred before it was sent, by a late answer to an earlier call, is sent once', () => {
-  const { api, push, forwarded, refuse, store, pass } = pusher(false);
+test('a push that is deferred while it waits to be sent is sent once', () => {
+  const { api, push, forwarded, refuse, store, pass } = pusher({ ...LOG_LIMITS, FORWARDS_IN_FLIGHT_MAX: 1 });
   const sequence = api.sequence();
   for (const nonce of [1, 2]) void push(sequence, nonce);
   refuse(2, 'NO_LEADER');

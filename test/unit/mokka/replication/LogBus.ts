@@ -1,7 +1,7 @@
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import type { LogMessage, ReplicationMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeCondition } from '../../../../src/mokka/messages/pushCondition';
-import { decodeLogMessage, encodeLogMessage, knowsMessage } from '../../../../src/mokka/messages/codec';
+import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { isFailedCondition, type FailedCondition } from '../../../../src/mokka/replication/Proposal';
 import type { Leader } from '../../../../src/mokka/replication/Leader';
@@ -35,8 +35,6 @@ export class LogBus {
   clusterAhead: number | null = 0;
   /** The empty nodes that have reported that they joined. */
   readonly joined: string[] = [];
-  /** Whether the nodes ask their leader for the receipts of forgotten entries. */
-  knowReceipts = false;
   private proposed: { leader: string; entry: PushedEntry; committed: PushedEntry[] }[] = [];
   private readonly queue: { from: string; to: string; bytes: Buffer }[] = [];
   private readonly limits: LogLimits;
@@ -68,7 +66,7 @@ export class LogBus {
         incarnation,
         outbox: {
           send: (to, message) => this.send(name, to, message),
-          supports: (_peer, type) => knowsMessage(this.knowReceipts ? 8 : 7, type),
+          supports: () => true,
         },
         drawIdentity: () => '1d'.repeat(16),
         wallClock: { now: () => 1_700_000_000_000 + this.now },
@@ -164,7 +162,13 @@ export class LogBus {
       taken: this.log(leader).leads,
     };
     const id = { session: SESSION, nonce };
-    const forwarded = { since: null, ifLast, ifKeyLast, payload: encodePayload({ id, key, value }) };
+    const forwarded = {
+      serial: nonce,
+      since: null,
+      ifLast,
+      ifKeyLast,
+      payload: encodePayload({ id, key, value }),
+    };
     const push = { ...forwarded, id, condition: decodeCondition(forwarded) };
     while (!this.log(leader).prepareProposal(push)) this.log(leader).searchKeys(1);
     const result = this.log(leader).propose(push, pusher);

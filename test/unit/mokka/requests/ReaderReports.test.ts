@@ -47,11 +47,11 @@ describe('the hashes of filters', () => {
 });
 
 describe('a follower whose readers all have filters', () => {
-  function follower(knowsFilters: boolean) {
+  function follower() {
     const bus = new LogBus(['a', 'b', 'c']);
     bus.elect('a', 1);
     const sent: string[] = [];
-    const outbox = { send: (to: string) => sent.push(`${to} ${bus.now}`), supports: () => knowsFilters };
+    const outbox = { send: (to: string) => sent.push(`${to} ${bus.now}`), supports: () => true };
     const filters = { additions: 1, list: () => [filterOf('rare', false)] };
     const reports = new ReaderReports({ clock: performance, outbox }, bus.log('c'), { count: 1, filters });
     const tickAfter = (ms: number): void => reports.tick((bus.now += ms));
@@ -59,19 +59,13 @@ describe('a follower whose readers all have filters', () => {
   }
 
   test('reports them once in each period, sooner after a new one, and at once to a new leader', () => {
-    const { bus, sent, filters, tickAfter } = follower(true);
+    const { bus, sent, filters, tickAfter } = follower();
     for (const ms of [0, 399, 1]) tickAfter(ms);
     filters.additions++;
     for (const ms of [49, 1]) tickAfter(ms);
     bus.elect('b', 2);
     tickAfter(0);
     expect(sent).toEqual(['a 0', 'a 400', 'a 450', 'b 450']);
-  });
-
-  test('reports only that it has readers to a leader of an earlier release', () => {
-    const { bus, sent, tickAfter } = follower(false);
-    tickAfter(0);
-    expect([sent, bus.sent.at(-1)?.message.type]).toEqual([[], 'readers']);
   });
 });
 

@@ -212,13 +212,13 @@ test('a leader’s report that copies do not fit ends the trim with STORE_FULL, 
   expect(sent).toHaveLength(1);
 });
 
-test('a leader reports that copies do not fit only to a follower that knows that message', () => {
+test('a leader reports to a follower that the copies of its trim do not fit', () => {
   const { bus } = trimsOf('a');
   jest.spyOn(bus.leader('a').copies, 'failureOf').mockReturnValue(100);
   const send = jest.fn();
-  const context = contextWith({ send, supports: (peer) => peer === 'c' });
+  const context = contextWith({ send });
   const trims = new TrimRequests(context, bus.log('a'), { refusal: () => null }, { get: jest.fn() });
-  for (const from of ['b', 'c']) trims.receive(from, { type: 'trim', logNumber: 3 });
+  trims.receive('c', { type: 'trim', logNumber: 3 });
   expect(send.mock.calls).toEqual([['c', { type: 'trimFailed', logNumber: 3, floor: 0, missingBytes: 100 }]]);
 });
 

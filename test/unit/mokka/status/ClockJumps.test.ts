@@ -154,15 +154,6 @@ test('a reported pause holds for an hour at most, and a shorter one does not end
   expect([node.trusts(), node.jumps.report]).toEqual([true, {}]);
 });
 
-test('a pause of release 0.4.0, which has no id, is passed on, and its late echo begins no new one', () => {
-  const [one, other] = [new Watcher(), new Watcher()];
-  one.jumps.reported({ clockPauseMs: 1000 });
-  other.jumps.reported(one.jumps.report);
-  one.passed = 1000;
-  one.jumps.reported(other.jumps.report);
-  expect([one.trusts(), other.trusts()]).toEqual([true, false]);
-});
-
 test('a second jump begins a whole pause on a node that only hears of it', () => {
   const [one, other] = [new Watcher(), new Watcher()];
   for (const days of [0, 60, 120]) {

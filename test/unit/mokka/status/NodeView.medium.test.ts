@@ -55,7 +55,7 @@ test('info and status have the version of each member, also of one that is down;
   for (const peer of node.memberAddresses.slice(1)) node.nodeApi.join(peer);
   const [heard = ''] = node.nodes.keys();
   const state = { lastTerm: 0, lastPosition: 0, votes: true, writeMs: 0 };
-  node['memberReports'].program(heard, { ...state, version: '0.9.1' }, 8);
+  node['memberReports'].program(heard, { ...state, version: '0.9.1' });
   const own = packageVersion();
   expect(node['view'].status(null)).toMatchObject([
     { node: 0, reachable: true, version: own },

@@ -7,7 +7,7 @@ import { FLUSH_CONDITIONS_MAX, TRANSACTION_BYTES_MAX } from '../../../../src/lim
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import type { ForwardedPush, LogMessage, Unmet } from '../../../../src/mokka/messages/LogMessage';
-import { VERSION_11 } from '../../../../src/mokka/messages/v11';
+import { PUSH_CODECS } from '../../../../src/mokka/messages/pushCodecs';
 import { PushIntake } from '../../../../src/mokka/pushes/PushIntake';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
 import { NewPushes } from '../../../../src/mokka/pushes/NewPushes';
@@ -123,8 +123,8 @@ test.each([
   [[0, 0, Buffer.alloc(0), true, 1]],
   [[0, 0, KEY, 1, 1]],
 ])('a forwarded transaction with the row %j is malformed', (row) => {
-  const wire = VERSION_11.forward.toWire({ type: 'forward', pushes: [forwarded()] });
-  expect(() => VERSION_11.forward.fromWire([...wire.slice(0, -1), [row]])).toThrow(ProtocolError);
+  const wire = PUSH_CODECS.forward.toWire({ type: 'forward', pushes: [forwarded()] });
+  expect(() => PUSH_CODECS.forward.fromWire([...wire.slice(0, -1), [row]])).toThrow(ProtocolError);
 });
 
 test('a payload whose position is after the end of its run is malformed', () => {
@@ -201,7 +201,7 @@ test('a repeat with other conditions learns no key of the waiting transaction fr
 test('a transaction is not sent while a member cannot keep it, and a put is', async () => {
   const obstacle = new RequestError('CHANGE_REFUSED', 'node 1 cannot keep transactions');
   const obstacleTo = ({ name }: { name: string }) => (name === 'transactions' ? obstacle : null);
-  const { api, sent } = follower('leader', LOG_LIMITS, true, { obstacleTo });
+  const { api, sent } = follower('leader', LOG_LIMITS, { obstacleTo });
   void api.push('key', { value: 'v' }, { kv: 'put' });
   await expect(api.transact(ORDER)).rejects.toBe(obstacle);
   expect(pushesIn(sent)).toMatchObject([{ transaction: undefined }]);

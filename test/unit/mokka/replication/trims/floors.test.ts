@@ -37,7 +37,7 @@ class Follower {
       limits: LOG_LIMITS,
       store: this.store,
       incarnation: run(1),
-      outbox: { send: (_, message) => this.sent.push(message), supports: () => false },
+      outbox: { send: (_, message) => this.sent.push(message), supports: () => true },
       drawIdentity: () => '1d'.repeat(16),
       wallClock: { now: () => 0 },
       expiryClocks: { clock: { now: () => 0 }, quorumHeardAt: () => 0, trustedTime: () => 0 },
@@ -63,7 +63,10 @@ class Follower {
       entries: entries.slice(from - 1, to),
     } as const;
     this.log.receive('leader', message, 0);
-    return this.sent.pop() ?? {};
+    if (this.sent.at(-1)?.type !== 'askReceipts') return this.sent.pop() ?? {};
+    this.log.receive('leader', { type: 'receipts', term: 3, receipts: null }, 0);
+    this.sent.splice(-2);
+    return this.append(entries, from, to, isFloor);
   }
 }
 

@@ -259,6 +259,9 @@ describe('a leader that lies', () => {
       };
       const { index, term, logNumber, bytes } = named;
       const truth = { index, term, logNumber, bytes: bytes.subarray(-32) };
+      // The follower first asks for receipts.
+      send(truth);
+      bus.log('b').receive('a', { type: 'receipts', term: 1, receipts: null }, 0);
       expect(() => send(floorOf(truth))).toThrow(ProtocolError);
       expect([bus.store('b').floor.index, bus.store('b').last?.index]).toEqual([0, 3]);
       send(truth);
@@ -290,7 +293,6 @@ describe('a leader that lies', () => {
 
 test('a member whose log begins at the floor recognises the retry of a push that was trimmed before', () => {
   const bus = busWith(0);
-  bus.knowReceipts = true;
   bus.isolate('c');
   for (let nonce = 1; nonce <= 5; nonce++) bus.propose('a', nonce);
   bus.settle('a');
@@ -312,7 +314,6 @@ test.each([true, false])(
   'a member that got no receipts for one floor requests those of the next; it began there: %s',
   (begins) => {
     const bus = busWith(0);
-    bus.knowReceipts = true;
     jest.spyOn(bus.log('a').localLog.pushEntries, 'receiptsFrom').mockImplementationOnce(() => {
       if (!begins) bus.cut.add('c>a');
       return null;
@@ -330,7 +331,6 @@ test.each([true, false])(
 
 test('a member that has begun at a floor drops its fetched receipts, and requests all for the next floor', () => {
   const bus = busWith(0);
-  bus.knowReceipts = true;
   trimWithoutC(bus, [1, 2]);
   const receiptsFrom = jest.spyOn(bus.log('a').localLog.pushEntries, 'receiptsFrom');
   trimWithoutC(bus, [3, 4]);

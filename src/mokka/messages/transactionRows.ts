@@ -1,24 +1,28 @@
 /**
- * The parts of protocol version 11 for transactions. Pushes and answers have one more list, with a row for
- * each transaction.
+ * Encodes the fields that only the pushes and answers of transactions have. Each transaction gets a row, which
+ * begins with the position of its item in the message.
  */
+
 import { z } from 'zod';
 import { KEY_BYTES_MAX, TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../client/sharedLimits';
 import { ProtocolError } from '../../errors';
-import { entryNumber, type MessageCodec } from './fields';
+import { entryNumber } from './fields';
 import {
   isEntryNumber,
   isWholeNumber,
   UNMET_REASONS,
-  type AnswersMessage,
   type ForwardedPush,
-  type ForwardInOrderMessage,
-  type ForwardMessage,
   type KeyCondition,
   type PushAnswer,
 } from './LogMessage';
 
-/** Encodes the fields that only some items of a message have. */
+export type Rows = unknown[][];
+
+/** The last field of a message. A message without transactions lacks it. */
+export const rows = z
+  .custom<Rows>((value) => Array.isArray(value) && value.length > 0 && value.every(Array.isArray))
+  .optional();
+
 interface RowCodec<Item> {
   /** Encodes an item's transaction fields; null if the item is not a transaction. */
   toRow(item: Item): unknown[] | null;
@@ -26,48 +30,27 @@ interface RowCodec<Item> {
   fromRow(row: unknown[], item: Item): Partial<Item> | null;
 }
 
-/**
- * Extends a codec by a list with one row for each transaction. Each row begins with the position of its item.
- * A message without transactions has no such list.
- */
-function withRows<
-  Message extends ForwardMessage | ForwardInOrderMessage | AnswersMessage,
-  Item extends object,
->(
-  earlier: MessageCodec<Message>,
-  itemsOf: (message: Message) => readonly Item[],
-  codec: RowCodec<Item>,
-): MessageCodec<Message> {
-  return {
-    tag: earlier.tag,
-    toWire: (message) => {
-      const rows: unknown[][] = [];
-      for (const [at, item] of itemsOf(message).entries()) {
-        const row = codec.toRow(item);
-        if (row !== null) rows.push([at, ...row]);
-      }
-      return rows.length === 0 ? earlier.toWire(message) : [...earlier.toWire(message), rows];
-    },
-    fromWire: (wire) => {
-      const fields: unknown[] = Array.isArray(wire) ? wire : [];
-      const rows = fields.at(-1);
-      if (!isRows(rows)) return earlier.fromWire(wire);
-      const message = earlier.fromWire(fields.slice(0, -1));
-      const items = itemsOf(message);
-      for (const [at, ...row] of rows) {
-        const item = isWholeNumber(at) ? items[at] : undefined;
-        const more = item === undefined ? null : codec.fromRow(row, item);
-        if (item === undefined || more === null)
-          throw new ProtocolError('a log message is malformed: a transaction has other fields');
-        Object.assign(item, more);
-      }
-      return message;
-    },
-  };
+export function toRows<Item>(items: readonly Item[], codec: RowCodec<Item>): [Rows?] {
+  const found: Rows = [];
+  for (const [at, item] of items.entries()) {
+    const row = codec.toRow(item);
+    if (row !== null) found.push([at, ...row]);
+  }
+  return found.length === 0 ? [] : [found];
 }
 
-function isRows(value: unknown): value is unknown[][] {
-  return Array.isArray(value) && value.length > 0 && value.every((row) => Array.isArray(row));
+/** Adds the fields of each row to its item, which was just decoded. @throws ProtocolError */
+export function addRows<Item extends object>(
+  items: readonly Item[],
+  rows: Rows | undefined,
+  codec: RowCodec<Item>,
+): void {
+  for (const [at, ...row] of rows ?? []) {
+    const item = isWholeNumber(at) ? items[at] : undefined;
+    const more = item === undefined ? null : codec.fromRow(row, item);
+    if (item === undefined || more === null) throw new ProtocolError('a transaction has other fields');
+    Object.assign(item, more);
+  }
 }
 
 const CONDITION_FIELDS = 3;
@@ -76,7 +59,7 @@ const CONDITION_FIELDS = 3;
  * The row of a forwarded transaction: the number of later payloads, these payloads, and the three fields of
  * each condition.
  */
-const pushRows: RowCodec<ForwardedPush> = {
+export const pushRows: RowCodec<ForwardedPush> = {
   toRow: ({ transaction }) => {
     if (transaction === undefined) return null;
     const row: unknown[] = [transaction.later.length, ...transaction.later];
@@ -108,7 +91,7 @@ const refusedRow = z.tuple([entryNumber, z.enum(UNMET_REASONS)]);
  * The row of the answer to a transaction: its `runIndex` if it is committed, or else the two fields of
  * `unmet`.
  */
-const answerRows: RowCodec<PushAnswer> = {
+export const answerRows: RowCodec<PushAnswer> = {
   toRow: (answer) => {
     if ('committed' in answer) return answer.runIndex === undefined ? null : [answer.runIndex];
     return answer.unmet === undefined ? null : [answer.unmet.position, answer.unmet.reason];
@@ -122,15 +105,3 @@ const answerRows: RowCodec<PushAnswer> = {
     return data === undefined ? null : { unmet: { position: data[0], reason: data[1] } };
   },
 };
-
-export function withPushedTransactions<Message extends ForwardMessage | ForwardInOrderMessage>(
-  earlier: MessageCodec<Message>,
-): MessageCodec<Message> {
-  return withRows(earlier, ({ pushes }) => pushes, pushRows);
-}
-
-export function withAnsweredTransactions(
-  earlier: MessageCodec<AnswersMessage>,
-): MessageCodec<AnswersMessage> {
-  return withRows(earlier, ({ committed, refused }) => [...committed, ...refused], answerRows);
-}
