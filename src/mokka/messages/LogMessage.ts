@@ -95,11 +95,7 @@ export interface ReadmitMessage {
   readonly identity: string;
 }
 
-/**
- * Sends commitIndex to a voter whose user waits for an entry up to it. Release 0.2.0 sends it before the
- * commit, when the quorum lacks only this voter. The entries are then committed as soon as this voter has
- * them on disk.
- */
+/** Sends commitIndex to a voter whose user waits for an entry up to it. */
 export interface CommitMessage {
   readonly type: 'commit';
   readonly term: number;

@@ -125,7 +125,7 @@ export class Follower {
         this.neededIndex = message.index;
         break;
       case 'commit':
-        this.commitSent(message.commitIndex);
+        this.learnCommitIndex(message.commitIndex);
     }
   }
 
@@ -332,18 +332,6 @@ export class Follower {
     if (first !== undefined && first.index <= this.verifiedIndex)
       throw new ProtocolError(`would replace its own entry ${first.index}`);
     return missing;
-  }
-
-  /**
-   * Handles the leader's `commit` message.
-   *
-   * For earlier releases: a leader of 0.2.0 sends it before the commit. The entries are committed once this
-   * voter has all of them on disk. Until then the message counts for none of them, because those already on
-   * disk may be from earlier terms (Raft, 5.4.2). The next append has the commitIndex too.
-   */
-  private commitSent(commitIndex: number): void {
-    const { membership } = this.options.store;
-    if (membership === 'voter' && this.heldIndex >= commitIndex) this.learnCommitIndex(commitIndex);
   }
 
   private learnCommitIndex(commitIndex: number): void {

@@ -91,22 +91,6 @@ test('a leader counts its own entries once they are on its disk', () => {
   expect([committed.length, bus.log('a').localLog.commitIndex]).toEqual([1, 2]);
 });
 
-test('a commitIndex that a leader of release 0.2.0 sends ahead of time counts once the entries are on disk', () => {
-  const { bus, stores } = clusterOf('c');
-  bus.isolate('b');
-  bus.propose('a', 1, 'value', 'c');
-  bus.log('a').flush(bus.now);
-  bus.deliver();
-  const { localLog } = bus.log('c');
-  const hearCommit = (): number => {
-    bus.log('c').receive('a', { type: 'commit', term: 1, commitIndex: 2 }, bus.now);
-    return localLog.commitIndex;
-  };
-  expect([localLog.last?.index, hearCommit()]).toEqual([2, 1]);
-  storeOf(stores, 'c').report();
-  expect(hearCommit()).toBe(2);
-});
-
 test('a quorum without the leader commits while its own disk hangs', () => {
   const { bus } = clusterOf('a');
   const { committed } = bus.propose('a', 1);

@@ -1,6 +1,5 @@
-import { PROCESS_MET_MS_MIN, READERS_REPORT_MS, READERS_REPORT_VALID_MS } from '../../../../src/limits';
-import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
-import { hashAt, LogBus, run } from './LogBus';
+import { READERS_REPORT_MS, READERS_REPORT_VALID_MS } from '../../../../src/limits';
+import { LogBus } from './LogBus';
 
 /** The commitIndexes that the leader sent in messages of their own. */
 const commits = (bus: LogBus): (readonly [string, number])[] =>
@@ -90,52 +89,5 @@ describe('a follower with live readers', () => {
       'a',
       'b',
     ]);
-  });
-});
-
-describe('the commitIndex that a leader of release 0.2.0 sends ahead of time', () => {
-  test('counts for no entry until the follower has all of them on disk (Raft, 5.4.2)', () => {
-    const bus = new LogBus(['a', 'b', 'c']);
-    bus.elect('a', 1);
-    // An entry of term 1 on a and b, which nobody knows to be committed.
-    bus.lostTypes.add('appended');
-    bus.propose('a', 1);
-    bus.settle('a');
-    bus.log('b').follow(2, 'a');
-    const previousHash = hashAt(bus, 'b', 2);
-    const matches = {
-      previousIndex: 2,
-      previousTerm: 1,
-      previousHash,
-      floorLogNumber: null,
-      commitIndex: 1,
-      entries: [],
-    };
-    bus.log('b').receive('a', { type: 'append', term: 2, epoch: 1, ...matches }, bus.now);
-    bus.log('b').receive('a', { type: 'commit', term: 2, commitIndex: 3 }, bus.now);
-    expect(bus.log('b').localLog.commitIndex).toBe(1);
-  });
-
-  test('does not count for a follower that is no voter', () => {
-    const bus = new LogBus(['a', 'b', 'c']);
-    bus.elect('a', 1);
-    bus.start('c', new MemoryLogStore(), run(2));
-    bus.log('c').follow(1, 'a');
-    bus.leader('a').lost('c');
-    bus.leader('a').heard('c', run(2), bus.now + PROCESS_MET_MS_MIN);
-    bus.lostTypes.add('readmit');
-    bus.deliver();
-    bus.propose('a', 1);
-    bus.settle('a');
-    expect(bus.store('c').membership).toBe('rejoining');
-    // Nobody acknowledges this entry, so it is not committed.
-    bus.cut.add('b>a').add('c>a');
-    bus.propose('a', 2, 'value', 'c');
-    bus.settle('a');
-    expect(commits(bus)).toEqual([]);
-    const { last, commitIndex } = bus.log('c').localLog;
-    expect(last?.index).toBeGreaterThan(commitIndex);
-    bus.log('c').receive('a', { type: 'commit', term: 1, commitIndex: last?.index ?? 0 }, bus.now);
-    expect(bus.log('c').localLog.commitIndex).toBe(commitIndex);
   });
 });
