@@ -29,11 +29,11 @@ export class ConfirmedReads {
    * Reads that wait for a confirmation, grouped by the first request that was sent after they began. The
    * answer to that request covers them however late it is, and so does the answer to any later one.
    */
-  private inFlight: { id: number; term: number; reads: WaitingRead[] }[] = [];
+  private inFlight: { id: number; reads: WaitingRead[] }[] = [];
   private sentAt = -Infinity;
   private sentInTerm = 0;
   /** Reads that a leader has confirmed. They wait until this node's commitIndex reaches the confirmed one. */
-  private confirmed: { term: number; commitIndex: number; reads: WaitingRead[] }[] = [];
+  private confirmed: { commitIndex: number; reads: WaitingRead[] }[] = [];
   /**
    * The id of the last request. Ids begin at a random number, so that a response to an earlier process of
    * this node does not count.
@@ -98,7 +98,7 @@ export class ConfirmedReads {
     const covered = this.inFlight.filter((group) => group.id <= id);
     this.inFlight = this.inFlight.slice(covered.length);
     if (commitIndex === null) this.unsent.unshift(...covered.flatMap(({ reads }) => reads));
-    else for (const { term, reads } of covered) this.confirmed.push({ term, commitIndex, reads });
+    else for (const { reads } of covered) this.confirmed.push({ commitIndex, reads });
     this.committed();
     if (commitIndex !== null) this.send();
   }
@@ -122,7 +122,6 @@ export class ConfirmedReads {
       (read) => now >= read.deadlineAt,
       () => new RequestError('NO_LEADER', 'no leader could confirm in time what is committed; try again'),
     );
-    this.retryEarlierTerms();
     this.send();
   }
 
@@ -169,23 +168,10 @@ export class ConfirmedReads {
     const id = ++this.lastId;
     this.sentAt = now;
     this.sentInTerm = term;
-    if (this.unsent.length > 0) this.inFlight.push({ id, term, reads: this.unsent });
+    if (this.unsent.length > 0) this.inFlight.push({ id, reads: this.unsent });
     this.unsent = [];
     if (agreedLeader === null) this.confirm((commitIndex) => this.answered(id, commitIndex));
     else
       this.context.outbox.send(agreedLeader, { type: 'confirm', id, votesInTerm: this.election.votesInTerm });
-  }
-
-  /**
-   * For earlier releases: requests a new confirmation for the waiting reads that were confirmed in an earlier
-   * term. Entries up to a commitIndex that a leader of 0.2.0 confirmed may still be lost, because that leader
-   * counts on a follower's copy that may be lost.
-   */
-  private retryEarlierTerms(): void {
-    const { term } = this.replicatedLog;
-    const isOver = (group: { readonly term: number }): boolean => group.term !== term;
-    if (!this.confirmed.some(isOver)) return;
-    this.unsent.unshift(...this.confirmed.filter(isOver).flatMap(({ reads }) => reads));
-    this.confirmed = this.confirmed.filter((group) => !isOver(group));
   }
 }
