@@ -46,8 +46,6 @@ spec:
   # So a change of this file restarts no pod. See "Restart or upgrade the pods" in docs/services.md.
   updateStrategy:
     type: OnDelete
-    # For earlier releases: their StatefulSet has this field, which OnDelete does not allow.
-    rollingUpdate: null
   selector:
     matchLabels: { app.kubernetes.io/name: mokka-cluster }
   template:

@@ -42,9 +42,6 @@ npx mokka-cluster token remove NAME
 Manages the access tokens for HTTP. create prints the new token only once: the token file stores just its SHA-256.
 Running nodes pick up a change within a second or two. Copy the file to the nodes on other machines.`;
 
-const EARLIER_NODES =
-  'warning: if a node runs 0.5.0 or earlier, upgrade it before it gets this file. It refuses a file with a prefix: it keeps its previous tokens, even removed ones, and cannot restart.';
-
 export const program = defineProgram(USAGE, {
   options: {
     scope: {
@@ -93,15 +90,13 @@ function grantOf(scopes: readonly Scope[], prefixes: readonly string[] | undefin
   return grant;
 }
 
-function warningsOf({ prefixes }: Grant): string[] {
-  if (prefixes === undefined) return [];
-  const literal = prefixes
+function warningsOf({ prefixes = [] }: Grant): string[] {
+  return prefixes
     .filter((prefix) => /[*,]|^\s|\s$/.test(prefix))
     .map(
       (prefix) =>
         `warning: ${quote(prefix)} is one prefix, exactly as written: it is no pattern or list, and white space counts`,
     );
-  return [...literal, EARLIER_NODES];
 }
 
 async function createToken(path: string, grant: Grant, name: string | undefined): Promise<string> {

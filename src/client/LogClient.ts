@@ -1,7 +1,6 @@
 import { contentOf, sinceIn } from './answers/answers';
 import { clusterIn } from './answers/clusterIn';
 import { isInfo, isTrimmed } from './answers/answerShapes';
-import { lacksFeature } from './answers/nodeFeatures';
 import { NO_APPENDS } from './appends/appendRequests';
 import { AppendSender } from './appends/AppendSender';
 import { ManyAppends } from './appends/ManyAppends';
@@ -266,23 +265,11 @@ export class LogClient {
    * of these logs, unless `force` is true; STORE_FULL when the copies of pairs do not fit; the signal's
    * reason. After the last two, some logs may be trimmed.
    */
-  trim(index: number, options?: RequestOptions | TrimOptions): Promise<Trimmed>;
-  // For earlier releases: `Parameters` reads the last signature, and an interface cannot extend a union.
-  // oxlint-disable-next-line typescript/unified-signatures -- one signature would have that union
-  trim(index: number, options?: TrimOptions): Promise<Trimmed>;
-  async trim(index: number, options: RequestOptions | TrimOptions = {}): Promise<Trimmed> {
+  async trim(index: number, options: TrimOptions = {}): Promise<Trimmed> {
     this[CALLS].check('trim', options);
     if (typeof index !== 'number') throw wrongType('the index of a trim must be a number', index);
-    const send = (body: object): Promise<Trimmed> =>
-      this[CALLS].request({ ...TRIM, body: JSON.stringify(body) }, options, (answer) =>
-        contentOf(answer, isTrimmed),
-      );
-    if ((options as TrimOptions).force !== true) return send({ index });
-    return send({ index, force: true }).catch((thrown: unknown) => {
-      // For earlier releases: their nodes refuse the field, and trim without it.
-      if (lacksFeature(thrown, 'forcedTrim')) return send({ index });
-      throw thrown;
-    });
+    const body = JSON.stringify(options.force === true ? { index, force: true } : { index });
+    return this[CALLS].request({ ...TRIM, body }, options, (answer) => contentOf(answer, isTrimmed));
   }
 
   /** The state of the node that answers. @throws RequestError; the signal's reason. */

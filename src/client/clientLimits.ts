@@ -82,8 +82,8 @@ export const CLIENT_PROBE_MS = 4_000;
 export const CLIENT_SLOWEST_LENGTH_PER_MS = 16;
 
 /**
- * The longest silence of a healthy stream, ms. It is assumed for nodes before 0.5.0, which do not announce
- * their keep-alive interval.
+ * The longest silence of a healthy stream, ms. It counts if a response lacks the header Mokka-Keep-Alive,
+ * as behind a proxy that drops or hides it.
  */
 export const CLIENT_KEEP_ALIVE_MS_MAX = 15_000;
 

@@ -49,7 +49,6 @@ export interface LogHistory {
   readonly next: number | null;
   /**
    * Index of the last trimmed log; missing if nothing is trimmed. The key may have had logs up to there.
-   * Releases before 0.4.0 do not report it.
    */
   readonly floor?: number;
 }
@@ -109,7 +108,7 @@ export interface Trimmed {
   /** Index of the last trimmed log: the log begins after it. */
   readonly floor: number;
   /**
-   * Missing if the trim has passed no consumer, and at nodes of 0.7.0 or earlier. null: the node could not
+   * Missing if the trim has passed no consumer. null: the node could not
    * read the consumers.
    */
   readonly passed?: PassedConsumers | null;
@@ -133,8 +132,7 @@ export interface PassedConsumers {
 export type Membership = 'none' | 'rejoining' | 'voter';
 
 /**
- * The software that a member runs, by its own last report, even if the member has been down since. The fields
- * are missing in responses of release 0.2.0.
+ * The software that a member runs, by its own last report, even if the member has been down since.
  */
 export interface MemberProgram {
   /**
@@ -183,7 +181,7 @@ export interface NodeInfo extends MemberProgram {
   readonly identity?: string | null;
   /**
    * The cluster's feature level, as this node has saved it. 0 until the cluster first uses a feature that
-   * earlier releases do not know. It is missing in responses of release 0.2.0, whose level is 0.
+   * earlier releases do not know.
    */
   readonly level?: number;
   /** The number of key-value pairs that this node knows. Missing until the cluster's first put or delete. */
@@ -256,8 +254,7 @@ export interface ConnectOptions {
    * lack their beginning.
    *
    * A given position that is trimmed still fails with a TrimmedError. So do a reader that a trim overtakes,
-   * and `ifKeyLast: 0`. The option does not change where consumers, watches and locks read. It works with
-   * nodes of earlier releases. See docs/client.md.
+   * and `ifKeyLast: 0`. The option does not change where consumers, watches and locks read.  See docs/client.md.
    */
   readonly trimmedAsMissing?: boolean | undefined;
 }

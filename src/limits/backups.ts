@@ -27,12 +27,6 @@ export const BACKUP_RESPONSE_BYTES_MAX = 12 * MiB;
 export const BACKUP_MEMORY_BYTES_MAX = 3 * BACKUP_RESPONSE_BYTES_MAX;
 
 /**
- * How often one request of a backup may reach a node of an earlier release. During an upgrade, the next try
- * may reach one that serves it.
- */
-export const BACKUP_OLD_NODE_TRIES = 7;
-
-/**
  * How often a backup begins, if trims overtake it. Each new try begins just after a trim, and so has the most
  * time until the next one.
  */

@@ -59,9 +59,7 @@ export class Callers {
       if (count !== successes)
         throw new Error(`a counter is ${count} after ${successes} successful transactions`);
     }
-    // The client of 0.2.0 has no `close`.
-    const closable = [...this.#clients.values()].filter((log) => 'close' in log);
-    await Promise.all(closable.map((log) => log.close()));
+    await Promise.all(this.#clients.values().map((log) => log.close()));
   }
 
   async #get(log: LogClient, key: string): Promise<void> {

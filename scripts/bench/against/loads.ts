@@ -55,14 +55,6 @@ const BUSY_KEY: readonly Entry[] = [
   { name: '8 callers, two keys in opposite order', call: 'twoKeys', callers: 8 },
 ];
 
-/** The method of the client without which a commit cannot run these rows. */
-export const METHOD_OF_ROW = {
-  appends: 'append',
-  gets: 'kv',
-  transactions: 'transaction',
-  'busy-key': 'transaction',
-} as const;
-
 export function loadsOf(row: AgainstRow, { inflight, clients, seconds, warmup }: BenchOptions): PairedLoad[] {
   const levels = (call: Entry['call']): Entry[] => [
     ...inflight.map((callers) => ({ name: `${callers} in flight`, call, callers })),

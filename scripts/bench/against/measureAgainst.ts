@@ -1,10 +1,7 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { shippedClient } from '../clients/mokka';
 import { ROOT } from '../cluster/BenchNode';
 import type { Run } from '../Run';
 import { buildOf } from './commitBuild';
-import { loadsOf, METHOD_OF_ROW, type PairedLoad } from './loads';
+import { loadsOf, type PairedLoad } from './loads';
 import { Side } from './Side';
 import { type Both, inOrder, rowOf, takeTurns } from './turns';
 
@@ -14,8 +11,7 @@ const SHORT_HASH_LENGTH = 8;
 export async function measureAgainst(run: Run, hash: string): Promise<void> {
   const names = { now: 'the working tree', before: hash.slice(0, SHORT_HASH_LENGTH) };
   const builds = { now: ROOT, before: await buildOf(hash, run) };
-  const loads = supportedLoads(run, names.before, builds.before);
-  if (loads.length === 0) return;
+  const loads = run.options.againstRows.flatMap((row) => loadsOf(row, run.options));
   const results = new Map<PairedLoad, Both<number>[][]>(loads.map((load) => [load, []]));
   for (let round = 1; round <= run.options.rounds; round++) {
     const sides = await inOrder(round, (side) => Side.start(names[side], builds[side], run));
@@ -34,14 +30,4 @@ export async function measureAgainst(run: Run, hash: string): Promise<void> {
     await inOrder(round, (side) => sides[side].end());
   }
   for (const [load, rounds] of results) run.report(rowOf(load, names.before, rounds));
-}
-
-function supportedLoads({ options, progress }: Run, commit: string, build: string): PairedLoad[] {
-  const hasClient = existsSync(join(build, 'dist', 'client', 'index.js'));
-  return options.againstRows.flatMap((row) => {
-    const method = METHOD_OF_ROW[row];
-    if (hasClient && method in shippedClient(build).LogClient.prototype) return loadsOf(row, options);
-    progress.note(`${row} is skipped: ${commit} has no ${hasClient ? `log.${method}` : 'client'}`);
-    return [];
-  });
 }

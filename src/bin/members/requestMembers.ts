@@ -7,7 +7,6 @@ import { REMOTE_OPTIONS, type RemoteCluster } from '../../cli/remote/remoteClust
 import { NODE_OPTION, type NodeChoice } from '../../cli/shell/chosenNode';
 import { JSON_OPTION } from '../../cli/shell/Program';
 import { checkedNode } from '../../cli/shell/urlVariable';
-import { explainRefusal } from '../../client/answers/nodeFeatures';
 import { RequestError } from '../../errors';
 
 /** The options of all programs that show or change the members. */
@@ -22,13 +21,7 @@ export async function requestMembers(
   env: NodeJS.ProcessEnv,
 ): Promise<ClusterMembers> {
   const chosen = await checkedNode(choice, env, change !== null);
-  try {
-    return await ('cluster' in chosen
-      ? overHttp(chosen.cluster, change)
-      : overSocket(chosen.directory, change));
-  } catch (thrown) {
-    throw explainRefusal(thrown, ['members']);
-  }
+  return 'cluster' in chosen ? overHttp(chosen.cluster, change) : overSocket(chosen.directory, change);
 }
 
 function overHttp(cluster: RemoteCluster, change: MemberChange | null): Promise<ClusterMembers> {

@@ -6,7 +6,6 @@ import {
   unreachable,
   type NodeAnswer,
 } from '../../client/answers/answers';
-import { lacksFeature, missingFeature } from '../../client/answers/nodeFeatures';
 import { Fault, RequestError } from '../../client/clientErrors';
 import { Deadline } from '../../client/nodes/Deadline';
 import type { HttpRequest } from '../../client/transports/HttpRequest';
@@ -16,7 +15,6 @@ import { decodeEntries } from '../../entry/entryFrames';
 import { MalformedEntryError } from '../../errors';
 import { backupHeadSchema } from '../../http/contract/backupHeadJson';
 import {
-  BACKUP_OLD_NODE_TRIES,
   BACKUP_EXTENT_BYTES,
   BACKUP_RESPONSE_BYTES_MAX,
   TRANSFER_DEADLINE_MS,
@@ -73,7 +71,6 @@ export class BackupOverHttp implements BackupSource {
    */
   private async get<T>(path: string, retryMs: number, decode: (answer: NodeAnswer) => T): Promise<T> {
     const { requests, signal } = this;
-    let oldNodes = 0;
     const attempt = async (request: HttpRequest): Promise<T> => {
       const answer = await this.answerTo(request, path);
       try {
@@ -82,10 +79,6 @@ export class BackupOverHttp implements BackupSource {
         throw error instanceof MalformedEntryError ? this.damageAt(answer, error) : error;
       }
       const refusal = refusalOf(answer);
-      if (lacksFeature(refusal, 'backupOverHttp')) {
-        const error = missingFeature('backupOverHttp', refusal);
-        throw ++oldNodes < BACKUP_OLD_NODE_TRIES ? new Fault(error, false) : error;
-      }
       throw refusal instanceof RequestError && refusal.code === 'INTERNAL'
         ? this.damageAt(answer, refusal)
         : refusal;

@@ -1,5 +1,3 @@
-import { explainRefusal } from '../../client/answers/nodeFeatures';
-import { RequestError } from '../../errors';
 import { backupHeadSchema } from '../../http/contract/backupHeadJson';
 import { headOfJson } from '../../storage/backup/BackupHead';
 import type { BackupSource } from '../../storage/backup/BackupSource';
@@ -32,15 +30,11 @@ export type BackupExtent = 'confirmed' | 'unconfirmed' | 'all';
 export function backupSourceOf(client: NodeClient, extent: BackupExtent): BackupSource {
   const ending = extent === 'all' ? OF_ALL : '';
   const readReceipts = async (from: number): Promise<Receipts | null> => {
-    const answer = await client.request(`${RECEIPTS}${ending} ${from}`).catch(noneIfUnknown);
-    const receipts = answer === null ? null : receiptsSchema.parse(answer).receipts;
+    const { receipts } = receiptsSchema.parse(await client.request(`${RECEIPTS}${ending} ${from}`));
     return receipts === null ? null : Receipts.decode(Buffer.from(receipts, 'base64'));
   };
-  let canLocate = true;
   const readFromFile = async (from: number): Promise<Buffer | null> => {
-    const answer = await client.request(`${LOCATE}${ending} ${from}`).catch(noneIfUnknown);
-    canLocate = answer !== null;
-    const extent = canLocate ? locatedSchema.parse(answer).extent : null;
+    const { extent } = locatedSchema.parse(await client.request(`${LOCATE}${ending} ${from}`));
     // A node in a container may have another path for its directory.
     return extent && readExtent({ ...extent, directory: client.directory });
   };
@@ -48,38 +42,16 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
     mayChange: extent === 'all',
     head: async (withReceipts) => {
       const line = extent === 'confirmed' ? HEAD : `${HEAD}${ending} ${UNCONFIRMED}`;
-      const answer = await requestHead(client, line, FEATURE_WORDS).catch((error: unknown) => {
-        throw explainRefusal(error, extent === 'all' ? ['backupOfAll'] : []);
-      });
+      const answer = await client.request([line, ...FEATURE_WORDS].join(' '));
       const head = headOfJson(backupHeadSchema.parse(answer));
       const receipts = withReceipts ? await collectReceipts(head.floor, readReceipts) : null;
       return receipts === null ? head : { ...head, receipts };
     },
     read: async (from, { check }) => {
-      const bytes = check === undefined && canLocate ? await readFromFile(from) : null;
+      const bytes = check === undefined ? await readFromFile(from) : null;
       if (bytes !== null) return decodeEntries(bytes);
       const { entries } = pageSchema.parse(await client.request(`${PAGE}${ending} ${from}`));
       return decodeEntries(Buffer.from(entries, 'base64'));
     },
   };
-}
-
-/**
- * Requests the header of a backup, and lists the features that this program supports. For earlier releases:
- * their nodes refuse the names of later features. So each retry leaves out the newest feature.
- */
-async function requestHead(client: NodeClient, line: string, features: readonly string[]): Promise<unknown> {
-  try {
-    return await client.request([line, ...features].join(' '));
-  } catch (error) {
-    if (features.length === 0 || !(error instanceof RequestError) || error.code !== 'BAD_ARGUMENT')
-      throw error;
-    return requestHead(client, line, features.slice(0, -1));
-  }
-}
-
-/** For earlier releases: nodes of 0.2.0 have no receipts, and those before 0.8.0 locate no entries. */
-function noneIfUnknown(error: unknown): null {
-  if (error instanceof RequestError && error.code === 'BAD_COMMAND') return null;
-  throw error;
 }

@@ -3,7 +3,6 @@ import { encodeEntries } from '../../entry/entryFrames';
 import { RequestError } from '../../errors';
 import type { CommittedLog } from '../../api';
 import { backupHeadJson, type BackupHeadJson } from '../../http/contract/backupHeadJson';
-import { PAIRS_RELEASE, TRANSACTIONS_RELEASE } from '../../storage/laterVersion';
 import type { Command } from './Command';
 
 /**
@@ -15,10 +14,7 @@ export const PAGE = 'backup_page';
 export const LOCATE = 'backup_locate';
 export const RECEIPTS = 'backup_receipts';
 export const UNCONFIRMED = 'unconfirmed';
-/**
- * The arguments of `backup_head` by which a program declares the features that it can write to a backup. The
- * oldest feature is first.
- */
+/** For 0.8.0: its programs send these words with `backup_head`, and its nodes refuse a backup without them. */
 export const FEATURE_WORDS = ['pairs', 'transactions'] as const;
 /** The suffix of the backup commands that read the node's whole log, including uncommitted entries. */
 export const OF_ALL = '_all';
@@ -53,12 +49,9 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
   const head = {
     name: HEAD,
     parse: parseHead,
-    run: async (_context, { confirmed, words }) => {
+    run: async (_context, { confirmed }) => {
       const range = await log.head(confirmed);
       if (range === null) throw new RequestError('NOT_FOUND', whyEmpty);
-      const { hasPairs, hasTransactions } = range;
-      if (hasTransactions === true) requireFeature(words, 'transactions', TRANSACTIONS_RELEASE);
-      if (hasPairs === true) requireFeature(words, 'pairs', PAIRS_RELEASE);
       return backupHeadJson(range, clusterId);
     },
     ...internal(`${HEAD} ${HEAD_WORDS.map((word) => `[${word}]`).join(' ')}`),
@@ -86,31 +79,14 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
   return [head, page, locate, receipts];
 }
 
-/**
- * Refuses the backup if the program has not declared a feature that the cluster uses. For earlier releases:
- * their programs would report an entry of a later feature as a bug.
- */
-function requireFeature(
-  words: readonly string[],
-  feature: (typeof FEATURE_WORDS)[number],
-  release: string,
-): void {
-  if (words.includes(feature)) return;
-  throw new RequestError(
-    'BAD_ARGUMENT',
-    `this cluster has ${feature}: take the backup with mokka-cluster ${release}, or a newer one`,
-  );
-}
-
 function internal(usage: string): Pick<Command, 'usage' | 'summary' | 'effect' | 'internal' | 'render'> {
   const render = (result: unknown): string => JSON.stringify(result);
   return { usage, summary: 'for mokka-cluster backup', effect: 'read', internal: true, render };
 }
 
-function parseHead(text: string): { confirmed: boolean; words: readonly string[] } {
+function parseHead(text: string): { confirmed: boolean } {
   const words = text === '' ? [] : text.split(' ');
-  if (words.every((word) => HEAD_WORDS.includes(word)))
-    return { confirmed: !words.includes(UNCONFIRMED), words };
+  if (words.every((word) => HEAD_WORDS.includes(word))) return { confirmed: !words.includes(UNCONFIRMED) };
   throw new RequestError('BAD_ARGUMENT', `${HEAD} takes no argument except ${HEAD_WORDS.join(', ')}`);
 }
 

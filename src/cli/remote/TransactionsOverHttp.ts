@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { Conditions, Transaction, TransactionOptions } from '../../api';
 import { contentOf, refusalOf, sinceIn, type NodeAnswer } from '../../client/answers/answers';
-import { explainRefusal } from '../../client/answers/nodeFeatures';
 import * as client from '../../client/clientErrors';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
 import type { LogEntry } from '../../entry/Entry';
@@ -55,7 +54,7 @@ export class TransactionsOverHttp {
       // A final refusal holds for all tries. It is returned, because an error thrown here would become
       // UNKNOWN_OUTCOME after a lost answer.
       return refusal?.final === true ? refusal : resultIn(answer, logsSchema);
-    }).catch(explain);
+    });
     if (result instanceof TransactionRefusedError) throw result;
     return result.logs as LogEntry[];
   }
@@ -65,7 +64,7 @@ export class TransactionsOverHttp {
     const body = JSON.stringify(conditions);
     return this.request({ path: '/v1/check', method: 'POST', headers, body }, (answer) =>
       resultIn(answer, checkedSchema),
-    ).catch(explain);
+    );
   }
 
   /** Makes the session, nonce and `since` of a transaction, so that it is stored once despite retries. */
@@ -73,10 +72,6 @@ export class TransactionsOverHttp {
     const since = await this.request(NO_LINES, sinceIn);
     return { session: randomBytes(SESSION_BYTES).toString('hex'), nonce: 0, since };
   }
-}
-
-function explain(thrown: unknown): never {
-  throw explainRefusal(thrown, ['transactions']);
 }
 
 /**

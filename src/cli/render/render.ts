@@ -97,7 +97,7 @@ export function renderInfo(info: NodeInfo, style: Style): string {
   const fields = renderFields(
     [
       ['node', `${info.node} (${info.state})`],
-      ...versionField(info),
+      ['version', info.version ?? 'unknown'],
       ['leader', leader],
       ['currentTerm', String(info.currentTerm)],
       ['membership', info.membership],
@@ -118,11 +118,6 @@ export function renderInfo(info: NodeInfo, style: Style): string {
   const problem =
     info.problem === null ? [] : [paint(wrap(escapeControls(info.problem), style.columns), 'yellow', style)];
   return [fields, ...peers, ...problem].join('\n');
-}
-
-/** For earlier releases: a node of 0.2.0 does not report versions. */
-function versionField({ version }: NodeInfo): [string, string][] {
-  return version === undefined ? [] : [['version', version ?? 'unknown']];
 }
 
 function identityField({ identity = null }: NodeInfo): [string, string][] {

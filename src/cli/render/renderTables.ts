@@ -95,8 +95,7 @@ export function renderStatus(members: readonly MemberStatus[], style: Style, lev
       member.reachable ? 'reachable' : 'unreachable',
       describeBehind(member),
       describeClock(member),
-      // For earlier releases: a node of 0.2.0 does not report versions.
-      ...(member.version === undefined ? [] : [member.version ?? 'unknown']),
+      member.version ?? 'unknown',
       hostAndPort(member.address),
     ],
   }));

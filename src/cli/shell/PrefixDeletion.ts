@@ -2,7 +2,6 @@
  * `kv delete --prefix` at a shell: it counts the pairs, has the user confirm, and deletes them page by page.
  */
 import type { NodeInfo, Pair, PairPage } from '../../api';
-import { hasFeature } from '../../client/answers/nodeFeatures';
 import { describeOneOfMany } from '../../client/answers/answers';
 import { parseRecordKey } from '../../client/consumers/records';
 import { NOTHING, onAbort, onTimeout } from '../../client/waits';
@@ -37,8 +36,7 @@ interface Count {
  * One execution of `kv delete --prefix`. It keeps one page in memory, and reads all pages twice: to count,
  * and to delete. Each delete has its pair's index as a condition.
  *
- * It uses no transactions. Their first use would prevent a downgrade to 0.5.0, and a full cluster refuses
- * them.
+ * It uses no transactions. A full cluster refuses them.
  */
 export class PrefixDeletion {
   private counted = 0;
@@ -51,8 +49,6 @@ export class PrefixDeletion {
   private uncertain = 0;
   /** The identity of the cluster whose pairs are counted; null while it is unknown. */
   private identity: string | null = null;
-  /** Whether all members accept the cluster's identity as a condition of a delete. */
-  private sendsIdentity = false;
   /** Ends all requests. */
   private readonly done = new AbortController();
 
@@ -130,7 +126,7 @@ export class PrefixDeletion {
   }
 
   private async delete({ key, index }: Pair): Promise<void> {
-    const identity = this.sendsIdentity ? (this.identity ?? undefined) : undefined;
+    const identity = this.identity ?? undefined;
     this.uncertain++;
     try {
       await this.runner.run(pairCommand('kv delete', { key, ifIndex: index, identity }), this.done.signal);
@@ -161,9 +157,7 @@ export class PrefixDeletion {
   }
 
   private async checkCluster(): Promise<void> {
-    const info = (await this.read(INFO)) as NodeInfo;
-    const { identity = null } = info;
-    this.sendsIdentity = [info, ...info.peers].every(knowsIdentity);
+    const { identity = null } = (await this.read(INFO)) as NodeInfo;
     // A node that has just started may not know the identity yet.
     this.identity ??= identity;
     if (identity !== null && identity !== this.identity)
@@ -216,14 +210,6 @@ export class PrefixDeletion {
     const message = `${describeOneOfMany(error)}; ${outcome}`;
     return new PartialFailure(error, message, { counted, deleted, uncertain });
   }
-}
-
-/**
- * For earlier releases: a node before 0.6.0 refuses a delete with an identity, and a request may fail over to
- * any member.
- */
-function knowsIdentity({ version }: Pick<NodeInfo, 'version'>): boolean {
-  return hasFeature(version, 'writeIdentity');
 }
 
 function interrupted(): RequestError {

@@ -4,12 +4,12 @@ import type { Command } from '../commands/Command';
 export const HTTP_ADDRESS = 'http_address';
 
 /**
- * The result of `http_address`. `address` is null if the node serves no HTTP now. `tokensFile` is missing for
- * nodes of 0.4.0, and null if a program has opened the socket itself.
+ * The result of `http_address`. `address` is null if the node serves no HTTP now. `tokensFile` is null
+ * if a program has opened the socket itself.
  */
 export const httpAddressSchema = z.object({
   address: z.string().nullable(),
-  tokensFile: z.string().nullish(),
+  tokensFile: z.string().nullable(),
 });
 
 /**

@@ -3,7 +3,6 @@ import type { KeyOptions, LogClient } from '../../client';
 import { CALLS } from '../../client/LogClient';
 import { PairPages } from '../../client/pairs/PairPages';
 import { RequestError } from '../../errors';
-import { PAIRS_LEVEL } from '../../storage/LogStore';
 
 /**
  * Reads the selected pairs after a key, or the first ones. `identity` is that of the cluster that answered.
@@ -35,15 +34,10 @@ export function pairsOverHttp(client: LogClient, keys: KeyOptions): ReadPairs {
  */
 export async function exportPairs(
   read: ReadPairs,
-  { floor, identity = null, level = 0 }: Pick<NodeInfo, 'floor' | 'identity' | 'level'>,
+  { floor, identity = null }: Pick<NodeInfo, 'floor' | 'identity'>,
   write: (logs: readonly ExportedLog[]) => Promise<void>,
 ): Promise<number> {
-  let page = await read(null).catch((thrown: unknown) => {
-    // For earlier releases: their nodes have no pairs.
-    if (level < PAIRS_LEVEL && thrown instanceof RequestError && thrown.code === 'BAD_COMMAND') return null;
-    throw thrown;
-  });
-  if (page === null) return 0;
+  let page = await read(null);
   for (;;) {
     if (identity !== null && (page.identity ?? identity) !== identity)
       throw new RequestError('POSITION_FOREIGN', 'the cluster was restored or replaced: export again');

@@ -25,8 +25,6 @@ const infoSchema = z.object({ identity: z.string().nullish() });
 interface LocalNode {
   readonly address: string | null;
   readonly identity: string | null;
-  /** For earlier releases: whether the node lacks the command that reports its HTTP address. */
-  readonly isEarlier: boolean;
 }
 
 /**
@@ -65,12 +63,9 @@ async function addressesIn(directory: string): Promise<string[]> {
     );
   const addresses = nodes.flatMap(({ address }) => address ?? []);
   if (addresses.length > 0) return addresses;
-  const advice = nodes.some(({ isEarlier }) => isEarlier)
-    ? 'nodes of an earlier release report none, so upgrade them'
-    : 'restart them with a free HTTP_PORT or with settings.http';
   throw new StartError(
     'BAD_CONFIG',
-    `no node in ${JSON.stringify(directory)} reports an HTTP address, which this command needs: ${advice}, or give the addresses with --url`,
+    `no node in ${JSON.stringify(directory)} reports an HTTP address, which this command needs: restart them with a free HTTP_PORT or with settings.http, or give the addresses with --url`,
   );
 }
 
@@ -97,12 +92,10 @@ function isDown({ cause }: Error): boolean {
 async function ask(directory: string): Promise<LocalNode> {
   const client = await NodeClient.connect(directory);
   try {
-    const [http, info] = await Promise.all([client.send(HTTP_ADDRESS), client.request('info')]);
-    const address = http.ok ? httpAddressSchema.parse(http.result).address : null;
+    const [http, info] = await Promise.all([client.request(HTTP_ADDRESS), client.request('info')]);
     return {
-      address,
+      address: httpAddressSchema.parse(http).address,
       identity: infoSchema.parse(info).identity ?? null,
-      isEarlier: !http.ok && http.error.code === 'BAD_COMMAND',
     };
   } finally {
     client.close();

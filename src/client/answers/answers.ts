@@ -172,9 +172,8 @@ export function describeOneOfMany(error: Error): string {
  * find out whether that try will be stored, and would hold back all later writes.
  */
 export function staysInDoubt(content: object | null): boolean {
-  const { code, refused, lastIndex } = (content ?? {}) as Record<string, unknown>;
-  // For earlier releases: they report this only for a pair, by `lastIndex`.
-  return code === 'UNKNOWN_OUTCOME' && (refused === true || whole(lastIndex));
+  const { code, refused } = (content ?? {}) as Record<string, unknown>;
+  return code === 'UNKNOWN_OUTCOME' && refused === true;
 }
 
 /** The error for a node that did not answer, or whose answer is not one of a node. */

@@ -1,5 +1,4 @@
 import { unreachable } from '../answers/answers';
-import { explainPairRefusal, explainTransactionRefusal } from '../answers/explainRefusals';
 import { Fault, RequestError } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import { requestError } from '../errorParts';
@@ -34,8 +33,6 @@ interface Batch {
  * all before it in that request. So whichever try stores an append, each earlier one is in the log already,
  * has failed for its caller, or can never be stored. After a failure the rest is sent again: with the failed
  * append if it may be retried, else without it.
- *
- * For earlier releases: a node of 0.3.0 or before keeps no order, and gets one append at a time.
  */
 export class AppendQueue {
   /** The longest pause between two tries, ms. */
@@ -191,7 +188,7 @@ export class AppendQueue {
   private refuse(failed: Append, failure: RequestError): void {
     if (failure.code === 'UNKNOWN_OUTCOME') failed.isInDoubt = true;
     const isSettled = !failed.isInDoubt || isFinal(failure, failed);
-    this.fail(failed, finalError(explained(failure, failed), isSettled ? undefined : DOUBT));
+    this.fail(failed, finalError(failure, isSettled ? undefined : DOUBT));
   }
 
   private fail(append: Append, reason: unknown): void {
@@ -225,9 +222,4 @@ export class AppendQueue {
   private isCurrent({ sequence }: Append): boolean {
     return sequence <= (this.current?.appends.at(-1)?.sequence ?? 0);
   }
-}
-
-function explained(failure: RequestError, append: Append): RequestError {
-  if (append.logs !== undefined) return explainTransactionRefusal(failure);
-  return append.kv === undefined ? failure : explainPairRefusal(failure);
 }

@@ -158,14 +158,12 @@ export class AppendSender {
 
   private async outcomeOf(request: HttpRequest, logs: readonly NamedWrite[], ms: number): Promise<Outcome> {
     const { requests, stream } = this;
-    const knowsPrefer = this.knowsPrefer(request.node);
     const session = await this.session();
     if (stream?.request === request) return await stream.append(logs, session, ms);
     const [first] = logs;
-    // A node that is not known to store a batch in order gets only the first log. A longer batch reaches such
-    // a node only by a failover.
-    if (first !== undefined && (logs.length === 1 || !knowsPrefer)) {
-      const content = await requestForOne(first, session, knowsPrefer);
+    // A node that has not answered yet gets only the first log. A longer batch reaches it only by a failover.
+    if (first !== undefined && (logs.length === 1 || !this.hasAnswered(request.node))) {
+      const content = await requestForOne(first, session);
       return outcomeOfOne(first, await requests.answerTo(request, content, () => ms));
     }
     const since = first?.since ?? '';
@@ -174,12 +172,12 @@ export class AppendSender {
     return outcomeOfMany(logs, await requests.answerTo(request, content, () => ms), skipsConflicts);
   }
 
-  private knowsPrefer(node: string): boolean {
+  private hasAnswered(node: string): boolean {
     return this.requests.endpoints.stateOf(node).role !== null;
   }
 
   private offersStream(node: string): boolean {
-    return this.knowsPrefer(node) && this.requests.endpoints.stateOf(node).keepOpenMs > 0;
+    return this.hasAnswered(node) && this.requests.endpoints.stateOf(node).keepOpenMs > 0;
   }
 
   private get hasFreshStream(): boolean {

@@ -72,14 +72,14 @@ export interface Outcome {
 }
 
 /**
- * A request of NDJSON lines was refused as a whole, so no single append is to blame. The node may run an
- * earlier release by now, or a proxy may take no long request. The first append is then tried alone.
+ * A request of NDJSON lines was refused as a whole, so no single append is to blame. A proxy may take no
+ * long request. The first append is then tried alone.
  */
 export class LinesRefused extends Fault {}
 
 const NDJSON = 'application/x-ndjson';
 
-/** Each field is written out, because Node.js 20 needs microseconds to spread an object and add fields. */
+/** Each field is written out, because spreading an object and adding fields is slow. */
 function post(headers: Record<string, string>, body: string, staysOpen = false): RequestContent {
   return { path: '/v1/log', method: 'POST', headers, body, staysOpen };
 }
@@ -90,26 +90,16 @@ function post(headers: Record<string, string>, body: string, staysOpen = false):
  */
 export const NO_APPENDS: RequestContent = { ...post({ 'content-type': NDJSON }, ''), isShared: true };
 
-/**
- * The request for one log, which nodes of all releases accept.
- *
- * For earlier releases: their nodes do not allow a browser to send the header Prefer, so it is only sent if
- * `knowsPrefer`. They ignore unknown headers, but refuse unknown fields. So `kv` and `ttlMs` are in the body.
- */
-export async function requestForOne(
-  write: NamedWrite,
-  session: string,
-  knowsPrefer: boolean,
-): Promise<RequestContent> {
+/** The request for one write. */
+export async function requestForOne(write: NamedWrite, session: string): Promise<RequestContent> {
   const { idempotencyKey, nonce, since } = write;
-  const headers: Record<string, string> = { 'content-type': 'application/json' };
+  const headers: Record<string, string> = { 'content-type': 'application/json', prefer: 'return=minimal' };
   if (idempotencyKey !== undefined && isAscii(idempotencyKey)) headers['idempotency-key'] = idempotencyKey;
   else {
     headers['mokka-session'] = idempotencyKey === undefined ? session : await sessionOfKey(idempotencyKey);
     headers['mokka-nonce'] = String(nonce);
   }
   if (since !== undefined) headers['mokka-since'] = since;
-  if (knowsPrefer) headers['prefer'] = 'return=minimal';
   if (write.logs !== undefined) return post(headers, `{${write.fields}}`);
   const { key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex, identity } = write;
   if (ifLast !== undefined) headers['mokka-if-last'] = String(ifLast);
@@ -141,8 +131,7 @@ export function isFinal(refusal: RequestError, write: NamedWrite): boolean {
 }
 
 /**
- * The request for several writes, as NDJSON lines. A node stores each line only after all earlier ones. A
- * node that cannot promise this refuses the whole request, because of its header Mokka-Session.
+ * The request for several writes, as NDJSON lines. A node stores each line only after all earlier ones.
  */
 export function requestForLines(
   body: string,
@@ -212,10 +201,9 @@ export function outcomeOfMany(
     throw refusal instanceof Fault ? refusal : new LinesRefused(refusal, refusal.code === 'INTERNAL');
   }
   const lines = answer.text.split('\n');
-  const lineAt = (at: number): Line => parse(lines[at] ?? '') ?? {};
   const results: (Stored | RequestError)[] = [];
   for (const write of writes) {
-    const { result, error } = lineAt(results.length);
+    const { result, error }: Line = parse(lines[results.length] ?? '') ?? {};
     const stored = storedIn(result, write, answer);
     if (stored !== null) {
       results.push(stored);
@@ -224,8 +212,7 @@ export function outcomeOfMany(
     const reported = reportedError(error ?? null, 'message');
     if (reported === null) return { results, failure: noAnswer(answer), mayHaveStoredMore: true };
     const isConflict = reported.code === 'CONDITION_FAILED' && isFinal(reported, write);
-    // For earlier releases: a node of 0.4.0 ignores `conflicts=skip`, and answers the next line with BUSY.
-    if (skipsConflicts && isConflict && lineAt(results.length + 1).error?.code !== 'BUSY') {
+    if (skipsConflicts && isConflict) {
       results.push(reported);
       continue;
     }
@@ -239,7 +226,7 @@ export function outcomeOfMany(
 
 interface Line {
   readonly result?: unknown;
-  readonly error?: { readonly code?: unknown };
+  readonly error?: object;
 }
 
 /** The entries in a node's result for a write; null if the result does not fit that write. */

@@ -119,15 +119,11 @@ export function trimmedKey(
 export function explainForbidden(settings: Settings, thrown: unknown): unknown {
   if (!(thrown instanceof ForbiddenKeyError)) return thrown;
   const { prefixes, message } = thrown;
-  const own = prefixes.find((prefix) => settings.name.startsWith(prefix));
-  const forRecords =
-    own === undefined
-      ? 'begin its name with one of those prefixes'
-      : `upgrade the nodes; at nodes of 0.6.0 the token also needs the prefix ${JSON.stringify(CONSUMERS_PREFIX + own)}`;
   const mayReadEvents = prefixes.some((prefix) => settings.keyPrefix.startsWith(prefix));
   const isOfRecord = mayReadEvents || partsOf(thrown).key?.startsWith(CONSUMERS_PREFIX) === true;
+  if (isOfRecord && prefixes.some((prefix) => settings.name.startsWith(prefix))) return thrown;
   const advice = isOfRecord
-    ? forRecords
+    ? 'begin its name with one of those prefixes'
     : 'give a keyPrefix within those, or a client that may read the events as source';
   return new ForbiddenKeyError(prefixes, `${message}; for ${theConsumer(settings)}, ${advice}`);
 }

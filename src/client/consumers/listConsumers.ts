@@ -1,4 +1,3 @@
-import { explainRefusal } from '../answers/nodeFeatures';
 import { flag, listOf, nullable, number, objectOf, optional, text, whole } from '../answers/shapes';
 import type { ConsumerList, ConsumerStatus, FailingEvent, OldestEvent } from '../consumerStatus';
 import type { RequestOptions } from '../contract';
@@ -29,7 +28,7 @@ const isList = objectOf<ConsumerList>({ consumers: listOf(isStatus), unlisted: w
 /**
  * Asks a node for the state of the consumers. With a `name` it lists only that one, with its failing events.
  *
- * @throws RequestError NOT_FOUND for an unknown name; BAD_COMMAND at a node before 0.7.0; the signal's reason
+ * @throws RequestError NOT_FOUND for an unknown name; the signal's reason
  */
 export async function listConsumers(
   log: LogClient,
@@ -40,9 +39,5 @@ export async function listConsumers(
   const { name } = options;
   if (name !== undefined) checkName(name);
   const query = name === undefined ? '' : `?name=${encodeURIComponent(name)}`;
-  try {
-    return await log[CALLS].read(`/v1/consumers${query}`, options, isList);
-  } catch (thrown) {
-    throw explainRefusal(thrown, ['consumerList']);
-  }
+  return log[CALLS].read(`/v1/consumers${query}`, options, isList);
 }

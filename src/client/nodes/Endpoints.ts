@@ -5,10 +5,7 @@ import { partsOf, requestError } from '../errorParts';
 
 /** The state of one address, as the client last saw it. */
 interface NodeState {
-  /**
-   * `leader` or `follower`; null: the node has not sent its role. Releases before 0.4.0 never do, and do not
-   * know the header Prefer.
-   */
+  /** `leader` or `follower`; null before the node's first response, and after a failure. */
   role: string | null;
   /**
    * The header Mokka-Since of the node's last response to a POST. New pushes send its value as their `since`.
@@ -18,7 +15,7 @@ interface NodeState {
   sinceAt: number;
   /**
    * For how many ms the node lets a request for appends stay open (the header Mokka-Keep-Open); 0: not at all
-   * for this client. Releases before 0.5.0 do not send that header.
+   * for this client.
    */
   keepOpenMs: number;
   /** Whether the node's long polls have keep-alives that arrive in time; null: not known yet. */
@@ -89,7 +86,6 @@ export class Endpoints {
   failed(url: string, { error, retryAfterMs }: Fault): void {
     const state = this.stateOf(url);
     if (error.code === 'NO_LEADER') this.noLeaderAt = performance.now();
-    // The node may come back with another release.
     state.role = null;
     // New connections would only add to the load of a busy node.
     state.reconnects ||= error.code !== 'BUSY';

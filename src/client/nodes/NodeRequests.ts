@@ -14,7 +14,7 @@ import { NodeSearch } from './NodeSearch';
 
 /**
  * The header that makes a node send frequent keep-alives, and end the response when the node cannot get new
- * logs. Releases before 0.5.0 ignore it.
+ * logs.
  */
 export const KEEP_ALIVE = { accept: '*/*; keep-alive=fast, */*' };
 
@@ -188,28 +188,19 @@ export class NodeRequests {
   private async canServe(node: string, signal: AbortSignal): Promise<boolean> {
     if (this.endpoints.retryAfter(node) > 0) return false;
     const request = this.newRequest(signal, node);
-    const statusOf = async (path: string): Promise<number> => {
+    try {
       // A single address may be a balancer's. A probe then tests only the node behind its own connection, so
       // clients do not share it.
-      const head = await this.send(
-        request,
-        { path, isShared: this.endpoints.urls.length > 1 },
-        CLIENT_PROBE_MS,
-      );
-      const { status } = head;
-      // Only releases that support keep-alives name their role here. A long poll shows later whether a proxy
-      // holds the keep-alives back.
+      const probe = { path: '/readyz?quorum', isShared: this.endpoints.urls.length > 1 };
+      const head = await this.send(request, probe, CLIENT_PROBE_MS);
+      // A response with a role is a node's own. A long poll shows later whether a proxy holds the keep-alives
+      // back.
       if (head.header('mokka-role') !== null) this.endpoints.stateOf(node).keepsAlive ??= true;
+      if (head.status >= 500) return false;
       // Read the body, so that the next try can reuse this connection. Behind a balancer that try then
       // reaches the same node.
-      if (status < 500) await request.readAll(() => CLIENT_PROBE_MS);
-      return status;
-    };
-    try {
-      let status = await statusOf('/readyz?quorum');
-      // For earlier releases: their nodes refuse the query.
-      if (status === 400) status = await statusOf('/readyz');
-      return status < 500 && status !== 429;
+      await request.readAll(() => CLIENT_PROBE_MS);
+      return head.status !== 429;
     } catch {
       return false;
     } finally {

@@ -1,5 +1,4 @@
 import { unreachable, type NodeAnswer } from '../answers/answers';
-import { explainPairRefusal } from '../answers/explainRefusals';
 import { checkKey, msOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { noTurnWithin, tooManyWait } from '../calls/RequestSlots';
@@ -39,11 +38,11 @@ interface Batch {
 }
 
 /**
- * Sends the gets of one client. At a node that supports batches, concurrent gets share a request. No get
+ * Sends the gets of one client. Once a node has announced its batches, concurrent gets share a request. No get
  * joins a batch whose request is already sent, so a quorum confirms each result after its call began.
  *
  * A batch is not retried. If it fails, the next gets are sent alone, with the retries and errors of any read.
- * So they also pass a proxy that refuses batches, and a balancer that leads to a node of 0.5.0.
+ * So they also pass a proxy that refuses batches.
  */
 export class GetQueue {
   private readonly waiting = new WaitingCalls<Get>({
@@ -151,10 +150,9 @@ export class GetQueue {
       this.sender.answered(answer);
       return pairIn(answer, key);
     };
-    return this.calls.requestWithin(requestForKey(key), get, read).then(
-      ([pair, asOf]) => resolve(pair, asOf),
-      (thrown: unknown) => reject(thrown instanceof RequestError ? explainPairRefusal(thrown) : thrown),
-    );
+    return this.calls
+      .requestWithin(requestForKey(key), get, read)
+      .then(([pair, asOf]) => resolve(pair, asOf), reject);
   }
 
   /** Sends a batch, and settles its gets. Those without a result are sent again. */

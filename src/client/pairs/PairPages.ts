@@ -1,8 +1,6 @@
 import { contentOf, noAnswer } from '../answers/answers';
 import { isPairPage } from '../answers/answerShapes';
-import { explainPairRefusal } from '../answers/explainRefusals';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { RequestError } from '../clientErrors';
 import type { KeyOptions, PairPage, RequestOptions } from '../contract';
 import { KeyFilter } from '../reads/KeyFilter';
 import { LogPages } from '../reads/LogPages';
@@ -33,17 +31,13 @@ export class PairPages {
   async read(after: string | null = null, limit = PAGE_LOGS_MAX): Promise<PairPage> {
     const { filter } = this;
     const path = `/v1/kv?limit=${limit}${filter.query}${after === null ? '' : `&after=${encodeURIComponent(after)}`}`;
-    try {
-      return await this.calls.request({ path }, this.request, (answer) => {
-        const page = contentOf(answer, isPairPage);
-        // A proxy may have dropped the query.
-        if (page.pairs.some(({ key }) => key === after || !filter.selectsKey(key))) throw noAnswer(answer);
-        if (page.next !== null && page.pairs.length === 0) throw noAnswer(answer);
-        this.logs.checkCluster(answer);
-        return page;
-      });
-    } catch (thrown) {
-      throw thrown instanceof RequestError ? explainPairRefusal(thrown) : thrown;
-    }
+    return this.calls.request({ path }, this.request, (answer) => {
+      const page = contentOf(answer, isPairPage);
+      // A proxy may have dropped the query.
+      if (page.pairs.some(({ key }) => key === after || !filter.selectsKey(key))) throw noAnswer(answer);
+      if (page.next !== null && page.pairs.length === 0) throw noAnswer(answer);
+      this.logs.checkCluster(answer);
+      return page;
+    });
   }
 }

@@ -35,7 +35,7 @@ const JSON_BODY = { 'content-type': 'application/json' };
 const NDJSON_BODY = { 'content-type': 'application/x-ndjson' };
 
 /**
- * The request that reads one key. Every node that supports pairs accepts this request. The key is in the
+ * The request that reads one key. The key is in the
  * query: in a path, `fetch` and proxies would change keys like `..` and `a//b`.
  */
 export function requestForKey(key: string): RequestContent {

@@ -1,15 +1,8 @@
-import { lacksFeature } from '../answers/nodeFeatures';
 import { askedKeyOf, checkKey } from '../arguments/checkArguments';
 import { badArgument } from '../clientErrors';
 import type { KeyOptions, LogEntry } from '../contract';
 
-/**
- * The `key` or `keyPrefix` of a read. Nodes apply it.
- *
- * For earlier releases: their nodes refuse it, and a proxy or a node object that a program has implemented
- * itself may ignore it. So the client checks each log again, and repeats a refused request without the
- * filter.
- */
+/** The `key` or `keyPrefix` of a read. Nodes apply it. A proxy may drop it, so readers check each log too. */
 export class KeyFilter {
   /** The filter as a part of a query; empty if all logs are selected. */
   readonly query: string;
@@ -42,10 +35,5 @@ export class KeyFilter {
 
   selectsKey(key: string): boolean {
     return this.isPrefix ? key.startsWith(this.text) : key === this.text;
-  }
-
-  /** Whether an error says that the node does not know the filter. */
-  isUnknownTo(thrown: unknown): boolean {
-    return !this.selectsAll && lacksFeature(thrown, 'keyFilter');
   }
 }

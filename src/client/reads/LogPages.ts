@@ -6,7 +6,7 @@ import type { TrimmedReads } from '../calls/TrimmedReads';
 import { RequestError, TrimmedError } from '../clientErrors';
 import type { LogHistory, LogPage, RequestOptions, StreamOptions } from '../contract';
 import type { RequestContent } from '../nodes/NodeRequests';
-import { PAGE_LOGS_MAX, PAGE_WAIT_S_MAX } from '../sharedLimits';
+import { PAGE_WAIT_S_MAX } from '../sharedLimits';
 import { KeyFilter } from './KeyFilter';
 
 /**
@@ -99,15 +99,8 @@ export class LogPages {
 
   private async selected(from: number, limit: number, seconds: number): Promise<LogPage> {
     const { filter } = this;
-    const page = await this.request(`from=${from}&limit=${limit}${filter.query}`, seconds).catch(
-      (thrown: unknown) => {
-        if (!filter.isUnknownTo(thrown)) throw thrown;
-        return this.request(`from=${from}&limit=${PAGE_LOGS_MAX}`, seconds);
-      },
-    );
+    const page = await this.request(`from=${from}&limit=${limit}${filter.query}`, seconds);
     const logs = page.logs.filter((entry) => filter.selects(entry));
-    const surplus = logs[limit];
-    if (surplus !== undefined) return { logs: logs.slice(0, limit), next: surplus.index, upToDate: false };
     return { logs, next: page.next, upToDate: page.upToDate ?? false };
   }
 

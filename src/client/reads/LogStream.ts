@@ -227,9 +227,9 @@ export class LogStream {
     if (piece.trim() === '') this.deadline.succeeded();
   }
 
-  private async connect(request: HttpRequest, query = this.filter.query): Promise<HttpRequest> {
+  private async connect(request: HttpRequest): Promise<HttpRequest> {
     const { requests, deadline } = this;
-    const path = `/v1/log?follow=ndjson&from=${this.next}${query}`;
+    const path = `/v1/log?follow=ndjson&from=${this.next}${this.filter.query}`;
     const isSeen = this.next > 1 && (this.isNamed || this.hasMoved);
     const headers = { ...KEEP_ALIVE, ...(isSeen && { 'last-event-id': String(this.next - 1) }) };
     const head = await requests.begin(request, { path, headers }, requests.timeout(deadline));
@@ -237,11 +237,7 @@ export class LogStream {
       request.quietMs ||= CLIENT_KEEP_ALIVE_MS_MAX;
       return request;
     }
-    const refusal = refusalOf(
-      answerOf(request.node, head, await request.readAll(() => requests.timeout(deadline))),
-    );
-    if (query !== '' && this.filter.isUnknownTo(refusal)) return this.connect(request, '');
-    throw refusal;
+    throw refusalOf(answerOf(request.node, head, await request.readAll(() => requests.timeout(deadline))));
   }
 
   /**

@@ -1,6 +1,5 @@
-import { contentOf, identityIn, refusalOf, type NodeAnswer } from '../answers/answers';
+import { contentOf, identityIn, noAnswer, refusalOf, type NodeAnswer } from '../answers/answers';
 import { isCheckResult, isEntry } from '../answers/answerShapes';
-import { explainTransactionRefusal, withoutTransactions } from '../answers/explainRefusals';
 import { keyPathOf, wholeNumberIn } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { TrimmedReads } from '../calls/TrimmedReads';
@@ -84,11 +83,7 @@ export class TransactionReads {
    */
   async check(conditions: Conditions): Promise<void> {
     const request = { ...CHECK, body: JSON.stringify(conditions) };
-    try {
-      await this.calls.requestWithin(request, this.limit, (answer) => contentOf(answer, isCheckResult));
-    } catch (thrown) {
-      throw thrown instanceof RequestError ? explainTransactionRefusal(thrown) : thrown;
-    }
+    await this.calls.requestWithin(request, this.limit, (answer) => contentOf(answer, isCheckResult));
   }
 
   /**
@@ -120,7 +115,7 @@ export class TransactionReads {
     return this.calls.requestWithin({ path: keyPathOf(key) }, this.limit, (answer) => {
       const found = latestIn(answer, this.calls.trimmed);
       const index = wholeNumberIn(answer.head?.header('mokka-as-of'));
-      if (index === null) throw withoutTransactions();
+      if (index === null) throw noAnswer(answer);
       return {
         found,
         condition: { key, ifNoLogAfter: index },

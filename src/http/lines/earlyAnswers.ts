@@ -60,18 +60,10 @@ export interface Arrival {
 type RequestHead = Pick<IncomingMessage, 'headers' | 'rawHeaders'>;
 
 export function senderOf(head: RequestHead, { answers, ordered }: Preferences): Sender {
-  const {
-    'content-length': length,
-    'user-agent': agent = '',
-    'mokka-session': session,
-    prefer,
-  } = head.headers;
-  // For earlier releases: the client of 0.4.0 does not name itself.
-  const isClient = session !== undefined && prefer === 'ordered, return=minimal';
+  const { 'content-length': length, 'user-agent': agent = '' } = head.headers;
   return {
     proxy: mayDiscard(head) ? 'go' : isNginx(head) ? 'nginx' : null,
-    program:
-      answers === 'late' ? 'client' : agent.startsWith('curl/') ? 'curl' : isClient ? 'client' : 'other',
+    program: answers === 'late' ? 'client' : agent.startsWith('curl/') ? 'curl' : 'other',
     length: length === undefined ? null : Number(length),
     expectsContinue: expectsContinue(head.headers),
     answers,
@@ -121,9 +113,6 @@ function answersThroughGo({ program, length, ordered }: Sender, arrival: Arrival
 function answersThroughNginx({ program, length }: Sender, arrival: Arrival): boolean {
   const { lines, pausedMs, slowMs } = arrival;
   if (program === 'curl') return length === null && lines > 0 && pausedMs >= EARLY_AFTER_PAUSE_MS.curl;
-  // Only a client of 0.4.0 gets here. It sends a body without a length only if a previous request got an
-  // early answer, as from this node before its upgrade. It then waits for answers, so it must get them.
-  if (program === 'client' && (length === null || isTooSlow(length, arrival))) return true;
   return slowMs >= EARLY_AFTER_SLOW_MS || pausedMs >= EARLY_AFTER_PAUSE_MS[lines > 0 ? 'short' : 'long'];
 }
 

@@ -8,7 +8,7 @@ import { runToEnd } from '../../support/processes/StartedProgram';
 import { until } from '../../support/until';
 import { ANSWERS, rareCalls } from './rareCalls';
 
-/** More than the 256 changes that a node of 0.4.0 takes at once. */
+/** More than the 256 requests that a node serves at once. */
 const CLIENTS = 300;
 
 interface Answer {

@@ -88,11 +88,11 @@ describe('token create --prefix', () => {
       ...prefixes.map((prefix) => `--prefix=${prefix}`),
     );
 
-  test('stores and lists each prefix once, warns of earlier nodes, and leaves other tokens as they were', async () => {
+  test('stores and lists each prefix once, and leaves other tokens as they were', async () => {
     expect(await create('plain')).toMatchObject({ stderr: '' });
     const [plain] = readTokenFile(file);
     const { stdout, stderr } = await confine('billing/', 'é \u202e', 'billing/');
-    expect(stderr).toMatch(/^warning: if a node runs 0\.5\.0.*removed ones.*cannot restart\.\n$/);
+    expect(stderr).toBe('');
     const sha256 = hashToken(stdout.trim()).toString('hex');
     expect(JSON.parse(readFileSync(file, 'utf8'))).toStrictEqual({
       tokens: [

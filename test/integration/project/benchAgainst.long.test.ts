@@ -4,12 +4,12 @@ import { unless } from '../../support/processes/disturbances';
 import { bench, directory, errorsIn, rowsOf, TINY } from './benchRuns';
 
 describe('bench --against', () => {
-  /** Release 0.5.0 has pairs, but no transactions. */
-  const commit = 'd0b29513';
+  /** Release 0.8.0. */
+  const commit = '6d329c9a';
   const whyNoCommit =
     spawnSync('git', ['cat-file', '-e', commit]).status === 0 ? null : `git does not have ${commit} here`;
 
-  unless(whyNoCommit)('compares appends and gets with 0.5.0, and skips its transactions', async () => {
+  unless(whyNoCommit)('compares appends, gets and transactions with 0.8.0', async () => {
     const { status, stdout, stderr } = await bench(
       '--against',
       commit,
@@ -20,7 +20,6 @@ describe('bench --against', () => {
       ...TINY,
     );
     expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
-    expect(stderr).toContain(`transactions is skipped: ${commit} has no log.transaction`);
     const loads = ['appends: 1 in flight, new nodes', 'appends: 8 in flight', 'gets: 8 in flight'];
     const rows = rowsOf(stdout);
     expect(rows).toMatchObject(loads.map((load) => ({ measure: 'against', commit, load, rounds: 2 })));

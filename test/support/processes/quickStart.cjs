@@ -9,8 +9,8 @@ const v8 = require('node:v8');
 const OPTIMISES_EARLY =
   /^--(?:interrupt-budget|max-bytecode-size-for-early-opt|invocation-count-for-turbofan)=/;
 
-/** The module of warmUpVoting. It was named warmUp before 0.4.0. */
-const WARMS_UP = /\/(?:MokkaNode|warmUp)$/;
+/** The module of warmUpVoting. */
+const WARMS_UP = /\/MokkaNode$/;
 
 /** zod's messages in 60 languages. Nodes use the English ones. */
 const ALL_LANGUAGES = '../locales/index.cjs';

@@ -19,6 +19,8 @@ const STATUSES: Record<string, number> = {
   STORE_FULL: 507,
 };
 
+const ENTRY_FIELDS = { term: 1, hash: '', createdAt: 0 };
+
 export const ENDPOINTS = ['http://0.test', 'http://1.test', 'http://2.test'];
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -31,10 +33,6 @@ export class ModelCluster {
   readonly log: string[] = [];
   /** The values in each request. */
   readonly requests: string[][] = [];
-  /** Which nodes run release 0.3.0. */
-  readonly isEarlier = [false, false, false];
-  /** Which nodes know `conflicts=skip`. Those of release 0.4.0 do not. */
-  readonly knowsSkip = [true, true, false];
   leader = 0;
   private readonly indexes = new Map<string, number>();
 
@@ -48,7 +46,6 @@ export class ModelCluster {
     const { random, faults } = this;
     const node = ENDPOINTS.indexOf(new URL(url as string).origin);
     if (random.perMille(faults)) this.leader = random.below(3);
-    if (random.perMille(faults / 2)) this.isEarlier[node] = !this.isEarlier[node];
     if (random.perMille(faults)) throw new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
     if (new URL(url as string).pathname === '/readyz')
       return new Response('', { status: faults === 0 ? 503 : 200 });
@@ -58,8 +55,7 @@ export class ModelCluster {
   };
 
   private async serve(node: number, headers: Headers, body: string): Promise<Response> {
-    const isEarlier = this.isEarlier[node];
-    const role = isEarlier ? {} : { 'mokka-role': node === this.leader ? 'leader' : 'follower' };
+    const role = { 'mokka-role': node === this.leader ? 'leader' : 'follower' };
     const respond = (status: number, text: string) =>
       new Response(text, {
         status,
@@ -74,20 +70,19 @@ export class ModelCluster {
       const name = headers.get('idempotency-key') ?? `${session} ${headers.get('mokka-nonce')}`;
       const [result = { code: 'BUSY' }] = await this.append([{ ...line, idempotencyKey: name }], null);
       return 'index' in result
-        ? respond(201, JSON.stringify({ ...result, hash: '' }))
+        ? respond(201, JSON.stringify({ ...result, ...ENTRY_FIELDS }))
         : problem(STATUSES[result.code] ?? 500, result);
     }
     if (body === '') return respond(200, '');
-    if (isEarlier) return problem(400, { code: 'BAD_ARGUMENT' });
     expect(headers.get('prefer')).toContain('ordered');
     const lines = body
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line) as Line);
-    const skips = this.knowsSkip[node] && headers.get('prefer')?.includes('conflicts=skip');
+    const skips = headers.get('prefer')?.includes('conflicts=skip');
     const answers = (await this.append(lines, session, skips)).map((result) =>
       'index' in result
-        ? { ok: true, result: { ...result, hash: '' } }
+        ? { ok: true, result: { ...result, ...ENTRY_FIELDS } }
         : { ok: false, error: { message: 'no', ...result } },
     );
     return respond(200, answers.map((answer) => `${JSON.stringify(answer)}\n`).join(''));

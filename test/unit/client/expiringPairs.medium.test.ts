@@ -1,7 +1,6 @@
 import type { LogClient, PutOptions } from '../../../src/client';
 import { startNode, type EmbeddedNode } from '../../../src/embedded/startNode';
-import { clientOf, errorOf, fake, stopFakes } from '../../support/fakes/clientFixture';
-import { refuse } from '../../support/fakes/FakeNode';
+import { errorOf, stopFakes } from '../../support/fakes/clientFixture';
 import { LockCluster } from './LockCluster';
 
 const HOUR = { ttlMs: 3_600_000 };
@@ -84,16 +83,6 @@ test('a watch marks an expiry', async () => {
   Object.assign(cluster.write('a', '', 'delete'), { expired: true });
   expect((await watch.next()).value).toEqual({ type: 'delete', key: 'a', index: 2, expired: true });
   await watch.return();
-});
-
-test('the refusal of a put with a TTL by a node of 0.5.0 names the cause', async () => {
-  const old = await fake((_, answer) =>
-    refuse(answer, 400, 'BAD_ARGUMENT', { detail: 'Unrecognized key: "ttlMs"' }),
-  );
-  expect(await errorOf(clientOf([old]).kv().put('a', '', HOUR))).toMatchObject({
-    code: 'CHANGE_REFUSED',
-    message: expect.stringContaining('before 0.6.0, whose pairs do not expire') as string,
-  });
 });
 
 test('node.log passes a lock on, fences the old holder, and ends its locks and waits at stop', async () => {

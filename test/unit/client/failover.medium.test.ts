@@ -219,12 +219,6 @@ describe('a bad node', () => {
     expect(getEventListeners(signal, 'abort')).toEqual([]);
   });
 
-  test('of an earlier release is left when its /readyz fails', async () => {
-    const earlier: Node = ({ path }) =>
-      ({ [PROBE]: { status: 400 }, '/readyz': { status: 503 } })[path] ?? SILENT;
-    expect(await within(500, clientOf({ a: earlier, b: healthy }).latest('key'))).toMatchObject({ index: 1 });
-  });
-
   test('behind a proxy that refuses probes is left within 2 s', async () => {
     const proxied =
       (node: Node): Node =>
@@ -331,7 +325,7 @@ describe('a slow cluster', () => {
     expect(calls()).toHaveLength(1);
   });
 
-  test('of an earlier release gets a silent long poll once', async () => {
+  test('without keep-alives gets a silent long poll once', async () => {
     const page = { ms: 8000, ...PAGE };
     const log = clientOf({ a: answering(page), b: answering(page) });
     expect(await within(8010, log.entries({ wait: 8000 }))).toMatchObject({ logs: [] });
@@ -373,7 +367,7 @@ describe('429', () => {
 describe('a deadline', () => {
   test.each([
     ['this release', { ...KEEPS_ALIVE, every: 250 }],
-    ['an earlier release', { every: 10_000 }],
+    ['slow keep-alives', { every: 10_000 }],
   ])('does not end a quiet stream of %s', async (_, stream) => {
     const log = clientOf({ a: answering({ text: '\n', ...stream }) }, { deadline: 200 });
     expect(await within(60_000, log.follow().next())).toBe('pending');

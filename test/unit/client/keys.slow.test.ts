@@ -3,7 +3,7 @@ import { connect, type KeyOptions, type LogClient, type LogEntry } from '../../.
 import { FOLLOW_SKIPPED_MAX } from '../../../src/limits/http';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
-import { entry, refuse, respond } from '../../support/fakes/FakeNode';
+import { entry, respond } from '../../support/fakes/FakeNode';
 
 /** `key` and `keyPrefix`, from the client through the HTTP server to a log in memory. */
 
@@ -207,30 +207,6 @@ test('scan ends with POSITION_FOREIGN if the cluster is restored between two pag
     answer.end(JSON.stringify({ logs: [entry(isFirst ? 1 : 2)], next: 2, upToDate: !isFirst }));
   });
   expect((await errorOf(indexesOf(clientOf([node]).scan()))).code).toBe('POSITION_FOREIGN');
-});
-
-test('a page of a node that refuses the filter is cut at the limit, and continues with the next log of the key', async () => {
-  const node = await fake(({ url = '' }, answer) => {
-    if (url.includes('key=')) refuse(answer, 400, 'BAD_ARGUMENT', { detail: 'Unrecognized key: "key"' });
-    else respond(answer, 200, { logs: [entry(1), entry(2), entry(3)], next: 4, upToDate: true });
-  });
-  const page = await clientOf([node]).entries({ key: 'key', limit: 2 });
-  expect(page).toEqual({ logs: [entry(1), entry(2)], next: 3, upToDate: false });
-});
-
-test.each(['key', 'keyPrefix'])('follow selects the logs itself at a node that refuses %s', async (name) => {
-  const other = { ...entry(1), log: { key: 'other', value: { value: '', nonce: 1 } } };
-  const node = await fake(({ url = '' }, answer) => {
-    if (url.includes(name)) refuse(answer, 400, 'BAD_ARGUMENT', { detail: `Unrecognized key: "${name}"` });
-    else answer.write(`${JSON.stringify(other)}\n${JSON.stringify(entry(2))}\n`);
-  });
-  expect(await indexesOf(clientOf([node]).follow({ [name]: 'key' }), 1)).toEqual([2]);
-});
-
-test('a request that is refused for another reason is not repeated without its filter', async () => {
-  const node = await fake((_, answer) => refuse(answer, 400, 'BAD_ARGUMENT'));
-  expect((await errorOf(clientOf([node]).entries({ key: 'key' }))).code).toBe('BAD_ARGUMENT');
-  expect(node.requests).toHaveLength(1);
 });
 
 test.each<object>([

@@ -118,6 +118,8 @@ describe('append', () => {
     while (cluster.requests.length === 0) await new Promise(setImmediate);
     expect(await ended(appended)).toEqual({
       index: 1,
+      term: 1,
+      createdAt: 0,
       hash: '',
       log: { key: 'k', value: { value: 'v', nonce: 1 } },
     });
@@ -140,16 +142,12 @@ describe('append', () => {
     expect([getEventListeners(never.signal, 'abort').length, jest.getTimerCount()]).toEqual([0, 0]);
   });
 
-  test.each([
-    ['one request', true, 1],
-    ['a request for each, without a pause, at a node of 0.4.0', false, 51],
-  ])('behind 50 conflicts is stored after %s', async (_, knowsSkip, requests) => {
+  test('behind 50 conflicts is stored after one request', async () => {
     const { cluster, log } = setUp();
-    cluster.knowsSkip.fill(knowsSkip);
     const calls = Promise.allSettled(values(51).map((value) => log.append('k', value, { ifLast: 0 })));
     void log.append('other', 'last');
-    await jest.advanceTimersByTimeAsync(2 * requests);
-    expect([cluster.log, cluster.requests.length]).toEqual([['v0', 'last'], requests]);
+    await jest.advanceTimersByTimeAsync(2);
+    expect([cluster.log, cluster.requests.length]).toEqual([['v0', 'last'], 1]);
     expect((await calls).slice(1)).toMatchObject(
       values(50).map(() => ({ reason: { code: 'CONDITION_FAILED', lastIndex: 1 } })),
     );
@@ -169,14 +167,6 @@ describe('append', () => {
       ['x', 'y', 'a', 'b', 'c'],
       ['x', 'a'],
     ]);
-  });
-
-  test('sends one log at a time to a node that was downgraded to an earlier release', async () => {
-    const { cluster, log } = setUp();
-    await ended(Promise.all(values(2).map((value) => log.append('k', value))));
-    cluster.isEarlier.fill(true);
-    await ended(Promise.all(['a', 'b', 'c'].map((value) => log.append('k', value))));
-    expect(cluster.requests).toEqual([values(2), ['a'], ['b'], ['c']]);
   });
 
   test('goes to the leader among the endpoints, once a follower has answered', async () => {

@@ -160,24 +160,22 @@ test.each([
   [409, 'CHANGE_REFUSED', 0],
   [507, 'STORE_FULL', 0],
 ])('a put that is refused with %i %s is not tried again', async (status, code, uncertain) => {
-  const refusing = await fake((_, answer) => refuse(answer, status, code, { lastIndex: 4 }));
+  const refusing = await fake((_, answer) => refuse(answer, status, code, { refused: true }));
   const call = clientOf([refusing]).appendMany([{ key: 'a', value: '', kv: 'put', ifIndex: 0 }]);
   expect(await errorOf(call)).toMatchObject({ code, uncertain });
   expect(refusing.requests).toHaveLength(1);
 });
 
-test.each([{ lastIndex: 4 }, { refused: true }])(
-  'a put in a batch that stays in doubt by %j fails alone',
-  async (fields) => {
-    const answers = ['', { error: { code: 'UNKNOWN_OUTCOME', message: 'in doubt', ...fields } }, entry(5)];
-    const headers = { 'mokka-role': 'leader', 'mokka-since': 'mark' };
-    const mock = () => Promise.resolve(new Response(JSON.stringify(answers.shift()), { headers }));
-    const pairs = connect({ endpoints: node.url, fetch: mock }).kv();
-    expect(
-      await Promise.all([errorOf(pairs.put('a', '', { ifIndex: 0 })), pairs.put('b', '')]),
-    ).toMatchObject([{ code: 'UNKNOWN_OUTCOME' }, { index: 5 }]);
-  },
-);
+test('a put in a batch that stays in doubt fails alone', async () => {
+  const answers = ['', { error: { code: 'UNKNOWN_OUTCOME', message: 'in doubt', refused: true } }, entry(5)];
+  const headers = { 'mokka-role': 'leader', 'mokka-since': 'mark' };
+  const mock = () => Promise.resolve(new Response(JSON.stringify(answers.shift()), { headers }));
+  const pairs = connect({ endpoints: node.url, fetch: mock }).kv();
+  expect(await Promise.all([errorOf(pairs.put('a', '', { ifIndex: 0 })), pairs.put('b', '')])).toMatchObject([
+    { code: 'UNKNOWN_OUTCOME' },
+    { index: 5 },
+  ]);
+});
 
 test('behind a proxy that drops the query, get returns no other pair, and list ends', async () => {
   const page = { pairs: [{ key: 'a', value: '', index: 1 }], next: 'a', index: 1 };

@@ -241,7 +241,7 @@ test('a late batch is not sent to another node that has made no offer', async ()
 });
 
 test.each<[string, () => Response]>([
-  ['a node of 0.5.0 behind a balancer', () => refusal(404, 'BAD_COMMAND')],
+  ['a proxy that does not know the path', () => refusal(404, 'BAD_COMMAND')],
   ['a proxy that allows only GET', () => new Response('<html>', { status: 403 })],
   ['a proxy that fails', () => new Response('', { status: 502 })],
   ['another server', () => Response.json({})],

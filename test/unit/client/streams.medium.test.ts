@@ -48,7 +48,7 @@ async function inStream(more: (log: ReturnType<typeof connect>) => Promise<unkno
   await log.close();
 }
 
-/** The node sends no Mokka-Keep-Open, like one of 0.4.0, or this other one. */
+/** The node sends no Mokka-Keep-Open, or this other one. */
 function hideOffer(other?: string): void {
   const writeHead = Reflect.get(ServerResponse.prototype, 'writeHead');
   jest.spyOn(ServerResponse.prototype, 'writeHead').mockImplementation(function (

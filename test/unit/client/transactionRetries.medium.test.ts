@@ -150,17 +150,3 @@ test('concurrent transactions share a request that goes on after a conflict', as
     ['return=minimal', ['loses']],
   ]);
 });
-
-test.each<[string, (tx: Transaction) => unknown]>([
-  ['its commit', (tx) => tx.append('a', '')],
-  ['latest', (tx) => tx.latest('a')],
-])('at a node of an earlier release, %s fails with CHANGE_REFUSED', async (_, use) => {
-  const detail = 'key Invalid input; value Invalid input; Unrecognized keys: "logs", "conditions"';
-  const node = await fake(({ method }, answer) =>
-    method === 'GET' ? respond(answer, 200, entry(1)) : refuse(answer, 400, 'BAD_ARGUMENT', { detail }),
-  );
-  expect(await errorOf(clientOf([node]).transaction(use))).toMatchObject({
-    code: 'CHANGE_REFUSED',
-    message: expect.stringContaining('has no transactions') as string,
-  });
-});

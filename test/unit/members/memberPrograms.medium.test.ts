@@ -37,17 +37,17 @@ beforeEach(async () => {
   data = realpathSync(temporaryFolder());
   environment = { DATA_DIR: data, INDEX: '1' };
   api = new FakeMemberApi();
-  socket = await openNode(1, true);
+  socket = await openNode(1);
 });
 afterEach(async () => {
   await socket.stop();
 });
 
-/** Opens the socket of a node, which knows of members or, as one of release 0.2.0, does not. */
-function openNode(node: number, knowsMembers: boolean): Promise<CommandSocket> {
+/** Opens the socket of a node. */
+function openNode(node: number): Promise<CommandSocket> {
   const directory = join(data, `node-${node}`);
   mkdirSync(directory);
-  const commands = [...COMMANDS, ...(knowsMembers ? memberCommands(api) : [])];
+  const commands = [...COMMANDS, ...memberCommands(api)];
   return CommandSocket.open(directory, { node: new FakeNode(), commands }, (error) => {
     throw error;
   });
@@ -136,16 +136,6 @@ test('a change that the cluster refuses is reported with status 18', async () =>
   const error = { code: 'CHANGE_REFUSED', message: 'another change is under way' };
   const { stdout = '' } = await run('members', '--json');
   expect(JSON.parse(stdout)).toEqual({ command: 'members', ok: false, error });
-});
-
-test('the error for a node of an earlier release says that it runs one', async () => {
-  const earlier = await openNode(0, false);
-  for (const words of [['members'], ['remove_member', '2']] as const) {
-    const [name, ...rest] = words;
-    const { status, stderr } = await run(name, ...rest, '--node', '0');
-    expect([status, stderr]).toEqual([2, expect.stringMatching(/runs a release before 0.3.0/)]);
-  }
-  await earlier.stop();
 });
 
 test('the error for a node that does not run names its directory', async () => {

@@ -6,11 +6,7 @@ import { ENTRIES_TYPE } from '../../../../src/client/transports/Transport';
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 import { encodePoint, GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { RECEIPT_BYTES, Receipts } from '../../../../src/entry/Receipts';
-import {
-  BACKUP_OLD_NODE_TRIES,
-  REMEMBERED_PUSHES_MAX,
-  TRANSFER_FIRST_DEADLINE_MS,
-} from '../../../../src/limits';
+import { REMEMBERED_PUSHES_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../../../src/limits';
 import { headOf } from '../../../support/storage/backupFixture';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 
@@ -102,12 +98,6 @@ test.each([
 test('a page that is trimmed fails at once with TRIMMED', async () => {
   const trimmed = { status: 410, body: JSON.stringify({ code: 'TRIMMED', detail: 'trimmed', floor: 2 }) };
   await expect(answering(trimmed, PAGE).read(1, { head })).rejects.toMatchObject({ code: 'TRIMMED' });
-});
-
-test('a node of an earlier release is tried a few times, and then the needed release is named', async () => {
-  const old = Array<Answer>(BACKUP_OLD_NODE_TRIES).fill(refusal(404, 'BAD_COMMAND', 'see /openapi.json'));
-  expect(await answering(...old.slice(1), HEAD).head(false)).toEqual(head);
-  await expect(answering(...old, HEAD).head(false)).rejects.toThrow('before 0.8.0');
 });
 
 describe('the time for retries', () => {

@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { backupSourceOf } from '../../../../src/cli/backups/backupSource';
 import { HEAD, LOCATE, PAGE, UNCONFIRMED } from '../../../../src/cli/commands/backupCommands';
 import { NodeClient } from '../../../../src/cli/local/NodeClient';
-import { RequestError } from '../../../../src/errors';
 import { SEGMENT_WRITE_BYTES } from '../../../../src/storage/StoreLimits';
 import { loneMember, nodesOfEachTest } from '../../../support/embedded/startedNodes';
 
@@ -28,13 +27,6 @@ test('a local backup reads a segment itself, and requests a page only for a chec
   const [fromNode] = await source.read(2, { head, check: () => null });
   expect(request.mock.calls.flat()).toEqual([`${LOCATE} 2`, `${PAGE} 2`]);
   expect(fromFile).toEqual(fromNode);
-});
-
-test('a node of an earlier release is asked only once to locate entries, and then for pages', async () => {
-  const { source, head, request } = await openSource();
-  request.mockRejectedValueOnce(new RequestError('BAD_COMMAND', 'there is no command'));
-  for (const from of [1, 2]) expect((await source.read(from, { head }))[0]?.index).toBe(from);
-  expect(request.mock.calls.flat()).toEqual([`${LOCATE} 1`, `${PAGE} 1`, `${PAGE} 2`]);
 });
 
 test('a confirmed backup requests a head that the leader confirms', async () => {

@@ -98,7 +98,7 @@ test.each(['backup_page', 'backup_page 0', 'backup_page 1 2', 'backup_page x', '
   },
 );
 
-test('a head with transactions is given to today’s program, and earlier programs are told the release', async () => {
+test('a head with transactions reaches the program with those features', async () => {
   const plain = logOf(entries);
   const features = { hasPairs: true, hasTransactions: true } as const;
   const head: CommittedLog['head'] = async (confirmed) => {
@@ -107,10 +107,6 @@ test('a head with transactions is given to today’s program, and earlier progra
   };
   const client = clientOf({ ...plain, head });
   expect(await backupSourceOf(client, 'confirmed').head(true)).toEqual({ ...headOf(entries), ...features });
-  for (const line of ['backup_head', 'backup_head pairs'])
-    await expect(client.request(line)).rejects.toThrow(
-      'has transactions: take the backup with mokka-cluster 0.6.0',
-    );
 });
 
 test('no prompt has these commands, and no list shows them', async () => {
@@ -129,8 +125,4 @@ test('only a backup of all has the entries that are not known to be committed', 
   const all = backupSourceOf(client, 'all');
   expect([await all.head(true), all.mayChange]).toEqual([headOf(entries), true]);
   expect(encodeEntries(await all.read(5, REQUEST))).toEqual(encodeEntries(entries.slice(4)));
-});
-
-test('a backup of all from a node of an earlier release names the release that it needs', async () => {
-  await expect(backupSourceOf(clientOf(logOf(entries)), 'all').head(true)).rejects.toThrow('before 0.4.0');
 });

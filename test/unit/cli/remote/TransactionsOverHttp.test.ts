@@ -47,12 +47,6 @@ test.each([
   ['a final refusal after a lost answer', [lost, refused(true)], 14, { condition: 0, key: 'k', final: true }],
   ['another refusal after a lost answer', [lost, refused(false)], 5, { code: 'UNKNOWN_OUTCOME' }],
   ['another refusal of the first try', [refused(false)], 14, { condition: 0, final: false }],
-  [
-    'the answer of an earlier release',
-    [(answer: ServerResponse) => refuse(answer, 404, 'BAD_COMMAND', { detail: '/openapi.json lists them' })],
-    18,
-    { message: expect.stringContaining('a release before 0.6.0') as string },
-  ],
 ])('%s has its true outcome', async (_, tries, status, error) => {
   expect(await run(tries)).toMatchObject({ status, answer: { error } });
 });

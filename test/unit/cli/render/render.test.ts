@@ -89,12 +89,12 @@ describe('an entry', () => {
 describe('info', () => {
   test('shows the leader, and a line for each peer without its public key', () => {
     const text = renderInfo(info, WIDE);
-    expect(text).toContain('node            0 (leader)\nleader          node 0\n');
+    expect(text).toContain('node            0 (leader)\nversion         unknown\nleader          node 0\n');
     expect(text).toContain('peer 1 at 127.0.0.1:2001 connected, holds 12\n');
     expect(text).toContain('peer 2 at 127.0.0.1:2002 unreachable: refused');
   });
 
-  test('has the version of each member, where the node reports them', () => {
+  test('has the version of each member', () => {
     const [first, second] = info.peers;
     if (first === undefined || second === undefined) throw new Error('two peers');
     const peers = [
@@ -105,7 +105,6 @@ describe('info', () => {
     expect(text).toContain('\nversion         0.3.0\n');
     expect(text).toContain('peer 1 at 127.0.0.1:2001 connected, version 0.2.0, holds 12\n');
     expect(text).toContain('peer 2 at 127.0.0.1:2002 unreachable, version unknown: refused');
-    expect(renderInfo(info, WIDE)).not.toContain('version');
   });
 
   test('has the level of the cluster where it is above 0', () => {

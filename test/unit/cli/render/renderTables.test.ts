@@ -52,9 +52,9 @@ test('status has one line per member, with role, reachability, lag and clock', (
     style(120),
   );
   expect(text.split('\n').map((line) => line.replaceAll(/ {2,}/g, ' | '))).toEqual([
-    'node 0 | leader | reachable | up to date | clock +0 ms | 127.0.0.1:2000',
-    'node 1 | follower | reachable | 12 behind | clock -3 ms | 127.0.0.1:2000',
-    'node 2 | unknown | unreachable | lag unknown | clock unknown | 127.0.0.1:2000 | refused',
+    'node 0 | leader | reachable | up to date | clock +0 ms | unknown | 127.0.0.1:2000',
+    'node 1 | follower | reachable | 12 behind | clock -3 ms | unknown | 127.0.0.1:2000',
+    'node 2 | unknown | unreachable | lag unknown | clock unknown | unknown | 127.0.0.1:2000 | refused',
   ]);
 });
 

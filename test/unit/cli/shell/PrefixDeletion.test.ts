@@ -17,9 +17,7 @@ class PairNode implements Pick<CommandRunner, 'run'> {
   readonly interrupt = new AbortController();
   index = 5;
   identity: string | null = 'a'.repeat(32);
-  version = '0.10.0';
   readonly signals: (AbortSignal | undefined)[] = [];
-  peerVersion: string | null = '0.6.0';
   beforePage: (after: string) => void = () => undefined;
   beforeDelete: (key: string) => Promise<void> | void = () => undefined;
 
@@ -30,8 +28,7 @@ class PairNode implements Pick<CommandRunner, 'run'> {
   run: CommandRunner['run'] = async ({ command, given }, signal) => {
     this.signals.push(signal);
     const { identity, pairs, index } = this;
-    if (command.name === 'info')
-      return { identity, version: this.version, peers: [{ version: this.peerVersion }] };
+    if (command.name === 'info') return { identity };
     const words = given as PairWords;
     const { key, after = '', ifIndex } = words;
     if (command.name === 'kv list') {
@@ -100,14 +97,9 @@ test('a delete by prefix sends no delete to a cluster that was restored during t
   expect([output, node.deletes]).toMatchObject([{ code: 'POSITION_FOREIGN' }, []]);
 });
 
-test.each([
-  ['0.6.0', 'a'.repeat(32)],
-  ['0.5.0', undefined],
-  [null, undefined],
-])('beside a member of the version %s, each delete has the identity %s', async (version, identity) => {
-  node.peerVersion = version;
+test('each delete has the cluster’s identity', async () => {
   await node.delete();
-  expect(node.deletes.map((each) => each.identity)).toEqual(Array(5).fill(identity));
+  expect(node.deletes.map((each) => each.identity)).toEqual(Array(5).fill(node.identity));
 });
 
 test.each([
@@ -160,12 +152,6 @@ test.each([
 test('a delete by prefix goes on at a node that does not know its cluster yet', async () => {
   node.beforePage = () => (node.identity = null);
   expect(await node.delete()).toMatchObject({ result: { deleted: 5 } });
-});
-
-test('a node of 0.5.0 gets no identity, although its peers are newer', async () => {
-  node.version = '0.5.0';
-  await node.delete();
-  expect(node.deletes.map((each) => each.identity)).toEqual(Array(5).fill(undefined));
 });
 
 test('when the node is lost, only the deletes that were sent are uncertain', async () => {

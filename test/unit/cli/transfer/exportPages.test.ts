@@ -15,9 +15,8 @@ const PAGE = 10;
 class ChangingLog implements ExportClient {
   floor = 0;
   lag = 0;
-  level = 0;
   /** The indexes of the pairs, which are their keys too; null: the node's release has none. */
-  puts: number[] | null = null;
+  puts: number[] | null = [];
   identity = 'a';
   pages = 0;
   onRequest: () => void = () => undefined;
@@ -28,7 +27,6 @@ class ChangingLog implements ExportClient {
     Promise.resolve({
       committedIndex: this.last - this.lag,
       identity: this.identity,
-      level: this.level,
     } as NodeInfo);
 
   get: ExportClient['get'] = async (index) => {
@@ -167,7 +165,7 @@ test('an export from a node that has just started reads the cluster that the nod
 
 describe('an export of a trimmed log with pairs', () => {
   const withPairs = (floor = 20): ChangingLog =>
-    Object.assign(new ChangingLog(22), { floor, level: 2, puts: [3, 20, 21] });
+    Object.assign(new ChangingLog(22), { floor, puts: [3, 20, 21] });
 
   test.each<[Partial<Selection>, number[]]>([
     [{}, [3, 20, 21, 22]],
@@ -203,7 +201,7 @@ describe('an export of a trimmed log with pairs', () => {
     const pairs = [{ key: 'k', value: '', index: 1, createdAt: 1, ttlMs: 1000 }];
     const write = jest.fn(() => Promise.resolve());
     const read: ReadPairs = () => Promise.resolve({ pairs, next: null, index: 1, identity: null });
-    await exportPairs(read, { floor: 1, identity: null, level: 3 }, write);
+    await exportPairs(read, { floor: 1, identity: null }, write);
     expect(write).toHaveBeenCalledWith([expect.objectContaining({ kv: 'put', ttlMs: 1000 })]);
   });
 

@@ -46,10 +46,8 @@ test.each([
 
 test.each([
   ['User-Agent: curl/8.5.0', 'curl'],
-  ['prefer: ordered, return=minimal; mokka-session', 'client'],
   ['prefer: answers=late, answers=early', 'client'],
   ['prefer: ordered, return=minimal', 'other'],
-  ['prefer: ordered; mokka-session', 'other'],
 ])('the program that sends %s counts as %s', (head, program) => {
   expect(senderWith(head).program).toBe(program);
 });
@@ -124,10 +122,6 @@ test.each<[Partial<Sender>, keyof typeof WAYS, number | null]>([
   [{ proxy: 'nginx', program: 'curl' }, 'waits for the head', null],
   [{ proxy: 'nginx', program: 'curl' }, 'sends single lines', 10_000],
   [{ proxy: 'nginx', program: 'curl', length: LONG }, 'waits after two lines', null],
-  [{ proxy: 'nginx', program: 'client' }, 'waits after one line', 0],
-  [{ proxy: 'nginx', program: 'client', length: LONG }, 'sends 128 kbit/s', 500],
-  [{ proxy: 'nginx', program: 'client', length: LONG }, 'sends 1 Mbit/s', null],
-  [{ proxy: 'nginx', program: 'client', length: 330_000 }, 'halves 256 kbit/s after 5 s', 5500],
 ])('a sender %j that %s gets an early answer after %p ms', (fields, way, expected) => {
   const { sender, body, receive } = bodyOf(fields);
   let lines = 0;

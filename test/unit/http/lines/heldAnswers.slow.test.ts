@@ -167,9 +167,9 @@ test('held answers release their memory when the client is gone', async () => {
   await served;
 });
 
-test('a slow batch of the client of 0.4.0 gets spaces, and its end is not stored if a part is missing', async () => {
+test('a slow batch of the client gets spaces, and its end is not stored if a part is missing', async () => {
   const start = `{"key":"k","value":"intact"}\n{"key":"k","value":"begins`;
-  const client = { prefer: 'ordered, return=minimal', 'mokka-session': '00000000000000aa' };
+  const client = { prefer: 'ordered, return=minimal, answers=late', 'mokka-session': '00000000000000aa' };
   const { body, head } = post({ ...CADDY, ...client, 'content-length': start.length + GO_DISCARD_BYTES + 1 });
   body.write(start);
   const answer = await head;

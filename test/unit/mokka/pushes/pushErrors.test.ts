@@ -27,12 +27,11 @@ test.each([
     ),
   ],
 ])('a write in doubt that is refused for %s is not retried', (_, error) => {
-  // Commands of earlier releases would take `lastIndex` or `floor` for a certain refusal.
   expect(asJson(error)).toEqual({ code: 'UNKNOWN_OUTCOME', refused: true });
   expect(staysInDoubt(asJson(error))).toBe(true);
 });
 
-test('a put in doubt that is refused for ifIndex keeps its lastIndex, for earlier clients', () => {
+test('a put in doubt that is refused for ifIndex keeps its lastIndex', () => {
   expect(asJson(secondTry('ifIndex'))).toEqual({ code: 'UNKNOWN_OUTCOME', refused: true, lastIndex: 5 });
 });
 
