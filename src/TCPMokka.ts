@@ -8,9 +8,8 @@ import { StartError } from './errors';
 import { leaveUncaught } from './mokka/NodeEvents';
 import { lowestVersionAt } from './mokka/members/ClusterLevel';
 import { warmUpVoting } from './mokka/MokkaNode';
-import { CONSUMERS, GUARD_TRIMS } from './mokka/privateMembers';
 import type { LinkState } from './mokka/status/NodeView';
-import { ReplicatedMokka, type JoiningSettings, type ReplicatedMokkaSettings } from './mokka/ReplicatedMokka';
+import { ReplicatedMokka, type ReplicatedMokkaSettings } from './mokka/ReplicatedMokka';
 import { descriptorWarning } from './system/systemErrors';
 import { helloOf } from './transport/hello';
 import { Link, type LinkIdentity } from './transport/Link';
@@ -38,10 +37,8 @@ type TextLogger = ILoggerInterface & { child?(fields: object): TextLogger };
 export type TCPMokkaSettings = ReplicatedMokkaSettings & LinkSettings;
 
 /** @throws StartError BAD_CONFIG */
-function listenAddressOf(
-  settings: TCPMokkaSettings | (JoiningSettings & LinkSettings),
-): ListenAddress | null {
-  const { address, members = [], listenAddress } = settings;
+function listenAddressOf(settings: TCPMokkaSettings): ListenAddress | null {
+  const { address, members, listenAddress } = settings;
   if (listenAddress === undefined) return null;
   return readListenAddress(listenAddress, [address, ...members], {
     source: 'settings',
@@ -75,13 +72,17 @@ export class TCPMokka extends ReplicatedMokka {
   private readonly identity: LinkIdentity & Pick<NodeCertificate, 'tlsOptions'>;
   private readonly refusals = new RefusalLog((message) => this.loggerOf('refused').error(message));
   /** @internal */
-  private readonly [CONSUMERS] = this[GUARD_TRIMS]((node) => new NodeConsumers(node));
+  private readonly nodeConsumers = this.guardTrims((node) => new NodeConsumers(node));
 
   /**
-   * @param settings may be those of 0.1.0, with an `index` in place of `members`.
    * @throws StartError BAD_CONFIG; BAD_KEY when secretKey is no key, or not that of `address`.
    */
-  constructor(settings: TCPMokkaSettings | (JoiningSettings & LinkSettings)) {
+  constructor(settings: TCPMokkaSettings) {
+    if (!Array.isArray(settings.members))
+      throw new StartError(
+        'BAD_CONFIG',
+        'a node needs `members`: the addresses of all members, in the order of INDEX',
+      );
     const { tlsOptions, secureContext, signingKey } = makeNodeCertificate(settings.secretKey);
     if (!settings.address.endsWith(signingKey))
       throw new StartError(
@@ -107,7 +108,7 @@ export class TCPMokka extends ReplicatedMokka {
   }
 
   override get served(): ServedNode {
-    return { ...super.served, consumers: this[CONSUMERS] };
+    return { ...super.served, consumers: this.nodeConsumers };
   }
 
   /**
@@ -247,12 +248,10 @@ export class TCPMokka extends ReplicatedMokka {
   }
 
   private join(node: NodeModel): void {
-    if (this.isNamedByPeers) this.reconnectAll();
     if (this.listener !== null) this.link(node);
   }
 
   private leave(node: NodeModel): void {
-    if (this.isNamedByPeers) this.reconnectAll();
     const link = this.sockets.get(node.address);
     if (link?.peer.publicKey !== node.publicKey) return;
     void link.close();
@@ -262,22 +261,13 @@ export class TCPMokka extends ReplicatedMokka {
     if (other !== undefined) this.link(other);
   }
 
-  /**
-   * For earlier releases, whose settings list no members: each join or leave then changes the cluster's name.
-   * So all connections are made again, with the new name.
-   */
-  private reconnectAll(): void {
-    this.listener?.dropConnections('the cluster has changed');
-    for (const link of this.sockets.values()) link.reconnect('the cluster has changed');
-  }
-
   private memberOf(signingKey: string): string | null {
     for (const publicKey of this.nodes.keys()) if (signingPart(publicKey) === signingKey) return publicKey;
     return null;
   }
 
   /**
-   * A logger whose records have this `event`. For earlier releases: the text stays the only argument of a
+   * A logger whose records have this `event`. The text stays the only argument of a
    * call, because a program's own logger may take nothing else, as in Mokka's interface.
    */
   private loggerOf(event: string): TextLogger {

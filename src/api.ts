@@ -368,7 +368,6 @@ export interface StoredPages extends AsyncGenerator<readonly Entry[], void, unde
 export interface StoredLogs {
   get(index: number): Promise<Entry | null>;
   page(options?: PageOptions): Promise<StoredPage>;
-  latest(key: string): Promise<Entry | null>;
   history(key: string, options?: HistoryOptions): Promise<StoredHistory>;
   follow(options?: PageFollowOptions): StoredPages;
   /**
@@ -524,12 +523,7 @@ export interface TrimApi {
    * BUSY, NODE_UNREACHABLE, CHANGE_REFUSED (a consumer needs some of these logs, and `force` is not set). It
    * may be trimmed: UNKNOWN_OUTCOME.
    */
-  trim(
-    index: number,
-    // For earlier releases: a program may pass or declare a second argument of its own, as `map` does.
-    // TypeScript refuses that for a type whose fields are all optional. The empty record prevents this.
-    options?: { readonly force?: boolean | undefined } & Record<never, never>,
-  ): Promise<Trimmed>;
+  trim(index: number, options?: { readonly force?: boolean | undefined }): Promise<Trimmed>;
 }
 
 /** @internal Selects consumers. */
@@ -636,29 +630,17 @@ export interface MemberApi {
 export interface ServedNode extends ClusterNode {
   readonly logApi: PushApi & PushMarks;
   readonly storedLogs: StoredLogs;
-  /**
-   * Lists and changes members. If a program implements this interface itself and omits the field, members
-   * cannot be shown or changed over HTTP.
-   */
-  readonly memberApi?: MemberApi;
-  /**
-   * @internal Reads pairs. Missing in a node object that a program has implemented itself. That object has no
-   * pairs and would store a put as a plain append.
-   */
-  readonly pairs?: NodePairs;
-  /**
-   * @internal Stores and checks transactions. Missing in a node object that a program has implemented itself.
-   */
-  readonly transactions?: NodeTransactions;
-  /** @internal Restarts the TTLs of pairs. Missing in a node object that a program has implemented itself. */
-  readonly renewals?: RenewalApi;
-  /** @internal Reports consumers. Missing in a node object that a program has implemented itself. */
-  readonly consumers?: ConsumerApi;
-  /** @internal Serves backups. Missing in a node object that a program has implemented itself. */
-  readonly backedUpLog?: () => BackedUpLog;
-  /**
-   * @internal Stores pushes in order. Missing in a node object that a program has implemented itself. The
-   * header `Prefer: ordered` is then not applied.
-   */
-  readonly orderedApi?: OrderedPushes & { readonly leads: boolean };
+  readonly memberApi: MemberApi;
+  /** @internal */
+  readonly pairs: NodePairs;
+  /** @internal */
+  readonly transactions: NodeTransactions;
+  /** @internal */
+  readonly renewals: RenewalApi;
+  /** @internal */
+  readonly consumers: ConsumerApi;
+  /** @internal */
+  readonly backedUpLog: () => BackedUpLog;
+  /** @internal Stores pushes in order. */
+  readonly orderedApi: OrderedPushes & { readonly leads: boolean };
 }

@@ -238,8 +238,7 @@ const FILE_EXIT_STATUS = {
  * other commands.
  */
 export class FileError extends Error {
-  // For earlier releases, in which this error had the name BackupError.
-  override readonly name = 'BackupError';
+  override readonly name = 'FileError';
   readonly exitStatus: number;
   constructor(
     readonly code: FileErrorCode,

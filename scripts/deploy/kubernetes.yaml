@@ -86,7 +86,7 @@ spec:
             - { name: NODE_KEY_FILE, value: /etc/mokka-cluster-key/node.key }
             - { name: DATA_DIR, value: /var/lib/mokka-cluster }
             # At its start, a pod's name may still lead to its previous address, or to none. With IPv6: '[::]'.
-            - { name: LISTEN_ADDRESS, value: 0.0.0.0 }
+            - { name: MOKKA_LISTEN_ADDRESS, value: 0.0.0.0 }
           ports: [{ name: http, containerPort: 2100 }]
           # A start may take ten minutes, for example to convert the store of an earlier release.
           startupProbe:

@@ -15,7 +15,6 @@ import { pairsOverHttp, type ExportedLog } from '../cli/transfer/exportPairs';
 import { exportPresentPairs } from '../cli/transfer/exportPresentPairs';
 import { withEnding } from '../cli/transfer/transferErrors';
 import type { KeyOptions, LogClient } from '../client';
-import { CALLS } from '../client/LogClient';
 import { PairPages } from '../client/pairs/PairPages';
 import { keyBytes } from '../entry/payload';
 import { TRANSFER_DEADLINE_MS, TRANSFER_FIRST_DEADLINE_MS } from '../limits';
@@ -96,7 +95,7 @@ async function writePairs(client: LogClient, keys: KeyOptions, progress: Shell['
   await client.info({ deadline: TRANSFER_FIRST_DEADLINE_MS }).catch((thrown: unknown) => {
     throw withEnding(thrown, 'nothing was exported');
   });
-  await exportPresentPairs(new PairPages(client[CALLS], keys, {}), {
+  await exportPresentPairs(new PairPages(client.calls, keys, {}), {
     write,
     onProgress: (text) => {
       if (!process.stdout.isTTY) progress.show(text);

@@ -4,7 +4,7 @@
  */
 import { dirname, join, resolve } from 'node:path';
 import { isIPv6 } from 'node:net';
-import type { Values } from '../cli/shell/parseOptions';
+import { badArgument, type Values } from '../cli/shell/parseOptions';
 import { defineProgram } from '../cli/shell/Program';
 import { DEFAULT_START_PORT } from '../config/ClusterConfig';
 import { quote } from '../config/input/faults';
@@ -14,7 +14,6 @@ import { parseHost, PORT_MAX } from '../config/members/Member';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { makeNewMember } from '../config/newMember';
 import { CLUSTER_FILE_NAME, type MemberWithKeys, writeCluster } from '../config/writeCluster';
-import { StartError } from '../errors';
 import { escapeControls } from '../text/escapeControls';
 import { MEMBERS_MAX } from '../limits';
 
@@ -60,7 +59,6 @@ const OPTIONS = {
 
 export const program = defineProgram(USAGE, {
   options: OPTIONS,
-  npmError: badArgument,
   run: (values, _words, { errIsTerminal }) => {
     const printsKeys = (values.out ?? values.join) === undefined;
     return { lines: genKeys(values), warnings: printsKeys && errIsTerminal === true ? HOW_TO_USE : [] };
@@ -177,9 +175,4 @@ function readHost(text: string): string {
 
 function readWholeNumber(text: string): number | null {
   return /^(0|[1-9]\d*)$/.test(text) ? Number(text) : null;
-}
-
-/** For earlier releases: this program's code for a wrong value is BAD_CONFIG. */
-function badArgument(message: string): StartError {
-  return new StartError('BAD_CONFIG', message);
 }

@@ -3,7 +3,7 @@ import type { MemberStatus, NodeInfo } from '../api';
 import { NodeClient } from '../cli/local/NodeClient';
 import { stdoutJson } from '../cli/process/stdoutJson';
 import { NODE_OPTION, nodeNumber } from '../cli/shell/chosenNode';
-import { defineProgram } from '../cli/shell/Program';
+import { defineProgram, JSON_OPTION } from '../cli/shell/Program';
 import { readConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { isLive, readyChecks } from '../http/routes/probeRoutes';
@@ -22,9 +22,8 @@ export const program = defineProgram(USAGE, {
       help: 'check only that the process and its store work (/livez), even without a quorum',
     },
     ...NODE_OPTION,
-    json: { type: 'boolean', help: 'print the result as one line of JSON' },
+    ...JSON_OPTION,
   },
-  hasTextErrors: true,
   run: async ({ live = false, node, json = false }, _words, { env }) => {
     const index = nodeNumber(node ?? env['INDEX'] ?? '0');
     const { http, dataDirectory } = readConfig({ ...env, INDEX: String(index) });

@@ -64,7 +64,7 @@ export const program = defineProgram(USAGE, {
   },
 });
 
-/** For earlier releases, the output for a whole file keeps its two lines. */
+/** The output for a whole file, which has no series to describe. */
 function outputOfFile(restored: RestoredBackup, config: NodeConfig): Output {
   const others = otherMembers(config);
   const next = others === null ? '' : `; restore ${others} from this same file too, before any is started`;

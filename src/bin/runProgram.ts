@@ -22,7 +22,7 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
   try {
     if (listed !== undefined) checkCall(listed, call, shell);
     const program = await (listed?.load() ?? (await import('./oneCommand')).commandProgram(call, shell));
-    json &&= 'json' in program.options && program.hasTextErrors !== true;
+    json &&= 'json' in program.options;
     checkNpm(program, listed, args, shell.env);
     program.check?.();
     const { values, words, wantsHelp } = parseOptions(args, program.options);
@@ -80,7 +80,7 @@ function checkCall({ name, local }: ListedProgram, { leading, args }: Call, { en
 
 /** Fails if npm took one of the program's options for itself, as it does with those before `--`. */
 function checkNpm(
-  { options, npmMayTake = [], laterOptions = [], npmError = badArgument }: Program,
+  { options, npmMayTake = [], laterOptions = [] }: Program,
   listed: ListedProgram | undefined,
   args: readonly string[],
   env: NodeJS.ProcessEnv,
@@ -99,5 +99,5 @@ function checkNpm(
     (option) => !hasOption(args, option) && !harmless.includes(option),
   );
   const why = whyNpmTookOptions(script, missing, env, script === 'cli' && listed ? [listed.name] : []);
-  if (why !== null) throw npmError(why);
+  if (why !== null) throw badArgument(why);
 }

@@ -17,7 +17,7 @@ import { defineProgram, type Output } from '../cli/shell/Program';
 import { readConfig } from '../config/ClusterConfig';
 import { dataDirectoryOf } from '../config/input/dataDirectory';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
-import { readListenVariable } from '../config/members/listenAddress';
+import { LISTEN_VARIABLES, readListenVariable } from '../config/members/listenAddress';
 import { memberNumbers } from '../config/members/Member';
 import { badConfig } from '../config/input/faults';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
@@ -82,18 +82,10 @@ async function refuseTakenPorts(): Promise<void> {
   const numbers = memberNumbers(config);
   const { listenAddress, members } = config;
   const listen = listenAddress === undefined ? null : readListenVariable(listenAddress, members);
-  if (listen !== null && listen.port !== null) {
-    if (process.env['MOKKA_LISTEN_ADDRESS'] !== undefined)
-      throw badConfig('environment', [
-        {
-          path: 'MOKKA_LISTEN_ADDRESS',
-          message: 'must have no port here, since three nodes cannot share one',
-        },
-      ]);
-    // For earlier releases: this LISTEN_ADDRESS is another program's. The nodes must not inherit it.
-    delete process.env['LISTEN_ADDRESS'];
-    return refuseTakenPorts();
-  }
+  if (listen !== null && listen.port !== null)
+    throw badConfig('environment', [
+      { path: LISTEN_VARIABLES, message: 'must have no port here, since three nodes cannot share one' },
+    ]);
   for (const [slot, { host, port }] of members.entries())
     if ((numbers[slot] ?? NODES) < NODES) await requireFreePort(listen?.host ?? host, port, listen !== null);
 }

@@ -210,12 +210,9 @@ function fileWithin(directory: string, clusters: readonly string[]): string {
   const clusterFile = join(directory, CLUSTER_FILE_NAME);
   if (!isAbsent(clusterFile) && clusters.includes(foundersOf(readClusterFile(clusterFile)).fingerprint))
     return fileNamedBy(clusterFile);
-  const advice =
+  throw new StartError(
+    'BAD_CONFIG',
     `${JSON.stringify(directory)} does not belong to the demo cluster, so its cluster.json is needed to find the token file: ` +
-    'set CLUSTER_CONFIG as for the node, or give the token file with --file';
-  const path = resolve(directory, TOKENS_FILE_NAME);
-  if (isAbsent(path)) throw new StartError('BAD_CONFIG', advice);
-  // For earlier releases: they always used this file, and a node may be set to read it.
-  console.error(escapeControls(`warning: the nodes may not read ${path}. ${advice}`));
-  return path;
+      'set CLUSTER_CONFIG as for the node, or give the token file with --file',
+  );
 }

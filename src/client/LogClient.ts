@@ -26,18 +26,15 @@ import type {
   AppendOptions,
   ConnectArguments,
   EntriesOptions,
-  HistoryOptions,
   FollowOptions,
+  HistoryOptions,
   LogEntry,
   LogHistory,
   LogPage,
   NewLog,
   NodeInfo,
-  OrOwnIdentity,
-  PageOptions,
   RequestOptions,
   ScanOptions,
-  StreamOptions,
   Trimmed,
   TrimOptions,
 } from './contract';
@@ -56,21 +53,6 @@ import { PAGE_LOGS_DEFAULT } from './sharedLimits';
 import type { Transaction, TransactionOptions, TransactionResult } from './transactionContract';
 import { Transactions } from './transactions/Transactions';
 import { transportOf } from './transports/TransportChoice';
-
-/**
- * The key of a client's private ClientCalls. Private members have symbols as keys, so that they cannot
- * collide with the members of a program's subclass. A field with `#` would fail in a client that is wrapped
- * in a Proxy.
- *
- * @internal
- */
-export const CALLS = Symbol('calls');
-/** @internal The key of a client's private GetQueue. */
-export const GETS = Symbol('gets');
-/** @internal The key of a client's private Transactions. */
-export const TRANSACTIONS = Symbol('transactions');
-/** @internal The key of a client's private Locks. */
-export const LOCKS = Symbol('locks');
 
 const TRIM = {
   path: '/v1/trim',
@@ -96,13 +78,13 @@ const busyNodes = new BusyNodes();
  */
 export class LogClient {
   /** @internal */
-  private readonly [CALLS]: ClientCalls;
+  readonly calls: ClientCalls;
   /** @internal */
-  private readonly [GETS]: GetQueue;
+  readonly gets: GetQueue;
   /** @internal */
-  private readonly [TRANSACTIONS]: Transactions;
+  readonly transactions: Transactions;
   /** @internal */
-  private readonly [LOCKS]: Locks;
+  readonly locks: Locks;
 
   /** Makes a client, as `connect` does. It sends nothing yet. @throws RequestError BAD_ARGUMENT */
   constructor(options: ConnectArguments);
@@ -133,16 +115,16 @@ export class LogClient {
     const sessionOf = (): string | Promise<string> =>
       (made ??= session === undefined ? randomSession() : namedSession(session));
     const sender = new AppendSender(nodes, sessionOf);
-    this[CALLS] = new ClientCalls(nodes, sender, {
+    this.calls = new ClientCalls(nodes, sender, {
       deadline,
       underWay,
       session,
       isStrict: requests !== undefined,
       trimmed: new TrimmedReads(trimmedAsMissing, requests === undefined ? 'connect' : maker),
     });
-    this[GETS] = new GetQueue(this[CALLS]);
-    this[TRANSACTIONS] = new Transactions(this[CALLS], this[GETS]);
-    this[LOCKS] = new Locks(this[CALLS], this[GETS]);
+    this.gets = new GetQueue(this.calls);
+    this.transactions = new Transactions(this.calls, this.gets);
+    this.locks = new Locks(this.calls, this.gets);
   }
 
   /**
@@ -153,7 +135,7 @@ export class LogClient {
    * reason, after which the log may have been stored.
    */
   append(key: string, value: string, options: AppendOptions = {}): Promise<LogEntry> {
-    return this[CALLS].append(key, value, options);
+    return this.calls.append(key, value, options);
   }
 
   /**
@@ -168,30 +150,29 @@ export class LogClient {
    * log.
    */
   async appendMany(
-    logs: Iterable<OrOwnIdentity<NewLog>> | AsyncIterable<OrOwnIdentity<NewLog>>,
+    logs: Iterable<NewLog> | AsyncIterable<NewLog>,
     options: AppendManyOptions = {},
   ): Promise<Appended> {
-    this[CALLS].check('appendMany', options);
+    this.calls.check('appendMany', options);
     if (!isIterable(logs))
       throw wrongType('appendMany takes an array or another iterable of { key, value }', logs);
-    const { deadline = this[CALLS].deadline, signal } = options;
-    const many = new ManyAppends(this[CALLS].appends, (log, resolve, reject) => {
+    const { deadline = this.calls.deadline, signal } = options;
+    const many = new ManyAppends(this.calls.appends, (log, resolve, reject) => {
       const kv = pairWriteOf(log);
       checkOptions(kv === undefined ? 'a log of appendMany' : 'a put or delete of appendMany', log);
       const { key, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex, ttlMs } = log;
-      // For earlier releases: `value` stays required in NewLog, since programs read it. But a delete may omit
-      // it.
+      // A delete may omit its value.
       const value = kv === 'delete' ? ((log as Partial<NewLog>).value ?? '') : log.value;
       const identity = kv === undefined ? undefined : identityOfLog(log);
       const since = log.since ?? ((idempotencyKey ?? nonce) === undefined ? undefined : options.since);
-      return this[CALLS].appendOf(
+      return this.calls.appendOf(
         { key, value, kv },
         { idempotencyKey, nonce, since, ifLast, ifKeyLast, ifIndex, identity, ttlMs, deadline },
         resolve,
         reject,
       );
     });
-    return this[CALLS].appendMany(options, () => many.run(logs, signal, this[CALLS].gone));
+    return this.calls.appendMany(options, () => many.run(logs, signal, this.calls.gone));
   }
 
   /**
@@ -200,8 +181,8 @@ export class LogClient {
    * @throws TrimmedError when the log is trimmed; RequestError; the signal's reason.
    */
   async get(index: number, options: RequestOptions = {}): Promise<LogEntry | null> {
-    this[CALLS].check('get', options);
-    return this[CALLS].readLog(`/v1/log/${askedIndexOf(index)}`, options);
+    this.calls.check('get', options);
+    return this.calls.readLog(`/v1/log/${askedIndexOf(index)}`, options);
   }
 
   /**
@@ -211,8 +192,8 @@ export class LogClient {
    * reason. With `trimmedAsMissing` the result is null instead, and a key's events may lack their beginning.
    */
   async latest(key: string, options: RequestOptions = {}): Promise<LogEntry | null> {
-    this[CALLS].check('latest', options);
-    return this[CALLS].readLatest(key, options);
+    this.calls.check('latest', options);
+    return this.calls.readLatest(key, options);
   }
 
   /**
@@ -222,14 +203,14 @@ export class LogClient {
    * signal's reason.
    */
   async history(key: string, options: HistoryOptions = {}): Promise<LogHistory> {
-    this[CALLS].check('history', options);
+    this.calls.check('history', options);
     const { limit = PAGE_LOGS_DEFAULT, before } = options;
     const below = before === undefined ? Infinity : wholeNumber('before', before);
     const range = before === undefined ? '' : `&before=${below}`;
     const path = `${keyPathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`;
     try {
-      return await this[CALLS].request({ path }, options, (answer) =>
-        historyIn(answer, below, this[CALLS].trimmed),
+      return await this.calls.request({ path }, options, (answer) =>
+        historyIn(answer, below, this.calls.trimmed),
       );
     } catch (thrown) {
       throw atCaller(thrown, options.signal, key);
@@ -241,8 +222,8 @@ export class LogClient {
    *
    * @throws TrimmedError when the log at `from` is trimmed; RequestError; the signal's reason.
    */
-  entries(options: EntriesOptions | PageOptions = {}): Promise<LogPage> {
-    return readPage(this[CALLS], options);
+  entries(options: EntriesOptions = {}): Promise<LogPage> {
+    return readPage(this.calls, options);
   }
 
   /**
@@ -252,8 +233,8 @@ export class LogClient {
    *
    * @throws TrimmedError when the next log is trimmed; RequestError; the signal's reason.
    */
-  scan(options: FollowOptions | ScanOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
-    return scanLogs(this[CALLS], options);
+  scan(options: ScanOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
+    return scanLogs(this.calls, options);
   }
 
   /**
@@ -266,16 +247,16 @@ export class LogClient {
    * reason. After the last two, some logs may be trimmed.
    */
   async trim(index: number, options: TrimOptions = {}): Promise<Trimmed> {
-    this[CALLS].check('trim', options);
+    this.calls.check('trim', options);
     if (typeof index !== 'number') throw wrongType('the index of a trim must be a number', index);
     const body = JSON.stringify(options.force === true ? { index, force: true } : { index });
-    return this[CALLS].request({ ...TRIM, body }, options, (answer) => contentOf(answer, isTrimmed));
+    return this.calls.request({ ...TRIM, body }, options, (answer) => contentOf(answer, isTrimmed));
   }
 
   /** The state of the node that answers. @throws RequestError; the signal's reason. */
   async info(options: RequestOptions = {}): Promise<NodeInfo> {
-    this[CALLS].check('info', options);
-    return this[CALLS].read('/v1/info', options, isInfo);
+    this.calls.check('info', options);
+    return this.calls.read('/v1/info', options, isInfo);
   }
 
   /**
@@ -286,8 +267,8 @@ export class LogClient {
    * @throws RequestError; the signal's reason.
    */
   async clusterIdentity(options: RequestOptions = {}): Promise<string> {
-    this[CALLS].check('clusterIdentity', options);
-    return this[CALLS].request({ path: '/v1/info' }, options, clusterIn);
+    this.calls.check('clusterIdentity', options);
+    return this.calls.request({ path: '/v1/info' }, options, clusterIn);
   }
 
   /**
@@ -298,8 +279,8 @@ export class LogClient {
    * @throws RequestError; the signal's reason.
    */
   async since(options: RequestOptions = {}): Promise<string> {
-    this[CALLS].check('since', options);
-    return this[CALLS].request(NO_APPENDS, options, sinceIn);
+    this.calls.check('since', options);
+    return this.calls.request(NO_APPENDS, options, sinceIn);
   }
 
   /**
@@ -311,8 +292,8 @@ export class LogClient {
    * `deadline` ms, or a node refuses; POSITION_FOREIGN when the cluster's data were restored or removed, so
    * that the logs before the next one may differ.
    */
-  follow(options: FollowOptions | StreamOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
-    return followLogs(this[CALLS], options);
+  follow(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
+    return followLogs(this.calls, options);
   }
 
   /**
@@ -325,7 +306,7 @@ export class LogClient {
   /** The key-value pairs under this prefix. The codec, such as `JSON`, converts their values. */
   kv<Value>(prefix: string, codec: Codec<Value>): Pairs<Value>;
   kv(prefix = '', codec?: Codec<unknown>): Pairs<unknown> {
-    return new PairClient(this[CALLS], this[GETS], this[LOCKS], new PairCodec(prefix, codec));
+    return new PairClient(this.calls, this.gets, this.locks, new PairCodec(prefix, codec));
   }
 
   /**
@@ -345,7 +326,7 @@ export class LogClient {
     work: (tx: Transaction) => Result | PromiseLike<Result>,
     options: TransactionOptions = {},
   ): Promise<TransactionResult<Result>> {
-    return this[CALLS].transaction(options, (limit) => this[TRANSACTIONS].run(work, limit, options.holding));
+    return this.calls.transaction(options, (limit) => this.transactions.run(work, limit, options.holding));
   }
 
   /**
@@ -359,10 +340,15 @@ export class LogClient {
    * ended.
    */
   close(): Promise<void> {
-    return this[LOCKS].afterLoops(() => {
-      this[GETS].close();
-      return this[CALLS].close();
+    return this.locks.afterLoops(() => {
+      this.gets.close();
+      return this.calls.close();
     });
+  }
+
+  /** @internal Keeps the token and the queues out of a log record that has this client in it. */
+  toJSON(): object {
+    return {};
   }
 
   /** Closes the client at the end of an `await using`. */

@@ -310,12 +310,6 @@ export interface AppendOptions extends RequestOptions {
   readonly since?: string;
 }
 
-/**
- * `Fields`, with or without its `identity`. For earlier releases: a program's object may have a field
- * `identity` of its own, with another type.
- */
-export type OrOwnIdentity<Fields> = Fields | Omit<Fields, 'identity'>;
-
 /** One log of {@link LogClient.appendMany}. */
 export interface NewLog extends Omit<AppendOptions, keyof RequestOptions> {
   readonly key: string;
@@ -361,10 +355,10 @@ export interface KeyOptions {
   readonly keyPrefix?: string | undefined;
 }
 
-/** Selects the logs to follow, or to scan. */
+/** Selects the logs to follow. */
 export interface FollowOptions extends RequestOptions, KeyOptions {
-  /** Index of the first log; 1 by default. That log need not exist yet. */
-  readonly from?: number;
+  /** Where reading begins: at an index, which need not exist yet, at `'end'`, or at a Date. 1 by default. */
+  readonly from?: LogStart;
   /**
    * The cluster's identity when the logs before `from` were read, as `info()` returned it. If the identity
    * has changed, following ends with POSITION_FOREIGN: the data were restored or removed, so the logs before
@@ -381,15 +375,20 @@ export interface HistoryOptions extends RequestOptions {
   readonly limit?: number;
 }
 
+/**
+ * Where reading begins: at an index, after the present end of the log, or with the first log whose
+ * `createdAt` is not before a Date.
+ */
+export type LogStart = number | 'end' | Date;
+
+/** Selects the logs to scan. */
+export interface ScanOptions extends FollowOptions {
+  /** Index of the last log to read. That log need not exist. */
+  readonly to?: number | undefined;
+}
+
 /** Selects the logs of a page. */
-export interface EntriesOptions extends RequestOptions, KeyOptions {
-  /** Index of the first log; 1 by default. */
-  readonly from?: number;
-  /**
-   * The cluster's identity when the logs before `from` were read. If it has changed, as after a restore, the
-   * request fails with POSITION_FOREIGN.
-   */
-  readonly identity?: string | null | undefined;
+export interface EntriesOptions extends ScanOptions {
   /** The most logs to return, up to 1000; 100 by default. */
   readonly limit?: number;
   /**
@@ -398,27 +397,3 @@ export interface EntriesOptions extends RequestOptions, KeyOptions {
    */
   readonly wait?: number;
 }
-
-/**
- * Where reading begins: at an index, after the present end of the log, or with the first log whose
- * `createdAt` is not before a Date.
- */
-export type LogStart = number | 'end' | Date;
-
-// For earlier releases: programs read `from` of FollowOptions and EntriesOptions as a number, and may extend
-// them by a `to` of their own. So those two types stay as they are.
-
-/** All options of {@link LogClient.follow}. */
-export interface StreamOptions extends Omit<FollowOptions, 'from'> {
-  /** Where reading begins: at an index, at `'end'` for new logs only, or at a Date. 1 by default. */
-  readonly from?: LogStart;
-}
-
-/** All options of {@link LogClient.scan}. */
-export interface ScanOptions extends StreamOptions {
-  /** Index of the last log to read. That log need not exist. */
-  readonly to?: number | undefined;
-}
-
-/** All options of {@link LogClient.entries}. */
-export interface PageOptions extends ScanOptions, Pick<EntriesOptions, 'limit' | 'wait'> {}

@@ -9,7 +9,7 @@ declare global {
 }
 
 /**
- * `Symbol.asyncDispose`. Where a runtime lacks it, this is the registered symbol that bundlers use for
+ * `Symbol.asyncDispose`. Where a browser lacks it, this is the registered symbol that bundlers use for
  * `await using`.
  */
 export const DISPOSE: typeof Symbol.asyncDispose =

@@ -1,6 +1,6 @@
 /** The types of `log.kv`, which docs/pairs.md describes. */
 import type { RequestError } from './clientErrors';
-import type { AppendOptions, LogEntry, OrOwnIdentity, RequestOptions } from './contract';
+import type { AppendOptions, LogEntry, RequestOptions } from './contract';
 
 /** Converts values to strings, and back. The global `JSON` is a codec. */
 export interface Codec<Value> {
@@ -154,7 +154,7 @@ export interface Pairs<Value = string> {
    * Sets the value of a key, and resolves with the put's log. The put is stored once, in order with the
    * client's appends.
    */
-  put(key: string, value: Value, options?: OrOwnIdentity<PutOptions>): Promise<LogEntry>;
+  put(key: string, value: Value, options?: PutOptions): Promise<LogEntry>;
   /**
    * The pair of a key; null if there is none. Either result is confirmed by a majority, so it is never stale.
    */
@@ -162,7 +162,7 @@ export interface Pairs<Value = string> {
   /**
    * Removes the pair of a key, and resolves with the delete's log, as `put` does. A missing pair is no error.
    */
-  delete(key: string, options?: OrOwnIdentity<PutOptions>): Promise<LogEntry>;
+  delete(key: string, options?: PutOptions): Promise<LogEntry>;
   /**
    * Takes a lock: waits until the key has no pair, and puts one. The client renews that pair until `release`
    * or `close`.

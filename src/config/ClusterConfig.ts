@@ -10,7 +10,7 @@ import { demoHttp, fileHttp } from './httpConfig';
 import type { HttpSettings } from './HttpSettings';
 import { keyFileName, readKeyFile } from './members/keyFile';
 import { shareAKey, type NodeKeys } from './members/keyPair';
-import { chooseListenAddress } from './members/listenAddress';
+import { readListenVariable } from './members/listenAddress';
 import { memberNumbers, type Member, PORT_MAX } from './members/Member';
 import { requireWorkingDirectory } from './input/workingDirectory';
 
@@ -70,7 +70,8 @@ export function readConfig(env: NodeJS.ProcessEnv): NodeConfig {
   const { index, clusterFile } = environment;
   const cluster =
     clusterFile === undefined ? demoCluster(environment) : fileCluster(environment, clusterFile);
-  const listenAddress = chooseListenAddress(environment, cluster.members);
+  const { listenAddress } = environment;
+  if (listenAddress !== undefined) readListenVariable(listenAddress, cluster.members);
   return {
     index,
     address: memberAt(cluster, index).address,

@@ -16,10 +16,8 @@ export interface Environment {
   readonly logLevel: LogLevel | undefined;
   readonly clusterFile: string | undefined;
   readonly keyFile: string | undefined;
-  /** MOKKA_LISTEN_ADDRESS. It is not checked yet, because the allowed values depend on the members. */
+  /** Where the node listens. It is not checked yet, because the allowed values depend on the members. */
   readonly listenAddress: string | undefined;
-  /** LISTEN_ADDRESS, the earlier name of MOKKA_LISTEN_ADDRESS. It is not checked yet. */
-  readonly earlierListenAddress: string | undefined;
   /** HTTP_PORT; undefined if it is not set. */
   readonly httpPort: number | 'off' | undefined;
 }
@@ -65,6 +63,7 @@ const environmentSchema = z
     CLUSTER_CONFIG: directoryOrFile('cluster.json').optional(),
     NODE_KEY_FILE: directoryOrFile('key file').optional(),
     MOKKA_LISTEN_ADDRESS: z.string().optional(),
+    // For 0.8.0: its kubernetes.yaml sets this name.
     LISTEN_ADDRESS: z.string().optional(),
     // `system/v8Flags` reads it.
     MOKKA_V8_FLAGS: z
@@ -108,8 +107,7 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     logLevel: data.LOG_LEVEL,
     clusterFile: data.CLUSTER_CONFIG,
     keyFile: data.NODE_KEY_FILE,
-    listenAddress: data.MOKKA_LISTEN_ADDRESS,
-    earlierListenAddress: data.LISTEN_ADDRESS,
+    listenAddress: data.MOKKA_LISTEN_ADDRESS ?? data.LISTEN_ADDRESS,
     httpPort:
       data.HTTP_PORT === undefined || data.HTTP_PORT === 'off' ? data.HTTP_PORT : Number(data.HTTP_PORT),
   };

@@ -1,6 +1,6 @@
 import { RequestError } from '../client/clientErrors';
-import { CALLS, LOCKS, LogClient } from '../client/LogClient';
-import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
+import { LogClient } from '../client/LogClient';
+import type { TCPMokka } from '../TCPMokka';
 import type { Input } from '../node/leave';
 import { waitAtMost } from '../system/waitAtMost';
 import { DirectRequests } from './DirectRequests';
@@ -14,7 +14,7 @@ export class DirectClient implements Input {
   /** The error of the calls that the node no longer answers; null while it runs. */
   private ending: RequestError | null = null;
 
-  constructor(mokka: ReplicatedMokka, options: ClientOptions, unexpected: (error: Error) => void) {
+  constructor(mokka: TCPMokka, options: ClientOptions, unexpected: (error: Error) => void) {
     this.server = new DirectServer(mokka, unexpected);
     const requests = new DirectRequests(this.server, mokka);
     this.log = new LogClient({ endpoints: requests.endpoints.urls, ...options }, requests, 'startNode');
@@ -26,7 +26,7 @@ export class DirectClient implements Input {
    */
   fail(cause: Error): void {
     this.ending = new RequestError('NODE_UNREACHABLE', `this node has failed: ${cause.message}`, { cause });
-    void this.log[CALLS].close({ error: this.ending, failsFollow: true });
+    void this.log.calls.close({ error: this.ending, failsFollow: true });
   }
 
   /**
@@ -37,12 +37,12 @@ export class DirectClient implements Input {
    * The work of each `keepHolding` ends before the first phase, within its own `graceMs`.
    */
   stop(deadline: number): Promise<void> {
-    return this.log[LOCKS].afterLoops(() => this.stopCalls(deadline));
+    return this.log.locks.afterLoops(() => this.stopCalls(deadline));
   }
 
   private async stopCalls(deadline: number): Promise<void> {
     const { server } = this;
-    const calls = this.log[CALLS];
+    const calls = this.log.calls;
     if (this.ending === null) {
       this.ending = new RequestError('NODE_UNREACHABLE', 'this node was stopped: startNode starts a new one');
       const appended = calls.close({ error: this.ending, failsFollow: false });

@@ -6,7 +6,7 @@ import { MemoryBudget } from '../http/answers/MemoryBudget';
 import type { RouteContext } from '../http/contract/Route';
 import { allRoutes } from '../http/routes/allRoutes';
 import { RouteTable } from '../http/RouteTable';
-import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
+import type { TCPMokka } from '../TCPMokka';
 import { DirectTransfer } from './DirectTransfer';
 
 /**
@@ -22,7 +22,7 @@ export class DirectServer {
   private onIdle = NOTHING;
 
   constructor(
-    private readonly mokka: ReplicatedMokka,
+    private readonly mokka: TCPMokka,
     private readonly unexpected: (error: Error) => void,
   ) {
     // No memory limit is needed: the only client limits its requests, and a slow reader holds only a few

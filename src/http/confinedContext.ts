@@ -63,14 +63,15 @@ function confinedNode(node: ServedNode, keys: ConfinedKeys): ServedNode {
     storedLogs: confinedLogs(storedLogs, keys),
     getDb: () => confinedDb(node.getDb(), keys),
     trim: unused,
+    memberApi: { getMembers: unused, changeMembers: unused },
     backedUpLog: () => {
       throw keys.refusal('a backup has all keys, and needs a token without prefixes');
     },
-    ...(pairs && { pairs: confinedPairs(pairs, keys) }),
-    ...(transactions && { transactions: confinedTransactions(transactions, keys) }),
-    ...(renewals && { renewals: confinedRenewals(renewals, keys) }),
-    ...(orderedApi && { orderedApi: confinedOrder(orderedApi, keys) }),
-    ...(consumers && { consumers: confinedConsumers(consumers, keys) }),
+    pairs: confinedPairs(pairs, keys),
+    transactions: confinedTransactions(transactions, keys),
+    renewals: confinedRenewals(renewals, keys),
+    orderedApi: confinedOrder(orderedApi, keys),
+    consumers: confinedConsumers(consumers, keys),
   };
 }
 
@@ -96,7 +97,7 @@ function confinedTransact(api: TransactionApi, keys: ConfinedKeys): TransactionA
   };
 }
 
-type OrderedApi = NonNullable<ServedNode['orderedApi']>;
+type OrderedApi = ServedNode['orderedApi'];
 
 function confinedOrder(api: OrderedApi, keys: ConfinedKeys): OrderedApi {
   return {
@@ -154,7 +155,6 @@ function confinedLogs(logs: StoredLogs, keys: ConfinedKeys): StoredLogs {
     },
     page: (options) => logs.page(keys.selection(options)),
     follow: (options) => logs.follow(keys.selection(options)),
-    latest: (key) => logs.latest(keys.key(key)),
     history: (key, options) => logs.history(keys.key(key), options),
     takePlace: () => logs.takePlace(),
   };

@@ -88,7 +88,7 @@ export async function openHttp(
   const { tokensFile = null, sharedTokenFile = null } = settings;
   const token = sharedTokenFile === null ? null : sharedToken(sharedTokenFile);
   const tokens = new Tokens(tokensFile, token, unexpected);
-  const served = node.served ?? node;
+  const { served } = node;
   const context = {
     node: served,
     writtenLogs: served.storedLogs,
@@ -126,7 +126,7 @@ export async function openHttp(
 /** Shows these warnings in the node's `info`, until the returned function is called. */
 function warnOf(node: HttpNode, warnings: readonly (() => string | null)[]): () => void {
   let isOpen = true;
-  for (const warning of warnings) node.addWarning?.(() => (isOpen ? warning() : null));
+  for (const warning of warnings) node.addWarning(() => (isOpen ? warning() : null));
   return () => {
     isOpen = false;
   };

@@ -20,8 +20,8 @@ export interface MeasuredNode {
    * @throws RequestError NODE_UNREACHABLE when the node has stopped
    */
   vitals(): NodeVitals;
-  /** @internal Reports the consumers. Missing in a node object that a program has implemented itself. */
-  readonly served?: Pick<ServedNode, 'consumers'>;
+  /** @internal */
+  readonly served: Pick<ServedNode, 'consumers'>;
 }
 
 export interface NodeMetricsOptions {
@@ -110,7 +110,7 @@ export class NodeMetrics {
   async text(): Promise<string> {
     const [disk, consumerList = null] = await Promise.all([
       diskUse(this.options.dataDirectory),
-      this.node.served?.consumers?.recent(),
+      this.node.served.consumers.recent(),
     ]);
     return this.metrics.text({ ...this.node.vitals(), ...disk, consumerList });
   }

@@ -17,7 +17,6 @@ import type {
 import type { LogEntry } from '../entry/Entry';
 import { IDENTITY_BYTES } from '../entry/LogPoint';
 import type { RequestError, StartError } from '../errors';
-import { SEARCH } from '../storage/LogStore';
 import { ArchiveLog } from '../storage/watch/ArchiveLog';
 import { indexersOf } from '../storage/watch/Indexer';
 import { PROTOCOL_VERSION } from '../transport/hello';
@@ -35,18 +34,6 @@ import { MessageReceiver } from './MessageReceiver';
 import { decodeLogMessage } from './messages/codec';
 import { isElectionPacket, type ElectionPacket, type SenderState } from './messages/ElectionPacket';
 import { leaveUncaught } from './NodeEvents';
-import {
-  FLUSHER,
-  GUARD_TRIMS,
-  KEPT_LOGS,
-  NEW_FEATURE_LEVELS,
-  NEW_FLUSHER,
-  PAIR_COUNT,
-  PAIR_LOADING,
-  READER_REPORTS,
-  REFUSED_TRANSACTIONS,
-  RENEWAL_REQUESTS,
-} from './privateMembers';
 import { AddCounts } from './pushes/AddCounts';
 import { AnsweredLogs } from './pushes/AnsweredLogs';
 import { LeaderAnswers } from './pushes/LeaderAnswers';
@@ -79,19 +66,6 @@ export interface ReplicatedMokkaSettings extends ElectionSettings {
   readonly retain?: Retain | null;
 }
 
-/** For earlier releases: the settings of 0.1.0. They list no members: every peer that joins is one. */
-export interface JoiningSettings extends Omit<ReplicatedMokkaSettings, 'members'> {
-  /**
-   * This node's INDEX. Its peers get the other numbers in the order in which they join. So every node must
-   * join them in the same order.
-   *
-   * Give either `index` or `members`. Both are optional because the exported settings may leave out either.
-   * If both are given, the order of `members` decides.
-   */
-  readonly index?: number;
-  readonly members?: readonly string[];
-}
-
 /**
  * npm's Mokka with the interface of the tutorial: `logApi`, `getDb()` and the 'data' event. It connects
  * election, log, pushes and reads, and has no rule of consensus of its own.
@@ -110,7 +84,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly joined: JoinedMembers;
   private readonly memberRequests: MemberRequests;
   private readonly adds = new AddCounts();
-  private readonly [REFUSED_TRANSACTIONS] = new AddCounts();
+  private readonly refusedTransactions = new AddCounts();
   private readonly warnings: (() => string | null)[] = [() => this.clockJumps.warning];
   private readonly replicatedLog: ReplicatedLog;
   private readonly clusterLevel: ClusterLevel;
@@ -124,22 +98,22 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly clockJumps: ClockJumps;
   private readonly lagRequests: LagRequests;
   private readonly nodeReads: NodeReads;
-  private readonly [PAIR_LOADING]: PairLoading;
-  private readonly [READER_REPORTS]: ReaderReports;
-  private readonly [RENEWAL_REQUESTS]: RenewalRequests;
-  private readonly [KEPT_LOGS]: KeptLogs;
+  private readonly pairLoading: PairLoading;
+  private readonly readerReports: ReaderReports;
+  private readonly renewalRequests: RenewalRequests;
+  private readonly keptLogs: KeptLogs;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
   private readonly timed: readonly { tick(now: number): void }[];
-  private readonly flushes = new FlushTurn(() => this[FLUSHER].flushOrWait());
+  private readonly flushes = new FlushTurn(() => this.flusher.flushOrWait());
   private readonly groupCommit = new GroupCommit(
     performance,
     this.flushes,
     () => this.replicatedLog.localLog.isSaving,
   );
   private readonly earlyTicks: EarlyTicks;
-  private readonly [FLUSHER]: Flusher;
+  private readonly flusher: Flusher;
   /** The protocol version of the link that brought the last packet. It is set before 'data' is emitted. */
   protected receivedVersion: number = PROTOCOL_VERSION;
   private knownLeader: string | null = null;
@@ -154,10 +128,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /**
    * @param given overrides of the default limits. A simulation uses them to make the limits small.
-   * @throws StartError BAD_CONFIG when the members do not name this node, or one of them twice, or there are
-   * neither members nor an index.
+   * @throws StartError BAD_CONFIG when the members do not name this node, or one of them twice.
    */
-  constructor(settings: ReplicatedMokkaSettings | JoiningSettings, given: Partial<LogLimits> = {}) {
+  constructor(settings: ReplicatedMokkaSettings, given: Partial<LogLimits> = {}) {
     const changed = settings.changed ?? changedOf(settings.store.clusterFile, settings.members);
     super({ ...settings, changed });
     const { store, outbox, flushes, election } = this;
@@ -169,7 +142,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.index = this.joined.numberOf(this.publicKey);
     this.knownIdentity = settings.store.identity;
     this.clusterLevel = this.newLevel();
-    const features = this[NEW_FEATURE_LEVELS]();
+    const features = this.newFeatureLevels();
     const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock, this.electorate));
     this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS, () =>
       this.readClocks(),
@@ -179,7 +152,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     // Not to be confused with `this.log`, which writes log records for people.
     const log = (this.replicatedLog = this.newLog(limits, features));
     this.emittedLogNumber = log.localLog.committedLogNumber;
-    this[PAIR_LOADING] = new PairLoading(log, () => this.readClocks());
+    this.pairLoading = new PairLoading(log, () => this.readClocks());
     const gate = (this.gate = new RequestGate(log, this.electorate));
 
     const answered = (this.answered = new AnsweredLogs(log.localLog, clock));
@@ -190,14 +163,14 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const intake = (this.intake = new PushIntake(log, logApi, this.leaderAnswers, limits));
 
     const reads = (this.reads = new ConfirmedReads(context, log, log.localLog, election));
-    const kept = (this[KEPT_LOGS] = new KeptLogs(log, store, this.memberReports));
+    const kept = (this.keptLogs = new KeptLogs(log, store, this.memberReports));
     const view = (this.view = this.newView());
     const onDamage = (error: Error): void => this.failed(error);
     this.nodeReads = new NodeReads({ gate, log, reads, answered, view, lagRequests, flushes, onDamage });
 
     const handover = (this.handover = this.newHandover());
     const trims = (this.trims = new TrimRequests(context, log, gate, reads, kept));
-    const renewals = (this[RENEWAL_REQUESTS] = new RenewalRequests({
+    const renewals = (this.renewalRequests = new RenewalRequests({
       ...context,
       log,
       election,
@@ -206,7 +179,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     }));
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
     const { subscriptions } = this.nodeReads;
-    const readerReports = (this[READER_REPORTS] = new ReaderReports(context, log, subscriptions));
+    const readerReports = (this.readerReports = new ReaderReports(context, log, subscriptions));
     const requests = { logApi, reads, lagRequests, trims, memberRequests, readerReports, renewals };
     this.receiver = new MessageReceiver({ ...context, ...requests, log, election, intake, view });
 
@@ -230,7 +203,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       ...indexersOf({ store, logger: this.log, clock, isRunning: () => gate.isOpen }),
     ];
     this.earlyTicks = new EarlyTicks([logApi, reads], clock);
-    this[FLUSHER] = this[NEW_FLUSHER]();
+    this.flusher = this.newFlusher();
     this.listen();
   }
 
@@ -253,9 +226,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   }
 
   /** The interface through which HTTP routes and commands use this node: see {@link servedNode}. */
-  get served(): ServedNode {
-    const { logApi, nodeReads, trims, memberRequests, [RENEWAL_REQUESTS]: renewals, replicatedLog } = this;
-    const refusals = this[REFUSED_TRANSACTIONS];
+  get served(): Omit<ServedNode, 'consumers'> {
+    const { logApi, nodeReads, trims, memberRequests, renewalRequests: renewals, replicatedLog } = this;
+    const refusals = this.refusedTransactions;
     return {
       ...servedNode(logApi, nodeReads, trims, memberRequests, renewals, replicatedLog, refusals),
       backedUpLog: () => ({ log: nodeReads.committedLog, clusterId: this.clusterName.fingerprint }),
@@ -275,18 +248,16 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   }
 
   /** @internal Makes the part that knows which logs trims must keep, and returns it. */
-  protected [GUARD_TRIMS]<Part extends { readonly guard: TrimGuard }>(
-    make: (node: GuardedNode) => Part,
-  ): Part {
+  protected guardTrims<Part extends { readonly guard: TrimGuard }>(make: (node: GuardedNode) => Part): Part {
     const { nodeReads: reads, log: logger } = this;
     const retention = this.timed.find((each) => each instanceof Retention);
     const part = make({
       reads,
       logger,
       dueLogNumber: () => reads.readNow(() => retention?.dueLogNumber() ?? 0),
-      areDisksFull: () => this[KEPT_LOGS].areDisksFull,
+      areDisksFull: () => this.keptLogs.areDisksFull,
     });
-    this[KEPT_LOGS].guard = part.guard;
+    this.keptLogs.guard = part.guard;
     return part;
   }
 
@@ -300,16 +271,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.nodeReads.committedLog;
   }
 
-  /**
-   * For earlier releases: whether the settings list no members. The cluster's name then changes with each
-   * peer that joins.
-   */
-  protected get isNamedByPeers(): boolean {
-    return this.joined.isNamedByPeers;
-  }
-
   /** @internal The number of pairs that this node has in memory. */
-  get [PAIR_COUNT](): number {
+  get pairCount(): number {
     return this.replicatedLog.pairs.index.count;
   }
 
@@ -336,12 +299,12 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return {
       ...nodeReads.status(),
       storeFill: this.store.fill,
-      unindexedSegments: this.store[SEARCH]?.indexing.lacking ?? 0,
+      unindexedSegments: this.store.prefixSearch?.indexing.lacking ?? 0,
       leaderChanges,
       adds,
       writes,
       ...this.replicatedLog.localLog.counts,
-      refusedTransactions: this[REFUSED_TRANSACTIONS],
+      refusedTransactions: this.refusedTransactions,
       pendingAdds: logApi.waitingCount,
       followers: nodeReads.subscriptions.count,
     };
@@ -385,15 +348,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.groupCommit.endWait();
     this.gate.close();
     await super.disconnect();
-    const {
-      logApi,
-      reads,
-      answered,
-      trims,
-      [RENEWAL_REQUESTS]: renewals,
-      lagRequests,
-      memberRequests,
-    } = this;
+    const { logApi, reads, answered, trims, renewalRequests: renewals, lagRequests, memberRequests } = this;
     for (const part of [logApi, reads, answered, trims, renewals, lagRequests, memberRequests]) part.close();
     this.nodeReads.subscriptions.readAgain();
     if (ends) this.replicatedLog.saveAll();
@@ -414,14 +369,14 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** @internal */
   protected override senderState(): SenderState {
-    const state = Object.assign(super.senderState(), this.clockJumps.report, this[KEPT_LOGS].report);
-    if (this[PAIR_LOADING].isLoading) state.loadsPairs = true;
+    const state = Object.assign(super.senderState(), this.clockJumps.report, this.keptLogs.report);
+    if (this.pairLoading.isLoading) state.loadsPairs = true;
     return state;
   }
 
   /** @internal */
   protected override get needsTicks(): boolean {
-    const { replicatedLog: log, logApi, reads, trims, [RENEWAL_REQUESTS]: renewals, memberRequests } = this;
+    const { replicatedLog: log, logApi, reads, trims, renewalRequests: renewals, memberRequests } = this;
     if (!(logApi.idle && reads.idle && trims.idle && renewals.idle && memberRequests.idle)) return true;
     return log.needsTicks || log.hasTrim(logApi.searchedTo) || this.knownIdentity === null;
   }
@@ -430,7 +385,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     super.onTick(now);
     for (const part of this.timed) part.tick(now);
     this.nodeReads.subscriptions.trimmedTo(this.nodeReads.floor.logNumber);
-    this[READER_REPORTS].tick(now);
+    this.readerReports.tick(now);
     this.clockJumps.tick();
     if (this.replicatedLog.sharedIndex !== null) this.nodeReads.subscriptions.readAgain();
     // Write in a later turn of the event loop. Otherwise a heartbeat of this tick would be sent only after
@@ -510,8 +465,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       clock: performance,
       clocks: this.clocks,
       loadsPairs: (member) =>
-        member === this.publicKey ? this[PAIR_LOADING].isLoading : this.memberReports.loadsPairs(member),
-      kept: this[KEPT_LOGS],
+        member === this.publicKey ? this.pairLoading.isLoading : this.memberReports.loadsPairs(member),
+      kept: this.keptLogs,
       warnings: this.warnings,
       ...this.timing,
     });
@@ -527,7 +482,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     });
   }
 
-  private [NEW_FEATURE_LEVELS](): FeatureLevels {
+  private newFeatureLevels(): FeatureLevels {
     return new FeatureLevels({
       self: this.publicKey,
       store: this.store,
@@ -557,17 +512,17 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       links: this,
       clock: performance,
       logger: this.log,
-      flush: () => this[FLUSHER].flushNow(),
+      flush: () => this.flusher.flushNow(),
     });
   }
 
-  private [NEW_FLUSHER](): Flusher {
+  private newFlusher(): Flusher {
     return new Flusher({
       log: this.replicatedLog,
       logApi: this.logApi,
       intake: this.intake,
       leaderAnswers: this.leaderAnswers,
-      readerReports: this[READER_REPORTS],
+      readerReports: this.readerReports,
       gate: this.gate,
       flushes: this.flushes,
       groupCommit: this.groupCommit,
@@ -662,8 +617,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   protected override afterStep(): void {
     this.handover.step();
-    this[PAIR_LOADING].step();
-    this[FLUSHER].afterStep();
+    this.pairLoading.step();
+    this.flusher.afterStep();
     this.emitCommit();
   }
 

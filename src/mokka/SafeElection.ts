@@ -31,7 +31,6 @@ import {
 } from './messages/ElectionPacket';
 import { MokkaNode } from './MokkaNode';
 import type { NodeEvents } from './NodeEvents';
-import { LATE_APPENDS, TIME_CALL, WROTE } from './privateMembers';
 import type { ElectionView } from './status/NodeView';
 import { Ticks } from './Ticks';
 
@@ -92,7 +91,7 @@ export abstract class SafeElection extends Mokka {
   protected readonly incarnation = randomBytes(8).toString('hex');
   /** The release that this node runs, as it is reported to other members and in `status`. */
   private readonly program: MemberProgram = { version: runningRelease() };
-  private readonly [LATE_APPENDS]: LateAppends;
+  private readonly lateAppends: LateAppends;
   private readonly slowDiskLog = new SlowDiskLog((fields, message) => this.log.warn(fields, message));
   /** @internal */
   protected readonly nodeTicks: Ticks;
@@ -116,8 +115,8 @@ export abstract class SafeElection extends Mokka {
     const { address, privateKey, heartbeat, electionTimeout, store, logger } = settings;
     const writeTimes = new WriteTimes(quickWriteMs(settings));
     const observed = new ObservedStore(store, {
-      call: (kind, write) => this[TIME_CALL](kind, write),
-      reported: () => this[WROTE]('append', this[LATE_APPENDS].reported(performance.now())),
+      call: (kind, write) => this.timeCall(kind, write),
+      reported: () => this.wrote('append', this.lateAppends.reported(performance.now())),
     });
     super({
       address,
@@ -131,7 +130,7 @@ export abstract class SafeElection extends Mokka {
     this.store = observed;
     this.log = logger;
     this.writeTimes = writeTimes;
-    this[LATE_APPENDS] = new LateAppends(SLEEP_MS_MAX + heartbeat);
+    this.lateAppends = new LateAppends(SLEEP_MS_MAX + heartbeat);
     this.timing = { heartbeat, electionTimeout };
     this.nodeTicks = new Ticks(Math.min(heartbeat / TICKS_PER_HEARTBEAT, TICK_MS_MAX), performance, () => {
       this.step(() => this.onTick(performance.now()));
@@ -157,7 +156,7 @@ export abstract class SafeElection extends Mokka {
       members,
       saved: this.savedRegisters,
       writeTimes,
-      lateAppends: this[LATE_APPENDS],
+      lateAppends: this.lateAppends,
       timing: this.timing,
       clock: performance,
       wakeTicks: () => this.nodeTicks.wake(),
@@ -294,7 +293,7 @@ export abstract class SafeElection extends Mokka {
       nonVoters: this.memberReports.nonVoters(now),
       heardAt: (member) => this.memberReports.heardAt(member),
       slowestWrites: others !== null && others.ms > ownWrites.ms ? others : ownWrites,
-      diskHangs: this[LATE_APPENDS].silentMs(now) > SLOW_WRITE_MS_MAX,
+      diskHangs: this.lateAppends.silentMs(now) > SLOW_WRITE_MS_MAX,
       programOf: (member) =>
         member === this.publicKey ? this.program : this.memberReports.programOf(member),
     };
@@ -348,8 +347,8 @@ export abstract class SafeElection extends Mokka {
   protected onTick(now: number): void {
     // An idle node makes no call to the store that would report a failed write.
     if (this.store.failedWrite) throw this.store.failedWrite;
-    this[LATE_APPENDS].tick(now);
-    this.slowDiskLog.waits(this.store.place, this[LATE_APPENDS].silentMs(now));
+    this.lateAppends.tick(now);
+    this.slowDiskLog.waits(this.store.place, this.lateAppends.silentMs(now));
     this.election.tick(now);
   }
 
@@ -487,17 +486,17 @@ export abstract class SafeElection extends Mokka {
    * Measures a call that writes. The node hears nothing meanwhile, so that time does not count as silence of
    * the other members.
    */
-  private [TIME_CALL](kind: WriteKind, write: () => boolean): void {
+  private timeCall(kind: WriteKind, write: () => boolean): void {
     const from = performance.now();
     const isLate = write();
     const now = performance.now();
     this.election.wrote(now - from);
-    if (isLate) this[LATE_APPENDS].returned(now - from, now);
-    else this[WROTE](kind, now - from);
+    if (isLate) this.lateAppends.returned(now - from, now);
+    else this.wrote(kind, now - from);
   }
 
   /** Records how long a write took to reach the disk. */
-  private [WROTE](kind: WriteKind, writeMs: number): void {
+  private wrote(kind: WriteKind, writeMs: number): void {
     const now = performance.now();
     if (kind === 'append') this.writes.took(writeMs);
     // The other kinds create files. That takes several times as long, and no election waits for it.
@@ -505,37 +504,6 @@ export abstract class SafeElection extends Mokka {
     this.writeTimes.measured(writeMs, now);
     const { heartbeat, electionTimeout } = this.timing;
     this.slowDiskLog.wrote({ place: this.store.place, writeMs, heartbeat, electionTimeout }, now);
-  }
-
-  // For earlier releases: their subclasses may call these methods. `guard` existed in 0.2.0 and 0.1.0, the
-  // others in 0.1.0.
-
-  protected guard(work: () => void, from?: string): void {
-    this.step(work, from);
-  }
-
-  protected get missingMembers(): string[] {
-    return this.election.missingMembers;
-  }
-
-  protected confirmLeadership(done: (leads: boolean) => void): void {
-    this.election.confirmLeadership(done);
-  }
-
-  protected handOver(publicKey: string): void {
-    this.election.handOver(publicKey);
-  }
-
-  protected heardAt(publicKey: string): number {
-    return this.election.followerHeardAt(publicKey);
-  }
-
-  protected leaderSpoke(): void {
-    this.election.heardLeader();
-  }
-
-  protected leaderLost(): void {
-    this.election.leaderGone();
   }
 }
 

@@ -26,7 +26,7 @@ export function servedNode(
   renewals: RenewalApi,
   log: { readonly leads: boolean },
   refusedTransactions: AddCounts,
-): ServedNode {
+): Omit<ServedNode, 'consumers' | 'backedUpLog'> {
   return {
     logApi: {
       get since() {

@@ -8,11 +8,10 @@ import type { ProcessLife } from '../cli/process/ProcessLife';
 import { createNodeLogger } from '../cli/process/logging';
 import type { NodeConfig } from '../config/ClusterConfig';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
-import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
+import type { TCPMokka } from '../TCPMokka';
 import { openStore } from '../storage/durable/openStore';
 import type { LogStore } from '../storage/LogStore';
 import { limitNameLookups } from '../transport/nameLookup';
-import { PAIR_COUNT } from '../mokka/privateMembers';
 import { watchedStore } from '../storage/watch/watchedStore';
 import { leave } from './leave';
 import { openServers } from './openServers';
@@ -51,11 +50,11 @@ export class NodeProcess {
   }
 
   /** Answers commands from the terminal or a pipe, the command socket and HTTP, until the process stops. */
-  async askCommand(mokka: ReplicatedMokka): Promise<void> {
+  async askCommand(mokka: TCPMokka): Promise<void> {
     const { config, logger, life } = this;
     const { index, members, dataDirectory } = config;
     tuneByLoad(mokka);
-    tuneByPairs(() => mokka[PAIR_COUNT]);
+    tuneByPairs(() => mokka.pairCount);
     mokka.on('state', () => {
       if (mokka.state === NodeStates.LEADER) notifySupervisor({ event: 'leads' });
     });

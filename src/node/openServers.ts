@@ -4,7 +4,7 @@ import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../errors';
 import { openHttp, type OpenHttp, pageLine } from '../http/openHttp';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
-import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
+import type { TCPMokka } from '../TCPMokka';
 import type { Input } from './leave';
 import { localHttpAddress } from './localHttpAddress';
 
@@ -31,7 +31,7 @@ interface OpenHttpServer extends OpenServers {
  * @throws StartError when the socket, or HTTP that a user configured, cannot be opened.
  */
 export async function openServers(
-  mokka: ReplicatedMokka,
+  mokka: TCPMokka,
   { index, dataDirectory, http, whyNoHttp }: NodeConfig,
   logger: ElectionLogger,
   options: Omit<CommandSocketOptions, 'dataDirectory'>,
@@ -58,7 +58,7 @@ export async function openServers(
 
 /** Opens HTTP. Returns null when HTTP on a default port cannot be opened. */
 async function openHttpServer(
-  mokka: ReplicatedMokka,
+  mokka: TCPMokka,
   http: HttpSettings,
   { index, dataDirectory }: Pick<NodeConfig, 'index' | 'dataDirectory'>,
   logger: ElectionLogger,

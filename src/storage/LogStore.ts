@@ -47,18 +47,6 @@ export interface Space {
  */
 export type OnDurable = (failure: StartError | null) => void;
 
-/**
- * @internal The property key of a store's {@link Space}. It has a prefix, because a program's own store may
- * have a member named `space`.
- */
-export const SPACE = 'mokka-cluster:space';
-
-/** @internal The property key of a store's {@link StoreSearch}. It has a prefix, as {@link SPACE} has. */
-export const SEARCH = 'mokka-cluster:search';
-
-/** @internal The property key of a store's method for backups. It has a prefix, as {@link SPACE} has. */
-export const LOCATE = 'mokka-cluster:locate';
-
 /** The result of one step of a search for a prefix. */
 export interface Candidates {
   /** No log from the step's beginning to before this one has the prefix. */
@@ -232,7 +220,7 @@ export interface LogStore {
    */
   readonly isExhausted?: boolean;
   /** @internal The free and the reserved bytes on the store's disk. */
-  readonly [SPACE]?: Space | undefined;
+  readonly spaceOnDisk?: Space | undefined;
 
   /** The bytes that must be trimmed to keep the store below the limit in its settings. If left out, 0. */
   readonly excess?: number;
@@ -332,7 +320,7 @@ export interface LogStore {
    * @internal Where about `maxBytes` of committed entries are, from an index on; null if no segment has
    * the first one.
    */
-  [LOCATE]?(from: number, maxBytes: number): EntryExtent | null;
+  locateEntries?(from: number, maxBytes: number): EntryExtent | null;
 
   /** The index of the log with this number; null when there is none, or it is trimmed. */
   indexOfLog(logNumber: number): number | null;
@@ -356,7 +344,7 @@ export interface LogStore {
   firstOfKey?(key: Buffer, from: number): Entry | number;
 
   /** @internal If left out, a search for a prefix scans the log. */
-  readonly [SEARCH]?: StoreSearch | undefined;
+  readonly prefixSearch?: StoreSearch | undefined;
 
   /**
    * Closes the files and releases the lock. Only `close` may be called afterwards, and then does nothing.

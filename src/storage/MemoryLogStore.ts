@@ -265,15 +265,10 @@ export class MemoryLogStore implements LogStore {
   private checkOpen(): void {
     invariant(!this.closed, () => 'call to a closed store');
   }
-
-  /** For earlier releases: the name of {@link indexOfLog} in 0.1.0. */
-  positionOfIndex(index: number): number | null {
-    return this.indexOfLog(index);
-  }
 }
 
 /**
- * For earlier releases: a snapshot from 0.1.0, whose logs were never trimmed and whose clusters had no
+ * For stored data: a snapshot from 0.1.0, whose logs were never trimmed and whose clusters had no
  * identity.
  */
 export interface EarlierSnapshot extends Pick<StoreSnapshot, 'hardState' | 'membership' | 'commitIndex'> {

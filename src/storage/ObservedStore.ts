@@ -6,19 +6,16 @@ import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
 import { firstOfKey } from './firstOfKey';
-import {
-  LOCATE,
-  SEARCH,
-  SPACE,
-  type HardState,
-  type LogPart,
-  type LogStore,
-  type PairSupport,
-  type Room,
-  type Space,
-  type StoredReceipts,
-  type StoreSearch,
-  type OnDurable,
+import type {
+  HardState,
+  LogPart,
+  LogStore,
+  OnDurable,
+  PairSupport,
+  Room,
+  Space,
+  StoredReceipts,
+  StoreSearch,
 } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 
@@ -134,8 +131,8 @@ export class ObservedStore implements LogStore {
   }
 
   /** @internal */
-  get [SPACE](): Space | undefined {
-    return this.store[SPACE];
+  get spaceOnDisk(): Space | undefined {
+    return this.store.spaceOnDisk;
   }
 
   get excess(): number {
@@ -205,8 +202,8 @@ export class ObservedStore implements LogStore {
   }
 
   /** @internal */
-  [LOCATE](from: number, maxBytes: number): EntryExtent | null {
-    return this.store[LOCATE]?.(from, maxBytes) ?? null;
+  locateEntries(from: number, maxBytes: number): EntryExtent | null {
+    return this.store.locateEntries?.(from, maxBytes) ?? null;
   }
 
   indexOfLog(logNumber: number): number | null {
@@ -222,8 +219,8 @@ export class ObservedStore implements LogStore {
   }
 
   /** @internal */
-  get [SEARCH](): StoreSearch | undefined {
-    return this.store[SEARCH];
+  get prefixSearch(): StoreSearch | undefined {
+    return this.store.prefixSearch;
   }
 
   close(): void {

@@ -86,7 +86,7 @@ export function writeFailed(thrown: unknown, place: string): StartError {
 }
 
 /**
- * For earlier releases: DATA_DAMAGED for a file of an earlier format. `reason` follows the file's path in the
+ * For stored data: DATA_DAMAGED for a file of an earlier format. `reason` follows the file's path in the
  * message: "is empty". The directory may hold the only copy of the log, so the advice is to keep it.
  */
 export function damagedEarlier(file: string, reason: string, cause?: unknown): StartError {

@@ -148,16 +148,11 @@ export class Listener extends RepSocket implements ConnectionOwner {
     for (const connection of [...this.strangers, ...this.members.values()]) connection.sendHello();
   }
 
-  /** Closes all connections. When members reconnect, the cluster's current members are used. */
-  dropConnections(reason: string): void {
-    for (const connection of [...this.strangers, ...this.members.values()])
-      connection.close('closed', reason);
-  }
-
   /** Stops for good. Resolves when the port is free. */
   override async close(): Promise<void> {
     this.closing = true;
-    this.dropConnections('this node is stopping');
+    for (const connection of [...this.strangers, ...this.members.values()])
+      connection.close('closed', 'this node is stopping');
     await Promise.all(this.servers.map((server) => new Promise((resolve) => server.close(resolve))));
   }
 

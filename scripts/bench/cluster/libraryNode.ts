@@ -34,7 +34,7 @@ const main = async (): Promise<void> => {
   mokka.on('fatal', (error: Error) => life.fail(error));
   life.beforeExit(() => mokka.disconnect());
   const unexpected = (err: Error): void => logger.error({ event: 'command_failed', err }, err.message);
-  const context = { node: mokka };
+  const context = { node: mokka.served };
   process.on('message', (message) => void runLoad(mokka, toLibraryNode.parse(message).load));
   await askCommand(context, { dataDirectory: config.dataDirectory, logger, stderr, unexpected });
 };

@@ -18,14 +18,9 @@ type CommandTransactions = Pick<NodeTransactions, 'transact' | 'check'>;
 
 /** The node on which commands run. */
 export interface CommandNode extends ClusterNode {
-  /**
-   * Reads pairs. Undefined if the node does not support them, as with a program's own implementation of
-   * ClusterNode.
-   */
-  readonly pairs?: PairReader | undefined;
-  /** Undefined if the node does not support transactions. */
-  readonly transactions?: CommandTransactions | undefined;
-  /** @internal Undefined if the node does not report consumers. */
+  readonly pairs: PairReader;
+  readonly transactions: CommandTransactions;
+  /** @internal Missing for a node over HTTP, whose `status` has the consumers. */
   readonly consumers?: Pick<ConsumerApi, 'recent'> | undefined;
 }
 

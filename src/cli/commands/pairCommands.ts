@@ -1,5 +1,5 @@
 /** The commands `kv put`, `kv get`, `kv delete` and `kv list`. */
-import type { Pair, PairPage, PairReader } from '../../api';
+import type { Pair, PairPage } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { PairWrite } from '../../entry/payload';
 import { RequestError } from '../../errors';
@@ -44,7 +44,7 @@ export const kvGet: Command<PairWords, Pair> = {
   options: OPTIONS,
   parse: (text) => parsePairLine('kv get', text),
   run: async ({ node }, { key }) => {
-    const pair = await pairsOf(node).get(key);
+    const pair = await node.pairs.get(key);
     if (pair !== null) return pair;
     throw new RequestError('NOT_FOUND', 'there is no pair with this key: kv list shows the pairs');
   },
@@ -74,7 +74,7 @@ export const kvList: Command<PairWords, PairPage & WithHidden> = {
   options: OPTIONS,
   parse: (text) => parsePairLine('kv list', text),
   run: ({ node }, { key, after, limit }) =>
-    pairsOf(node).page({ keyPrefix: key === '' ? undefined : key, after, limit }),
+    node.pairs.page({ keyPrefix: key === '' ? undefined : key, after, limit }),
   render: ({ pairs, index }, style) =>
     pairs.length === 0 ? 'no pairs found' : renderPairs(pairs, index, style),
   caveats: (page) => [
@@ -83,21 +83,11 @@ export const kvList: Command<PairWords, PairPage & WithHidden> = {
   ],
 };
 
-/**
- * @throws RequestError BAD_COMMAND for a node that does not support pairs, such as a program's own
- * implementation. It would store a put as a plain append.
- */
-function pairsOf({ pairs }: CommandNode): PairReader {
-  if (pairs !== undefined) return pairs;
-  throw new RequestError('BAD_COMMAND', 'this node keeps no pairs: use add_log and get');
-}
-
 function write(
   node: CommandNode,
   kv: PairWrite,
   { key, value = '', ifIndex, identity, ttlMs }: PairWords,
 ): Promise<LogEntry> {
-  pairsOf(node);
   return node.logApi.push(
     key,
     { value },

@@ -1,6 +1,5 @@
 /** The command `transaction`. */
 import type { LogEntry } from '../../entry/Entry';
-import { requireTransactions } from '../../http/requests/transactionBody';
 import { renderLogs } from '../render/renderTables';
 import type { Command } from './Command';
 import { listJson } from './entryJson';
@@ -29,7 +28,7 @@ const check: Command<TransactionWords, { readonly index: number }> = {
   ...SHARED,
   effect: 'lookup',
   run: ({ node }, { transaction: { conditions, identity } }) =>
-    requireTransactions(node.transactions).check({ conditions, identity }),
+    node.transactions.check({ conditions, identity }),
   render: ({ index }) => `all conditions hold as of log ${index}; nothing was stored`,
 };
 
@@ -39,7 +38,7 @@ export const transaction: Command<TransactionWords, { readonly logs: readonly Lo
   changedPairs: (given) => given.transaction.logs.filter(({ kv }) => kv !== undefined).map(({ key }) => key),
   variantFor: (given) => (given.transaction.logs.length === 0 ? check : null),
   run: async ({ node }, given) => ({
-    logs: await requireTransactions(node.transactions).transact(given.transaction, given.options),
+    logs: await node.transactions.transact(given.transaction, given.options),
   }),
   json: listJson,
   render: ({ logs }, style) => renderLogs(logs, style),

@@ -12,7 +12,6 @@ import { LogClient } from '../../client';
 import { contentOf, type NodeAnswer } from '../../client/answers/answers';
 import type { Shape } from '../../client/answers/shapes';
 import { throwWithoutKey } from '../../client/atCaller';
-import { CALLS, GETS } from '../../client/LogClient';
 import { Deadline } from '../../client/nodes/Deadline';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
 import { PairPages } from '../../client/pairs/PairPages';
@@ -70,9 +69,9 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
   };
 
   readonly pairs: PairReader = {
-    get: (key) => this.client[GETS].get(key, { signal: this.signal }),
+    get: (key) => this.client.gets.get(key, { signal: this.signal }),
     page: ({ keyPrefix, after, limit } = {}) =>
-      new PairPages(this.client[CALLS], { keyPrefix }, { signal: this.signal }).read(after, limit),
+      new PairPages(this.client.calls, { keyPrefix }, { signal: this.signal }).read(after, limit),
   };
 
   readonly transactions = new TransactionsOverHttp((content, read) => this.repeat(content, read));

@@ -57,13 +57,6 @@ export interface Program<O extends Options = Options> {
    * script, which may have had a use for these names before.
    */
   readonly laterOptions?: readonly string[];
-  /**
-   * For earlier releases: the error for an option that npm consumed instead of passing it on, if that is not
-   * BAD_ARGUMENT.
-   */
-  readonly npmError?: (message: string) => Error;
-  /** For earlier releases: errors are text on stderr even with --json. */
-  readonly hasTextErrors?: true;
   /** Can refuse the call before its options are parsed. */
   readonly check?: () => void;
   /** @param args the program's arguments before they were parsed */

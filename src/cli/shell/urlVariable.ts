@@ -1,20 +1,15 @@
-/**
- * For earlier releases: up to 0.3.0 commands did not read MOKKA_URL. So a user may have set it for a program,
- * and still mean the node of DATA_DIR and INDEX. MOKKA_URL wins, with the two exceptions in this file.
- */
+/** MOKKA_URL wins over DATA_DIR and INDEX. But an irreversible command must not go to the wrong cluster. */
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { RequestError } from '../../errors';
-import { identityOf, membersOf, resultOf } from '../local/localNodes';
+import { identityOf, membersOf } from '../local/localNodes';
 import { numberOfNode, runningNodesIn } from '../local/runningNodes';
 import { nonEmpty, type RemoteCluster } from '../remote/remoteCluster';
-import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
-import { chosenNode, localDirectory, type ChosenNode, type NodeChoice } from './chosenNode';
+import { chosenNode, type ChosenNode, type NodeChoice } from './chosenNode';
 import { programFailure } from './programFailure';
 
 /**
- * Chooses the node as {@link chosenNode} does, and compares MOKKA_URL with the nodes that run on this
- * machine. If MOKKA_URL names the local cluster and no token is given, the command uses the local node's
- * socket. An irreversible command is refused if DATA_DIR or INDEX names another cluster than MOKKA_URL.
+ * Chooses the node as {@link chosenNode} does. An irreversible command is refused if DATA_DIR or INDEX names
+ * another cluster than MOKKA_URL.
  *
  * @param isIrreversible whether the command is a trim, a delete by prefix, or a change of members
  * @param chosen the result of `chosenNode`, if the caller has it already
@@ -28,7 +23,6 @@ export async function checkedNode(
   chosen = chosenNode(choice, env),
 ): Promise<ChosenNode> {
   if (!('cluster' in chosen) || choice.url !== undefined) return chosen;
-  if (await meansLocalCluster(chosen.cluster, env)) return { directory: localDirectory(choice, env) };
   if (isIrreversible)
     for (const directory of await namedNodes(env))
       await requireSameCluster(directory, chosen.cluster, `with --node ${numberOfNode(directory)}`, signal);
@@ -44,34 +38,6 @@ export async function requireOneCluster(
   if (url !== undefined || nonEmpty(env['MOKKA_URL']) === undefined) return;
   for (const directory of await namedNodes(env))
     await requireSameCluster(directory, cluster, 'by unsetting MOKKA_URL');
-}
-
-/** Whether MOKKA_URL comes without a token, and has an address of the one cluster that runs in DATA_DIR. */
-export async function meansLocalCluster(
-  { endpoints, token }: RemoteCluster,
-  env: NodeJS.ProcessEnv,
-): Promise<boolean> {
-  if (token !== undefined) return false;
-  const nodes = await runningNodesIn(dataDirectoryOf(env));
-  const identities = await Promise.all(nodes.map(identityOf));
-  if (new Set(identities.filter((identity) => identity !== null)).size > 1) return false;
-  for (const directory of nodes)
-    if ((await httpAddressesOf(directory)).some((address) => endpoints.includes(address))) return true;
-  return false;
-}
-
-/**
- * The URLs that may reach the HTTP server of a local node. A node reports a loopback address even if it
- * listens on all addresses. So the host of its member address is included then.
- */
-async function httpAddressesOf(directory: string): Promise<string[]> {
-  const address = (await resultOf(directory, HTTP_ADDRESS, httpAddressSchema))?.address ?? null;
-  if (address === null) return [];
-  const { protocol, hostname, port, origin } = new URL(address);
-  if (!['127.0.0.1', '[::1]', 'localhost'].includes(hostname)) return [origin];
-  const own = (await membersOf(directory)).filter(({ node }) => node === numberOfNode(directory));
-  const hosts = [hostname, 'localhost', ...own.map((member) => new URL(member.address).hostname)];
-  return hosts.map((host) => new URL(`${protocol}//${host}:${port}`).origin);
 }
 
 /** The directories of the running nodes that DATA_DIR and INDEX name. DATA_DIR alone names all its nodes. */
@@ -99,7 +65,7 @@ async function requireSameCluster(
   const local = await identityOf(directory);
   const remote = info.identity ?? null;
   // Without both identities, compare the members' addresses, which include their public keys. A node with an
-  // empty disk knows no identity yet, and a node of 0.2.0 reports none.
+  // empty disk knows no identity yet.
   const shareAMember = async (): Promise<boolean> => {
     const [here, there] = await Promise.all([membersOf(directory), state.getStatus()]);
     return here.some(({ address }) => there.some((member) => member.address === address));

@@ -46,7 +46,7 @@ export function openCommandSocket(
     ...backupCommands(mokka.getCommittedLog(), mokka.clusterName.fingerprint),
     keyPageCommand(mokka),
     httpAddressCommand(internal.httpAddress ?? (() => null), internal.tokensFile ?? null),
-    ...(node.memberApi === undefined ? [] : memberCommands(node.memberApi)),
+    ...memberCommands(node.memberApi),
   ];
   return CommandSocket.open(
     dataDirectory,

@@ -1,6 +1,5 @@
 import type { NodeInfo, Pair, PairPage } from '../../api';
 import type { KeyOptions, LogClient } from '../../client';
-import { CALLS } from '../../client/LogClient';
 import { PairPages } from '../../client/pairs/PairPages';
 import { RequestError } from '../../errors';
 
@@ -20,7 +19,7 @@ export interface ExportedLog {
 
 /** Reads all pairs, or those of a key or prefix. */
 export function pairsOverHttp(client: LogClient, keys: KeyOptions): ReadPairs {
-  const pages = new PairPages(client[CALLS], keys, {});
+  const pages = new PairPages(client.calls, keys, {});
   return async (after) => ({ ...(await pages.read(after)), identity: pages.logs.cluster });
 }
 

@@ -12,7 +12,6 @@ import { RequestError, StartError, toError } from '../../errors';
 import { NodeClient } from '../local/NodeClient';
 import { NODE_DIRECTORY } from '../local/localNodes';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
-import { meansLocalCluster } from '../shell/urlVariable';
 import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
 
 /** Describes the default of {@link findCluster} in --help. */
@@ -36,12 +35,10 @@ interface LocalNode {
  */
 export async function findCluster(values: RemoteValues, env: NodeJS.ProcessEnv): Promise<RemoteCluster> {
   const remote = remoteClusterOf(values, env);
+  if (remote !== null) return remote;
   const directory = dataDirectoryOf(env);
-  const mayBeLocal = values.url === undefined && existsSync(join(directory, SHARED_TOKEN_NAME));
-  if (remote !== null && !(mayBeLocal && (await meansLocalCluster(remote, env)))) return remote;
   const addresses = await addressesIn(directory);
-  // The file of --token-file or --ca may be a pipe, which can only be read once.
-  const local = remote ?? remoteClusterOf({ ...values, url: addresses.join() }, env);
+  const local = remoteClusterOf({ ...values, url: addresses.join() }, env);
   return { endpoints: addresses, ca: local?.ca, token: local?.token ?? sharedTokenIn(directory) };
 }
 

@@ -1,7 +1,6 @@
 import { badArgument } from '../clientErrors';
 import type { LogStart } from '../contract';
 import type { HeldLock } from '../locks/HeldLock';
-import { CALLS } from '../LogClient';
 import { firstIndex } from '../reads/readers';
 import { removed, theConsumer, trimmedStart } from './consumerErrors';
 import { READ_DEADLINE_MS, START_DEADLINE_MS } from './consumerLimits';
@@ -26,7 +25,7 @@ export class ConsumerStart {
   ) {
     const request = { deadline: Infinity, signal: stopping };
     this.end =
-      settings.from === 'end' ? firstIndex(settings.log[CALLS], 'end', request).catch(() => null) : null;
+      settings.from === 'end' ? firstIndex(settings.log.calls, 'end', request).catch(() => null) : null;
   }
 
   /**
@@ -62,7 +61,7 @@ export class ConsumerStart {
     // Beginning again by itself, the instance could send every old mail once more.
     if (this.seenIn === lock.identity) throw removed(settings);
     const request = { deadline: READ_DEADLINE_MS, signal };
-    const indexOf = (start: LogStart): Promise<number> => firstIndex(log[CALLS], start, request);
+    const indexOf = (start: LogStart): Promise<number> => firstIndex(log.calls, start, request);
     const { floor } = await log.info(request);
     if (from === null) return floor + 1;
     // After a restore to before the consumer's first start, `from` could skip the events since that restore.

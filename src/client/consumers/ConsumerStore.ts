@@ -2,7 +2,6 @@ import type { Shape } from '../answers/shapes';
 import { randomSession } from '../arguments/sessions';
 import { badArgument, ConditionFailedError, TrimmedError } from '../clientErrors';
 import type { HeldLock } from '../locks/HeldLock';
-import { TRANSACTIONS } from '../LogClient';
 import type { Lock, Pair } from '../pairContract';
 import { WRITER_PLAN } from '../transactions/ReadPlan';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
@@ -139,7 +138,7 @@ export class ConsumerStore {
       write(attempt);
     };
     const limit = { deadline, endsAt: performance.now() + deadline, signal };
-    const { logs } = await log[TRANSACTIONS].runWith(
+    const { logs } = await log.transactions.runWith(
       (attempt) => attempt,
       work,
       limit,

@@ -1,6 +1,5 @@
 import { ForbiddenKeyError, TrimmedError } from '../clientErrors';
 import type { KeyOptions, LogEntry, LogPage } from '../contract';
-import { CALLS } from '../LogClient';
 import { Deadline } from '../nodes/Deadline';
 import { KeyFilter } from '../reads/KeyFilter';
 import { LogPages } from '../reads/LogPages';
@@ -50,7 +49,7 @@ export class EventReads {
   async follow(taker: EventTaker): Promise<void> {
     const { settings, lock, dueTimes, signal } = this.parts;
     this.checkFloor(taker.next);
-    const { requests, isStrict } = settings.source[CALLS];
+    const { requests, isStrict } = settings.source.calls;
     const deadline = new Deadline(READ_DEADLINE_MS, signal);
     const position = { next: taker.next, identity: lock.identity };
     const stream = new LogStream(requests, deadline, signal, new KeyFilter(settings), position, isStrict);
@@ -192,7 +191,7 @@ export class EventReads {
     this.checkFloor(from);
     const { settings, lock, signal } = this.parts;
     const request = { deadline: READ_DEADLINE_MS, signal };
-    const pages = new LogPages(settings.source[CALLS], { ...keys, identity: lock.identity }, request, true);
+    const pages = new LogPages(settings.source.calls, { ...keys, identity: lock.identity }, request, true);
     return pages.read(from, to, limit);
   }
 

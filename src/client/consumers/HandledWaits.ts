@@ -1,7 +1,6 @@
 import { msOf, wholeNumber } from '../arguments/checkArguments';
 import { RequestError, TrimmedError } from '../clientErrors';
 import type { RequestOptions } from '../contract';
-import { CALLS } from '../LogClient';
 import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
 import { ENDED, NOTHING, waitAtMost } from '../waits';
 import type { Backlog } from './Backlog';
@@ -48,7 +47,7 @@ export class HandledWaits {
   /** Implements {@link Consumer.handled}. */
   add(given: number, options: RequestOptions = {}): Promise<void> {
     return new Promise((resolve, reject) => {
-      const calls = this.instance.settings.log[CALLS];
+      const calls = this.instance.settings.log.calls;
       calls.check('handled', options);
       const index = wholeNumber('the index for handled', given);
       const deadline = msOf(options.deadline ?? calls.deadline);
@@ -71,7 +70,7 @@ export class HandledWaits {
   private async poll(polling: AbortController): Promise<void> {
     const { instance, waits } = this;
     const { signal } = polling;
-    const unlink = instance.settings.log[CALLS].link(polling, undefined);
+    const unlink = instance.settings.log.calls.link(polling, undefined);
     this.obstacle = NO_ANSWER;
     try {
       for (;;) {

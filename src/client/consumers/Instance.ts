@@ -1,6 +1,5 @@
 import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
 import type { HeldLock } from '../locks/HeldLock';
-import { CALLS, LOCKS } from '../LogClient';
 import { fromOs, runtime } from '../transports/Transport';
 import { ENDED, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
 import type { Backlog } from './Backlog';
@@ -37,7 +36,7 @@ export class Instance {
     this.start = new ConsumerStart(settings, this.stopping.signal);
     this.dueTimes = new DueTimes(settings);
     const closing = new AbortController();
-    const clients = [settings.log[CALLS], settings.source[CALLS]];
+    const clients = [settings.log.calls, settings.source.calls];
     this.cancels = clients.map((calls) => calls.link(closing, undefined));
     onAbort(closing.signal, () => this.closed());
     this.ended = new Promise<void>((resolve, reject) => {
@@ -91,7 +90,7 @@ export class Instance {
       try {
         await this.start.check();
         const options = { ttlMs, signal, graceMs: Infinity, onError };
-        await log[LOCKS].keepHolding(put, options, (ending, lock) => this.workUnder(lock, ending));
+        await log.locks.keepHolding(put, options, (ending, lock) => this.workUnder(lock, ending));
         return;
       } catch (thrown) {
         if (this.isStopped) {

@@ -1,7 +1,6 @@
 import type { LogContent } from '../appends/appendRequests';
 import { CLIENT_GATHER_STEPS } from '../clientLimits';
 import type { LogEntry } from '../contract';
-import { CALLS } from '../LogClient';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import { isFinalRefusal } from './consumerErrors';
 import { SHARED_COMMITS_MAX } from './consumerLimits';
@@ -56,7 +55,7 @@ export class SharedCommits {
     const conditions = [...new Set(group.flatMap(({ attempt }) => attempt.conditions.conditions))];
     const { identity } = first.attempt.conditions;
     try {
-      const logs = await log[CALLS].commit(writes, { conditions, identity }, first.attempt);
+      const logs = await log.calls.commit(writes, { conditions, identity }, first.attempt);
       for (const commit of group)
         commit.resolve([...logs.splice(0, commit.writes.length), ...logs.slice(-1)]);
     } catch (thrown) {

@@ -1,7 +1,7 @@
 import { flag, listOf, nullable, number, objectOf, optional, text, whole } from '../answers/shapes';
 import type { ConsumerList, ConsumerStatus, FailingEvent, OldestEvent } from '../consumerStatus';
 import type { RequestOptions } from '../contract';
-import { CALLS, type LogClient } from '../LogClient';
+import type { LogClient } from '../LogClient';
 import { checkClient, checkName } from './settings';
 
 const isStatus = objectOf<ConsumerStatus>({
@@ -35,9 +35,9 @@ export async function listConsumers(
   options: RequestOptions & { readonly name?: string | undefined } = {},
 ): Promise<ConsumerList> {
   checkClient('the first argument of listConsumers', log);
-  log[CALLS].check('listConsumers', options);
+  log.calls.check('listConsumers', options);
   const { name } = options;
   if (name !== undefined) checkName(name);
   const query = name === undefined ? '' : `?name=${encodeURIComponent(name)}`;
-  return log[CALLS].read(`/v1/consumers${query}`, options, isList);
+  return log.calls.read(`/v1/consumers${query}`, options, isList);
 }

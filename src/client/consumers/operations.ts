@@ -13,7 +13,7 @@ import {
   TrimmedError,
 } from '../clientErrors';
 import type { LogEntry, LogStart, RequestOptions } from '../contract';
-import { CALLS, type LogClient } from '../LogClient';
+import type { LogClient } from '../LogClient';
 import type { Pair } from '../pairContract';
 import { firstIndex } from '../reads/readers';
 import { commandFor, faultAdvice, noSuchConsumer, theConsumer } from './consumerErrors';
@@ -172,8 +172,8 @@ export async function findStart(
   start: LogStart,
   request: RequestOptions,
 ): Promise<{ readonly from: number; readonly end: number }> {
-  const from = await firstIndex(log[CALLS], start, request);
-  const end = await firstIndex(log[CALLS], 'end', request);
+  const from = await firstIndex(log.calls, start, request);
+  const end = await firstIndex(log.calls, 'end', request);
   const { floor } = await log.info(request);
   const refusal = `${theConsumer({ name })} cannot begin at log ${from}, and was not changed: give an index from ${floor + 1} to ${end}, or end`;
   if (from <= floor) throw new TrimmedError(floor, refusal);
@@ -205,11 +205,11 @@ function requestOf(
 ): RequestOptions {
   checkClient(`the first argument of ${call}`, log);
   checkName(name);
-  log[CALLS].check(call, options);
+  log.calls.check(call, options);
   // A list of indexes in the place of `{ only }` must not skip all events.
   if (Symbol.iterator in options)
     throw badArgument(`${call} takes an object of options, not a list; nothing was changed`);
-  const { deadline = log[CALLS].deadline, signal } = options;
+  const { deadline = log.calls.deadline, signal } = options;
   return { deadline, ...(signal && { signal }) };
 }
 

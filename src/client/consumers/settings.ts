@@ -7,7 +7,7 @@ import { badArgument } from '../clientErrors';
 import { TIMER_MS_MAX } from '../clientLimits';
 import type { BatchHandler, EventHandler, HandlingOptions } from '../consumerContract';
 import type { LogStart } from '../contract';
-import { CALLS, type LogClient } from '../LogClient';
+import { LogClient } from '../LogClient';
 import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
 import { describeCause } from '../transports/Transport';
 import {
@@ -134,12 +134,12 @@ function sharedSettingsOf<Value>(
 }
 
 export function checkClient(what: string, client: LogClient): void {
-  if (!(CALLS in Object(client)))
+  if (!((client as unknown) instanceof LogClient))
     throw wrongType(
       `${what} must be node.log or the result of connect, from this copy of the package`,
       client,
     );
-  client[CALLS].check('consume', {});
+  client.calls.check('consume', {});
 }
 
 export function checkName(name: unknown): void {

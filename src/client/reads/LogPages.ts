@@ -4,7 +4,7 @@ import { checkIdentity } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { TrimmedReads } from '../calls/TrimmedReads';
 import { RequestError, TrimmedError } from '../clientErrors';
-import type { LogHistory, LogPage, RequestOptions, StreamOptions } from '../contract';
+import type { LogHistory, LogPage, RequestOptions, FollowOptions } from '../contract';
 import type { RequestContent } from '../nodes/NodeRequests';
 import { PAGE_WAIT_S_MAX } from '../sharedLimits';
 import { KeyFilter } from './KeyFilter';
@@ -32,7 +32,7 @@ export class LogPages {
    */
   constructor(
     private readonly calls: ClientCalls,
-    selection: StreamOptions,
+    selection: FollowOptions,
     private readonly options: RequestOptions,
     private readonly mustMove = calls.isStrict,
   ) {

@@ -5,7 +5,14 @@ import { checkIdentity, isDate, wholeNumber, wrongType } from '../arguments/chec
 import { toOf } from '../arguments/laterOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { badArgument } from '../clientErrors';
-import type { LogEntry, LogPage, PageOptions, RequestOptions, ScanOptions, StreamOptions } from '../contract';
+import type {
+  LogEntry,
+  LogPage,
+  EntriesOptions,
+  RequestOptions,
+  ScanOptions,
+  FollowOptions,
+} from '../contract';
 import { Deadline } from '../nodes/Deadline';
 import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../sharedLimits';
 import { NOTHING } from '../waits';
@@ -17,7 +24,7 @@ import { LogStream } from './LogStream';
 type Logs = AsyncGenerator<LogEntry, void, undefined>;
 
 /** Implements {@link LogClient.entries}: reads one page of logs. */
-export async function readPage(calls: ClientCalls, options: PageOptions): Promise<LogPage> {
+export async function readPage(calls: ClientCalls, options: EntriesOptions): Promise<LogPage> {
   calls.check('entries', options);
   const { from, limit = PAGE_LOGS_DEFAULT, wait = 0, identity, deadline = calls.deadline } = options;
   if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait must be a number of ms', wait);
@@ -80,21 +87,21 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
  * Implements {@link LogClient.follow}. The first index is searched at once, but errors are not thrown until
  * the first call of `next`.
  */
-export function followLogs(calls: ClientCalls, options: StreamOptions): Logs {
+export function followLogs(calls: ClientCalls, options: FollowOptions): Logs {
   return follow(calls, options, (stream) => stream.take());
 }
 
 /** As {@link followLogs}, but the logs of a transaction come together. Any other log comes alone. */
 export function followTogether(
   calls: ClientCalls,
-  options: StreamOptions,
+  options: FollowOptions,
 ): AsyncGenerator<LogEntry[], void, undefined> {
   return follow(calls, options, (stream) => stream.takeTogether());
 }
 
 function follow<Item>(
   calls: ClientCalls,
-  options: StreamOptions,
+  options: FollowOptions,
   take: (stream: LogStream) => Promise<Item | null>,
 ): AsyncGenerator<Item, void, undefined> {
   const stop = new AbortController();
@@ -118,7 +125,7 @@ function follow<Item>(
 /** A stream that has not connected yet; null if it was ended during the search for its first index. */
 async function streamOf(
   calls: ClientCalls,
-  options: StreamOptions,
+  options: FollowOptions,
   stop: AbortController,
 ): Promise<LogStream | null> {
   calls.check('follow', options);

@@ -1,5 +1,4 @@
 import { isIPv6 } from 'node:net';
-import { StartError } from '../../errors';
 import { badConfig, quote } from '../input/faults';
 import { isDemoKey } from './demoCluster';
 import { isLoopback, keyOf, parseHost, PORT_MAX } from './Member';
@@ -56,35 +55,10 @@ export function readListenAddress(
   return { host, port };
 }
 
-/** {@link readListenAddress} for the variable MOKKA_LISTEN_ADDRESS. */
+/** {@link readListenAddress} for the environment's variable. */
 export function readListenVariable(text: string, members: readonly { address: string }[]): ListenAddress {
   const addresses = members.map(({ address }) => address);
-  return readListenAddress(text, addresses, { source: 'environment', path: 'MOKKA_LISTEN_ADDRESS' });
-}
-
-/**
- * Returns the value of MOKKA_LISTEN_ADDRESS, or else that of LISTEN_ADDRESS.
- *
- * For earlier releases: 0.4.0 reads only LISTEN_ADDRESS. A program of 0.3.0 may have that variable for a
- * server of its own, so a value that a node cannot use is ignored.
- *
- * @throws StartError BAD_CONFIG for MOKKA_LISTEN_ADDRESS
- */
-export function chooseListenAddress(
-  {
-    listenAddress,
-    earlierListenAddress,
-  }: Record<'listenAddress' | 'earlierListenAddress', string | undefined>,
-  members: readonly { address: string }[],
-): string | undefined {
-  const text = listenAddress ?? earlierListenAddress;
-  try {
-    if (text !== undefined) readListenVariable(text, members);
-    return text;
-  } catch (thrown) {
-    if (listenAddress === undefined && thrown instanceof StartError) return undefined;
-    throw thrown;
-  }
+  return readListenAddress(text, addresses, { source: 'environment', path: LISTEN_VARIABLES });
 }
 
 /** 0.0.0.0 or ::, if the host means all addresses of a machine; else null. */

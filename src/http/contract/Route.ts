@@ -12,7 +12,7 @@ export interface RouteContext {
    * The node that the routes call. For a token with prefixes, it is a wrapper that refuses calls outside
    * them.
    */
-  readonly node: HttpNode;
+  readonly node: ServedNode;
   /**
    * Reads back the logs that a request has stored. Unlike through `node`, a token with prefixes needs no key
    * filter here.
@@ -77,17 +77,13 @@ export interface Route {
 }
 
 /** The part of a node that the HTTP server needs. A TCPMokka has it. */
-export interface HttpNode extends ServedNode {
-  /**
-   * If set, the HTTP server calls this object instead of the node. It is for a node that treats requests
-   * differently from the calls of its own program.
-   */
-  readonly served?: ServedNode;
+export interface HttpNode {
+  readonly served: ServedNode;
   /**
    * Registers a function whose warning, unless null, appears as `problem` in `info`. The server uses it for a
    * token file or a certificate that cannot be read.
    */
-  addWarning?(warning: () => string | null): void;
+  addWarning(warning: () => string | null): void;
 }
 
 /** The node's metrics for Prometheus. */

@@ -20,7 +20,7 @@ import { transactionLineSchema } from '../contract/transactionSchemas';
 import { GrowingBody } from '../requests/GrowingBody';
 import { lineNameOf, markedAs, type Preferences } from '../requests/pushHeaders';
 import { checked, notJson, isTransaction, parseJson } from '../requests/requestBody';
-import { requireTransactions, transactionOf, transactionOptions } from '../requests/transactionBody';
+import { transactionOf, transactionOptions } from '../requests/transactionBody';
 import { answersEarly, mayLoseBytes, senderOf, type Sender } from './earlyAnswers';
 import { HeldAnswers } from './HeldAnswers';
 import {
@@ -39,7 +39,7 @@ import { UnreadAnswers } from './UnreadAnswers';
 export interface LinesRequest extends Preferences {
   readonly api: PushApi;
   /** Stores transactions. Undefined if the node does not support them. */
-  readonly transactions?: TransactionApi | undefined;
+  readonly transactions: TransactionApi;
   /** The header Mokka-Session: the session of lines that have a nonce, but no session of their own. */
   readonly session: string | undefined;
   /** The header Mokka-Since: the `since` of lines that have an id, but no `since` of their own. */
@@ -126,7 +126,7 @@ export class NdjsonAppends {
 
   constructor(
     private readonly exchange: HttpExchange,
-    private readonly context: Pick<RouteContext, 'node' | 'writtenLogs' | 'bytes' | 'unread'>,
+    context: Pick<RouteContext, 'node' | 'writtenLogs' | 'bytes' | 'unread'>,
     private readonly request: LinesRequest,
   ) {
     this.window = new LineWindow(context.bytes);
@@ -272,7 +272,7 @@ export class NdjsonAppends {
     const fields = checked(content, lineSchema);
     const { key, value } = fields;
     const { nonce, options: named } = lineNameOf(fields, this.request);
-    const options = markedAs(fields, named, this.context.node);
+    const options = markedAs(fields, named);
     this.request.api.push(key, nonce === undefined ? { value } : { value, nonce }, options).then(
       (entry) => this.answer(slot, this.answerOf(entry, options.session !== undefined)),
       (thrown: unknown) => this.fail(slot, thrown, passableIndex(options)),
@@ -282,7 +282,7 @@ export class NdjsonAppends {
   private transact(slot: Slot, content: unknown): void {
     const fields = checked(content, transactionSchema);
     const options = transactionOptions(lineNameOf(fields, this.request));
-    const api = requireTransactions(this.request.transactions);
+    const api = this.request.transactions;
     // Each log takes as much memory as a line of its own.
     this.enlarge(slot, NDJSON_LINE_BYTES_OWN * (Math.min(fields.logs.length, TRANSACTION_LOGS_MAX) - 1));
     api.transact(transactionOf(fields), options).then(

@@ -1,5 +1,5 @@
 import { ForbiddenKeyError, RequestError } from '../../errors';
-import type { HttpNode } from '../contract/Route';
+import type { ServedNode } from '../../api';
 
 /**
  * A reader resumes from a position in the log. Each position belongs to one cluster. After a restore, or
@@ -11,7 +11,7 @@ import type { HttpNode } from '../contract/Route';
  *
  * @throws RequestError POSITION_FOREIGN; NO_LEADER when this node does not know its cluster yet.
  */
-export async function checkIdentity(node: HttpNode, given: string): Promise<void> {
+export async function checkIdentity(node: ServedNode, given: string): Promise<void> {
   const { identity = null } = await node.getDb().getState().getInfo();
   if (identity === null) throw notJoined();
   if (identity !== given)
@@ -28,7 +28,7 @@ export async function checkIdentity(node: HttpNode, given: string): Promise<void
  * @throws RequestError POSITION_FOREIGN when a quorum confirms that there is no such log; NO_LEADER when no
  * leader can confirm whether the log exists.
  */
-export async function checkSeen(node: HttpNode, index: number): Promise<void> {
+export async function checkSeen(node: ServedNode, index: number): Promise<void> {
   try {
     if ((await node.storedLogs.get(index)) !== null) return;
   } catch (thrown) {

@@ -4,7 +4,7 @@ import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../client/sharedLimits';
 import { SESSION } from '../../entry/payload';
 import { sha256OfText } from '../../entry/sha256';
 import { RequestError, UnknownFieldsError } from '../../errors';
-import type { Conditions, PushOptions, ServedNode, TransactionLog } from '../../api';
+import type { Conditions, PushOptions, TransactionLog } from '../../api';
 import { identitySchema, isWholeNumber } from '../contract/schemas';
 import type { Incoming } from '../answers/messages';
 
@@ -138,15 +138,13 @@ export function lineNameOf(line: PushFields, shared: Pick<PushFields, 'session' 
 }
 
 /**
- * Adds `kv`, `ttlMs` and `identity` of a put or delete to the options of its push. A node that does not
- * support pairs would ignore these and `ifIndex`, so there the write is refused.
+ * Adds `kv`, `ttlMs` and `identity` of a put or delete to the options of its push.
  *
- * @throws RequestError BAD_ARGUMENT, CHANGE_REFUSED
+ * @throws RequestError BAD_ARGUMENT
  */
 export function markedAs(
   { kv, ttlMs, identity }: Pick<TransactionLog, 'kv' | 'ttlMs'> & Pick<Conditions, 'identity'>,
   options: PushOptions,
-  node: ServedNode,
 ): PushOptions {
   if (ttlMs !== undefined && kv !== 'put')
     throw badArgument('ttlMs is only for a put, and nothing was stored: send "kv":"put", or leave it out');
@@ -161,11 +159,7 @@ export function markedAs(
     );
   }
   if (identity !== undefined) Object.assign(options, { identity });
-  if (node.pairs !== undefined) return Object.assign(options, ttlMs === undefined ? { kv } : { kv, ttlMs });
-  throw new RequestError(
-    'CHANGE_REFUSED',
-    'this is a program’s own node, which has no pairs; nothing was stored: use another node of the cluster',
-  );
+  return Object.assign(options, ttlMs === undefined ? { kv } : { kv, ttlMs });
 }
 
 function namedBy({

@@ -51,12 +51,3 @@ export function transactionOptions({ nonce, options }: PushName): TransactionOpt
     'a transaction takes no Mokka-If header, and nothing was stored: send its conditions in the body',
   );
 }
-
-/** Returns a node's API for transactions. @throws RequestError CHANGE_REFUSED if the node has none */
-export function requireTransactions<Api>(api: Api | undefined): Api {
-  if (api !== undefined) return api;
-  throw new RequestError(
-    'CHANGE_REFUSED',
-    'this is a program’s own node, which has no transactions; nothing was stored: use another node of the cluster',
-  );
-}

@@ -15,7 +15,7 @@ import { BACKUP_MEMORY_BYTES_MAX, BACKUP_EXTENT_BYTES, BACKUP_RESPONSE_BYTES_MAX
 import { jsonAnswer, JSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { MemoryBudget } from '../answers/MemoryBudget';
 import { backupHeadJson, backupHeadSchema, type BackupHeadJson } from '../contract/backupHeadJson';
-import type { HttpNode, Route } from '../contract/Route';
+import type { Route } from '../contract/Route';
 import { identitySchema, numberIn } from '../contract/schemas';
 import { checkIdentity, notJoined } from '../requests/position';
 import { checked } from '../requests/requestBody';
@@ -51,7 +51,7 @@ function headRoute(memory: MemoryBudget): Route {
     querySchema: headQuerySchema,
     answers: { 200: { description: 'The head of a backup', content: { [JSON_TYPE]: backupHeadSchema } } },
     serve: async (exchange, { node }) => {
-      const source = sourceOf(node);
+      const source = node.backedUpLog();
       const withReceipts = checked(exchange.query, headQuerySchema).receipts !== undefined;
       if (withReceipts) exchange.holdUntilClosed(await memory.take(BACKUP_RESPONSE_BYTES_MAX));
       const head = await readHead(source, withReceipts);
@@ -72,7 +72,7 @@ function entriesRoute(memory: MemoryBudget): Route {
     querySchema: entriesQuerySchema,
     answers: { 200: { description: 'At least one entry, in binary', content: { [ENTRIES_TYPE]: null } } },
     serve: async (exchange, { node }) => {
-      const { log } = sourceOf(node);
+      const { log } = node.backedUpLog();
       const query = checked(exchange.query, entriesQuerySchema);
       if (query.from > query.to) throw new RequestError('BAD_ARGUMENT', 'from must not be above to');
       await checkIdentity(node, query.identity);
@@ -88,11 +88,6 @@ function entriesRoute(memory: MemoryBudget): Route {
       });
     },
   };
-}
-
-function sourceOf(node: HttpNode): BackedUpLog {
-  if (node.backedUpLog !== undefined) return node.backedUpLog();
-  throw new RequestError('BAD_COMMAND', 'this server cannot serve a backup: pass a TCPMokka to openHttp');
 }
 
 async function readHead({ log, clusterId }: BackedUpLog, withReceipts: boolean): Promise<BackupHeadJson> {

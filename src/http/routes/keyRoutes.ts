@@ -30,7 +30,6 @@ export const keyRoute: Route = {
   serve: (exchange, { node, readBytes }) => {
     const { key } = checked(exchange.path, keyPathSchema);
     return respondWithinBudget(exchange, readBytes, async () => {
-      if (node.transactions === undefined) return latestAnswer(await node.storedLogs.latest(key));
       const latest = await node.transactions.latest(key);
       return asOf(latest.index, latestAnswer(latest.found));
     });

@@ -1,5 +1,4 @@
-import type { MemberApi, MemberChange } from '../../api';
-import { RequestError } from '../../errors';
+import type { MemberChange } from '../../api';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import { memberPathSchema, membersSchema, newMemberSchema, noQuerySchema } from '../contract/schemas';
@@ -22,7 +21,7 @@ const showRoute: Route = {
   summary: 'The members of the cluster, and what the change in progress waits for.',
   querySchema: noQuerySchema,
   answers: { 200: { description: 'The members', content: { [JSON_TYPE]: membersSchema } } },
-  serve: async (exchange, { node }) => exchange.answer(jsonAnswer(200, await memberApiOf(node).getMembers())),
+  serve: async (exchange, { node }) => exchange.answer(jsonAnswer(200, await node.memberApi.getMembers())),
 };
 
 /** `POST /v1/members`. */
@@ -78,18 +77,10 @@ export const memberRoutes: readonly Route[] = [showRoute, addRoute, replaceRoute
 
 async function change(exchange: HttpExchange, { node }: RouteContext, wanted: MemberChange): Promise<void> {
   checked(exchange.query, noQuerySchema);
-  exchange.answer(jsonAnswer(200, await memberApiOf(node).changeMembers(wanted)));
+  exchange.answer(jsonAnswer(200, await node.memberApi.changeMembers(wanted)));
 }
 
 async function newAddress(exchange: HttpExchange, { bytes }: RouteContext): Promise<string> {
   requireJson(exchange, 'a member');
   return parseBody(await readBody(exchange, bytes), newMemberSchema).address;
-}
-
-function memberApiOf({ memberApi }: RouteContext['node']): MemberApi {
-  if (memberApi !== undefined) return memberApi;
-  throw new RequestError(
-    'BAD_COMMAND',
-    'this node is embedded in a program, and cannot show or change the members: use another node of the cluster',
-  );
 }

@@ -22,7 +22,7 @@ import { NdjsonReads } from '../lines/NdjsonReads';
 import { keyOptionsIn, requireEncoded } from '../requests/keyOptions';
 import { ONE_PAIR, pairKeyIn } from '../requests/pairPath';
 import { checked, hasLines, isTransaction, parseJson, readBody, requireJson } from '../requests/requestBody';
-import { conditionsIn, requireTransactions } from '../requests/transactionBody';
+import { conditionsIn } from '../requests/transactionBody';
 import { AS_OF_HEADER, asOf } from './asOfHeader';
 import { keepOpenHeader } from './keepOpenHeader';
 import { roleHeader } from './roleHeader';
@@ -79,7 +79,7 @@ const getRoute: Route = {
   },
   serve: (exchange, { node, readBytes }) => {
     const key = pairKeyIn(exchange);
-    const reader = pairsOf(node);
+    const reader = node.pairs;
     return respondWithinBudget(exchange, readBytes, async () => {
       const {
         pairs: [pair],
@@ -153,7 +153,7 @@ async function readContent(exchange: HttpExchange, { bytes }: RouteContext): Pro
 }
 
 async function check(exchange: HttpExchange, { node }: RouteContext, content: unknown): Promise<void> {
-  const { index } = await requireTransactions(node.transactions).check(conditionsIn(content));
+  const { index } = await node.transactions.check(conditionsIn(content));
   exchange.throwIfRefused();
   exchange.answer(jsonAnswer(200, { index }, offersOf(exchange, node)));
 }
@@ -163,7 +163,7 @@ async function check(exchange: HttpExchange, { node }: RouteContext, content: un
  * response has begun, and keys that are known in advance can be sent as one JSON object.
  */
 function readLines(exchange: HttpExchange, { node, readBytes }: RouteContext): Promise<void> {
-  const pairs = pairsOf(node);
+  const { pairs } = node;
   if (exchange.incoming.headers['content-length'] !== undefined)
     throw new RequestError(
       'BAD_ARGUMENT',
@@ -200,7 +200,7 @@ function respond(
   { node, readBytes }: RouteContext,
   read: (pairs: NodePairs) => Promise<object>,
 ): Promise<void> {
-  const pairs = pairsOf(node);
+  const { pairs } = node;
   return respondWithinBudget(exchange, readBytes, async () => answerWith(await read(pairs), exchange, node));
 }
 
@@ -213,12 +213,4 @@ function offersOf(exchange: HttpExchange, node: RouteContext['node']): Record<st
   return Object.assign(roleHeader(node), keepOpenHeader(exchange), {
     'mokka-read-keys': String(PAGE_LOGS_MAX),
   });
-}
-
-function pairsOf({ pairs }: RouteContext['node']): NodePairs {
-  if (pairs !== undefined) return pairs;
-  throw new RequestError(
-    'BAD_COMMAND',
-    'this is a program’s own node, which has no pairs: use another node of the cluster',
-  );
 }

@@ -45,11 +45,6 @@ export function renewRoute(): Route {
         );
       requireJson(exchange, RENEWAL_EXAMPLE);
       const renewal = checked(parseJson(await readBody(exchange, bytes), FEWER_PARTS), bodySchema);
-      if (node.renewals === undefined)
-        throw new RequestError(
-          'CHANGE_REFUSED',
-          'this is a program’s own node, which has no pairs; nothing was renewed: use another node of the cluster',
-        );
       exchange.answer(jsonAnswer(200, { results: await node.renewals.renew(renewal) }, roleHeader(node)));
     },
   };

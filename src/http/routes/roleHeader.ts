@@ -1,8 +1,6 @@
-import type { RouteContext } from '../contract/Route';
+import type { ServedNode } from '../../api';
 
-/**
- * The header Mokka-Role lets a client find the leader. It also shows that the node knows the header Prefer.
- */
-export function roleHeader({ orderedApi }: RouteContext['node']): Record<string, string> {
-  return orderedApi === undefined ? {} : { 'mokka-role': orderedApi.leads ? 'leader' : 'follower' };
+/** The header Mokka-Role lets a client find the leader. */
+export function roleHeader({ orderedApi }: ServedNode): Record<string, string> {
+  return { 'mokka-role': orderedApi.leads ? 'leader' : 'follower' };
 }

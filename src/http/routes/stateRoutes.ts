@@ -1,4 +1,3 @@
-import { RequestError } from '../../errors';
 import { consumerProblem } from '../../text/consumerProblem';
 import { NOT_STORED, jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import { consumerListSchema, consumerQuerySchema } from '../contract/consumerSchemas';
@@ -37,13 +36,13 @@ export const statusRoute: Route = {
     const [members, { level = 0 }, consumers] = await Promise.all([
       state.getStatus(),
       state.getInfo(),
-      node.consumers?.recent(),
+      node.consumers.recent(),
     ]);
     exchange.answer(
       jsonAnswer(200, {
         members: members.map((member) => ({ ...member, http: memberUrls[member.node] ?? null })),
         level,
-        consumerProblem: consumers && consumerProblem(consumers),
+        consumerProblem: consumerProblem(consumers),
       }),
     );
   },
@@ -60,8 +59,6 @@ export const consumersRoute: Route = {
   answers: { 200: { description: 'The consumers', content: { [JSON_TYPE]: consumerListSchema } } },
   serve: async (exchange, { node }) => {
     const selection = checked(exchange.query, consumerQuerySchema);
-    if (node.consumers === undefined)
-      throw new RequestError('BAD_COMMAND', 'this server cannot show consumers: pass a TCPMokka to openHttp');
     exchange.answer(jsonAnswer(200, await node.consumers.list(selection)));
   },
 };

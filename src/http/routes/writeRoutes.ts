@@ -47,7 +47,7 @@ import {
   readBody,
   requireJson,
 } from '../requests/requestBody';
-import { requireTransactions, transactionIn, transactionOptions } from '../requests/transactionBody';
+import { transactionIn, transactionOptions } from '../requests/transactionBody';
 import { keepOpenHeader } from './keepOpenHeader';
 import { roleHeader } from './roleHeader';
 
@@ -208,7 +208,7 @@ async function transact(
     exchange.query,
     'a transaction takes no query, and nothing was stored: send its conditions in the body',
   );
-  const stored = await requireTransactions(node.transactions).transact(transaction, options);
+  const stored = await node.transactions.transact(transaction, options);
   const logs = preferences.minimal ? stored.map(minimalEntry) : stored;
   exchange.answer(jsonAnswer(201, { logs }, headersOf(exchange, node, preferences)));
 }
@@ -242,7 +242,7 @@ async function store(
       exchange.query,
       'a put or a delete takes no query, and nothing was stored: send a condition as the header Mokka-If-Index, send ttlMs in the body, and write a ? in a key as %3F',
     );
-  const marked = markedAs(log, options, node);
+  const marked = markedAs(log, options);
   const entry = await node.logApi.push(
     key,
     nonce === undefined ? { value } : { value, nonce },
@@ -281,7 +281,7 @@ function refuseQuery(query: HttpExchange['query'], message: string): void {
 
 function appendLines(exchange: HttpExchange, context: RouteContext): Promise<void> {
   const { node } = context;
-  const preferences = preferencesOf(exchange.incoming.headers, node.orderedApi !== undefined);
+  const preferences = preferencesOf(exchange.incoming.headers, true);
   const headers = withoutRepeats(exchange.incoming);
   const allowed = preferences.ordered ? SHARED_HEADERS : [];
   const found = PUSH_HEADERS.find((name) => headers[name] !== undefined && !allowed.includes(name));
@@ -293,11 +293,11 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
       `the header ${found} cannot be used with NDJSON: put idempotencyKey, session, nonce, since, ifIndex, identity, ifLast or ifKeyLast in each line`,
     );
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
-  const sequence = preferences.ordered ? node.orderedApi?.sequence(preferences.skipsConflicts) : undefined;
+  const sequence = preferences.ordered ? node.orderedApi.sequence(preferences.skipsConflicts) : undefined;
   const api = sequence ?? node.logApi;
   const transactions = sequence ?? node.transactions;
   const request = { api, transactions, session, since, headers: headersOf(exchange, node, preferences) };
-  // With a spread, Node.js 20 gives each such object another hidden class, and the code that reads it stays
+  // With a spread, V8 gives each such object another hidden class, and the code that reads it stays
   // slow.
   return new NdjsonAppends(exchange, context, Object.assign(request, preferences)).run();
 }

@@ -7,11 +7,10 @@ import { keyOf, endpointOf } from '../../config/members/Member';
 import type { Members } from '../members/Members';
 import type { MemberNumbers, PresentMembers } from '../status/NodeView';
 
-/** The settings of a node that name its cluster: see ReplicatedMokkaSettings and JoiningSettings. */
+/** The settings of a node that name its cluster: see ReplicatedMokkaSettings. */
 export interface MemberSettings {
   readonly address: string;
-  readonly members?: readonly string[] | undefined;
-  readonly index?: number;
+  readonly members: readonly string[];
   readonly changed?: ChangedCluster | null | undefined;
 }
 
@@ -21,8 +20,8 @@ interface JoinedMembersParts {
   readonly nodes: ReadonlyMap<string, { readonly address: string }>;
   readonly self: { readonly address: string; readonly publicKey: string };
   readonly members: Members;
-  /** The addresses in `members` of ReplicatedMokkaSettings; undefined if the settings list none. */
-  readonly listed: readonly string[] | undefined;
+  /** The addresses in `members` of ReplicatedMokkaSettings. */
+  readonly listed: readonly string[];
   readonly listedNumbers: MemberNumbers;
   readonly changed: ChangedCluster | null;
 }
@@ -46,7 +45,7 @@ export class JoinedMembers implements PresentMembers {
 
   /**
    * @param node Mokka
-   * @throws StartError BAD_CONFIG, as {@link listedMembers} and {@link joinedMembers}
+   * @throws StartError BAD_CONFIG, as {@link listedMembers}
    */
   static of(
     settings: MemberSettings,
@@ -57,11 +56,8 @@ export class JoinedMembers implements PresentMembers {
     }: Pick<JoinedMembersParts, 'nodeApi' | 'nodes'> & { readonly publicKey: string },
     members: Members,
   ): JoinedMembers {
-    const { members: listed, address, changed = null, index } = settings;
-    const listedNumbers =
-      listed === undefined
-        ? joinedMembers(index, publicKey, nodes)
-        : listedMembers(listed, address, changed?.numbers);
+    const { members: listed, address, changed = null } = settings;
+    const listedNumbers = listedMembers(listed, address, changed?.numbers);
     const self = { address, publicKey };
     return new JoinedMembers({ nodeApi, nodes, self, members, listed, listedNumbers, changed });
   }
@@ -69,7 +65,6 @@ export class JoinedMembers implements PresentMembers {
   private constructor(private readonly parts: JoinedMembersParts) {
     const { nodeApi, listed } = parts;
     this.join = nodeApi.join.bind(nodeApi);
-    if (listed === undefined) return;
     // Mokka itself would accept a peer that the settings do not list, and which therefore has no number.
     nodeApi.join = (address) => {
       if (!listed.includes(address))
@@ -135,7 +130,7 @@ export class JoinedMembers implements PresentMembers {
   /** Whether the settings list other members, or other addresses, than the cluster has. */
   get isFileOlder(): boolean {
     const { listed, members } = this.parts;
-    if (listed === undefined || members.register === null) return false;
+    if (members.register === null) return false;
     const registered = this.withAddresses(members.register).members.map(({ address }) => address);
     return registered.length !== listed.length || registered.some((address) => !listed.includes(address));
   }
@@ -145,15 +140,8 @@ export class JoinedMembers implements PresentMembers {
    * are removed.
    */
   get clusterName(): ClusterName {
-    const { changed, listed } = this.parts;
-    return changed?.founders ?? clusterNameOf(listed?.map((address) => keyOf({ address })) ?? this.keys);
-  }
-
-  /**
-   * For earlier releases: whether the founders are the peers that join, because the settings list no members.
-   */
-  get isNamedByPeers(): boolean {
-    return this.parts.changed === null && this.parts.listed === undefined;
+    const { changed, listedNumbers } = this.parts;
+    return changed?.founders ?? clusterNameOf(listedNumbers.keys);
   }
 
   /** Makes Mokka's peers those of the register. */
@@ -200,7 +188,7 @@ export class JoinedMembers implements PresentMembers {
   /** Whether the settings list a node, or the last change removed it. */
   private isKnown(publicKey: string): boolean {
     const former = this.followed.flatMap((each) => each.members);
-    const listed = (this.parts.listed ?? []).map((address) => ({ address }));
+    const listed = this.parts.listed.map((address) => ({ address }));
     return [...former, ...listed].some((member) => keyOf(member) === publicKey);
   }
 
@@ -212,7 +200,7 @@ export class JoinedMembers implements PresentMembers {
    *   node started.
    */
   private addressOf(address: string): string {
-    const { changed, listed = [], members } = this.parts;
+    const { changed, listed, members } = this.parts;
     const publicKey = keyOf({ address });
     const isFileCurrent = members.register === null || (changed?.version ?? 0) >= members.version.version;
     const inFile = listed.find((each) => keyOf({ address: each }) === publicKey);
@@ -253,45 +241,13 @@ function listedMembers(
 }
 
 /**
- * For earlier releases: the members of a node whose settings list none, as in 0.1.0. The node has its own
- * number. The peers get the other numbers in the order in which they join. Example: node 1 joins A, then B,
- * then C. A is 0, B is 2 and C is 3.
- *
- * @param peers by public key, in that order.
- * @throws StartError BAD_CONFIG when `index` is no number of a member.
- */
-export function joinedMembers(
-  index: unknown,
-  self: string,
-  peers: ReadonlyMap<string, unknown>,
-): MemberNumbers {
-  if (typeof index !== 'number' || !Number.isSafeInteger(index) || index < 0)
-    throw new StartError(
-      'BAD_CONFIG',
-      'a node needs `members`, the addresses of all members, or `index`, its own number from 0',
-    );
-  const numberOf = (publicKey: string): number => {
-    if (publicKey === self) return index;
-    const position = [...peers.keys()].indexOf(publicKey);
-    return position >= index ? position + 1 : position;
-  };
-  return {
-    get keys() {
-      return [self, ...peers.keys()].sort((a, b) => numberOf(a) - numberOf(b));
-    },
-    numberOf,
-  };
-}
-
-/**
- * For earlier releases: derives the setting `changed` from the store's cluster.json. No program passed that
- * setting before 0.3.0.
+ * Derives the setting `changed` from the store's cluster.json, for a program that does not pass it.
  *
  * @param listed the program's members. If one of them is not in the file, the file is ignored.
  */
 export function changedOf(
   file: ClusterOfFile | null | undefined,
-  listed: readonly string[] = [],
+  listed: readonly string[],
 ): ChangedCluster | null {
   if (!file?.changed) return null;
   const { members, changed } = file;

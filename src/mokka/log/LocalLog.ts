@@ -23,16 +23,7 @@ import { restoredIdentity } from '../../entry/RestoredEnd';
 import { continuesRun, endsRun, runEnd, wholeLength } from '../../entry/run';
 import { encodeTrim } from '../../entry/trim';
 import { firstOfKey } from '../../storage/firstOfKey';
-import {
-  LOCATE,
-  SEARCH,
-  SPACE,
-  type Candidates,
-  type LogStore,
-  type Room,
-  type Space,
-  type OnDurable,
-} from '../../storage/LogStore';
+import type { Candidates, LogStore, OnDurable, Room, Space } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import type { LogLimits } from '../context';
 import { PAIRS, saveLevel, TRANSACTIONS } from '../members/ClusterLevel';
@@ -183,7 +174,7 @@ export class LocalLog {
    */
   get space(): Space | null {
     const { store } = this;
-    const space = store[SPACE] ?? (store.isExhausted === true ? NO_SPACE : AMPLE_SPACE);
+    const space = store.spaceOnDisk ?? (store.isExhausted === true ? NO_SPACE : AMPLE_SPACE);
     if (space.freeBytes < AMPLE_SPACE_BYTES) return space;
     return store.room === 'none' ? AMPLE_SPACE : null;
   }
@@ -268,7 +259,7 @@ export class LocalLog {
     if (logNumber >= end) return { first: logNumber, count: 0 };
     // A leader's followers may have committed entries that it has only staged.
     const isStored = logNumber <= (this.store.last?.logNumber ?? 0);
-    const found = isStored ? this.store[SEARCH]?.candidates(prefix, logNumber) : undefined;
+    const found = isStored ? this.store.prefixSearch?.candidates(prefix, logNumber) : undefined;
     if (found === undefined) return { first: logNumber, count: CANDIDATES_MAX };
     return found.first < end ? found : { ...found, first: end, count: 0 };
   }
@@ -299,7 +290,7 @@ export class LocalLog {
 
   /** Where a file has committed entries; null if they are trimmed, or the store names no such file. */
   locate(from: number, maxBytes: number): EntryExtent | null {
-    return from <= this.floor.index ? null : (this.store[LOCATE]?.(from, maxBytes) ?? null);
+    return from <= this.floor.index ? null : (this.store.locateEntries?.(from, maxBytes) ?? null);
   }
 
   /**

@@ -122,7 +122,6 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
       return entry;
     },
     page: (options) => this.storedPage(options),
-    latest: (key) => this.byKey.latest(key),
     history: (key, options) => this.byKey.history(key, options),
     follow: (options) => this.subscriptions.followPages(options),
     takePlace: () => this.subscriptions.reserve(),

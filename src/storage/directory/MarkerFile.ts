@@ -41,7 +41,7 @@ const TRANSACTIONS_FORMAT = 9;
 /** The name of the marker in a data directory. */
 export const MARKER_NAME = 'marker.json';
 
-/** For earlier releases: markers up to this format have no checksum. */
+/** For stored data: markers up to this format have no checksum. */
 const EARLIER_FORMAT_MAX = 4;
 
 const earlier = z.strictObject({

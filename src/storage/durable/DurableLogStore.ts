@@ -18,18 +18,15 @@ import { convertEarlier, type ConversionListener } from '../earlier/convertEarli
 import { entryRoomOf, type JournalState } from '../journal/Journal';
 import { recordPieces } from '../journal/recordPieces';
 import { UnsyncedAppends, type AppendingStore } from '../journal/UnsyncedAppends';
-import {
-  LOCATE,
-  SEARCH,
-  SPACE,
-  type HardState,
-  type LogPart,
-  type LogStore,
-  type PairSupport,
-  type Room,
-  type Space,
-  type StoreSearch,
-  type OnDurable,
+import type {
+  HardState,
+  LogPart,
+  LogStore,
+  OnDurable,
+  PairSupport,
+  Room,
+  Space,
+  StoreSearch,
 } from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
 import { KeptReceipts } from '../receipts/KeptReceipts';
@@ -60,16 +57,6 @@ import { CheckedEntries } from './CheckedEntries';
 import { CheckpointFile } from './CheckpointFile';
 import { KeySearch } from './KeySearch';
 import { type Loaded, openParts, type Parts } from './openParts';
-import {
-  FINISH_APPENDS,
-  FREE_SPACE,
-  INDEXES,
-  MAKE_ROOM,
-  SYNCED,
-  SYNCED_COMMIT_INDEX,
-  UNSYNCED,
-  WRITE_RECEIPTS_AGAIN,
-} from './privateMembers';
 
 /** The directory of a node's data, and its owner. */
 export interface DurableLogStoreOptions extends StoreOwner {
@@ -102,14 +89,14 @@ const NO_LOCK = { release: (): void => undefined };
  * socket of the {@link DirectoryLock}.
  */
 export class DurableLogStore implements LogStore {
-  private readonly [UNSYNCED]: UnsyncedAppends;
+  private readonly unsynced: UnsyncedAppends;
   /** The commitIndex in the journal's last synced record. Only entries up to it may reach segments. */
-  private [SYNCED_COMMIT_INDEX]: number;
+  private syncedCommitIndex: number;
   private readonly entries: CheckedEntries;
   private readonly keys: KeySearch;
-  private readonly [INDEXES]: SearchIndexes;
+  private readonly searchIndexes: SearchIndexes;
   /** @internal */
-  readonly [SEARCH]: StoreSearch;
+  readonly prefixSearch: StoreSearch;
   private readonly checkpoint: CheckpointFile;
   readonly receipts: KeptReceipts;
   readonly pairs: PairSupport;
@@ -134,15 +121,15 @@ export class DurableLogStore implements LogStore {
     private readonly storeRoom: StoreRoom,
   ) {
     this.syncBytes = limits.SEGMENT_SYNC_BYTES * (0.75 + randomBytes(1).readUInt8() / 512);
-    this[SYNCED_COMMIT_INDEX] = loaded.commitIndex;
+    this.syncedCommitIndex = loaded.commitIndex;
     const appending: AppendingStore = {
-      makeRoom: (entries) => this[MAKE_ROOM](entries),
-      synced: (commitIndex) => this[SYNCED](commitIndex),
+      makeRoom: (entries) => this.makeRoom(entries),
+      synced: (commitIndex) => this.synced(commitIndex),
       inBackground: (error, work) => this.inBackground(error, work),
     };
-    this[UNSYNCED] = new UnsyncedAppends(parts.journal, appending, limits);
+    this.unsynced = new UnsyncedAppends(parts.journal, appending, limits);
     this.entries = new CheckedEntries(parts.segments, loaded.tail, loaded);
-    const indexing = (this[INDEXES] = new SearchIndexes(
+    const indexing = (this.searchIndexes = new SearchIndexes(
       new SearchFolder(disk, (bytes) => storeRoom.freed(bytes)),
       {
         segments: parts.segments,
@@ -152,7 +139,7 @@ export class DurableLogStore implements LogStore {
       },
     ));
     this.keys = new KeySearch(parts.segments, this.entries, indexing, loaded);
-    this[SEARCH] = {
+    this.prefixSearch = {
       indexing,
       candidates: (prefix, logNumber) => {
         this.checkUsable();
@@ -294,15 +281,15 @@ export class DurableLogStore implements LogStore {
   }
 
   /**
-   * Whether the disk is too full even for logs that cannot be committed unless this node stores them. For
-   * earlier releases: a program's own store that wraps this one may forward it.
+   * Whether the disk is too full even for logs that cannot be committed unless this node stores them. A
+   * program's own store that wraps this one may forward it.
    */
   get isExhausted(): boolean {
-    return this[SPACE].freeBytes <= 2 * this.limits.JOURNAL_BYTES;
+    return this.spaceOnDisk.freeBytes <= 2 * this.limits.JOURNAL_BYTES;
   }
 
   /** @internal */
-  get [SPACE](): Space {
+  get spaceOnDisk(): Space {
     return this.storeRoom.spaceOf(this.takenBytes);
   }
 
@@ -318,12 +305,12 @@ export class DurableLogStore implements LogStore {
     // The measurement does not include the space that the journal's entries will take in segments.
     const takenBytes = this.takenBytes - this.loaded.tail.bytes;
     const reserve = this.storeRoom.update(disk, takenBytes, this.parts.segments.isRemoving);
-    this[INDEXES].giveWay();
+    this.searchIndexes.giveWay();
     return reserve;
   }
 
   setMembership(membership: Membership): void {
-    this[FINISH_APPENDS]();
+    this.finishAppends();
     checkMembership(this, membership);
     this.writing(() => {
       if (this.membership === 'none') this.beginData();
@@ -332,7 +319,7 @@ export class DurableLogStore implements LogStore {
   }
 
   setIdentity(identity: string): void {
-    this[FINISH_APPENDS]();
+    this.finishAppends();
     checkIdentity(this, identity);
     if (identity === this.identity) return;
     this.mark({ identity, restored: null });
@@ -341,25 +328,25 @@ export class DurableLogStore implements LogStore {
 
   /** Records that the log was restored from a backup. The cluster's identity must not be known yet. */
   setRestored(restored: RestoredEnd): void {
-    this[FINISH_APPENDS]();
+    this.finishAppends();
     checkRestored(this);
     this.mark({ restored });
   }
 
   setLevel(level: number): void {
-    this[FINISH_APPENDS]();
+    this.finishAppends();
     checkLevel(this, level);
     this.mark({ level });
   }
 
   setMemberRegister(memberRegister: MemberRegister): void {
-    this[FINISH_APPENDS]();
+    this.finishAppends();
     checkMemberRegister(this, memberRegister);
     this.mark({ memberRegister });
   }
 
   saveHardState(hardState: HardState): void {
-    this[FINISH_APPENDS]();
+    this.finishAppends();
     checkHardState(this, hardState);
     this.writing(() => this.parts.journal.saveHardState({ ...this.state, hardState }));
     this.loaded.hardState = hardState;
@@ -373,34 +360,34 @@ export class DurableLogStore implements LogStore {
       // A crash between two pieces leaves the first entries, and the old commitIndex.
       const committed = piece === pieces.at(-1) ? commitIndex : this.commitIndex;
       this.remember(piece, committed);
-      this[UNSYNCED].add(piece, committed);
+      this.unsynced.add(piece, committed);
     }
-    this[INDEXES].giveWay();
-    this.writing(() => (onDurable === undefined ? this[UNSYNCED].finish() : this[UNSYNCED].begin()));
+    this.searchIndexes.giveWay();
+    this.writing(() => (onDurable === undefined ? this.unsynced.finish() : this.unsynced.begin()));
     this.writeCommittedSoon();
-    if (onDurable !== undefined) this[UNSYNCED].reportWhenSynced(onDurable);
+    if (onDurable !== undefined) this.unsynced.reportWhenSynced(onDurable);
   }
 
   seal(): void {
-    this[FINISH_APPENDS]();
-    if (this.room !== 'some') this[FREE_SPACE]();
+    this.finishAppends();
+    if (this.room !== 'some') this.freeSpace();
     this.writing(() => this.parts.journal.seal(this.state));
-    this[WRITE_RECEIPTS_AGAIN]();
+    this.writeReceiptsAgain();
   }
 
   trimTo(floor: LogPoint): void {
-    this[FINISH_APPENDS]();
+    this.finishAppends();
     checkTrim(this, floor);
     this.writing(() => this.parts.journal.saveFloor({ ...this.state, floor }));
     this.loaded.floor = floor;
     this.loaded.empties.trimTo(floor);
-    this[INDEXES].trim();
+    this.searchIndexes.trim();
     this.trimSegments(floor);
-    if (this.room !== 'some') this[FREE_SPACE]();
+    if (this.room !== 'some') this.freeSpace();
   }
 
   beginAt(floor: LogPoint, entries: readonly Entry[], receipts: Receipts | null = null): void {
-    this[FINISH_APPENDS]();
+    this.finishAppends();
     checkBegin(this, floor, entries);
     const [first = [], ...rest] = this.piecesOf(entries);
     const commitIndex = commitIndexAfter(floor, first);
@@ -421,9 +408,9 @@ export class DurableLogStore implements LogStore {
     empties.cutFrom(1);
     empties.trimTo(floor);
     tail.beginAt(floor.index);
-    this[INDEXES].trim();
+    this.searchIndexes.trim();
     this.remember(first, commitIndex);
-    this[SYNCED](commitIndex);
+    this.synced(commitIndex);
     for (const piece of rest) this.append(piece, commitIndex);
   }
 
@@ -450,7 +437,7 @@ export class DurableLogStore implements LogStore {
   }
 
   /** @internal */
-  [LOCATE](from: number, maxBytes: number): EntryExtent | null {
+  locateEntries(from: number, maxBytes: number): EntryExtent | null {
     this.checkUsable();
     return this.parts.segments.locate(from, maxBytes);
   }
@@ -502,7 +489,7 @@ export class DurableLogStore implements LogStore {
       this.closeParts();
     } finally {
       this.closed = true;
-      this[UNSYNCED].close();
+      this.unsynced.close();
       this.lock.release();
     }
   }
@@ -511,9 +498,9 @@ export class DurableLogStore implements LogStore {
    * Blocks until all earlier appends are on disk. Every write but an append calls this first, so that writes
    * reach the disk in the order of their calls.
    */
-  private [FINISH_APPENDS](): void {
+  private finishAppends(): void {
     this.checkUsable();
-    this.writing(() => this[UNSYNCED].finish());
+    this.writing(() => this.unsynced.finish());
   }
 
   /** Changes the marker on disk. */
@@ -526,7 +513,7 @@ export class DurableLogStore implements LogStore {
 
   private get state(): JournalState {
     const { hardState, floor } = this.loaded;
-    return { hardState, commitIndex: this[SYNCED_COMMIT_INDEX], floor, stored: this.parts.segments.stored };
+    return { hardState, commitIndex: this.syncedCommitIndex, floor, stored: this.parts.segments.stored };
   }
 
   /**
@@ -550,7 +537,7 @@ export class DurableLogStore implements LogStore {
     if (!journal.hasBegun) journal.begin(this.state);
   }
 
-  private [MAKE_ROOM](entries: readonly Entry[]): JournalState {
+  private makeRoom(entries: readonly Entry[]): JournalState {
     const { journal, segments } = this.parts;
     if (!journal.hasRoomFor(entries)) {
       this.awaitsSync = true;
@@ -563,8 +550,8 @@ export class DurableLogStore implements LogStore {
     return this.state;
   }
 
-  private [SYNCED](commitIndex: number): void {
-    this[SYNCED_COMMIT_INDEX] = commitIndex;
+  private synced(commitIndex: number): void {
+    this.syncedCommitIndex = commitIndex;
     this.loaded.tail.commitTo(commitIndex);
   }
 
@@ -572,11 +559,11 @@ export class DurableLogStore implements LogStore {
    * Removes the trimmed segments that were not closed yet, and the extra files that the journal made in a
    * burst of appends. Normally later appends do that, but a full store gets none.
    */
-  private [FREE_SPACE](): void {
+  private freeSpace(): void {
     const { journal, segments } = this.parts;
     // The writes below need space for the last entries and a segment's index. If they failed, the node would
     // exit.
-    if (this[SPACE].freeBytes < this.limits.JOURNAL_BYTES / 2) return;
+    if (this.spaceOnDisk.freeBytes < this.limits.JOURNAL_BYTES / 2) return;
     this.writing(() => {
       this.writeCommitted();
       if (segments.lastIndex > segments.stored.index) segments.sync();
@@ -602,7 +589,7 @@ export class DurableLogStore implements LogStore {
       this.willWriteCommitted = false;
       this.inBackground(null, () => {
         this.writeCommitted();
-        this[WRITE_RECEIPTS_AGAIN]();
+        this.writeReceiptsAgain();
       });
     });
     // A disk may run the callback of `afterTurn` at once, and that write may have failed.
@@ -647,7 +634,7 @@ export class DurableLogStore implements LogStore {
     this.receipts.save((error) => this.receiptsSaved(error));
   }
 
-  private [WRITE_RECEIPTS_AGAIN](): void {
+  private writeReceiptsAgain(): void {
     this.receipts.writeAgain((error) => this.receiptsSaved(error));
   }
 
@@ -735,16 +722,11 @@ export class DurableLogStore implements LogStore {
     this.parts.segments.close();
     this.receipts.close();
     this.checkpoint.close();
-    this[INDEXES].close();
+    this.searchIndexes.close();
   }
 
   private checkUsable(): void {
     if (this.failure !== null) throw this.failure;
     invariant(!this.closed, () => 'call to a closed store');
-  }
-
-  /** For earlier releases: the name of {@link indexOfLog} in 0.1.0. */
-  positionOfIndex(index: number): number | null {
-    return this.indexOfLog(index);
   }
 }

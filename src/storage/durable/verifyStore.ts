@@ -12,7 +12,7 @@ import { DirectoryDisk } from '../directory/DirectoryDisk';
 import { earlierFormat } from '../directory/earlierFormats';
 import { MARKER_NAME, readStoreOwner } from '../directory/MarkerFile';
 import { findEarlierStore } from '../earlier/findEarlierStore';
-import { PAIRS_LEVEL, SEARCH } from '../LogStore';
+import { PAIRS_LEVEL } from '../LogStore';
 import { PairCheck, type CheckedPairs } from '../PairCheck';
 import { KEEP_TRIMMED } from '../segments/TrimmedSegments';
 import { segmentName } from '../segments/Segment';
@@ -163,7 +163,7 @@ async function walk(
 
 async function wrongIndexesOf(store: DurableLogStore): Promise<string[]> {
   const faults: string[] = [];
-  for (const fault of store[SEARCH].indexing.verify()) {
+  for (const fault of store.prefixSearch.indexing.verify()) {
     if (fault !== null) faults.push(fault);
     await nextTurn();
   }
@@ -240,7 +240,7 @@ class StoreSource implements ArchiveSource {
 }
 
 /**
- * For earlier releases: refuses their formats. A check must not change a directory, so it cannot convert one.
+ * Refuses the formats that a start converts. A check must not change a directory, so it cannot convert one.
  */
 function refuseEarlier(directory: string): void {
   const marker = findEarlierStore(new DirectoryDisk(directory));

@@ -1,4 +1,4 @@
-import { SEARCH, type IndexingProblem, type IndexingWork, type LogStore } from '../LogStore';
+import type { IndexingProblem, IndexingWork, LogStore } from '../LogStore';
 import { lastIndex } from '../storeRules';
 
 /** A step of the work lasts about this long, ms. A write that comes meanwhile waits for its end. */
@@ -32,7 +32,7 @@ export interface IndexedNode {
 
 /** A node's {@link Indexer}; none if its store has no search indexes. */
 export function indexersOf(node: IndexedNode): Indexer[] {
-  const search = node.store[SEARCH];
+  const search = node.store.prefixSearch;
   return search === undefined ? [] : [new Indexer(search.indexing, node)];
 }
 

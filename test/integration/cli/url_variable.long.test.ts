@@ -48,16 +48,10 @@ describe('with both clusters running', () => {
     expect((await run('get_log 1')).stdout).toMatch(/^value +live$/m);
   });
 
-  test('without a token, a command runs locally only if MOKKA_URL is an address of the local cluster', async () => {
+  test('without a token, a command still goes to MOKKA_URL, even if that is the local cluster', async () => {
     const own = { MOKKA_TOKEN: '', DATA_DIR: live.cluster.dataDirectory };
-    for (const line of ['get_log 1', 'members', 'export']) {
-      expect(await run(line, own)).toMatchObject({ status: 0 });
-      expect(await run(line, { MOKKA_TOKEN: '' })).toMatchObject(ending(1, '^UNAUTHENTICATED'));
-    }
-    expect(await run('info', { ...own, MOKKA_URL: `http://localhost:${live.portOf(2)}/` })).toMatchObject({
-      status: 0,
-    });
-    expect(await run(`info --url ${url}`, own)).toMatchObject(ending(1, '^UNAUTHENTICATED'));
+    for (const line of ['get_log 1', 'members', 'export'])
+      expect(await run(line, own)).toMatchObject(ending(1, '^UNAUTHENTICATED'));
   });
 
   test('a trim works with --url or --node, and if the named node is down or of the same cluster', async () => {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
 import { MOKKA_CLUSTER, NODE } from '../../support/processes/programs';
-import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
+import { runToEnd } from '../../support/processes/StartedProgram';
 import { freeStartPort } from '../../support/ports';
 import { LinkProxy } from '../../support/cluster/LinkProxy';
 import { NodeProcess } from '../../support/cluster/NodeProcess';
@@ -98,23 +98,4 @@ test('start exits with status 2 when MOKKA_LISTEN_ADDRESS gives one port to its 
   });
   expect(ending.stderr).toMatch(/^BAD_CONFIG.*LISTEN_ADDRESS must have no port here/);
   expect(ending.status).toBe(2);
-});
-
-test('start ignores a LISTEN_ADDRESS with a port, and its nodes meet', async () => {
-  const env = {
-    ...process.env,
-    DATA_DIR: directory,
-    START_PORT: String(port),
-    LISTEN_ADDRESS: `127.0.0.1:${port}`,
-  };
-  const started = new StartedProgram([process.execPath, ...MOKKA_CLUSTER, 'start'], { env, input: true });
-  const run = (...words: string[]) => runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env });
-  try {
-    const works = async () => (await run('info', '--json')).stdout.includes('"problem":null') || undefined;
-    await until(WITHIN_MS, 'the cluster works', works, () => started.printed);
-    expect(await run('add_log', 'k', 'v')).toMatchObject({ status: 0 });
-  } finally {
-    started.child.kill();
-    await started.ended;
-  }
 });

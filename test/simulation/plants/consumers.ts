@@ -1,4 +1,3 @@
-import { KEPT_LOGS } from '../../../src/mokka/privateMembers';
 import type { Plant } from '../simulator/Plant';
 
 /** The stories need stores with files. */
@@ -10,7 +9,7 @@ export const trimsBeforeNeededIsKnown: Plant = {
   scenario: 'consumers-hold-logs',
   onStore,
   onStart(mokka) {
-    const kept = mokka[KEPT_LOGS];
+    const kept = mokka['keptLogs'];
     const first = kept.first.bind(kept);
     let knownInTerm = 0;
     kept.first = () => {
@@ -37,7 +36,7 @@ export const fullDisksWaitForConsumer: Plant = {
   scenario: 'consumers-hold-days',
   onStore,
   onStart(mokka) {
-    mokka[KEPT_LOGS].mayPass = () => false;
+    mokka['keptLogs'].mayPass = () => false;
   },
 };
 
@@ -47,7 +46,7 @@ export const begunTrimIsRefused: Plant = {
   scenario: 'repeated-trim',
   onStore,
   onStart(mokka) {
-    const kept = mokka[KEPT_LOGS];
+    const kept = mokka['keptLogs'];
     const waivesCheck = kept.waivesCheck.bind(kept);
     kept.waivesCheck = () => waivesCheck(Infinity);
   },
@@ -59,7 +58,7 @@ export const passesBeforeRoomComes: Plant = {
   scenario: 'retention-on-full-disks',
   onStore,
   onStart(mokka) {
-    mokka[KEPT_LOGS].mayPass = () => mokka['replicatedLog'].fullness === 'quorum';
+    mokka['keptLogs'].mayPass = () => mokka['replicatedLog'].fullness === 'quorum';
   },
 };
 

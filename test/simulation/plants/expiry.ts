@@ -1,7 +1,6 @@
 import { keyTextOf, encodeExpiry } from '../../../src/entry/payload';
 import type { PairExpiry } from '../../../src/mokka/expiry/PairExpiry';
 import { EXPIRY, PAIRS } from '../../../src/mokka/members/ClusterLevel';
-import { RENEWAL_REQUESTS } from '../../../src/mokka/privateMembers';
 import type { Leader } from '../../../src/mokka/replication/Leader';
 import type { Plant } from '../simulator/Plant';
 import { localLogOf, plantInLeaders } from './inside';
@@ -57,7 +56,7 @@ export const renewalUnconfirmed: Plant = {
   story: 'A leader answers a renewal without a quorum. The next leader lets the pair expire.',
   scenario: 'old-leader-renews',
   onStart(mokka) {
-    mokka[RENEWAL_REQUESTS]['restartTimers'] = (pairs, done) =>
+    mokka['renewalRequests']['restartTimers'] = (pairs, done) =>
       done(mokka['replicatedLog'].leading?.expiry.renew(pairs) ?? null);
   },
 };

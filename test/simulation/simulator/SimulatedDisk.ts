@@ -6,17 +6,15 @@ import type { RestoredEnd } from '../../../src/entry/RestoredEnd';
 import { wholeLength } from '../../../src/entry/run';
 import type { Membership } from '../../../src/api';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
-import {
-  SEARCH,
-  SPACE,
-  type HardState,
-  type LogPart,
-  type LogStore,
-  type Room,
-  type Space,
-  type StoredReceipts,
-  type StoreSearch,
-  type OnDurable,
+import type {
+  HardState,
+  LogPart,
+  LogStore,
+  OnDurable,
+  Room,
+  Space,
+  StoredReceipts,
+  StoreSearch,
 } from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 import type { Receipts } from '../../../src/entry/Receipts';
@@ -152,8 +150,8 @@ export class SimulatedDisk implements LogStore {
     this.givenRoom = room;
   }
 
-  get [SPACE](): Space | undefined {
-    if (this.logBytesEnd === Infinity) return this.visible[SPACE];
+  get spaceOnDisk(): Space | undefined {
+    if (this.logBytesEnd === Infinity) return this.visible.spaceOnDisk;
     this.logBytes ??= bytesOf(this.store);
     return { freeBytes: Math.max(0, this.logBytesEnd - this.logBytes), keptBytes: 0, isFreeing: false };
   }
@@ -277,8 +275,8 @@ export class SimulatedDisk implements LogStore {
     return firstOfKey(this.visible, key, from);
   }
 
-  get [SEARCH](): StoreSearch | undefined {
-    return this.visible[SEARCH];
+  get prefixSearch(): StoreSearch | undefined {
+    return this.visible.prefixSearch;
   }
 
   /** µs that the next sync beside the thread takes. */

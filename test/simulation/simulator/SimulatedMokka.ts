@@ -1,5 +1,4 @@
 import { NodeConsumers } from '../../../src/consumers/NodeConsumers';
-import { GUARD_TRIMS } from '../../../src/mokka/privateMembers';
 import type { LogLimits } from '../../../src/mokka/context';
 import { CLOCK_JUMP_REST_MS } from '../../../src/limits';
 import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
@@ -50,7 +49,7 @@ export class SimulatedMokka extends ReplicatedMokka {
 
   /** Makes trims wait for consumers, as TCPMokka does. */
   protectConsumers(): void {
-    this[GUARD_TRIMS]((node) => new NodeConsumers(node));
+    this.guardTrims((node) => new NodeConsumers(node));
   }
 
   override write(address: string, packet: Buffer): void {

@@ -2,7 +2,6 @@ import { EntryKind, entryPairWrite, isPairEntry, isRunOrTtl } from '../../../src
 import { framedBytes } from '../../../src/entry/entryFrames';
 import { StartError } from '../../../src/errors';
 import { PAIRS, TRANSACTIONS } from '../../../src/mokka/members/ClusterLevel';
-import { SPACE } from '../../../src/storage/LogStore';
 import { drainMicrotasks } from './world/microtasks';
 import { SimulatedTimer, type Host } from './world/hostGlobals';
 import { UnfitPlantError } from './Plant';
@@ -115,7 +114,7 @@ export class SimulatedProcess implements Host {
    * says are needed there, as far as they fit. A full leader may store deletes, as far as they fit.
    */
   private checkRoom(write: DiskWrite): void {
-    const { room, [SPACE]: space } = this.disk;
+    const { room, spaceOnDisk: space } = this.disk;
     if (room === 'some' || write.kind !== 'append') return;
     const logs = write.entries.filter(({ kind }) => kind === EntryKind.Log);
     const last = logs.at(-1)?.index;

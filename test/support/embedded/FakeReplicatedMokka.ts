@@ -1,7 +1,6 @@
 import type { ClusterName } from '../../../src/api';
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import { Strangers } from '../../../src/mokka/election/Joining';
-import { GUARD_TRIMS } from '../../../src/mokka/privateMembers';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { Mokka } from 'mokka';
 
@@ -25,7 +24,7 @@ export abstract class ReplicatedMokka extends Mokka {
     // Mokka's own would start to elect.
   }
 
-  protected [GUARD_TRIMS](): void {
+  protected guardTrims(): void {
     // There is no log to trim.
   }
 

@@ -7,9 +7,11 @@ import type {
   MemberApi,
   MemberStatus,
   NodeInfo,
+  NodeTransactions,
   PageFollowOptions,
   PageOptions,
   PushOptions,
+  ServedNode,
   StoredHistory,
   StoredPage,
   StoredPages,
@@ -36,12 +38,13 @@ import { keyFilterOf } from '../../../src/mokka/requests/keyFilter';
 import { allCandidates } from './allCandidates';
 import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
 import { CALM_INFO } from './calmInfo';
+import { NO_CONSUMERS, unused } from './unused';
 
 /** Logs that one step of a search for a key covers. */
 const STEP_LOGS = 1000;
 
 /** A log in memory that answers as a node does, and fails as a test says. */
-export class FakeHttpNode implements HttpNode {
+export class FakeHttpNode implements HttpNode, ServedNode {
   readonly stored: Entry[] = [];
   readonly pushes: { key: string; options: PushOptions }[] = [];
   /** The number of calls of `follow`. */
@@ -59,11 +62,25 @@ export class FakeHttpNode implements HttpNode {
     behind: 0,
     clockOffset: 0,
   };
-  memberApi?: MemberApi;
-  orderedApi?: NonNullable<HttpNode['orderedApi']>;
+  readonly served = this;
+  memberApi: MemberApi = { getMembers: unused, changeMembers: unused };
+  orderedApi: ServedNode['orderedApi'] = { leads: true, sequence: () => this.logApi };
+  readonly pairs = { get: unused, getMany: unused, page: unused };
+  readonly transactions: NodeTransactions = {
+    transact: (transaction) => this.logApi.transact(transaction),
+    check: unused,
+    latest: async (key) => {
+      const { entries } = await this.storedLogs.history(key, { limit: 1 });
+      return { found: entries[0] ?? null, index: this.stored.length };
+    },
+  };
+  readonly renewals = { renew: unused };
+  readonly consumers = NO_CONSUMERS;
+  readonly backedUpLog = unused;
+  addWarning: HttpNode['addWarning'] = () => undefined;
   /** Index of the last trimmed log. */
   floor = 0;
-  /** Whether `key` and `keyPrefix` have no effect, as in a program's own node. */
+  /** Whether `key` and `keyPrefix` have no effect, as behind a proxy that drops them. */
   ignoresKeys = false;
   /** The `from` of each page. */
   readonly pagesFrom: number[] = [];
@@ -193,10 +210,6 @@ export class FakeHttpNode implements HttpNode {
       const upToDate = entries.length < limit;
       const last = upToDate ? this.stored.length : (entries.at(-1)?.logNumber ?? 0);
       return { entries, next: Math.max(from, last + 1), upToDate };
-    },
-    latest: async (key: string): Promise<Entry | null> => {
-      const { entries } = await this.storedLogs.history(key, { limit: 1 });
-      return entries[0] ?? null;
     },
     history: (
       key: string,

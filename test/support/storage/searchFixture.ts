@@ -1,11 +1,10 @@
 import { EntryKind, hasKeyPrefix } from '../../../src/entry/Entry';
 import { searchPrefix } from '../../../src/mokka/requests/keyFilter';
 import type { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
-import { SEARCH } from '../../../src/storage/LogStore';
 
 /** Does the background work on a store's search indexes, for at most this number of steps. */
 export function workOn(store: DurableLogStore, steps = Infinity): void {
-  const { indexing } = store[SEARCH];
+  const { indexing } = store.prefixSearch;
   for (let left = steps; left > 0 && indexing.work !== null; left--) indexing.step();
 }
 
@@ -19,7 +18,7 @@ export function prefixTurn(store: DurableLogStore, prefix: Buffer, from: number)
     return entries.filter(({ kind }) => kind === EntryKind.Log);
   };
   const candidates = (bytes: Buffer, logNumber: number) =>
-    logNumber >= end ? { first: end, count: 0 } : store[SEARCH].candidates(bytes, logNumber);
+    logNumber >= end ? { first: end, count: 0 } : store.prefixSearch.candidates(bytes, logNumber);
   const { entries, next } = searchPrefix({ candidates, readFrom }, prefix, from, (first) =>
     readFrom(first, 1000, 8),
   );

@@ -1,10 +1,14 @@
+import type { CommandNode } from '../../../src/cli/commands/Command';
 import { RequestError } from '../../../src/errors';
 import type { ClusterNode, MemberStatus, NodeInfo, PushOptions, Trimmed } from '../../../src/api';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { CALM_INFO } from '../../support/fakes/calmInfo';
+import { unused } from '../../support/fakes/unused';
 
 /** A node that answers at once, or, while it is `holding`, when it is released. */
-export class FakeNode implements ClusterNode {
+export class FakeNode implements CommandNode {
+  readonly pairs = { get: unused, page: unused };
+  readonly transactions = { transact: unused, check: unused };
   readonly entries: LogEntry[] = [];
   /** The calls, in order: `push KEY`, `get INDEX`, `info`. */
   readonly calls: string[] = [];

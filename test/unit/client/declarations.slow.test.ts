@@ -26,18 +26,8 @@ function compile(source: string, ...libraries: string[]): string[] {
     .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
 }
 
-test('a program that extends the client and its options as in 0.4.0 compiles with the library of ES2022', () => {
-  const source = `import { LogClient, type EntriesOptions, type FollowOptions } from ${CLIENT};
-    interface Mail extends EntriesOptions { to: string }
-    export class Shop extends LogClient {
-      follow(options: FollowOptions = {}) { return super.follow({ from: (options.from ?? 0) + 1 }); }
-      mails(mail: Mail) { return this.entries(mail); }
-      async close() {}
-    }
-    export const mock: Pick<LogClient, 'entries'> = {
-      entries: async ({ from = 1 }: EntriesOptions = {}) => ({ logs: [], next: from, upToDate: true }),
-    };`;
-  expect(compile(source)).toEqual([]);
+test('the declarations compile with the library of ES2022, and without the types of Node.js', () => {
+  expect(compile(`export { connect } from ${CLIENT};`)).toEqual([]);
 });
 
 test('await using compiles, and closes the client', async () => {
@@ -45,7 +35,5 @@ test('await using compiles, and closes the client', async () => {
     async function used() { await using log = connect({ endpoints: 'http://a.test' }); return log; }
     used().then((log) => log.entries({ to: 0 })).catch((error) => console.log(error.code));`;
   expect(compile(source, 'esnext.disposable')).toEqual([]);
-  // Node.js has the symbol from 20.4 on. Before that, a program defines it.
-  const start = "Symbol.asyncDispose ??= Symbol.for('Symbol.asyncDispose'); require('./program.js')";
-  expect((await runToEnd([process.execPath, '-e', start], { cwd: directory })).stdout).toBe('BAD_COMMAND\n');
+  expect((await runToEnd([process.execPath, 'program.js'], { cwd: directory })).stdout).toBe('BAD_COMMAND\n');
 });

@@ -9,7 +9,6 @@ import {
   type LogEntry,
   type Transaction,
 } from '../../../src/client';
-import { LOCKS } from '../../../src/client/LogClient';
 import { DISPOSE } from '../../../src/client/dispose';
 import { Moment } from '../../../src/client/locks/Moment';
 import { TRANSACTION_BYTES_MAX } from '../../../src/client/sharedLimits';
@@ -621,7 +620,7 @@ describe('a lost lock', () => {
   });
 
   test('is forgotten after 16,384 later ones', () => {
-    const locks = log[LOCKS];
+    const locks = log['locks'];
     for (let key = 0; key <= 16_384; key++)
       locks['remember']({ condition: { key: String(key), ifIndex: 1 }, identity: '' });
     expect([locks['claims'].has('0'), locks['claims'].has('1')]).toEqual([false, true]);

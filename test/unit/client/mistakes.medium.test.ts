@@ -104,24 +104,11 @@ test('a saved append with the session of its client works as the options', async
   });
 });
 
-test('a client has no named member but its calls, so a subclass may use any other name', async () => {
-  class Shop extends LogClient {
-    readonly requests = [];
-    request(item: string): Promise<unknown> {
-      return this.append('request', item);
-    }
-  }
-  const { node, log } = await untyped();
-  const shop = new Proxy(new Shop({ endpoints: node.url }), {});
-  expect([await shop.get(1), await shop.request('tea')]).toMatchObject([entry(1), entry(1)]);
-  expect(
-    [log, LogClient.prototype]
-      .flatMap((each) => Object.getOwnPropertyNames(each))
-      .sort()
-      .join(' '),
-  ).toBe(
-    'append appendMany close clusterIdentity constructor entries follow get history info kv latest scan since transaction trim',
-  );
+test('a client in a Proxy works, and its JSON has no token', async () => {
+  const { node } = await untyped();
+  const log = new Proxy(connect({ endpoints: node.url, token: 'secret' }), {});
+  expect(await log.get(1)).toEqual(entry(1));
+  expect(JSON.stringify({ log })).toBe('{"log":{}}');
 });
 
 test('connect takes one text as endpoints, and a token with a line end', async () => {

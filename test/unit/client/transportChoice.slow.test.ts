@@ -17,7 +17,6 @@ let opened: TestServer;
 const servers: Server[] = [];
 beforeEach(async () => {
   opened = await TestServer.open();
-  opened.node.orderedApi = { leads: true, sequence: () => opened.node.logApi };
 });
 afterEach(async () => {
   jest.restoreAllMocks();

@@ -292,7 +292,7 @@ describe('a trim', () => {
       await node.appendMany([1, 2, 3, 4].flatMap((needed) => stoppedConsumer(`c${needed}`, needed)));
       const { guard, warn, page } = consumersOf();
       if (read === 'refused') page.mockRejectedValueOnce(new RequestError('NO_LEADER', ''));
-      node.mokka['mokka-cluster:keptLogs'].guard = guard;
+      node.mokka['keptLogs'].guard = guard;
       for (const index of [1, 3]) await trim(index, true).then(() => pass(20));
       expect(warn.mock.calls.map(([fields]) => fields)).toMatchObject(
         ['c1', 'c2', 'c3'].map((consumer) => ({ event: 'consumer_passed', consumer })),

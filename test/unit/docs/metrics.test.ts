@@ -1,5 +1,6 @@
 import { READERS_MAX, PUSHES_WAITING_BYTES_MAX } from '../../../src/limits';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
+import { NO_CONSUMERS } from '../../support/fakes/unused';
 import { LoneNode } from '../mokka/LoneNode';
 import { RULES } from '../../support/metrics/alertRules';
 import { type Exposed, parseExposition } from '../../support/metrics/exposition';
@@ -12,7 +13,10 @@ let metrics: Map<string, Exposed>;
 beforeAll(async () => {
   const node = new LoneNode();
   // The metrics measure each file below this folder, so it is a small one.
-  const measured = new NodeMetrics(node, { dataDirectory: __dirname });
+  const measured = new NodeMetrics(
+    { vitals: () => node.vitals(), served: { consumers: NO_CONSUMERS } },
+    { dataDirectory: __dirname },
+  );
   metrics = parseExposition(await measured.text());
   measured.close();
   await node.disconnect();

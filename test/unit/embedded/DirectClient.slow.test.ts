@@ -1,7 +1,6 @@
 import { getEventListeners, once } from 'node:events';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { CLIENT_LOST_MS } from '../../../src/client/clientLimits';
-import { CALLS } from '../../../src/client/LogClient';
 import { DirectClient } from '../../../src/embedded/DirectClient';
 import { RequestError } from '../../../src/errors';
 import { nodesOfEachTest, outcomeOf } from '../../support/embedded/startedNodes';
@@ -104,7 +103,7 @@ test('an appendMany, a transaction and a retried call leave no listener in the c
   trim.mockRejectedValueOnce(new RequestError('UNKNOWN_OUTCOME', 'the leader has changed'));
   await log.trim(1);
   await log.transaction((tx) => tx.append('a', ''));
-  expect(getEventListeners(log[CALLS].gone, 'abort')).toEqual([]);
+  expect(getEventListeners(log.calls.gone, 'abort')).toEqual([]);
 });
 
 test('a follow that has ended gives its place at the node back', async () => {

@@ -28,7 +28,6 @@ test.each<[string, (node: ServedNode) => unknown]>([
   ['an ordered push', (node) => node.orderedApi?.sequence(false).push('other', { value: '' })],
   ['a transaction', (node) => node.transactions?.transact({ logs: [own, other, own], conditions: [] })],
   ['a get of a pair', (node) => node.pairs?.get('other')],
-  ['a read of the latest log', (node) => node.storedLogs.latest('other')],
 ])('%s with a key beyond the prefix throws at once', (_, call) => {
   expect(() => call(confined.node)).toThrow(expect.objectContaining(FORBIDDEN) as Error);
 });

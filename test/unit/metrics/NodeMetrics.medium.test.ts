@@ -8,6 +8,7 @@ import type { MemberStatus } from '../../../src/api';
 import type { ConsumerList, ConsumerStatus } from '../../../src/client/consumerStatus';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import type { NodeVitals } from '../../../src/mokka/status/NodeView';
+import { NO_CONSUMERS } from '../../support/fakes/unused';
 import { LoneNode } from '../mokka/LoneNode';
 import { type Exposed, parseExposition } from '../../support/metrics/exposition';
 import { temporaryFolder } from '../../support/temporaryFolder';
@@ -102,7 +103,7 @@ afterEach(() => {
 });
 
 function metricsOf(vitals: () => NodeVitals, dataDirectory: string | null = directory): NodeMetrics {
-  const metrics = new NodeMetrics({ vitals }, { dataDirectory });
+  const metrics = new NodeMetrics({ vitals, served: { consumers: NO_CONSUMERS } }, { dataDirectory });
   open.push(metrics);
   return metrics;
 }

@@ -1,4 +1,3 @@
-import { RENEWAL_REQUESTS } from '../../../src/mokka/privateMembers';
 import { LoneNode } from './LoneNode';
 
 test('a node needs ticks only while its log or a request waits for them', async () => {
@@ -11,7 +10,7 @@ test('a node needs ticks only while its log or a request waits for them', async 
     node.logApi,
     node['reads'],
     node['trims'],
-    node[RENEWAL_REQUESTS],
+    node['renewalRequests'],
     node['memberRequests'],
   ];
   for (const part of parts) {

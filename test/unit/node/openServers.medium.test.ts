@@ -4,12 +4,13 @@ import type Logger from 'bunyan';
 import type { NodeConfig } from '../../../src/config/ClusterConfig';
 import type { HttpSettings } from '../../../src/config/HttpSettings';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
+import { LoneMokka } from '../../../src/embedded/LoneMokka';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import { openServers, type OpenServers } from '../../../src/node/openServers';
+import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { Listener } from '../../../src/transport/Listener';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { freePort } from '../../support/ports';
-import { LoneNode } from '../mokka/LoneNode';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
 const warn = jest.fn();
@@ -25,7 +26,7 @@ afterEach(async () => {
 async function open(http: HttpSettings | null, more: Partial<NodeConfig> = {}): Promise<OpenServers> {
   const dataDirectory = temporaryFolder();
   const config = { dataDirectory, http, ...more } as unknown as NodeConfig;
-  const servers = await openServers(new LoneNode(), config, logger, {});
+  const servers = await openServers(new LoneMokka(new MemoryLogStore(), logger), config, logger, {});
   opened.push(servers);
   return servers;
 }

@@ -1,6 +1,5 @@
 import { consume, consumeBatches, RequestError, type Consumer } from '../../../../src/client';
 import { STOP_OVERRUN_MS } from '../../../../src/client/consumers/consumerLimits';
-import { CALLS } from '../../../../src/client/LogClient';
 import type { ConsumerChecks } from '../checks/ConsumerChecks';
 import { InstanceChecks } from '../checks/InstanceChecks';
 import { LASTING_MS } from '../checks/LockChecks';
@@ -103,8 +102,8 @@ export class Worker {
 
   private timeCommits(): void {
     const { client, world } = this.program;
-    const commit = client[CALLS].commit.bind(client[CALLS]);
-    client[CALLS].commit = (...parts) => {
+    const commit = client.calls.commit.bind(client.calls);
+    client.calls.commit = (...parts) => {
       const from = world.times.now;
       const result = commit(...parts);
       const ended = (): void => void this.commits.push({ from, to: world.times.now });
@@ -116,8 +115,8 @@ export class Worker {
   /** Replaces the results of some commits by errors. Such a commit is stored, refused, or still on its way. */
   private doubtCommits(): void {
     const { client, process, random } = this.program;
-    const commit = client[CALLS].commit.bind(client[CALLS]);
-    client[CALLS].commit = async (logs, conditions, limit) => {
+    const commit = client.calls.commit.bind(client.calls);
+    client.calls.commit = async (logs, conditions, limit) => {
       if (logs[0]?.key === RECORDS.lock || !random.perMille(this.checks.plan.inDoubt))
         return commit(logs, conditions, limit);
       // A real error ends the retries. This one does not, and a save has no deadline of its own.

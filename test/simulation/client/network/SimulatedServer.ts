@@ -8,6 +8,7 @@ import { HttpServer } from '../../../../src/http/HttpServer';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
 import { STOP_ANSWERS_MS_MAX } from '../../../../src/limits';
 import { HTTP_UNREAD_BYTES_MAX } from '../../../../src/limits/http';
+import { NO_CONSUMERS } from '../../../support/fakes/unused';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
 import type { SimulatedProcess } from '../../simulator/SimulatedProcess';
 import { wrap, type Undo } from '../wrap';
@@ -34,7 +35,7 @@ export class SimulatedServer {
   private constructor(process: SimulatedProcess, cluster: SimulatedCluster) {
     const unexpected = (error: Error): void =>
       cluster.violated(`the server of node ${process.node} threw ${String(error)}`);
-    const node = process.mokka.served;
+    const node = { ...process.mokka.served, consumers: NO_CONSUMERS };
     const context = {
       node,
       keepAlives: new KeepAlives(node),

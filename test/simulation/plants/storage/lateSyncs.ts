@@ -1,6 +1,4 @@
-import { LATE_APPENDS } from '../../../../src/mokka/privateMembers';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { FINISH_APPENDS, UNSYNCED } from '../../../../src/storage/durable/privateMembers';
 import type { Journal } from '../../../../src/storage/journal/Journal';
 import type { Plant } from '../../simulator/Plant';
 
@@ -10,7 +8,7 @@ export const reportedBeforeSync: Plant = {
   name: 'told-before-sync',
   story: 'A store reports an append when its sync has begun, before that has ended.',
   onStore(store) {
-    store[UNSYNCED].reportWhenSynced = (onDurable) => onDurable(null);
+    store['unsynced'].reportWhenSynced = (onDurable) => onDurable(null);
   },
 };
 
@@ -18,7 +16,7 @@ export const reportedOfQueued: Plant = {
   name: 'told-of-queued',
   story: 'At the end of a sync a store also reports the appends that came during it.',
   onStore(store) {
-    const unsynced = store[UNSYNCED];
+    const unsynced = store['unsynced'];
     const unreported = unsynced['unreported'];
     const push = unreported.push.bind(unreported);
     unreported.push = ({ onDurable }) => push({ count: 0, onDurable });
@@ -29,7 +27,7 @@ export const reportedOutOfOrder: Plant = {
   name: 'told-out-of-order',
   story: 'An append that is synced in its call is reported at once, before an earlier one.',
   onStore(store) {
-    const unsynced = store[UNSYNCED];
+    const unsynced = store['unsynced'];
     const reportWhenSynced = unsynced.reportWhenSynced.bind(unsynced);
     unsynced.reportWhenSynced = (onDurable) =>
       unsynced['running'] === null ? onDurable(null) : reportWhenSynced(onDurable);
@@ -40,7 +38,7 @@ export const reportedInOtherCall: Plant = {
   name: 'told-in-other-call',
   story: 'A write that has waited for earlier appends reports them, in the middle of its caller’s work.',
   onStore(store) {
-    const unsynced = store[UNSYNCED];
+    const unsynced = store['unsynced'];
     const finish = unsynced.finish.bind(unsynced);
     unsynced.finish = () => {
       finish();
@@ -53,7 +51,7 @@ export const lateFailureIgnored: Plant = {
   name: 'late-failure-ignored',
   story: 'A sync beside the thread fails, and its appends are reported to be on disk.',
   onStore(store) {
-    const unsynced = store[UNSYNCED];
+    const unsynced = store['unsynced'];
     const syncEnded = unsynced['syncEnded'].bind(unsynced);
     unsynced['syncEnded'] = (batch) => syncEnded(batch, null);
   },
@@ -72,7 +70,7 @@ export const recordDuringSync: Plant = {
   story: 'A store that must wait for its appends writes their record before the previous one is synced.',
   onStore(store) {
     withoutAssertion(store);
-    const unsynced = store[UNSYNCED];
+    const unsynced = store['unsynced'];
     const awaitSync = unsynced['awaitSync'].bind(unsynced);
     const finish = unsynced.finish.bind(unsynced);
     unsynced.finish = () => {
@@ -114,11 +112,11 @@ function whenSyncRuns(journal: Journal, plant: () => void): void {
 /** One kind of write does not wait for earlier appends. */
 function withoutWait<Value>(store: DurableLogStore, write: (value: Value) => void): (value: Value) => void {
   withoutAssertion(store);
-  const finishAppends = store[FINISH_APPENDS].bind(store);
+  const finishAppends = store['finishAppends'].bind(store);
   return (value) => {
-    store[FINISH_APPENDS] = () => store['checkUsable']();
+    store['finishAppends'] = () => store['checkUsable']();
     write(value);
-    store[FINISH_APPENDS] = finishAppends;
+    store['finishAppends'] = finishAppends;
   };
 }
 
@@ -174,6 +172,6 @@ export const leadsWhileSyncHangs: Plant = {
   scenario: 'sync-of-leader-hangs',
   onStore: () => undefined,
   onStart(mokka) {
-    mokka[LATE_APPENDS].silentMs = () => 0;
+    mokka['lateAppends'].silentMs = () => 0;
   },
 };

@@ -1,6 +1,5 @@
 import type { Segments } from '../../../../src/storage/segments/Segments';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { INDEXES } from '../../../../src/storage/durable/privateMembers';
 import type { Plant } from '../../simulator/Plant';
 
 export const skipJournalSync: Plant = {
@@ -41,7 +40,7 @@ export const filterLacksKeys: Plant = {
   story:
     'The filter of a segment is used as a crash may leave it, all zeros. So a search passes the logs of its key.',
   onStore(store) {
-    const indexes = store[INDEXES];
+    const indexes = store['searchIndexes'];
     const step = indexes.step.bind(indexes);
     indexes.step = () => {
       step();

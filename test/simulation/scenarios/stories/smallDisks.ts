@@ -1,5 +1,4 @@
 import { toError } from '../../../../src/errors';
-import { SPACE } from '../../../../src/storage/LogStore';
 import { DISK_POLL_MS } from '../../../../src/storage/StoreLimits';
 import { Random } from '../../../support/Random';
 import type { SimulatedStore } from '../../simulator/SimulatedStore';
@@ -178,7 +177,7 @@ class Users {
     expect([pairs.present.size, this.trim()]).toEqual([0, null]);
     scenario.until(
       'the trimmed files are gone',
-      () => this.stores.every(({ store }) => !store[SPACE].isFreeing),
+      () => this.stores.every(({ store }) => !store.spaceOnDisk.isFreeing),
       60_000,
     );
     scenario.wait(SETTLED_AFTER);

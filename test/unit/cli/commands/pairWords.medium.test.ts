@@ -1,7 +1,5 @@
 import * as fc from 'fast-check';
-import type { ClusterNode } from '../../../../src/api';
 import { findCommand, helpOf, splitLine } from '../../../../src/cli/commands/CommandTable';
-import { kvPut } from '../../../../src/cli/commands/pairCommands';
 import { exactPairLine } from '../../../../src/cli/commands/pairWords';
 import { complete, RecentKeys } from '../../../../src/cli/terminal/completion';
 import { keyWarning } from '../../../../src/cli/terminal/quotedKey';
@@ -71,10 +69,6 @@ test('an exact line carries any key and value', async () => {
       expect(parse(exactPairLine('kv list', { key: '', after: key }))).toEqual({ key: '', after: key });
     }),
   );
-});
-
-test('a put at a node without pairs is refused before it is pushed', () => {
-  expect(() => kvPut.run({ node: {} as ClusterNode }, { key: 'k' })).toThrow('keeps no pairs');
 });
 
 test('a prompt completes and explains kv, and warns of a key in single quotes', () => {

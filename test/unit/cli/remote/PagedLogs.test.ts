@@ -29,7 +29,8 @@ class FakeClient {
     return this.answer(() => this.logAt(index));
   }
 
-  entries({ from = 1, limit = 1 }: EntriesOptions = {}): Promise<LogPage> {
+  entries({ from: start = 1, limit = 1 }: EntriesOptions = {}): Promise<LogPage> {
+    const from = Number(start);
     return this.answer(() => {
       const logs: LogEntry[] = [];
       for (let bytes = 0; logs.length < limit;) {

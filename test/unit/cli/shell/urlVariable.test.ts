@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { identityOf, membersOf, resultOf } from '../../../../src/cli/local/localNodes';
+import { identityOf, membersOf } from '../../../../src/cli/local/localNodes';
 import { runningNodesIn } from '../../../../src/cli/local/runningNodes';
 import { checkedNode } from '../../../../src/cli/shell/urlVariable';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
@@ -7,7 +7,7 @@ import { TestServer } from '../../../support/fakes/FakeHttpNode';
 jest.mock('../../../../src/cli/local/localNodes');
 jest.mock('../../../../src/cli/local/runningNodes');
 
-/** Two nodes run in `data`. They report the address in MOKKA_URL, but the server there is of another cluster. */
+/** Two nodes run in `data`. The server at MOKKA_URL is of another cluster. */
 
 const NODES = ['node-0', 'node-1'].map((name) => join('data', name));
 
@@ -18,22 +18,11 @@ beforeAll(async () => {
   jest.mocked(runningNodesIn).mockResolvedValue(NODES);
   jest.mocked(identityOf).mockResolvedValue('b'.repeat(32));
   jest.mocked(membersOf).mockResolvedValue([]);
-  jest.mocked(resultOf).mockResolvedValue({ address: opened.server.address });
 });
 afterAll(() => opened.close());
 
 const chosen = (env: NodeJS.ProcessEnv, isIrreversible = false) =>
   checkedNode({}, { MOKKA_URL: opened.server.address, ...env }, isIrreversible);
-
-test('MOKKA_URL with a local address means the local node only without a token', async () => {
-  expect(await chosen({})).toEqual({ directory: NODES[0] });
-  expect(await chosen({ MOKKA_TOKEN: 'token-of-admin' })).toHaveProperty('cluster');
-});
-
-test('MOKKA_URL wins if nodes of two clusters run in DATA_DIR', async () => {
-  jest.mocked(identityOf).mockResolvedValueOnce('c'.repeat(32));
-  expect(await chosen({})).toHaveProperty('cluster');
-});
 
 test('a trim beside another cluster is refused only if a variable names that cluster', async () => {
   const env = { MOKKA_TOKEN: 'token-of-admin' };

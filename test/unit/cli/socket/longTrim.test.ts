@@ -1,5 +1,6 @@
 import { Socket } from 'node:net';
-import type { ClusterNode, Trimmed } from '../../../../src/api';
+import type { Trimmed } from '../../../../src/api';
+import type { CommandNode } from '../../../../src/cli/commands/Command';
 import { NodeClient } from '../../../../src/cli/local/NodeClient';
 import { CommandSocket } from '../../../../src/cli/socket/CommandSocket';
 import { SOCKET_IDLE_MS_MAX } from '../../../../src/limits';
@@ -20,7 +21,7 @@ test('both ends of a socket wait for a long trim, and the idle connection is clo
     return Promise.resolve({ floor });
   };
   const directory = temporaryFolder();
-  const socket = await CommandSocket.open(directory, { node: { trim } as ClusterNode }, () => undefined);
+  const socket = await CommandSocket.open(directory, { node: { trim } as CommandNode }, () => undefined);
   const client = await NodeClient.connect(directory);
   jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
   expect(await client.request('trim 5 --yes')).toEqual({ floor: 5 });

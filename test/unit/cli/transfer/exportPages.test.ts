@@ -34,7 +34,8 @@ class ChangingLog implements ExportClient {
     return index > this.last ? null : ({ index } as LogEntry);
   };
 
-  entries = async ({ from = 1, identity }: EntriesOptions = {}): Promise<LogPage> => {
+  entries = async ({ from: start = 1, identity }: EntriesOptions = {}): Promise<LogPage> => {
+    const from = Number(start);
     this.pages++;
     await this.check(from);
     if (identity !== this.identity) throw new RequestError('POSITION_FOREIGN', 'another cluster');

@@ -13,7 +13,6 @@ import {
 } from '../../../../src';
 import type { LogContent } from '../../../../src/client/appends/appendRequests';
 import { LAST_SAVE_MS } from '../../../../src/client/consumers/consumerLimits';
-import { CALLS } from '../../../../src/client/LogClient';
 import { onAbort } from '../../../../src/client/waits';
 import { DirectClient } from '../../../../src/embedded/DirectClient';
 import { Random } from '../../../support/Random';
@@ -95,7 +94,7 @@ class TestedInstance<Value> {
     readonly client: DirectClient,
     start: (instance: TestedInstance<Value>, onError: (error: unknown) => void) => Consumer,
   ) {
-    const calls = client.log[CALLS];
+    const calls = client.log.calls;
     const commit = calls.commit.bind(calls);
     calls.commit = (logs, conditions, limit) =>
       new Promise((resolve, reject) => {

@@ -3,7 +3,6 @@ import { Fault, ForbiddenKeyError, TrimmedError } from '../../../../src/client/c
 import { settingsOf } from '../../../../src/client/consumers/settings';
 import { HeldLock } from '../../../../src/client/locks/HeldLock';
 import { Moment } from '../../../../src/client/locks/Moment';
-import { CALLS } from '../../../../src/client/LogClient';
 import { LogPages } from '../../../../src/client/reads/LogPages';
 import { awaited, containing, fail, never, outcomeOf, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
@@ -34,7 +33,7 @@ test('a start without answers is reported after 10 s, and repeated a second late
 
 test('a source that answers no reader is reported after a minute, and read when it answers again', async () => {
   const source = node.newClient().log;
-  const reads = jest.spyOn(source[CALLS].requests, 'failOver');
+  const reads = jest.spyOn(source.calls.requests, 'failOver');
   jest.spyOn(source, 'entries').mockImplementation((options) => node.log.entries(options));
   jest.spyOn(source, 'clusterIdentity').mockImplementation(() => node.log.clusterIdentity());
   reads.mockRejectedValue(new Fault(unreachable, false));

@@ -5,7 +5,6 @@ import { LogPages } from '../../../../src/client/reads/LogPages';
 import { ContendedKeys } from '../../../../src/client/transactions/ContendedKeys';
 import { KeyTurns } from '../../../../src/client/transactions/KeyTurns';
 import { TransactionReads } from '../../../../src/client/transactions/TransactionReads';
-import { CALLS } from '../../../../src/client/LogClient';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -168,7 +167,7 @@ describe('handlers that end together', () => {
 
   test('commit only in the cluster of their lock, and name each condition once', async () => {
     await node.append('a1 b1');
-    const commit = jest.spyOn((await together(copy)).client.log[CALLS], 'commit');
+    const commit = jest.spyOn((await together(copy)).client.log.calls, 'commit');
     await pass(300);
     expect(commit.mock.calls[0]?.[1]).toMatchObject({
       identity: await awaited(node.log.clusterIdentity()),

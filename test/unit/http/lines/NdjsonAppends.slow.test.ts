@@ -43,6 +43,7 @@ beforeEach(async () => {
     answering = outgoing;
     const request = {
       api: node.logApi,
+      transactions: node.transactions,
       minimal: false,
       ordered: false,
       skipsConflicts: false,

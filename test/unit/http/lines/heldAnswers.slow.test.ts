@@ -47,6 +47,7 @@ beforeEach(async () => {
     const lines = {
       ...preferencesOf(incoming.headers, false),
       api: node.logApi,
+      transactions: node.transactions,
       session: undefined,
       since: undefined,
       headers: {},

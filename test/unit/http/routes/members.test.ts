@@ -97,12 +97,3 @@ test('the texts of errors fit members too, not only logs', async () => {
     expect.objectContaining({ advice: expect.stringMatching(/^send less;/) as string }),
   ]);
 });
-
-test('a program’s own node without a member API answers 404, with the reason', async () => {
-  delete opened.node.memberApi;
-  for (const answer of [await send('GET', '/v1/members'), await send('DELETE', '/v1/members/2')])
-    expect([answer.status, await answer.json()]).toEqual([
-      404,
-      expect.objectContaining({ detail: expect.stringContaining('cannot show or change') as string }),
-    ]);
-});

@@ -135,18 +135,18 @@ describe('a node with pairs', () => {
   });
 });
 
-describe('a program’s own node', () => {
+describe('a node', () => {
   let opened: TestServer;
   beforeAll(async () => (opened = await TestServer.open()));
   afterAll(() => opened.close());
 
   test.each([
-    ['PUT', '/v1/kv/a', 'append', 'read', 'CHANGE_REFUSED'],
-    ['DELETE', '/v1/kv/a', 'append', 'read', 'CHANGE_REFUSED'],
-    ['GET', '/v1/kv/a', 'read', 'append', 'BAD_COMMAND'],
-    ['GET', '/v1/kv', 'read', 'append', 'BAD_COMMAND'],
-    ['POST', '/v1/read', 'read', 'append', 'BAD_COMMAND'],
-  ])('admits %s %s with the scope %s, not %s, and answers %s', async (method, path, scope, other, code) => {
+    ['PUT', '/v1/kv/a', 'append', 'read'],
+    ['DELETE', '/v1/kv/a', 'append', 'read'],
+    ['GET', '/v1/kv/a', 'read', 'append'],
+    ['GET', '/v1/kv', 'read', 'append'],
+    ['POST', '/v1/read', 'read', 'append'],
+  ])('admits %s %s with the scope %s, not %s', async (method, path, scope, other) => {
     const send = async (token: string): Promise<unknown> => {
       const headers = { authorization: `Bearer token-of-${token}`, 'content-type': 'application/json' };
       return (
@@ -156,15 +156,7 @@ describe('a program’s own node', () => {
         })
       ).json();
     };
-    expect([await send(scope), await send(other)]).toMatchObject([{ code }, { code: 'FORBIDDEN' }]);
+    expect(await send(scope)).not.toMatchObject({ code: 'FORBIDDEN' });
+    expect(await send(other)).toMatchObject({ code: 'FORBIDDEN' });
   });
-
-  test.each(['application/json', 'application/x-ndjson'])(
-    'stores no put in %s as an append',
-    async (type) => {
-      const answer = await opened.post({ key: 'a', value: '', kv: 'put' }, { 'content-type': type });
-      expect(await answer.text()).toContain('"code":"CHANGE_REFUSED"');
-      expect(opened.node.log).toEqual([]);
-    },
-  );
 });

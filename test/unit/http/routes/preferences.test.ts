@@ -71,10 +71,3 @@ test('ordered lines share no nonce, key or condition', async () => {
   for (const name of ['mokka-nonce', 'idempotency-key', 'mokka-if-last'])
     expect((await postLines([LOG], { prefer: 'ordered', [name]: '1' })).answer.status).toBe(400);
 });
-
-test('a program’s own node that cannot keep order names no role, and refuses a shared session', async () => {
-  delete opened.node.orderedApi;
-  const { answer } = await postLines([LOG], { prefer: 'ordered' });
-  expect([answer.headers.get('preference-applied'), answer.headers.get('mokka-role')]).toEqual([null, null]);
-  expect((await postLines([LOG], { prefer: 'ordered', 'mokka-session': SESSION })).answer.status).toBe(400);
-});

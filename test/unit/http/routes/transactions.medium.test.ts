@@ -187,7 +187,7 @@ describe('a node with transactions', () => {
   });
 });
 
-describe('a program’s own node', () => {
+describe('a node', () => {
   let opened: TestServer;
   beforeAll(async () => (opened = await TestServer.open()));
   afterAll(() => opened.close());
@@ -237,16 +237,8 @@ describe('a program’s own node', () => {
     ['/v1/transaction', { logs: [LOG] }, 'append', 'read'],
     ['/v1/read', { conditions: [] }, 'read', 'append'],
     ['/v1/check', { conditions: [] }, 'read', 'append'],
-  ])(
-    'answers %s %j with CHANGE_REFUSED for the scope %s, and 403 for %s',
-    async (path, content, ...scopes) => {
-      const answers = scopes.map((scope) =>
-        post(path, content, { authorization: `Bearer token-of-${scope}` }),
-      );
-      expect(await Promise.all(answers)).toMatchObject([
-        [409, expect.stringContaining('has no transactions')],
-        [403, expect.any(String)],
-      ]);
-    },
-  );
+  ])('admits %s %j with the scope %s, and not with %s', async (path, content, ...scopes) => {
+    const answers = scopes.map((scope) => post(path, content, { authorization: `Bearer token-of-${scope}` }));
+    expect((await Promise.all(answers)).map(([status]) => status === 403)).toEqual([false, true]);
+  });
 });

@@ -1,4 +1,4 @@
-import { changedOf, joinedMembers, memberKeys } from '../../../../src/mokka/changes/JoinedMembers';
+import { changedOf, memberKeys } from '../../../../src/mokka/changes/JoinedMembers';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { generateKeyPair } from '../../../../src/config/members/keyPair';
 import { SimulatedMokka } from '../../../simulation/simulator/SimulatedMokka';
@@ -62,34 +62,6 @@ test('a list without the node itself, or with a member twice, is refused', () =>
   expect(() => memberKeys([first, third], second)).toThrow(/including this node, tcp:/);
   expect(() => memberKeys([first, second, first], second)).toThrow(/appears twice/);
   expect(memberKeys(members, second)).toEqual([A, B, C].map((member) => member?.keys.publicKey));
-});
-
-describe('without a list of members, as in 0.1.0', () => {
-  const joined = (index: unknown, peers: readonly string[]) =>
-    joinedMembers(index, 'self', new Map(peers.map((peer) => [peer, null])));
-
-  test.each([
-    [0, ['a', 'b'], ['self', 'a', 'b']],
-    [1, ['a', 'b'], ['a', 'self', 'b']],
-    [2, ['a', 'b'], ['a', 'b', 'self']],
-  ])(
-    'node %i has its own number, and its peers the others in the order in which they join',
-    (index, peers, keys) => {
-      const members = joined(index, peers);
-      expect(members.keys).toEqual(keys);
-      expect(keys.map((key) => members.numberOf(key))).toEqual([0, 1, 2]);
-      expect(members.numberOf('stranger')).toBe(-1);
-    },
-  );
-
-  test('a node has its number before those below it have joined', () => {
-    const members = joined(2, ['a']);
-    expect([members.keys, members.numberOf('self'), members.numberOf('a')]).toEqual([['a', 'self'], 2, 0]);
-  });
-
-  test.each([undefined, '0', -1, 0.5])('an index of %p is refused', (index) => {
-    expect(() => joined(index, [])).toThrow(/`members`, the addresses of all members, or `index`/);
-  });
 });
 
 describe('a program that does not pass `changed`', () => {

@@ -6,7 +6,6 @@ import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { LocalLog } from '../../../../src/mokka/log/LocalLog';
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
-import { SEARCH } from '../../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 import { SESSION, votingStore } from '../replication/LogBus';
@@ -268,7 +267,7 @@ test('an uncommitted entry is returned neither by its number nor by its key', ()
 
 test('a search for a prefix skips no uncommitted log, and scans the committed ones that are only staged', () => {
   const candidates = jest.fn(() => ({ first: 7, count: 1 }));
-  const log = filled(8, 6, Object.assign(votingStore(), { [SEARCH]: { candidates } }));
+  const log = filled(8, 6, Object.assign(votingStore(), { prefixSearch: { candidates } }));
   expect([2, 6, 9].map((from) => log.candidates(KEY, from))).toEqual(
     [6, 6, 9].map((first) => ({ first, count: 0 })),
   );

@@ -4,7 +4,7 @@ import {
   NO_ROOM_PAUSE_MS,
   SPACE_REPORT_MS,
 } from '../../../../src/limits';
-import { SPACE, type Room, type Space } from '../../../../src/storage/LogStore';
+import type { Room, Space } from '../../../../src/storage/LogStore';
 import { ExpiryBus } from '../expiry/ExpiryBus';
 import { PairBus } from './PairBus';
 
@@ -24,7 +24,7 @@ function setSpace(bus: PairBus, names: string, space: Partial<Space>, room: Room
   for (const name of names)
     Object.assign(bus.store(name), {
       room,
-      [SPACE]: { freeBytes: 0, keptBytes: KEPT, isFreeing: false, ...space },
+      spaceOnDisk: { freeBytes: 0, keptBytes: KEPT, isFreeing: false, ...space },
     });
   for (let tick = 0; tick < 2; tick++) {
     bus.now += SPACE_REPORT_MS;
@@ -119,7 +119,7 @@ test('a follower reports a change of its space only 200 ms after its last answer
   const bus = busWithPairs();
   setSpace(bus, 'b', { freeBytes: 1 });
   const { length } = bus.sent;
-  Object.assign(bus.store('b'), { [SPACE]: { freeBytes: 2, keptBytes: 0, isFreeing: false } });
+  Object.assign(bus.store('b'), { spaceOnDisk: { freeBytes: 2, keptBytes: 0, isFreeing: false } });
   bus.log('b').tick(bus.now + 199);
   expect(bus.sent).toHaveLength(length);
   bus.log('b').tick(bus.now + 200);

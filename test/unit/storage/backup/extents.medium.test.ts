@@ -4,7 +4,6 @@ import { readExtent, type EntryExtent } from '../../../../src/entry/EntryExtent'
 import { decodeEntries, encodeEntries } from '../../../../src/entry/entryFrames';
 import { BuildingDisk } from '../../../../src/storage/backup/BuildingDisk';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { LOCATE } from '../../../../src/storage/LogStore';
 import { STORE_LIMITS } from '../../../../src/storage/StoreLimits';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 import { openOn } from '../../../support/storage/openOn';
@@ -32,7 +31,7 @@ afterEach(() => {
 });
 
 function extentAt(from: number): EntryExtent {
-  const extent = store[LOCATE](from, MAX_BYTES);
+  const extent = store.locateEntries(from, MAX_BYTES);
   if (extent === null) throw new Error(`no segment has entry ${from}`);
   return extent;
 }
@@ -47,7 +46,7 @@ test('the extent of each committed entry has that entry, and only committed ones
 });
 
 test('an entry that is not committed has no extent', () => {
-  expect(store[LOCATE](COMMITTED + 1, MAX_BYTES)).toBeNull();
+  expect(store.locateEntries(COMMITTED + 1, MAX_BYTES)).toBeNull();
 });
 
 test('an extent inside a segment has about the requested size', () => {

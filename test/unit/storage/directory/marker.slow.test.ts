@@ -18,11 +18,11 @@ import {
 
 /** The messages for earlier formats. */
 const WAYS: Readonly<Record<number, string>> = {
-  1: 'has format 1, which only builds before release 0.1.0 wrote: this version does not read it, but restores its backup. 1. Check out commit 139eb7f',
-  2: 'has format 2, which only builds before release 0.1.0 wrote: this version does not read it, but restores its backup. 1. Check out commit 83a2991',
-  3: 'has format 3, which mokka-cluster 0.1.0 wrote: start its node once with this version, which converts it',
-  4: 'has format 4, which only builds between the releases 0.1.0 and 0.2.0 wrote: start its node once with this version',
-  5: 'has format 5, which only builds between the releases 0.1.0 and 0.2.0 wrote: this version does not read it, but restores its backup. 1. Check out commit a0aa368',
+  1: 'has format 1, which no release wrote: back it up with the build that wrote it',
+  2: 'has format 2, which no release wrote: back it up with the build that wrote it',
+  3: 'has format 3, which is from before release 0.2.0: start its node once with this version',
+  4: 'has format 4, which is from before release 0.2.0: start its node once with this version',
+  5: 'has format 5, which no release wrote: back it up with the build that wrote it',
 };
 
 describe('the marker', () => {

@@ -7,7 +7,7 @@ import { StartError } from '../../../../src/errors';
 import { VALUE_BYTES_MAX } from '../../../../src/limits';
 import { JOURNAL_BYTES } from '../../../../src/storage/StoreLimits';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { SPACE, type LogStore } from '../../../../src/storage/LogStore';
+import type { LogStore } from '../../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { StoreRoom } from '../../../../src/storage/room/StoreRoom';
 import { segmentName } from '../../../../src/storage/segments/Segment';
@@ -169,7 +169,7 @@ test('counts entries that are only in the journal against a check of the disk', 
   store.setMembership('voter');
   store.append(buildLog(logs(10, 1, 400)), 0);
   store.lookedAt({ freeBytes: 4000, sizeBytes: 10_000 });
-  expect(store[SPACE].freeBytes).toBe(0);
+  expect(store.spaceOnDisk.freeBytes).toBe(0);
 });
 
 test('removes the journal files of a burst when it is full', () => {

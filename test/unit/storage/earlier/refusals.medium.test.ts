@@ -54,7 +54,7 @@ test('verify refuses an earlier store, and does not change it', async () => {
     directory,
     check,
     'DATA_FOREIGN',
-    `${directory}/marker.json has format 3, which mokka-cluster 0.1.0 wrote: start its node once`,
+    `${directory}/marker.json has format 3, which is from before release 0.2.0: start its node once`,
   );
 });
 

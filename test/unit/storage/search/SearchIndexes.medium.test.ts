@@ -1,7 +1,7 @@
 import type { Entry } from '../../../../src/entry/Entry';
 import { CANDIDATES_MAX } from '../../../../src/limits';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { SEARCH, type IndexingProblem } from '../../../../src/storage/LogStore';
+import type { IndexingProblem } from '../../../../src/storage/LogStore';
 import { StoreRoom } from '../../../../src/storage/room/StoreRoom';
 import { SearchFolder } from '../../../../src/storage/search/SearchFolder';
 import { SearchIndex } from '../../../../src/storage/search/SearchIndex';
@@ -30,7 +30,7 @@ function open(disk: CrashingDisk, limits = LIMITS, bytesMax: number | null = nul
     null,
     new StoreRoom(bytesMax, limits),
   );
-  const { indexing } = store[SEARCH];
+  const { indexing } = store.prefixSearch;
   const problems: IndexingProblem[] = [];
   indexing.onProblem = (problem) => problems.push(problem);
   const append = (count: number, keyOf = keyAt) => {
@@ -92,7 +92,7 @@ test('the entry of a shortened key shows whether it has a prefix, unless it is t
     at === 50 || at === 70 ? `${long}7` : `order/${at}`,
   );
   workOn(store);
-  expect(store[SEARCH].candidates(Buffer.from(`${long}8`), 1).bytes).toBeGreaterThan(4096 + long.length);
+  expect(store.prefixSearch.candidates(Buffer.from(`${long}8`), 1).bytes).toBeGreaterThan(4096 + long.length);
   expect(searchedPrefix(store, `${long}8`)).toEqual({ numbers: [], read: 0 });
   store.trimTo(store.entryAt(60) as Entry);
   expect(searchedPrefix(store, long).numbers).toEqual([71]);
@@ -125,7 +125,7 @@ test('a step among the keys in memory ends after RECENT_KEYS_STEP_BYTES', () => 
   const { indexing, store } = filled(600, { ...LIMITS, SEGMENT_BYTES: 1e6 }, (at) =>
     String(at).padEnd(512, '-'),
   );
-  const { first, count } = store[SEARCH].candidates(Buffer.from('x'), 1);
+  const { first, count } = store.prefixSearch.candidates(Buffer.from('x'), 1);
   expect([first, count, indexing.lacking]).toEqual([1 + RECENT_KEYS_STEP_BYTES / 512, 0, 0]);
 });
 
@@ -149,7 +149,7 @@ test('a start reads no index, its steps read them all, and new indexes get the s
   expect(created).not.toHaveBeenCalledWith(FIRST);
   append(300);
   workOn(store);
-  expect([indexing.lacking, store['mokka-cluster:indexes']['hashes'].size]).toEqual([0, 1]);
+  expect([indexing.lacking, store['searchIndexes']['hashes'].size]).toEqual([0, 1]);
 });
 
 test('indexes with different seeds find their keys', () => {
@@ -158,7 +158,7 @@ test('indexes with different seeds find their keys', () => {
   disk.replace(FIRST, other.disk.bytesOf(FIRST));
   const { store, problems } = open(disk.restart());
   workOn(store);
-  expect([store['mokka-cluster:indexes']['hashes'].size, problems]).toEqual([2, []]);
+  expect([store['searchIndexes']['hashes'].size, problems]).toEqual([2, []]);
   expect([0, 500].map((at) => indexesOfKey(store, keyAt(at)))).toEqual([[1], [501]]);
 });
 
@@ -249,7 +249,7 @@ test('a trim before the indexes are read leaves no file of the trimmed segments'
 test('the kept matches of a prefix count with their bytes towards their limit', () => {
   const { store } = indexed();
   const set = jest.spyOn(store['keys']['kept'], 'set');
-  store[SEARCH].candidates(Buffer.from('refund/'), 1);
+  store.prefixSearch.candidates(Buffer.from('refund/'), 1);
   const [, matches, weight] = set.mock.calls[0] ?? [];
   expect(weight).toBeGreaterThanOrEqual(matches?.length ?? Infinity);
 });
@@ -258,7 +258,10 @@ test('a prefix that is common in a segment is scanned without a read of the inde
   const { store, disk } = indexed();
   jest.spyOn(SearchIndex.prototype, 'isCommon').mockReturnValue(true);
   const opened = jest.spyOn(disk, 'open');
-  expect(store[SEARCH].candidates(Buffer.from('order/'), 1)).toEqual({ first: 1, count: CANDIDATES_MAX });
+  expect(store.prefixSearch.candidates(Buffer.from('order/'), 1)).toEqual({
+    first: 1,
+    count: CANDIDATES_MAX,
+  });
   expect(opened).not.toHaveBeenCalled();
 });
 
@@ -277,7 +280,10 @@ test.each([
 
 test('a long run of logs with a prefix gives only CANDIDATES_MAX candidates in a step', () => {
   const { store } = filled(50);
-  expect(store[SEARCH].candidates(Buffer.from('order/'), 10)).toEqual({ first: 10, count: CANDIDATES_MAX });
+  expect(store.prefixSearch.candidates(Buffer.from('order/'), 10)).toEqual({
+    first: 10,
+    count: CANDIDATES_MAX,
+  });
 });
 
 test('a shortened key whose first logs are trimmed is still found by a longer prefix', () => {
@@ -322,7 +328,7 @@ test('a closed store does no more work', () => {
 
 test('verify names an index whose hashes are right, but which does not match its entries', () => {
   const { store, disk } = filled();
-  const keys = store['mokka-cluster:indexes'].slots.at(-1)?.keys;
+  const keys = store['searchIndexes'].slots.at(-1)?.keys;
   keys?.bytes.write('x');
   workOn(store);
   flip(disk, FIRST, -40);

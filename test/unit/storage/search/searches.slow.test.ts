@@ -3,7 +3,7 @@ import { buildEntry, EntryKind, hasKey, hasKeyPrefix, type Entry } from '../../.
 import { encodeCopy } from '../../../../src/entry/copy';
 import { endsRun } from '../../../../src/entry/run';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { SEARCH, TRANSACTIONS_LEVEL } from '../../../../src/storage/LogStore';
+import { TRANSACTIONS_LEVEL } from '../../../../src/storage/LogStore';
 import { SearchIndex } from '../../../../src/storage/search/SearchIndex';
 import { unpackRelease, moduleIn } from '../../../released/Release';
 import { ownSeed } from '../../../support/ownSeed';
@@ -73,7 +73,7 @@ class Schedule {
     const { closed } = this.store['parts'].segments;
     const kept = closed.filter(({ last }) => last > this.store.floor.index);
     expect(this.disk.names('search').map(Number).sort()).toEqual(kept.map(({ first }) => first).sort());
-    expect(this.store[SEARCH].indexing.lacking).toBe(0);
+    expect(this.store.prefixSearch.indexing.lacking).toBe(0);
   }
 
   private key(): string {
