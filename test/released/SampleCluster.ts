@@ -12,7 +12,7 @@ import { runInProcess } from '../support/processes/runInProcess';
 import { runToEnd } from '../support/processes/StartedProgram';
 import { Comparison } from './Comparison';
 import { ask, contentOf, type RecordedAnswer } from './httpAnswers';
-import { gunzipped, readJson, sample, type Version } from './samples';
+import { gunzipped, readJson, sample, unpack, type Version } from './samples';
 
 /** The result of `verify` for a sample. */
 export interface Entries {
@@ -89,6 +89,12 @@ export class SampleCluster {
     await cluster.identity();
   }
 
+  /** Unpacks an archive of data directories, and verifies each. */
+  async unpack(name: string, nodes: readonly Entries[]): Promise<void> {
+    unpack(name, this.cluster.dataDirectory, this.version);
+    for (const [node, entries] of nodes.entries()) await expectWhole(this.cluster.directoryOf(node), entries);
+  }
+
   /** Verifies a compressed backup, and restores node 0 from it. */
   async restore(name: string, entries: Entries): Promise<void> {
     const file = gunzipped(name, this.version);
@@ -97,14 +103,14 @@ export class SampleCluster {
   }
 
   /** Imports a compressed export. */
-  async import(name: string, program?: readonly string[]): Promise<void> {
-    await this.shell(['import', gunzipped(name, this.version)], program);
+  async import(name: string): Promise<void> {
+    await this.shell(['import', gunzipped(name, this.version)]);
   }
 
   /** Runs a command of `mokka-cluster` over HTTP, and returns its stdout. It must succeed. */
-  shell(words: readonly string[], program?: readonly string[]): Promise<string> {
+  shell(words: readonly string[]): Promise<string> {
     const env = { ...process.env, MOKKA_URL: this.urlOf(0), MOKKA_TOKEN: this.token };
-    return run(words, env, program);
+    return run(words, env);
   }
 
   clientOf(node: number, token = this.token): LogClient {
@@ -163,12 +169,8 @@ export class SampleCluster {
   }
 }
 
-async function run(
-  words: readonly string[],
-  env: NodeJS.ProcessEnv,
-  program: readonly string[] = MOKKA_CLUSTER,
-): Promise<string> {
-  const ended = await runToEnd([process.execPath, ...program, ...words], { env });
+async function run(words: readonly string[], env: NodeJS.ProcessEnv): Promise<string> {
+  const ended = await runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env });
   expect(ended).toMatchObject({ status: 0 });
   return ended.stdout;
 }

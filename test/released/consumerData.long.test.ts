@@ -1,5 +1,4 @@
 /** All data of release 0.7.0, with today's nodes, client and command line. */
-import { readFileSync } from 'node:fs';
 import {
   consume,
   listConsumers,
@@ -13,9 +12,8 @@ import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { until } from '../support/until';
 import { Comparison } from './Comparison';
 import { contentOf } from './httpAnswers';
-import { unpackRelease } from './Release';
-import { expectWhole, hashed, SampleCluster, type SamplePair } from './SampleCluster';
-import { foundersOf, gunzipped, readJson, unpack } from './samples';
+import { hashed, SampleCluster, type SamplePair } from './SampleCluster';
+import { foundersOf, keysOf, readCompressed, readJson } from './samples';
 
 const VERSION = '0.7.0';
 
@@ -57,10 +55,6 @@ const EXCHANGES = readJson('http.json', VERSION) as { method: string; path: stri
 
 let nodes: SampleCluster;
 let log: LogClient;
-
-function readCompressed(name: string): unknown {
-  return JSON.parse(readFileSync(gunzipped(name, VERSION), 'utf8'));
-}
 
 /** Gives the tests of a block one cluster. */
 function useCluster(start: () => Promise<void>, keys?: ReturnType<typeof foundersOf>): void {
@@ -106,9 +100,7 @@ function byKey<Item extends { readonly key: string }>(items: readonly Item[]): I
 }
 
 async function startKilled(): Promise<void> {
-  const { cluster } = nodes;
-  unpack('killed.tar.gz', cluster.dataDirectory, VERSION);
-  for (const node of cluster.members.keys()) await expectWhole(cluster.directoryOf(node), ENTRIES);
+  await nodes.unpack('killed.tar.gz', [ENTRIES, ENTRIES, ENTRIES]);
   await nodes.start();
 }
 
@@ -127,10 +119,10 @@ describe.each([
     const lock = '_mokka/consumers/marks#lock';
     const { logs } = await log.entries({ from: lastLog + 1, wait: SERVES_WITHIN_MS });
     expect(logs).toMatchObject([{ log: { key: lock }, expired: true }]);
-    const pairs = (readCompressed('pairs.json') as SamplePair[]).filter(({ key }) => key !== lock);
+    const pairs = (readCompressed('pairs.json', VERSION) as SamplePair[]).filter(({ key }) => key !== lock);
     for (const node of nodes.cluster.members.keys()) {
       expect(await all(nodes.clientOf(node).scan({ from: floor + 1, to: lastLog }))).toEqual(
-        readCompressed('logs.json'),
+        readCompressed('logs.json', VERSION),
       );
       expect(await nodes.pairsAt(node)).toEqual(pairs.map(hashed));
     }
@@ -225,11 +217,10 @@ describe('after today’s import of the export of 0.7.0', () => {
 
 describe('after the import of 0.6.0 has copied the progress from the export of 0.7.0', () => {
   useCluster(async () => {
+    const head = '7070acf5f74b138fcbba498f63f21d159630012b545c7baa1066afc5524893a2';
+    await nodes.unpack('imported-by-0.6.0.tar.gz', [{ entries: 459, head }]);
     await nodes.start();
-    await nodes.import('export.ndjson', unpackRelease('0.6.0').mokkaCluster);
-    // The log grows past each copied progress.
-    await log.appendMany(Array.from({ length: lastLog }, () => ({ key: 'other', value: '' })));
-  });
+  }, [keysOf(0, VERSION)]);
 
   test.each([
     ['up to date', 'reset', ['--from', '1']],

@@ -109,6 +109,18 @@ test('an export of 0.5.0, imported into a new cluster, gives the keys and values
   expect(imported).toEqual(exported);
 });
 
+test('a transaction in an export by 0.5.0 is imported as single logs', async () => {
+  nodes = await SampleCluster.create(VERSION);
+  await nodes.start();
+  await nodes.import('transaction.ndjson');
+  const logs = await all(nodes.clientOf(0).scan());
+  expect(logs.map(({ kv, log, transaction }) => [kv, log.key, log.value.value, transaction])).toEqual([
+    ['put', 'stock/tea', '5', undefined],
+    ['put', 'stock/tea', '4', undefined],
+    [undefined, 'order/17', 'tea', undefined],
+  ]);
+});
+
 test('stdin lines and HTTP requests of 0.5.0, sent to a new cluster, get answers that are compatible with the released ones', async () => {
   nodes = await SampleCluster.create(VERSION);
   await nodes.start();

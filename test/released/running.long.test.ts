@@ -1,11 +1,15 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HTTP_PORT_OFFSET } from '../../src/config/httpConfig';
-import { CALM, Cluster } from '../support/cluster/Cluster';
+import { connect, type AppendOptions } from '../../src/client';
+import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
+import { all } from '../support/all';
+import { CALM, Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { healthy } from '../support/cluster/onCluster';
 import { MOKKA_CLUSTER, NODE } from '../support/processes/programs';
 import { runToEnd, type Ending } from '../support/processes/StartedProgram';
 import { DIRECTORIES, RETRIES, TOKEN } from './levelSamples';
-import { answeredLogs, KEYS, MANIFEST, readJson, sample, unpack } from './samples';
+import { expectWhole, type Entries } from './SampleCluster';
+import { answeredLogs, KEYS, MANIFEST, readCompressed, readJson, sample, unpack } from './samples';
 
 /** Data and backups of 0.2.0 and 0.3.0 in real nodes, which are stopped, killed, checked and started again. */
 
@@ -71,6 +75,63 @@ test.each([
     }
   },
 );
+
+test.each(['new', 'killed'] as const)(
+  '%s directories that 0.2.0 restored serve their logs, and a wiped member gets their identity',
+  async (state) => {
+    const restored = readJson('restored.json') as {
+      last: { index: number; hash: string };
+      identity: string;
+      nodes: Record<typeof state, Entries[]>;
+    };
+    const cluster = await Cluster.createWithOwnKeys({}, CALM, KEYS);
+    try {
+      unpack(`restored-${state}.tar.gz`, cluster.dataDirectory);
+      for (const [node, entries] of restored.nodes[state].entries())
+        await expectWhole(cluster.directoryOf(node), entries);
+      await expectServed(cluster, 20, restored.last.index);
+      // Nodes that have never run get an identity at their first election.
+      const identity = state === 'killed' ? restored.identity : await cluster.identity();
+
+      await cluster.node(0).kill();
+      rmSync(cluster.directoryOf(0), { recursive: true });
+      cluster.start(0);
+      await healthy(cluster);
+      expect(await cluster.identity()).toBe(identity);
+      expect(await cluster.converged()).toEqual(restored.last);
+    } finally {
+      await cluster.end();
+    }
+  },
+);
+
+test('the demo cluster of 0.2.0, killed under load, has each answered log once, and recognizes a repeated append', async () => {
+  const { floor, once, nodes, answered } = readCompressed('demo-killed.json', '0.2.0') as {
+    floor: number;
+    once: { options: AppendOptions; index: number };
+    nodes: Entries[];
+    answered: { index: number; hash: string }[];
+  };
+  const cluster = await Cluster.create();
+  try {
+    unpack('demo-killed.tar.gz', cluster.dataDirectory);
+    for (const [node, entries] of nodes.entries()) await expectWhole(cluster.directoryOf(node), entries);
+    const token = readFileSync(join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim();
+    cluster.startAll();
+    await cluster.leader();
+    for (const node of MEMBERS) {
+      const endpoints = `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + node}`;
+      const log = connect({ endpoints, token, session: 'billing', deadline: SERVES_WITHIN_MS });
+      expect(await log.append('once', 'value', once.options)).toMatchObject({ index: once.index });
+      const stored = await all(log.scan({ from: floor + 1 }));
+      expect(answered.filter(({ index, hash }) => stored[index - floor - 1]?.hash !== hash)).toEqual([]);
+      expect(new Set(stored.map((entry) => entry.log.value.value)).size).toBe(stored.length);
+      await log.close();
+    }
+  } finally {
+    await cluster.end();
+  }
+});
 
 test.each(DIRECTORIES)(
   'the nodes in %s of 0.3.0 serve after an upgrade, and recognize repeated appends',

@@ -73,6 +73,10 @@ export function readJson(name: string, version?: Version): unknown {
   return JSON.parse(readFileSync(sample(name, version), 'utf8'));
 }
 
+export function readCompressed(name: string, version: Version): unknown {
+  return JSON.parse(gunzipSync(readFileSync(sample(`${name}.gz`, version))).toString());
+}
+
 /** A path in a folder that is removed after the test file. */
 export function newFolder(): string {
   return mkdtempSync(join(home, 'data-'));
