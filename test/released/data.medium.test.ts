@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BackupReader } from '../../src/storage/backup/BackupReader';
 import { restoreBackup } from '../../src/storage/backup/restoreBackup';
@@ -12,7 +11,6 @@ import { lastIndex } from '../../src/storage/storeRules';
 import { MOKKA_CLUSTER } from '../support/processes/programs';
 import { runToEnd } from '../support/processes/StartedProgram';
 import { BACKUPS, DIRECTORIES } from './levelSamples';
-import { unpackRelease } from './Release';
 import { answeredLogs, CLUSTER_ID, KEYS, MANIFEST, newFolder, ownerOf, sample, unpack } from './samples';
 
 /** Data of releases open whole with today's code. They are of 0.2.0 where a test names no release. */
@@ -133,28 +131,6 @@ test('a whole backup begins with the entry that names the cluster', () => {
   const [first] = [...reader.pages(Infinity)].flat();
   reader.close();
   expect(first === undefined ? null : entryIdentity(first)).toBe(IDENTITY);
-});
-
-/** How a later version keeps this release away from data that it cannot read: see laterVersion.ts. */
-test('release 0.2.0 refuses a marker of a higher format, and names that format', async () => {
-  const directory = join(unpack('stopped.tar.gz'), 'node-0');
-  const marker = join(directory, 'marker.json');
-  const textOf = (content: object): string => `${JSON.stringify(content, null, 2)}\n`;
-  const content = JSON.parse(readFileSync(marker, 'utf8')) as Record<string, unknown>;
-  delete content['checksum'];
-  const raised = { ...content, format: 7, needs: '0.3.0' };
-  const checksum = createHash('sha256').update(textOf(raised)).digest('hex');
-  writeFileSync(marker, textOf({ ...raised, checksum }));
-  const { status, stderr } = await runToEnd([
-    process.execPath,
-    ...unpackRelease('0.2.0').mokkaCluster,
-    'verify',
-    directory,
-  ]);
-  expect([status, stderr]).toEqual([
-    1,
-    expect.stringContaining(`DATA_FOREIGN: ${marker} is of format 7, and this version knows format 6`),
-  ]);
 });
 
 test('a backup of release 0.1.0 is restored whole', async () => {
