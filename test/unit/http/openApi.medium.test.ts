@@ -2,7 +2,6 @@ import { z } from 'zod';
 import { TransactionRefusedError } from '../../../src/errors';
 import { storedAt } from '../../../src/http/lines/lineAnswers';
 import { allRoutes } from '../../../src/http/routes/allRoutes';
-import { inlined } from '../../face/http';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 interface Content {
@@ -36,6 +35,18 @@ beforeAll(async () => {
   ) as Document;
 });
 afterAll(() => opened.close());
+
+/** A document in which each schema is inlined where it is used, and a stream has the schema of its items. */
+function inlined(document: object, part: unknown = document): unknown {
+  if (Array.isArray(part)) return part.map((each) => inlined(document, each));
+  if (typeof part !== 'object' || part === null) return part;
+  if ('x-itemSchema' in part) return { schema: inlined(document, part['x-itemSchema']) };
+  if ('$ref' in part) {
+    const { schemas } = (document as { components: { schemas: Record<string, unknown> } }).components;
+    return inlined(document, schemas[String(part.$ref).replace('#/components/schemas/', '')]);
+  }
+  return Object.fromEntries(Object.entries(part).map(([name, each]) => [name, inlined(document, each)]));
+}
 
 /** The same with each object closed: a field that a node answers is to be in the document. */
 function closed(schema: unknown): unknown {
