@@ -5,6 +5,7 @@ import type { Pair, PairPage } from '../../src/api';
 import { connect, type LogClient } from '../../src/client';
 import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../src/config/httpConfig';
 import { generateKeyPair, type NodeKeys } from '../../src/config/members/keyPair';
+import { all } from '../support/all';
 import { CALM, Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import type { Answer } from '../support/cluster/NodeProcess';
 import { MOKKA_CLUSTER } from '../support/processes/programs';
@@ -53,6 +54,11 @@ export function hashed(pair: SamplePair) {
   };
 }
 
+/** Whether a key is not one of the records of consumers. */
+export function isUsersKey({ key }: { readonly key: string }): boolean {
+  return !key.startsWith('_mokka/');
+}
+
 export async function expectWhole(path: string, { entries, head }: Entries): Promise<void> {
   const { status, stdout, stderr = '' } = await runInProcess(['verify', path]);
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
@@ -60,15 +66,27 @@ export async function expectWhole(path: string, { entries, head }: Entries): Pro
   expect(stdout).toContain(`head hash ${head}`);
 }
 
+/** The texts of the tokens. The manifests have the second form from 0.8.0 on. */
+type Manifest =
+  | { readonly token: string; readonly confined: string }
+  | { readonly tokens: { readonly admin: string; readonly billing: string } };
+
+/** A TTL up to this long begins again when nodes start, ms. */
+const RESTARTED_TTL_MS_MAX = 300_000;
+
 /** Today's nodes, with the tokens of a release's samples. For the releases from 0.5.0 on. */
 export class SampleCluster {
+  /** A client of node 0. */
+  readonly log: LogClient;
   private readonly token: string;
 
   private constructor(
     readonly cluster: Cluster,
-    private readonly version: Version,
+    readonly version: Version,
   ) {
-    this.token = (readJson('manifest.json', version) as { token: string }).token;
+    const { manifest } = this;
+    this.token = 'tokens' in manifest ? manifest.tokens.admin : manifest.token;
+    this.log = this.clientOf(0);
   }
 
   /** By default the cluster is new, and has one member. */
@@ -80,6 +98,21 @@ export class SampleCluster {
     const tokens = readFileSync(sample('cluster/tokens.json', version));
     writeFileSync(join(cluster.configDirectory, TOKENS_FILE_NAME), tokens, { mode: 0o600 });
     return new SampleCluster(cluster, version);
+  }
+
+  /** The token with the prefix `billing/`, of the samples with consumers. */
+  get tokenOfBilling(): string {
+    const { manifest } = this;
+    return 'tokens' in manifest ? manifest.tokens.billing : manifest.confined;
+  }
+
+  private get manifest(): Manifest {
+    return readJson('manifest.json', this.version) as Manifest;
+  }
+
+  async end(): Promise<void> {
+    await this.log.close();
+    await this.cluster.end();
   }
 
   async start(): Promise<void> {
@@ -99,7 +132,12 @@ export class SampleCluster {
   async restore(name: string, entries: Entries): Promise<void> {
     const file = gunzipped(name, this.version);
     await expectWhole(file, entries);
-    await run(['restore', file], this.cluster.environmentOf(0));
+    await this.restoreFrom(file);
+  }
+
+  /** Runs `restore` with these words for node 0. */
+  async restoreFrom(...words: string[]): Promise<void> {
+    await run(['restore', ...words], this.cluster.environmentOf(0));
   }
 
   /** Imports a compressed export. */
@@ -137,6 +175,19 @@ export class SampleCluster {
     return [...pairs.map(hashed), ...(next === null ? [] : await this.pairsAt(node, next))];
   }
 
+  /** A node has these pairs of users. Its only logs after `lastLog` are the expiries of pairs that are due. */
+  async expectPairs(node: number, saved: readonly SamplePair[], lastLog: number): Promise<void> {
+    const pairs = await this.pairsAt(node);
+    const later = await all(this.clientOf(node).scan({ from: lastLog + 1 }));
+    expect(later.filter(({ expired }) => expired !== true)).toEqual([]);
+    for (const { log, createdAt: now } of later.filter((entry) => isUsersKey(entry.log))) {
+      const { createdAt = 0, ttlMs = Infinity } = saved.find(({ key }) => key === log.key) ?? {};
+      expect([log.key, ttlMs <= RESTARTED_TTL_MS_MAX || createdAt + ttlMs <= now]).toEqual([log.key, true]);
+    }
+    const isLeft = ({ key }: { key: string }) => later.every(({ log }) => log.key !== key);
+    expect(pairs.filter(isUsersKey).filter(isLeft)).toEqual(saved.map(hashed).filter(isLeft));
+  }
+
   /** Sends the recorded lines and requests to node 0. Returns how its answers differ from the release's. */
   async replay(): Promise<string[]> {
     const comparison = new Comparison(0);
@@ -160,12 +211,12 @@ export class SampleCluster {
     return comparison.differences;
   }
 
-  private portOf(node: number): number {
-    return this.cluster.startPort + HTTP_PORT_OFFSET + node;
+  urlOf(node: number): string {
+    return `http://127.0.0.1:${this.portOf(node)}`;
   }
 
-  private urlOf(node: number): string {
-    return `http://127.0.0.1:${this.portOf(node)}`;
+  private portOf(node: number): number {
+    return this.cluster.startPort + HTTP_PORT_OFFSET + node;
   }
 }
 

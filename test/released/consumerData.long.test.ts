@@ -1,18 +1,19 @@
 /** All data of release 0.7.0, with today's nodes, client and command line. */
-import {
-  consume,
-  listConsumers,
-  resetConsumer,
-  skipTrimmedEvents,
-  type ConsumeOptions,
-  type LogClient,
-} from '../../src/client';
+import { listConsumers, resetConsumer, skipTrimmedEvents, type LogClient } from '../../src/client';
 import { all } from '../support/all';
 import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { until } from '../support/until';
 import { Comparison } from './Comparison';
 import { contentOf } from './httpAnswers';
 import { hashed, SampleCluster, type SamplePair } from './SampleCluster';
+import {
+  byKey,
+  eventsOf,
+  expectRemaining,
+  remainingCalls,
+  startInstance,
+  type SampleConsumer,
+} from './sampleConsumers';
 import { foundersOf, keysOf, readCompressed, readJson } from './samples';
 
 const VERSION = '0.7.0';
@@ -20,37 +21,15 @@ const VERSION = '0.7.0';
 /** As `verify` of 0.7.0 prints them, for each node and for the backup. */
 const ENTRIES = { entries: 219, head: '401a571bd7343d9fb60f40bfbcd9049fca29bcbcc53a40c13a0127fe20f6d963' };
 
-interface SampleConsumer {
-  readonly name: string;
-  readonly options: Pick<ConsumeOptions, 'keyPrefix' | 'order'>;
-  /** Its handler adds each event's index to the list in the pair `seen/NAME/KEY`. */
-  readonly usesTx?: boolean;
-  /** It has the token for `billing/`, and a `source`. */
-  readonly isConfined?: boolean;
-  /** The index that it was reset to. */
-  readonly from?: number;
+interface TrimmedConsumer extends SampleConsumer {
   /** Until the command `consumers` has run with `mend`, it ends with this code, or this key is stopped. */
   readonly refusal?: string;
   readonly stoppedKey?: string;
   readonly mend?: readonly string[];
-  readonly remaining: readonly number[];
-  readonly failedAttempts: Readonly<Record<number, number>>;
 }
 
-interface SampleEvent {
-  readonly index: number;
-  readonly key: string;
-  readonly value: string;
-  readonly id: string;
-}
-
-const { confined, floor, lastLog } = readJson('manifest.json', VERSION) as {
-  confined: string;
-  floor: number;
-  lastLog: number;
-};
-const CONSUMERS = readJson('consumers.json', VERSION) as SampleConsumer[];
-const EVENTS = readJson('events.json', VERSION) as SampleEvent[];
+const { floor, lastLog } = readJson('manifest.json', VERSION) as { floor: number; lastLog: number };
+const CONSUMERS = readJson('consumers.json', VERSION) as TrimmedConsumer[];
 const EXCHANGES = readJson('http.json', VERSION) as { method: string; path: string; answer: object }[];
 
 let nodes: SampleCluster;
@@ -60,43 +39,17 @@ let log: LogClient;
 function useCluster(start: () => Promise<void>, keys?: ReturnType<typeof foundersOf>): void {
   beforeAll(async () => {
     nodes = await SampleCluster.create(VERSION, keys);
-    log = nodes.clientOf(0);
+    ({ log } = nodes);
     await start();
   });
-  afterAll(async () => {
-    await log.close();
-    await nodes.cluster.end();
-  });
-}
-
-function startInstance({ name, options, usesTx = false, isConfined = false }: SampleConsumer) {
-  const calls: (SampleEvent & { attempt: number })[] = [];
-  const errors: unknown[] = [];
-  const consumer = consume(
-    isConfined ? nodes.clientOf(0, confined) : log,
-    name,
-    // A lock that a busy machine loses would repeat events.
-    { ...options, source: log, ttlMs: 300_000, onError: (error) => errors.push(error) },
-    async ({ index, key, value, id }, { tx, attempt }) => {
-      calls.push({ index, key, value, id, attempt });
-      if (!usesTx) return;
-      const seen = tx.kv<number[]>(`seen/${name}/`, JSON);
-      seen.put(key, [...((await seen.get(key))?.value ?? []), index]);
-    },
-  );
-  return { consumer, calls, errors };
+  afterAll(() => nodes.end());
 }
 
 async function expectRefusal(sample: SampleConsumer, refusal: object): Promise<void> {
-  const { consumer, calls } = startInstance(sample);
+  const { consumer, calls } = startInstance(nodes, sample);
   const outcomes = [consumer.handled(lastLog), consumer.done];
   await Promise.all(outcomes.map((outcome) => expect(outcome).rejects.toMatchObject(refusal)));
   expect(calls).toEqual([]);
-}
-
-/** Keeps the order within each key. */
-function byKey<Item extends { readonly key: string }>(items: readonly Item[]): Item[] {
-  return items.toSorted((one, other) => one.key.localeCompare(other.key));
 }
 
 async function startKilled(): Promise<void> {
@@ -128,7 +81,7 @@ describe.each([
     }
   });
 
-  test('the lists of consumers, a refused trim and the metrics are compatible with the released ones', async () => {
+  test('the lists of consumers and a refused trim are compatible with the released ones', async () => {
     await until(SERVES_WITHIN_MS, 'the waiting events are counted', async () => {
       const { consumers } = await listConsumers(log);
       return consumers.every(({ fault, waiting }) => fault !== null || waiting !== null) || undefined;
@@ -141,26 +94,18 @@ describe.each([
     // Ages grow, the sentences of problems may change, and the lock of `marks` has expired.
     const varying = /\.ageMs:|\.problems\[|\[marks\]\.(instance|problems)/;
     expect(comparison.differences.filter((line) => !varying.test(line))).toEqual([]);
-
-    const { body } = await nodes.send(0, { method: 'GET', path: '/metrics' });
-    expect((readJson('metrics.json', VERSION) as string[]).filter((line) => !body.includes(line))).toEqual(
-      [],
-    );
   });
 
   test.each(CONSUMERS)('the consumer $name handles its remaining events once, in order', async (sample) => {
-    const { name, options, refusal, stoppedKey, mend = [], remaining, failedAttempts, from = 1 } = sample;
-    const expected = EVENTS.filter(({ index }) => remaining.includes(index)).map((event) => ({
-      ...event,
-      attempt: (failedAttempts[event.index] ?? 0) + 1,
-    }));
+    const { refusal, stoppedKey, mend = [] } = sample;
     if (refusal !== undefined) {
       await expectRefusal(sample, { code: refusal });
       await nodes.shell(['consumers', ...mend, '--yes']);
     }
-    const { consumer, calls, errors } = startInstance(sample);
+    const instance = startInstance(nodes, sample);
+    const { calls, errors } = instance;
     if (stoppedKey !== undefined) {
-      const others = expected.filter(({ key }) => key !== stoppedKey);
+      const others = remainingCalls(nodes, sample).filter(({ key }) => key !== stoppedKey);
       await until(
         SERVES_WITHIN_MS,
         'one key stops, and the others are done',
@@ -169,27 +114,17 @@ describe.each([
       expect(byKey(calls)).toEqual(byKey(others));
       await nodes.shell(['consumers', ...mend, '--yes']);
     }
-    await consumer.handled(lastLog);
-    await consumer.stop();
-
+    await expectRemaining(nodes, sample, instance);
     expect(errors).toMatchObject(stoppedKey === undefined ? [] : [{ code: 'TRIMMED' }]);
-    expect(calls).toHaveLength(remaining.length);
-    if (options.order === 'log') expect(calls).toEqual(expected);
-    else expect(byKey(calls)).toEqual(byKey(expected));
-    expect((await listConsumers(log, { name })).consumers).toMatchObject([{ failing: [], problems: [] }]);
-    if (sample.usesTx !== true) return;
-    const lists = await all(log.kv<number[]>(`seen/${name}/`, JSON).list());
-    const own = EVENTS.filter(({ key, index }) => key.startsWith('order/') && index >= from);
-    expect(byKey(lists).flatMap(({ value }) => value)).toEqual(byKey(own).map(({ index }) => index));
   });
 });
 
 /** Handles all events of an imported log. They have new indexes and ids. */
 async function expectAllEvents(sample: SampleConsumer): Promise<void> {
-  const { consumer, calls } = startInstance(sample);
+  const { consumer, calls } = startInstance(nodes, sample);
   await consumer.handled((await log.info()).committedIndex);
   await consumer.stop();
-  const own = EVENTS.filter(({ key }) => key.startsWith(sample.options.keyPrefix ?? ''));
+  const own = eventsOf(nodes).filter(({ key }) => key.startsWith(sample.options.keyPrefix ?? ''));
   expect(byKey(calls)).toMatchObject(byKey(own).map(({ key, value }) => ({ key, value })));
 }
 

@@ -43,7 +43,7 @@ const PAIRS = readJson('pairs.json', VERSION) as readonly SamplePair[];
 const PAIRS_OF_BACKUP = readJson('pairs-of-backup.json', VERSION) as readonly SamplePair[];
 
 let nodes: SampleCluster;
-afterEach(() => nodes.cluster.end());
+afterEach(() => nodes.end());
 
 /** Checks the last log and the pairs of each node. */
 async function expectHeld(contents: Contents, expected: readonly SamplePair[]): Promise<void> {

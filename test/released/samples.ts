@@ -19,6 +19,7 @@ const COMMITS = {
   '0.5.0': 'd0b2951',
   '0.6.0': '73b580f',
   '0.7.0': 'f5084df',
+  '0.8.0': '6d329c9',
 } as const;
 
 export type Version = keyof typeof COMMITS;

@@ -6,7 +6,7 @@ import { contentOf } from './httpAnswers';
 import { expectWhole, hashed, SampleCluster, sha256, type Entries, type SamplePair } from './SampleCluster';
 import { foundersOf, readJson, unpack } from './samples';
 
-/** All data of release 0.6.0, with today's nodes and command line. Each run of CI has this file. */
+/** All data of release 0.6.0, with today's nodes and command line. */
 
 const VERSION = '0.6.0';
 
@@ -35,28 +35,20 @@ function flat({ log: { key, value }, ...entry }: LogEntry): object {
   return { ...entry, key, nonce: value.nonce, valueSha256: sha256(value.value) };
 }
 
-function pairsOf(state: State) {
-  return (readJson(`pairs-${state}.json`, VERSION) as SamplePair[]).map(hashed);
+function pairsOf(state: State): SamplePair[] {
+  return readJson(`pairs-${state}.json`, VERSION) as SamplePair[];
 }
 
 let nodes: SampleCluster;
-afterEach(() => nodes.cluster.end());
+afterEach(() => nodes.end());
 
 /** Each node has the logs and pairs of a sample. Its only new logs are the expiries of pairs that are due. */
 async function expectHeld(state: State): Promise<void> {
   const { floor, lastLog } = states[state];
-  const saved = pairsOf(state);
   for (const node of nodes.cluster.members.keys()) {
-    const pairs = await nodes.pairsAt(node);
-    const logs = await all(nodes.clientOf(node).scan({ from: floor + 1 }));
-    const expiries = logs.splice(lastLog - floor);
+    const logs = await all(nodes.clientOf(node).scan({ from: floor + 1, to: lastLog }));
     expect(logs.map(flat)).toEqual(LOGS.slice(floor, lastLog));
-    for (const { log, expired, createdAt: now } of expiries) {
-      const { createdAt = 0, ttlMs = Infinity } = saved.find(({ key }) => key === log.key) ?? {};
-      expect([log.key, expired, ttlMs <= 300_000 || createdAt + ttlMs <= now]).toEqual([log.key, true, true]);
-    }
-    const isLeft = ({ key }: { key: string }) => expiries.every(({ log }) => log.key !== key);
-    expect(pairs.filter(isLeft)).toEqual(saved.filter(isLeft));
+    await nodes.expectPairs(node, pairsOf(state), lastLog);
     expect(await nodes.cluster.node(node).info()).toMatchObject({ level: 3, floor });
   }
 }
@@ -116,7 +108,7 @@ test.each(['export.ndjson', 'pairs.ndjson'])(
     nodes = await SampleCluster.create(VERSION);
     await nodes.start();
     await nodes.import(name);
-    const [imported, exported] = [await nodes.pairsAt(0), pairsOf('trimmed')].map((pairs) =>
+    const [imported, exported] = [await nodes.pairsAt(0), pairsOf('trimmed').map(hashed)].map((pairs) =>
       pairs.map(({ key, valueSha256, ttlMs }) => [key, valueSha256, ttlMs]),
     );
     expect(imported).toEqual(exported);

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { until } from '../support/until';
@@ -14,23 +14,27 @@ const PREFIXES = ['order/', 'order/é/', 'item/3'];
 /** The first entry of each closed segment. */
 const CLOSED = [118, 234, 350, 467];
 
-test('a store of 0.7.0 with missing and stale search indexes is searched right, and gets one index for each closed segment', async () => {
+test('a store of 0.7.0 with missing and stale search indexes is searched right, gets the missing ones, and keeps the valid one of 0.8.0', async () => {
   const nodes = await SampleCluster.create('0.7.0', [keysOf(0, '0.7.0')]);
-  const indexed = () => readdirSync(join(nodes.cluster.directoryOf(0), 'search')).map(Number);
+  const folder = join(nodes.cluster.directoryOf(0), 'search');
+  const indexed = () => readdirSync(folder).map(Number);
+  const writtenAt = () => statSync(join(folder, '00000000000000000118')).mtimeMs;
   try {
     await nodes.unpack('unindexed.tar.gz', [{ entries: 438, head: HEAD }]);
     expect(indexed()).toEqual([1, 118]);
+    const unpackedTime = writtenAt();
     await nodes.start();
     expect(await nodes.cluster.converged()).toEqual({ index: LOGS.to, hash: HEAD });
-    await expectSearches(nodes.clientOf(0), LOGS, PREFIXES);
+    await expectSearches(nodes.log, LOGS, PREFIXES);
     await until(
       SERVES_WITHIN_MS,
       'each closed segment has an index',
       () => indexed().join() === CLOSED.join() || undefined,
       () => indexed().join(),
     );
-    await expectSearches(nodes.clientOf(0), LOGS, PREFIXES);
+    await expectSearches(nodes.log, LOGS, PREFIXES);
+    expect(writtenAt()).toBe(unpackedTime);
   } finally {
-    await nodes.cluster.end();
+    await nodes.end();
   }
 });

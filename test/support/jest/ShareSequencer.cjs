@@ -16,7 +16,7 @@ const IN_EVERY_SHARE = [
   'test/simulation/client/schedules.long.test.ts',
   // The data of the last two releases, and a real browser.
   'test/released/consumerData.long.test.ts',
-  'test/released/transactionData.long.test.ts',
+  'test/released/seriesData.long.test.ts',
   'test/integration/http/page/pageKeys.long.test.ts',
 ];
 
