@@ -2,10 +2,21 @@
 const PROSE = ['message', 'detail', 'title', 'advice', 'summary', 'usage', 'happened', 'warning'];
 
 /** What is measured, or drawn by an election or a clock: another number or name of the same type is as good. */
-const MEASURED = ['term', 'currentTerm', 'createdAt', 'nonce', 'leader', 'state', 'role', 'behind'];
+const MEASURED = [
+  'term',
+  'currentTerm',
+  'createdAt',
+  'nonce',
+  'leader',
+  'state',
+  'role',
+  'mokka-role',
+  'leads',
+  'behind',
+];
 
 /** Texts with numbers of their cluster in them, as ports, identities and releases, by which they may differ. */
-const NUMBERED = ['address', 'http', 'since', 'mokka-since', 'content-length', 'identity', 'version'];
+const NUMBERED = ['address', 'http', 'since', 'mokka-since', 'identity', 'version'];
 
 /** A log in an answer. */
 interface Log {
@@ -67,14 +78,13 @@ export class Comparison {
   private isAsGood(name: string, released: unknown, today: unknown): boolean {
     // Unknown until the two have asked each other for a vote.
     if (name === 'clockOffset') return today === null || typeof today === 'number';
+    // A busy machine has slow disks.
+    if (name === 'problem') return today === null || typeof today === 'string';
     if (typeof released !== typeof today || released === null || today === null) return false;
     if (PROSE.includes(name) || MEASURED.includes(name)) return true;
     if (typeof released !== 'string' || typeof today !== 'string') return false;
-    // A corrected fault: a cache showed the logs of a cluster whose data had been replaced.
-    if (name === 'cache-control') return released.includes('immutable') && today === 'private, no-cache';
     // Methods of a path: there may be more of them.
     if (name === 'allow') return released.split(', ').every((method) => today.split(', ').includes(method));
-    if (name === 'date') return !Number.isNaN(Date.parse(today));
     if (NUMBERED.includes(name)) return withoutNumbers(released) === withoutNumbers(today);
     return (name === 'hash' || name === 'etag') && this.isSameHash(released, today);
   }

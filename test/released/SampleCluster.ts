@@ -7,12 +7,10 @@ import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../src/config/httpConfig'
 import { generateKeyPair, type NodeKeys } from '../../src/config/members/keyPair';
 import { all } from '../support/all';
 import { CALM, Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
-import type { Answer } from '../support/cluster/NodeProcess';
 import { MOKKA_CLUSTER } from '../support/processes/programs';
 import { runInProcess } from '../support/processes/runInProcess';
 import { runToEnd } from '../support/processes/StartedProgram';
-import { Comparison } from './Comparison';
-import { ask, contentOf, type RecordedAnswer } from './httpAnswers';
+import { ask, contentOf, type RecordedAnswer, type RecordedRequest } from './httpAnswers';
 import { gunzipped, readJson, sample, unpack, type Version } from './samples';
 
 /** The result of `verify` for a sample. */
@@ -24,18 +22,9 @@ export interface Entries {
 /** The samples give a long value by its hash. */
 export type SamplePair = Pair | (Omit<Pair, 'value'> & { readonly valueSha256: string });
 
-interface Exchange {
-  readonly method: string;
-  readonly path: string;
-  readonly headers?: Readonly<Record<string, string>>;
+/** A request with the token that may do all. A body that is no text is sent as JSON. */
+export interface SampleRequest extends Omit<RecordedRequest, 'body'> {
   readonly body?: string | object;
-  readonly answer: {
-    readonly status: number;
-    readonly type: string;
-    readonly location?: string;
-    readonly asOf?: string;
-    readonly text: string;
-  };
 }
 
 export function sha256(text: string): string {
@@ -155,14 +144,19 @@ export class SampleCluster {
     return connect({ endpoints: this.urlOf(node), token, deadline: SERVES_WITHIN_MS });
   }
 
-  send(node: number, { method, path, headers, body }: Omit<Exchange, 'answer'>): Promise<RecordedAnswer> {
+  /** An answer without end is read until `last` is in it. */
+  send(
+    node: number,
+    { method, path, headers, body }: SampleRequest,
+    last: string | null = null,
+  ): Promise<RecordedAnswer> {
     const sent = body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) };
     const type = body === undefined ? {} : { 'content-type': 'application/json' };
     const authorization = `Bearer ${this.token}`;
     return ask(
       this.portOf(node),
       { method, path, headers: { authorization, ...type, ...headers }, ...sent },
-      null,
+      last,
     );
   }
 
@@ -186,29 +180,6 @@ export class SampleCluster {
     }
     const isLeft = ({ key }: { key: string }) => later.every(({ log }) => log.key !== key);
     expect(pairs.filter(isUsersKey).filter(isLeft)).toEqual(saved.map(hashed).filter(isLeft));
-  }
-
-  /** Sends the recorded lines and requests to node 0. Returns how its answers differ from the release's. */
-  async replay(): Promise<string[]> {
-    const comparison = new Comparison(0);
-    for (const { line, answer } of readJson('lines.json', this.version) as { line: string; answer: Answer }[])
-      comparison.compare(line, answer, await this.cluster.node(0).command(line));
-
-    for (const { answer, ...request } of readJson('http.json', this.version) as Exchange[]) {
-      const now = await this.send(0, request);
-      const { status, type, location, asOf, text: body } = answer;
-      const headers = {
-        'content-type': type,
-        ...(location !== undefined && { location }),
-        ...(asOf !== undefined && { 'mokka-as-of': asOf }),
-      };
-      comparison.compare(
-        `${request.method} ${request.path}`,
-        { status, headers, body: contentOf({ status, headers, body }) },
-        { ...now, body: contentOf(now) },
-      );
-    }
-    return comparison.differences;
   }
 
   urlOf(node: number): string {

@@ -47,14 +47,5 @@ export function contentOf({ headers, body }: RecordedAnswer): unknown {
   if (type === 'application/x-ndjson') return lines.map(parse);
   if (type === 'text/event-stream')
     return lines.map((line) => (line.startsWith('data: ') ? parse(line.slice(6)) : line));
-  return type === 'text/plain' ? seriesOf(lines) : body;
-}
-
-/** Prometheus' series with their types. What they measure, and at which peer, is as it happens to be. */
-function seriesOf(lines: readonly string[]): object {
-  const names = lines
-    .filter((line) => !line.startsWith('# HELP'))
-    .map((line) => line.replace(/ \S+$/, (value) => (line.startsWith('#') ? value : '')))
-    .map((line) => line.replace(/(peer|version|node)="[^"]*"/g, '$1'));
-  return Object.fromEntries(names.map((name) => [name, true]));
+  return body;
 }

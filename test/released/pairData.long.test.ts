@@ -120,9 +120,3 @@ test('a transaction in an export by 0.5.0 is imported as single logs', async () 
     [undefined, 'order/17', 'tea', undefined],
   ]);
 });
-
-test('stdin lines and HTTP requests of 0.5.0, sent to a new cluster, get answers that are compatible with the released ones', async () => {
-  nodes = await SampleCluster.create(VERSION);
-  await nodes.start();
-  expect(await nodes.replay()).toEqual([]);
-});

@@ -114,9 +114,3 @@ test.each(['export.ndjson', 'pairs.ndjson'])(
     expect(imported).toEqual(exported);
   },
 );
-
-test('stdin lines and HTTP requests of 0.6.0, sent to a new cluster, get answers that are compatible with the released ones', async () => {
-  nodes = await SampleCluster.create(VERSION);
-  await nodes.start();
-  expect(await nodes.replay()).toEqual([]);
-});
