@@ -1,8 +1,8 @@
-import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type * as Client from '../../src/client';
 import { REPOSITORY } from '../support/repository';
-import { releasesOfShare } from '../support/share';
-import { newFolder, unpack, VERSIONS, type Version } from './samples';
+import { LAST_VERSION, unpackLastPackage } from './lastPackage';
+import { newFolder } from './samples';
 
 /** The compiled programs and modules of one version. */
 export interface Release {
@@ -20,49 +20,21 @@ export interface Release {
 /** The version that this clone compiles. */
 export const TODAY = releaseIn(REPOSITORY, 'today');
 
-/** Unpacks the releases whose nodes speak with today's, as far as this run tests them. */
-export function unpackReleases(): Release[] {
-  return releasesOfShare(VERSIONS.filter((version) => version !== '0.1.0')).map(unpackRelease);
+/** The last release, unpacked for the test file. */
+export const RELEASED = releaseIn(unpackLastPackage(newFolder()), LAST_VERSION);
+
+export const BOTH_ORDERS = [
+  [RELEASED, TODAY],
+  [TODAY, RELEASED],
+] as const;
+
+export function clientIn({ client }: Release): typeof Client {
+  return jest.requireActual(client);
 }
 
-/** Each of those releases together with today's version, in both orders. */
-export function releasePairs(): (readonly [Release, Release])[] {
-  return unpackReleases().flatMap(
-    (release) =>
-      [
-        [release, TODAY],
-        [TODAY, release],
-      ] as const,
-  );
-}
-
-/** A compiled module of a release, by its path in src. */
-export function moduleIn({ library }: Release, path: string): unknown {
-  return jest.requireActual(join(dirname(library), `${path}.js`));
-}
-
-/**
- * Unpacks a release for a test file. It runs with the packages that this clone has.
- *
- * @throws Error when this clone lacks a package that the release needs.
- */
-export function unpackRelease(version: Version): Release {
-  const folder = join(unpack(`mokka-cluster-${version}.tgz`, newFolder(), version), 'package');
-  const { dependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
-    dependencies: Record<string, string>;
-  };
-  const packages = join(REPOSITORY, 'node_modules');
-  const missing = Object.entries(dependencies).filter(
-    // It runs without packages of types.
-    ([name]) => !name.startsWith('@types/') && !existsSync(join(packages, name, 'package.json')),
-  );
-  if (missing.length > 0)
-    throw new Error(
-      `release ${version} needs ${missing.map((needed) => needed.join('@')).join(', ')}, which is not installed here: ` +
-        'keep it in devDependencies while this release is tested',
-    );
-  symlinkSync(packages, join(folder, 'node_modules'));
-  return releaseIn(folder, version);
+/** A compiled module of the last release, by the path that it had in src. */
+export function releasedModule(path: string): unknown {
+  return jest.requireActual(join(dirname(RELEASED.library), `${path}.js`));
 }
 
 function releaseIn(folder: string, version: string): Release {

@@ -1,16 +1,17 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
 import type { LogEntry } from '../../src/entry/Entry';
 import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { logsIn } from '../support/cluster/transferShell';
 import { until } from '../support/until';
 import { StartedProgram, type Ending } from '../support/processes/StartedProgram';
-import { knowsPairs } from './isAtLeast';
-import { releasePairs, TODAY } from './Release';
+import { BOTH_ORDERS, clientIn, TODAY } from './Release';
 import { newFolder } from './samples';
 
-/** The command line of one release asks the nodes of another: an operator upgrades one of them first. */
+/** The shell of one release uses the nodes of the other: an operator upgrades one of them first. */
 
-const PAIRS = releasePairs().map(([users, nodes]) => ({ users, nodes }));
+const PAIRS = BOTH_ORDERS.map(([users, nodes]) => ({ users, nodes }));
 
 /** Lines, with spaces at both ends. */
 const VALUE = ' {\n "a": "é👍"\n}\n ';
@@ -80,6 +81,17 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
     });
   }
 
+  const url = (): string => `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET}`;
+  const tokenFile = (): string => join(cluster.dataDirectory, SHARED_TOKEN_NAME);
+  const remote = (): string[] => ['--url', url(), '--token-file', tokenFile()];
+
+  /** Runs a command that must succeed, and returns its stdout. */
+  async function run(words: readonly string[], release = users): Promise<string> {
+    const ended = await start(words, release).ended;
+    expect({ words, ...ended }).toMatchObject({ words, status: 0 });
+    return ended.stdout;
+  }
+
   async function expectAnswers(commands: typeof COMMANDS, group: readonly string[] = []): Promise<void> {
     for (const [words, status, part] of commands) {
       const ended = await start(['--json', ...group, ...words]).ended;
@@ -100,21 +112,66 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
   });
 
   // It leaves a pair, so the backup below has one.
-  if (knowsPairs(users) && knowsPairs(nodes))
-    test('each kv command has its answer and its exit status', () => expectAnswers(KV_COMMANDS, ['kv']));
+  test('each kv command has its answer and its exit status', () => expectAnswers(KV_COMMANDS, ['kv']));
 
-  if (users === TODAY)
-    test('with --url, the answers of these nodes pass the check of their shapes', async () => {
-      const url = `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET}`;
-      const options = ['--url', url, '--token-file', join(cluster.dataDirectory, SHARED_TOKEN_NAME)];
-      const members = nodes.version === '0.2.0' ? [] : ['members'];
-      const pairs = knowsPairs(nodes) ? ['kv put k v', 'kv get k', 'kv list', 'kv delete k'] : [];
-      for (const line of ['add_log k v', 'history k', 'tail', 'status', ...members, ...pairs])
-        expect([line, await start([...options, ...line.split(' ')]).ended]).toMatchObject([
-          line,
-          { status: 0 },
-        ]);
+  test('with --url, the answers of these nodes pass the check of their shapes', async () => {
+    const pairs = ['kv put k v', 'kv get k', 'kv list', 'kv delete k'];
+    for (const line of ['add_log k v', 'history k', 'tail', 'status', 'members', ...pairs])
+      await run([...remote(), ...line.split(' ')]);
+  });
+
+  describe.each([
+    { way: 'at a local node', access: (): string[] => [] },
+    { way: 'with --url', access: remote },
+  ])('$way', ({ way, access }) => {
+    const shell = (...words: string[]) => run([words[0] ?? '', ...access(), ...words.slice(1)]);
+
+    test('a transaction is stored, exported, and deleted by its prefix', async () => {
+      const logs = ['a', 'b'].map((name) => ({ key: `sold/${name}`, value: way, kv: 'put' }));
+      await shell('transaction', JSON.stringify({ logs }));
+      expect(logsIn(await shell('export', '--pairs', '--prefix', 'sold/'))).toEqual(
+        logs.map(({ key }) => [key, way]),
+      );
+      expect(await shell('kv', 'delete', '--yes', '--prefix', 'sold/')).toMatch(/^2 pairs /);
     });
+
+    test('import stores a file, and hold runs a command under a lock', async () => {
+      const file = join(newFolder(), 'logs.ndjson');
+      writeFileSync(file, JSON.stringify({ key: 'imported', value: way }));
+      await shell('import', file);
+      expect(await cluster.node(0).expectOk('get imported')).toMatchObject({
+        log: { value: { value: way } },
+      });
+      expect(await shell('hold', '--ttl', '60s', 'lock', '--', 'printenv', 'MOKKA_LOCK_INDEX')).toMatch(
+        /^\d+\n$/,
+      );
+    });
+
+    test('members lists all, and consumers lists and removes a consumer of the nodes’ release', async () => {
+      expect(JSON.parse(await shell('members', '--json'))).toMatchObject({
+        result: { members: [0, 1, 2].map((node) => ({ node, role: 'voter' })) },
+      });
+      const { connect, consume } = clientIn(nodes);
+      const client = connect({ endpoints: url(), token: readFileSync(tokenFile(), 'utf8').trim() });
+      const { index } = await client.append('order/1', way);
+      await consume(client, 'mailer', { keyPrefix: 'order/', from: index }, () => undefined).handled(index);
+      await client.close();
+      expect(JSON.parse(await shell('consumers', '--json'))).toMatchObject({
+        result: { consumers: [{ name: 'mailer', fault: null }] },
+      });
+      await shell('consumers', 'remove', 'mailer', '--yes');
+    });
+
+    test('backup continues a series of the other release, which verifies it', async () => {
+      const folder = newFolder();
+      await run(['backup', '--into', folder], nodes);
+      const { index } = await cluster.node(0).addLog('saved', way);
+      expect(JSON.parse(await shell('backup', '--into', folder, '--json'))).toMatchObject({
+        result: { newSeries: null, lastIndex: index },
+      });
+      expect(await run(['verify', folder], nodes)).toContain('2 files');
+    });
+  });
 
   test.each(['health', 'health --live'])('%s succeeds on a serving node', async (command) => {
     const { status, stdout, stderr } = await start([...command.split(' '), '--json']).ended;

@@ -7,37 +7,36 @@ import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import type { NodeProcess } from '../support/cluster/NodeProcess';
 import { until } from '../support/until';
 import { runToEnd } from '../support/processes/StartedProgram';
-import { TODAY, unpackRelease, type Release } from './Release';
+import { RELEASED, TODAY, type Release } from './Release';
 
 /**
- * Data that the nodes of 0.2.0 make here, opened by today's nodes, by 0.2.0 again, and by today's once more.
+ * Data that the last release writes here, opened by today's nodes, by that release again, and by today's once more.
  *
- * The second step is a promise: a person who has started a new release can go back to 0.2.0, as long as nothing new was
- * written. A node also writes without being asked: when it opens a directory, when it becomes the leader, and when it
- * stops. 0.2.0 has to read all of that.
+ * The second step is a promise: a person who has started a new release can go back, as long as no new feature was used. A
+ * node also writes by itself: when it opens a directory, when it becomes the leader, and when it stops. The last release has
+ * to read all of that.
  *
  * Three changes break this promise:
- * - A node writes another format number into marker.json without being asked, or converts the directory.
- * - A node writes a record, an entry or a file without being asked, in a shape that 0.2.0 does not read.
- * - The new release relies on a file of its own that 0.2.0 does not know. 0.2.0 does not update it, so it is out of date
- *   when the new release comes back.
+ * - A node by itself writes another format number into marker.json, or converts the directory.
+ * - A node by itself writes a record, an entry or a file in a shape that the last release does not read.
+ * - The new release relies on a file that the last one does not know. That file is out of date when the new release comes
+ *   back.
  *
- * So a new format begins with the first log or trim that a user asks for, or with a command of its own. It never begins
- * with a start. Before anything else in the new format, the node writes the new number into marker.json and syncs it. Then
- * 0.2.0 refuses the directory with DATA_FOREIGN and does not misread it.
+ * So a new format begins with a user's first write that needs it, or with a command of its own. It never begins with a
+ * start. Before anything else in the new format, the node writes the new number into marker.json and syncs it. Then the last
+ * release refuses the directory with DATA_FOREIGN and does not misread it.
  */
 
 /** Adds of the largest value: together they fill one segment. */
 const LARGE = 17;
 
-/** The last log that is trimmed: the nodes forget a whole segment. */
+/** The last log that is trimmed: the nodes remove a whole segment. */
 const FLOOR = LARGE;
 
 /** Adds in flight on each node when all are killed, and how many are answered before. */
 const IN_FLIGHT = 20;
 const ANSWERED = 600;
 
-const RELEASED = unpackRelease('0.2.0');
 let cluster: Cluster;
 /** Logs that a node answered to an add, without those that are trimmed. */
 let answered: LogEntry[];
@@ -58,7 +57,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.end());
 
-test('today’s code and the earlier release each verify and open the data that the other leaves', async () => {
+test('today’s code and the last release each verify and open the data that the other leaves', async () => {
   await verify(TODAY);
   const opened = await open(TODAY);
   await stop();

@@ -1,93 +1,62 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { connect } from '../../src/client';
 import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { HttpCluster } from '../support/cluster/HttpCluster';
+import { healthy } from '../support/cluster/onCluster';
 import { until } from '../support/until';
-import { TODAY, unpackRelease } from './Release';
-import { newFolder } from './samples';
+import { BOTH_ORDERS, RELEASED, TODAY } from './Release';
 
-/**
- * A cluster may use a feature that release 0.2.0 does not know once no reachable member runs that release. From then on
- * 0.2.0 neither joins the cluster nor opens its data.
- */
+const NODES = [0, 1, 2];
 
-const RELEASED = unpackRelease('0.2.0');
-const WITH_FEATURE = ['--require', join(__dirname, 'withTestFeature.cjs'), ...TODAY.node];
+test.each(BOTH_ORDERS.map(([leader, followers]) => ({ leader, followers })))(
+  'a leader of $leader.version raises the level of followers of $followers.version, and the other release reads it from each disk',
+  async ({ leader, followers }) => {
+    const http = await HttpCluster.calm({}, leader.node);
+    const { cluster } = http;
+    const levelsAre = (level: number) =>
+      until(
+        SERVES_WITHIN_MS,
+        `level ${level}`,
+        async () => (await cluster.infos()).every((info) => info.level === level) || undefined,
+      );
+    try {
+      const leading = (await cluster.leader()).options.index;
+      const others = NODES.filter((node) => node !== leading);
+      for (const node of others) {
+        await cluster.node(node).kill();
+        http.start(node, followers.node);
+        await healthy(cluster);
+      }
+      const endpoints = others.map((node) => `http://127.0.0.1:${http.portOf(node)}`);
+      const pairs = connect({ endpoints, token: http.token, deadline: SERVES_WITHIN_MS }).kv();
+      await levelsAre(0);
+      await pairs.put('plain', 'value');
+      await levelsAre(2);
+      await pairs.put('timed', 'value', { ttlMs: 86_400_000 });
+      await levelsAre(3);
+      await cluster.converged();
 
-test('the first use of a new feature ends the way back to release 0.2.0', async () => {
-  const cluster = await Cluster.create();
-  const results = join(newFolder(), 'uses');
-  const env = { USE_RESULTS: results };
-  const formats = (): number[] =>
-    [0, 1, 2].map((index) => {
-      const marker = JSON.parse(readFileSync(join(cluster.directoryOf(index), 'marker.json'), 'utf8')) as {
-        format: number;
-      };
-      return marker.format;
-    });
-
-  /** Asks the upgraded nodes for the feature until one of them, the leader, gives this result. */
-  async function useUntil(result: string): Promise<void> {
-    await until(SERVES_WITHIN_MS, `the result ${result}`, () => {
-      for (const index of [0, 1]) process.kill(cluster.node(index).pid, 'SIGUSR2');
-      const given = existsSync(results) ? readFileSync(results, 'utf8').split('\n') : [];
-      return Promise.resolve(given.includes(result) ? true : undefined);
-    });
-  }
-
-  try {
-    for (const index of [0, 1]) cluster.start(index, env, WITH_FEATURE);
-    cluster.start(2, {}, RELEASED.node);
-    await cluster.leader();
-    await cluster.node(2).addLog('before', 'the use');
-    await cluster.node(2).kill();
-    // An upgraded node leads now, and stays the leader.
-    const leader = await cluster.leader();
-    cluster.start(2, {}, RELEASED.node);
-    // Only a member that the leader reaches prevents the use. This log proves that it does.
-    await leader.addLog('after', 'the restart');
-    await cluster.converged();
-    await useUntil('outdated');
-    expect(formats()).toEqual([6, 6, 6]);
-
-    await cluster.node(2).kill();
-    await useUntil('used');
-    await until(SERVES_WITHIN_MS, 'the level on both disks', () =>
-      Promise.resolve(formats().join() === '7,7,6' ? true : undefined),
-    );
-
-    const refused = cluster.start(2, {}, RELEASED.node);
-    await leader.addLog('without', 'the old release');
-    await until(SERVES_WITHIN_MS, 'the old release is refused by its protocol version', () =>
-      Promise.resolve(refused.lastWords.includes('protocol version') ? true : undefined),
-    );
-    expect((await refused.info()).committedIndex).toBeLessThan(3);
-    await refused.kill();
-
-    const [back = leader] = cluster.running.filter((node) => node !== leader);
-    const { index } = back.options;
-    await back.kill();
-    const old = cluster.start(index, {}, RELEASED.node);
-    await old.exited;
-    expect(old.lastWords).toContain('is of format 7, and this version knows format 6');
-
-    for (const upgraded of [index, 2]) cluster.start(upgraded, env, WITH_FEATURE);
-    expect((await cluster.converged()).index).toBe(3);
-    expect(formats()).toEqual([7, 7, 7]);
-  } finally {
-    await cluster.end();
-  }
-});
+      await Promise.all(cluster.running.map((node) => node.kill()));
+      // Each starts alone, so that no other member can send it the level.
+      for (const node of NODES) {
+        const started = http.start(node, (node === leading ? followers : leader).node);
+        expect(await started.info()).toMatchObject({ level: 3, index: 2 });
+        await started.kill();
+      }
+    } finally {
+      await cluster.end();
+    }
+  },
+);
 
 /** Logs that the last member lacks while the others change their release. */
 const BEHIND = 20_000;
 
-test('no log is lost in an upgrade from 0.2.0 through this release to the next while a member catches up', async () => {
+test('a member that was down while the others were upgraded catches up through their restarts, and no log is lost', async () => {
   const cluster = await Cluster.create();
-  const env = { USE_RESULTS: join(newFolder(), 'uses') };
 
-  async function replace(index: number, program: readonly string[]): Promise<void> {
+  async function restartWithToday(index: number): Promise<void> {
     await cluster.node(index).kill();
-    cluster.start(index, env, program);
+    cluster.start(index, {}, TODAY.node);
   }
 
   try {
@@ -98,10 +67,10 @@ test('no log is lost in an upgrade from 0.2.0 through this release to the next w
     const added = await Promise.all(
       Array.from({ length: BEHIND }, (_, number) => adder.addLog('log', String(number))),
     );
-    for (const index of [0, 1]) await replace(index, TODAY.node);
+    for (const index of [0, 1]) await restartWithToday(index);
     await cluster.leader();
-    cluster.start(2, env, TODAY.node);
-    for (const index of [0, 1, 2]) await replace(index, WITH_FEATURE);
+    cluster.start(2, {}, RELEASED.node);
+    for (const index of NODES) await restartWithToday(index);
     const last = added.reduce((one, other) => (one.index > other.index ? one : other));
     expect(await cluster.converged()).toEqual({ index: BEHIND, hash: last.hash });
   } finally {

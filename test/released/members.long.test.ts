@@ -1,13 +1,13 @@
 import { EmbeddedCluster } from '../support/embedded/EmbeddedCluster';
-import { releasePairs } from './Release';
+import { BOTH_ORDERS } from './Release';
 
 /**
- * Two programs, each with one member of a cluster in its process: one has the library of a release, the other today's. They are
+ * Two programs, each with one member of a cluster in its process: one has the library of the last release, the other today's. They are
  * one cluster as long as both speak a common version of the protocol (PROTOCOL_VERSION and PROTOCOL_VERSION_LOWEST in
  * src/transport/hello.ts).
  */
 
-const PAIRS = releasePairs().map(([leader, follower]) => ({ leader, follower }));
+const PAIRS = BOTH_ORDERS.map(([leader, follower]) => ({ leader, follower }));
 
 /** The first stands for election at once, the second not while a test runs. */
 const LEADS = { heartbeat: 50, electionTimeout: 500 };

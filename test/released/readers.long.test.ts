@@ -5,11 +5,11 @@ import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig
 import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { until } from '../support/until';
 import { StartedProgram } from '../support/processes/StartedProgram';
-import { TODAY, unpackReleases } from './Release';
+import { RELEASED, TODAY } from './Release';
 
-/** Where today's readers begin and end, with the nodes of each release. */
+/** Where today's readers begin and end, with the nodes of both releases. */
 
-describe.each([...unpackReleases(), TODAY])('nodes of $version', (nodes) => {
+describe.each([RELEASED, TODAY])('nodes of $version', (nodes) => {
   let cluster: Cluster;
   let log: LogClient;
   let url: string;

@@ -1,35 +1,30 @@
 import { checkLogs } from '../fuzz/checkLogs';
+import { all } from '../support/all';
 import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { printedSeed } from '../support/cluster/checks/rounds';
 import { until } from '../support/until';
 import { HttpCluster } from '../support/cluster/HttpCluster';
+import { clientOf } from '../support/cluster/transferShell';
 import { Random } from '../support/Random';
 import { ALL_CASES, runs } from '../support/runs';
 import { Appenders } from './Appenders';
-import { PairWriter } from './PairWriter';
-import { TODAY, unpackReleases, type Release } from './Release';
+import { ClientProgram } from './ClientProgram';
+import { RELEASED, TODAY, type Release } from './Release';
 import { replaceLastMember } from './replaceLastMember';
 
-/** A cluster is upgraded one machine at a time while programs append logs, and goes back in the same way. */
+/**
+ * A cluster of the last release is upgraded one machine at a time, goes back in the same way, and is upgraded again.
+ * Meanwhile programs write and follow: by plain HTTP, and with the clients of both releases.
+ */
 
 const MACHINES = [0, 1, 2];
+const ROLLS = [TODAY, RELEASED, TODAY];
 
-/** The levels at which a release is upgraded, besides level 0. At level 1, node 3 runs on machine 2. Level 2 has pairs, and level 3 transactions and TTLs. */
-const HIGHER_LEVELS: Readonly<Record<string, readonly number[]>> = {
-  '0.3.0': [1],
-  '0.5.0': [2],
-  '0.6.0': [3],
-  '0.7.0': [3],
-};
+/** At level 1, node 3 runs on machine 2. Level 3 has pairs, transactions and TTLs. */
+const LEVELS = [0, 1, 3];
 
-const UPGRADES = unpackReleases().flatMap((released) =>
-  [0, ...(HIGHER_LEVELS[released.version] ?? [])].map((level) => ({
-    released,
-    level,
-    // How many entries one member lacks when it is upgraded.
-    missed: released.version === '0.2.0' ? 200_000 : 20_000,
-  })),
-);
+/** How many entries one member lacks when it is upgraded. */
+const MISSED = 20_000;
 
 /** The appends of the programs wait behind these lines. */
 const LINES_IN_REQUEST = 500;
@@ -53,17 +48,17 @@ async function fill(http: HttpCluster, node: number, count: number): Promise<voi
   }
 }
 
-test.each(UPGRADES)(
-  'under load from $released.version to today at level $level, and back: no append is lost, doubled or refused',
-  async ({ released, level, missed }) => {
+test.each(LEVELS)(
+  'at level %i, a cluster under load rolls up, back and up: no write is lost, doubled or refused, and followers get each log once',
+  async (level) => {
     const numberOn = (machine: number): number => (level === 1 && machine === 2 ? 3 : machine);
     const random = new Random(printedSeed(), 'rolling');
-    // Each member ends once by each signal.
+    // Each member ends by both signals.
     const signals = new Map(
-      MACHINES.map((index) => [index, random.shuffle(['SIGTERM', 'SIGKILL'] as const)] as const),
+      MACHINES.map((index) => [index, random.shuffle(['SIGTERM', 'SIGTERM', 'SIGKILL'] as const)] as const),
     );
     const late = random.pick(MACHINES);
-    const http = await HttpCluster.calm({}, released.node);
+    const http = await HttpCluster.calm({}, RELEASED.node);
     const { cluster } = http;
     const refusals: string[] = [];
     const listen = (index: number): void => {
@@ -84,7 +79,7 @@ test.each(UPGRADES)(
       // On the way back the node starts at once, so it may return before the others have a leader.
       if (release === TODAY) await appenders.store(NEW_APPENDS);
       appenders.isPaced = !ALL_CASES;
-      if (index === late && release === TODAY) await fill(http, (index + 1) % MACHINES.length, missed);
+      if (index === late && release === TODAY) await fill(http, (index + 1) % MACHINES.length, MISSED);
       if (numberOn(index) === index) http.start(index, release.node);
       else cluster.start(numberOn(index), newMemberEnv, release.node);
       listen(index);
@@ -108,40 +103,52 @@ test.each(UPGRADES)(
       }
     }
 
-    try {
-      if (level === 1) newMemberEnv = await replaceLastMember(http, released);
-      const writer = level >= 2 ? new PairWriter(http, level) : null;
-      await writer?.change();
-      MACHINES.forEach(listen);
-      const appenders = await Appenders.start(http);
-      for (const release of [TODAY, released]) {
-        const rolled = roll(release, appenders);
-        await (writer?.during(rolled, () => appenders.pace()) ?? rolled);
-      }
+    async function rollAll(appenders: Appenders): Promise<void> {
+      for (const release of ROLLS) await roll(release, appenders);
       // Appends go on after the last restart too.
       await appenders.store(NEW_APPENDS);
-      await appenders.stop();
+    }
 
-      expect((await cluster.infos()).map((info) => info.level ?? 0)).toEqual([level, level, level]);
+    const programs = [RELEASED, TODAY].map((release) => new ClientProgram(http, release, level === 3));
+    const log = clientOf(http);
+    try {
+      if (level === 1) newMemberEnv = await replaceLastMember(http, RELEASED);
+      MACHINES.forEach(listen);
+      const followed = Promise.allSettled(programs.map((program) => program.followUpTo('end')));
+      const appenders = await Appenders.start(http);
+      const rolled = rollAll(appenders);
+      const writing = programs.map((program) => program.writeDuring(rolled, () => appenders.pace()));
+      for (const result of await Promise.allSettled([rolled, ...writing]))
+        if (result.status === 'rejected') throw result.reason;
+      await appenders.stop();
+      const end = await log.append('end', '');
+
+      const hashes = (await all(log.scan({ from: 1 }))).map(({ hash }) => hash);
+      expect(await followed).toEqual(programs.map(() => ({ status: 'fulfilled', value: hashes })));
+      for (const program of programs) await program.expectPairs();
+      expect((await cluster.infos()).map((info) => info.level)).toEqual([level, level, level]);
       expect(refusals).toEqual([]);
-      const stored = [...appenders.stored, ...(writer?.stored ?? [])];
+      const stored = [...appenders.stored, ...programs.flatMap((program) => program.stored), end];
       // No leadership ended but those of replaced nodes.
       expect(new Set(stored.map(({ term }) => term)).size).toBe(1 + led);
 
       // If each answer names another log, and there are no more logs, then none is lost or doubled.
       expect(new Set(stored.map(({ index }) => index)).size).toBe(stored.length);
-      expect((await cluster.converged()).index).toBe(stored.length + missed);
+      expect((await cluster.converged()).index).toBe(
+        stored.length + MISSED * ROLLS.filter((release) => release === TODAY).length,
+      );
       // The leader is the last to end: so nobody writes the first entry of a new term.
       const leader = await cluster.leader();
       for (const node of cluster.running.filter((running) => running !== leader)) await node.kill();
       await leader.kill();
-      const values = new Set(stored.map(({ log }) => log.value.value));
-      const wasPushed = ({ log }: (typeof stored)[number]): boolean =>
-        log.key === 'fill' || values.has(log.value.value);
+      const values = new Set(stored.map((entry) => entry.log.value.value));
+      const wasPushed = ({ log: { key, value } }: (typeof stored)[number]): boolean =>
+        key === 'fill' || values.has(value.value);
       // A new member has the same last hash, and so the same log.
       const founders = MACHINES.filter((machine) => numberOn(machine) === machine);
       expect(await checkLogs(cluster, founders, stored, wasPushed)).toBeNull();
     } finally {
+      await Promise.allSettled([log, ...programs].map((each) => each.close()));
       await cluster.end();
     }
   },

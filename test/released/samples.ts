@@ -24,8 +24,6 @@ const COMMITS = {
 
 export type Version = keyof typeof COMMITS;
 
-export const VERSIONS = Object.keys(COMMITS) as readonly Version[];
-
 /** Where the samples of a test file are unpacked; it is removed after the file. */
 const home = mkdtempSync(join(tmpdir(), 'mokka-released-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));

@@ -1,16 +1,12 @@
-/** During a deploy, instances of one consumer with the clients of 0.7.0 and of today take over from each other. */
+/** During a deploy, instances of one consumer with the clients of the last release and of today take over from each other. */
 import { listConsumers } from '../../src/client';
 import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { HttpCluster } from '../support/cluster/HttpCluster';
 import { KEYS, Mailers, NEVER_MS } from '../support/consumers/Mailers';
 import { until } from '../support/until';
-import { TODAY, unpackRelease } from './Release';
+import { BOTH_ORDERS, RELEASED, TODAY } from './Release';
 
-const RELEASED = unpackRelease('0.7.0');
-const ORDERS = [
-  { first: RELEASED, second: TODAY },
-  { first: TODAY, second: RELEASED },
-];
+const ORDERS = BOTH_ORDERS.map(([first, second]) => ({ first, second }));
 
 describe.each([RELEASED, TODAY])('at nodes of $version', ({ node }) => {
   let http: HttpCluster;
@@ -58,19 +54,19 @@ describe.each([RELEASED, TODAY])('at nodes of $version', ({ node }) => {
     },
   );
 
-  test('an event that has crashed today’s instances is shown and kept, and an instance of 0.7.0 retries it', async () => {
+  test('an event that has crashed today’s instances is shown and kept, and an instance of the last release retries it', async () => {
     const mailers = new Mailers(http, 'blamed');
     const options = { ttlMs: 2000, retryMs: NEVER_MS };
     const last = await mailers.append(KEYS);
     const { child } = await mailers.supervise({ crashesAt: 7, options }, KEYS - 1);
     await expect(mailers.log.trim(last)).rejects.toThrow('"blamed"');
     child.kill('SIGKILL');
-    await mailers.start({ module: RELEASED.client, options });
+    await mailers.start({ module: RELEASED.client, options: { ...options, retryMs: 100 } });
     await mailers.sent(KEYS);
     expect(mailers.mails.find(({ value }) => value === 7)).toMatchObject({ attempt: 2 });
   });
 
-  test('an instance of 0.7.0 repeats no event whose mark has replaced a save', async () => {
+  test('an instance of the last release repeats no event whose mark has replaced a save', async () => {
     const mailers = new Mailers(http, 'marked');
     await mailers.append(KEYS - 1);
     const { child } = await mailers.start({ failsBelow: KEYS - 1, options: { retryMs: NEVER_MS } });

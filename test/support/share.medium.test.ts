@@ -1,7 +1,6 @@
 import { join, relative } from 'node:path';
 import { REPOSITORY } from './repository';
-import { ALL_CASES } from './runs';
-import { casesOfShare, newSeeds, releasesOfShare, type Share } from './share';
+import { casesOfShare, newSeeds, type Share } from './share';
 import { namesBelow } from './namesBelow';
 
 const SHARES = [1, 2, 3, 4, 5, 6, 7, 8].map((shardIndex) => ({ shardIndex, shardCount: 8 }));
@@ -76,15 +75,5 @@ describe('with another CI_SEED', () => {
       withSeed(seed, () => SHARES.flatMap((share) => newSeeds(20, share))),
     );
     expect(new Set(seeds).size).toBe(320);
-  });
-
-  test('a share keeps the last release, and gets each other one in time', () => {
-    const releases = ['a', 'b', 'c', 'last'];
-    // These seeds all choose the same share and environment.
-    const chosen = Array.from({ length: 50 }, (_, at) =>
-      withSeed(32 * (at + 1), () => releasesOfShare(releases, SHARES[0]).join()),
-    );
-    expect(new Set(chosen)).toEqual(new Set(ALL_CASES ? ['a,b,c,last'] : ['a,last', 'b,last', 'c,last']));
-    expect(releasesOfShare(releases, NO_SHARE)).toEqual(releases);
   });
 });

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
+import { LAST_VERSION } from '../../released/lastPackage';
 import { sample } from '../../released/samples';
 import { unless } from '../../support/processes/disturbances';
 import { until } from '../../support/until';
@@ -16,7 +17,6 @@ import { Pods, whyNoPods } from './Pods';
 const WITHIN_MS = 120_000;
 
 const PAGE = readFileSync(join(REPOSITORY, 'docs/services.md'), 'utf8');
-const UPGRADING = readFileSync(join(REPOSITORY, 'docs/upgrading.md'), 'utf8');
 const SECTION = PAGE.split(/^## /m).find((section) => section.startsWith('Kubernetes\n')) ?? '';
 
 let directory: string;
@@ -106,7 +106,7 @@ unless(whyNoPods())(
 
 describe('with kube-apiserver and its controllers', () => {
   const testWithServers = unless(whyNoControlPlane());
-  const earlierManifest = sample('kubernetes.yaml', '0.4.0');
+  const earlierManifest = sample('kubernetes.yaml', LAST_VERSION);
   const evictions = /^\(\n[^]*?^\)$/m.exec(SECTION)?.[0] ?? 'false';
   let plane: ControlPlane;
   beforeEach(async () => {
@@ -137,7 +137,6 @@ describe('with kube-apiserver and its controllers', () => {
       expect((await apply(manifest.replace('subPathExpr', 'subpathExpr'))).stderr).toContain('unknown field');
 
       await plane.run(`kubectl apply --server-side -f '${earlierManifest}'`);
-      await plane.run(lineOfPage('kubectl patch', UPGRADING).join(' '));
       await plane.run(`kubectl apply --server-side -f '${MANIFEST_PATH}'`);
     },
   );
@@ -173,7 +172,7 @@ describe('with kube-apiserver and its controllers', () => {
   );
 
   testWithServers(
-    'over the manifest of 0.4.0, no restart takes a pod while another is not ready, and the page’s loop replaces all',
+    'over the manifest of the last release, no restart takes a pod while another is not ready, and the page’s loop replaces all',
     async () => {
       const [set, budget] = ['statefulset/mokka-cluster', 'pdb/mokka-cluster'];
       const ending = (): Promise<string> =>

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '../../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../../src/config/httpConfig';
-import { TODAY } from '../../released/Release';
 import { Cluster } from '../../support/cluster/Cluster';
 import { errorOf } from '../../support/fakes/clientFixture';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd } from '../../support/processes/StartedProgram';
 
 /** Programs and commands after the first trim, on three real nodes. */
@@ -48,7 +48,7 @@ test.each(['get new', 'history new', 'add_log_if_key 0 new tea'])(
   'the command %s fails with TRIMMED, and names no option of the client',
   async (line) => {
     const { status, stdout, stderr } = await runToEnd(
-      [process.execPath, ...TODAY.mokkaCluster, '--url', endpoints, ...line.split(' ')],
+      [process.execPath, ...MOKKA_CLUSTER, '--url', endpoints, ...line.split(' ')],
       { env: { ...process.env, MOKKA_TOKEN: token } },
     );
     expect(status).toBe(15);

@@ -9,7 +9,6 @@ import { kvDelete, kvGet, kvList, kvPut } from '../../../src/cli/commands/pairCo
 import { NodeClient } from '../../../src/cli/local/NodeClient';
 import type { Progress } from '../../../src/cli/transfer/ProgressFile';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
-import { unpackRelease } from '../../released/Release';
 import { loneMember } from '../../support/embedded/startedNodes';
 import { freePort } from '../../support/ports';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
@@ -43,13 +42,11 @@ async function run(env: NodeJS.ProcessEnv, ...words: string[]): Promise<string> 
   return stdout;
 }
 
-function spawn(
-  env: NodeJS.ProcessEnv,
-  words: string[],
-  input = '',
-  program: readonly string[] = MOKKA_CLUSTER,
-) {
-  const { child, ended } = new StartedProgram([process.execPath, ...program, ...words], { env, input: true });
+function spawn(env: NodeJS.ProcessEnv, words: string[], input = '') {
+  const { child, ended } = new StartedProgram([process.execPath, ...MOKKA_CLUSTER, ...words], {
+    env,
+    input: true,
+  });
   child.stdin?.end(input);
   return ended;
 }
@@ -199,9 +196,3 @@ test.each([[[]], [['--all']]])(
     expect(await run(copy.socket, 'kv', 'get', '..!')).toBe(await run(cluster.socket, 'kv', 'get', '..!'));
   },
 );
-
-test('the backup program of 0.4.0 names the release that a cluster with pairs needs', async () => {
-  const words = ['backup', join(temporaryFolder(), 'backup')];
-  const { stderr } = await spawn(cluster.socket, words, '', unpackRelease('0.4.0').mokkaCluster);
-  expect(stderr).toContain('take the backup with mokka-cluster 0.5.0');
-});

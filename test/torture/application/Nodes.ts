@@ -6,6 +6,7 @@ import { connect } from '../../../src/client';
 import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
 import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import { formatTokenFile, hashToken, randomToken, SCOPES } from '../../../src/http/access/tokenFile';
+import { LAST_VERSION } from '../../released/lastPackage';
 import type { Cluster } from '../../support/cluster/Cluster';
 import type { MemberState } from './compare';
 import type { Releases, Version } from './releases';
@@ -29,7 +30,7 @@ const SMALL_LIMITS = ['-r', join(__dirname, 'preloads', 'smallLimits.ts')];
 const ALARM =
   /"event":"(?:consumer_passed|error|failed|unexpected_error|command_failed|http_failed|segment_damaged|search_index_fails)"/;
 
-/** Three nodes with HTTP and retention, each of which runs 0.7.0 or today's version. */
+/** Three nodes with HTTP and retention, each of which runs the last release or today's version. */
 export class Nodes {
   readonly token = randomToken();
   /** For the nodes that start from now on. */
@@ -54,7 +55,7 @@ export class Nodes {
   }
 
   versionOf(index: number): Version {
-    return this.versions[index] ?? '0.7.0';
+    return this.versions[index] ?? LAST_VERSION;
   }
 
   /** By default, a node starts with the version that it ran last. */
@@ -107,7 +108,7 @@ export class Nodes {
     return (await this.cluster.leader()).info();
   }
 
-  /** The segments whose search index a node has yet to build. 0.7.0 builds none. */
+  /** The segments whose search index a node has yet to build. */
   async unindexedSegments(index: number): Promise<number> {
     // A node that wakes from a freeze may close an idle connection just as it is used again.
     const headers = { authorization: `Bearer ${this.token}`, connection: 'close' };

@@ -1,4 +1,5 @@
 import { listConsumers, type NewLog } from '../../../src/client';
+import { LAST_VERSION } from '../../released/lastPackage';
 import { Random } from '../../support/Random';
 import type { TortureOptions } from '../torture';
 import type { Application } from './Application';
@@ -18,7 +19,7 @@ import { INSTANCES, type Service } from './Service';
 /** When each roll begins. This and the next five are fractions of the run. */
 const ROLLS = [
   { at: 0.1, to: 'today' },
-  { at: 0.25, to: '0.7.0' },
+  { at: 0.25, to: LAST_VERSION },
   { at: 0.4, to: 'today' },
 ] as const;
 /** The time between two steps of a roll, in which faults hit nodes and programs of both releases. */
@@ -87,9 +88,9 @@ export class Schedule {
     for (const { at, to } of ROLLS) {
       await this.round();
       await this.roundsUntil(at);
-      // So the first series begins with the whole history, from a node of 0.7.0.
+      // So the first series begins with the whole history, from a node of the last release.
       await supervisor.untilLogIsRead('a backup succeeds', () => backups.taken.length > 0);
-      const instances = this.random.shuffle(this.rolledInstances);
+      const instances = this.random.shuffle(this.instances);
       for (const [step, index] of this.random.shuffle(MEMBERS).entries()) {
         await this.roundsUntil(at + step * ROLL_STEP);
         await this.roll(
@@ -115,10 +116,10 @@ export class Schedule {
     return (reached - HISTORY_TRIMS_AT) / (OUTAGE_AT - HISTORY_TRIMS_AT);
   }
 
-  private get rolledInstances(): Instance[] {
-    return Object.values(this.application.services)
-      .filter(({ isRolled }) => isRolled)
-      .flatMap((service) => INSTANCES.map((instance) => ({ service, instance })));
+  private get instances(): Instance[] {
+    return Object.values(this.application.services).flatMap((service) =>
+      INSTANCES.map((instance) => ({ service, instance })),
+    );
   }
 
   private async roundsUntil(fraction: number): Promise<void> {

@@ -1,15 +1,13 @@
 import type { ChildProcess } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
+import { LAST_VERSION } from '../../released/lastPackage';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import type { Releases, Version } from './releases';
 import { MEASURED, type Supervisor } from './Supervisor';
 
 /** A program in the folder `programs`. */
 export type ProgramName = 'shop' | 'mailer' | 'sales' | 'billing' | 'clerk' | 'reminder' | 'audit';
-
-/** These use what 0.7.0 lacks, so they are never rolled. */
-const ONLY_TODAY: readonly ProgramName[] = ['reminder', 'audit'];
 
 /** Both shops and both clerks work. Of the other programs, one instance works, and the second waits to take over. */
 export const INSTANCES = [0, 1];
@@ -26,10 +24,6 @@ export class Service {
     private readonly env: NodeJS.ProcessEnv,
   ) {}
 
-  get isRolled(): boolean {
-    return !ONLY_TODAY.includes(this.name);
-  }
-
   /** Chooses the release whose client an instance uses from its next start on. */
   install(instance: number, version: Version): void {
     this.versions[instance] = version;
@@ -45,8 +39,7 @@ export class Service {
   async start(instance: number): Promise<void> {
     const { supervisor } = this;
     const name = `${this.name}-${instance}`;
-    const { folder, programs } =
-      this.releases[this.versions[instance] ?? (this.isRolled ? '0.7.0' : 'today')];
+    const { folder, programs } = this.releases[this.versions[instance] ?? LAST_VERSION];
     const command = [process.execPath, ...MEASURED, join(programs, `${this.name}.ts`)];
     const program = supervisor.start(
       name,

@@ -1,3 +1,4 @@
+import { LAST_VERSION } from '../../released/lastPackage';
 import type { Backup, KeptLog, RestoredSeries } from './backupChecks';
 import { findViolations, type ObservedLog, type Outcome } from './checks';
 import type { StoredClaim } from './conditionChecks';
@@ -36,7 +37,7 @@ const FIRST: Backup = {
   newSeries: 'first',
   lastIndex: 4,
   logs: 4,
-  version: '0.7.0',
+  version: LAST_VERSION,
   committed: 4,
 };
 const SECOND: Backup = { ...FIRST, series: '2', newSeries: 'trimmed', lastIndex: 8, logs: 3 };
@@ -223,7 +224,7 @@ describe('the tally', () => {
     expect(Object.fromEntries(tally({ ...GOOD, answers, backups }, 0))).toMatchObject({
       'conditions that got CONDITION_FAILED': 2,
       'conditions that got TRIMMED': 1,
-      'backups at a node of 0.7.0': 2,
+      'backups at a node of the last release': 2,
       'backups at a node of today': 1,
       'series that a trim has passed': 1,
     });

@@ -17,7 +17,7 @@ export function tally(outcome: Omit<Outcome, 'counts'>, historyEnd: number): [st
     ['conditions that held for a floor', log.claims.filter(({ isFloor }) => isFloor).length],
     ['conditions that got CONDITION_FAILED', answered('refused')],
     ['conditions that got TRIMMED', answered('trimmed')],
-    ['backups at a node of 0.7.0', backups.filter(({ version }) => version === '0.7.0').length],
+    ['backups at a node of the last release', backups.filter(({ version }) => version !== 'today').length],
     ['backups at a node of today', backups.filter(({ version }) => version === 'today').length],
     ['series that a trim has passed', backups.filter(({ newSeries }) => newSeries === 'trimmed').length],
     ['restored series', outcome.restored.length],

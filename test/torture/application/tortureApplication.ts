@@ -12,7 +12,7 @@ import { Schedule } from './Schedule';
 import { tally } from './tally';
 
 export interface ApplicationOptions extends TortureOptions {
-  /** The logs that nodes of 0.7.0 write before the seconds begin. */
+  /** The logs that nodes of the last release write before the seconds begin. */
   readonly logs: number;
 }
 
@@ -32,7 +32,7 @@ export async function tortureApplication(options: ApplicationOptions): Promise<T
   const run = async (): Promise<string[]> => {
     options.signal?.throwIfAborted();
     options.signal?.addEventListener('abort', () => supervisor.fail(new Error('it was asked to stop')));
-    options.say(`write a history of ${options.logs} logs at nodes of 0.7.0`);
+    options.say(`write a history of ${options.logs} logs at nodes of the last release`);
     await application.prepare();
     options.say('start the programs and the backups');
     await application.start();

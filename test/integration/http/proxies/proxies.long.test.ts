@@ -97,10 +97,9 @@ withProxies(...PROXIES)(
     for (const name of names) ways.push([name, await wayOf(128, name)]);
     await expectExact(
       ways.flatMap(([way, port]) =>
-        Object.entries(SENDERS)
-          // By default nginx passes nothing on before it has the whole batch, so no node can keep that client waiting.
-          .filter(([name]) => way !== 'nginx' || name !== 'client of 0.4.0')
-          .map(([name, send]) => [`${name}, ${way}`, outcomeOf(send, port, 400)] as const),
+        Object.entries(SENDERS).map(
+          ([name, send]) => [`${name}, ${way}`, outcomeOf(send, port, 400)] as const,
+        ),
       ),
     );
   },

@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type * as Client from '../../../../src/client';
 import { EARLY_AFTER_PAUSE_MS } from '../../../../src/limits/earlyAnswers';
 import { MOKKA_CLUSTER } from '../../../support/processes/programs';
-import { moduleIn, TODAY, unpackRelease, type Release } from '../../../released/Release';
+import { clientIn, RELEASED, TODAY, type Release } from '../../../released/Release';
 import { newFolder } from '../../../released/samples';
 import { runToEnd, StartedProgram } from '../../../support/processes/StartedProgram';
 
@@ -38,7 +38,7 @@ function expectAnswers(answers: string, logs: readonly Client.NewLog[]): void {
 }
 
 function clientOf(release: Release): Sender {
-  const { connect } = moduleIn(release, 'client/index') as typeof Client;
+  const { connect } = clientIn(release);
   return async (endpoints, token, logs) => {
     const appended = await connect({ endpoints, token }).appendMany(logs, { deadline: 180_000 });
     expect(appended.count).toBe(logs.length);
@@ -70,7 +70,7 @@ function post(url: string, token: string, more: object) {
 
 export const SENDERS = {
   client: clientOf(TODAY),
-  'client of 0.4.0': clientOf(unpackRelease('0.4.0')),
+  'client of the last release': clientOf(RELEASED),
   import: async (url, token, logs) => {
     const env = { ...process.env, MOKKA_URL: url, MOKKA_TOKEN: token };
     const ending = await runToEnd([process.execPath, ...MOKKA_CLUSTER, 'import', fileOf(logs)], { env });

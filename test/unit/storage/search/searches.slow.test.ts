@@ -5,7 +5,7 @@ import { endsRun } from '../../../../src/entry/run';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { TRANSACTIONS_LEVEL } from '../../../../src/storage/LogStore';
 import { SearchIndex } from '../../../../src/storage/search/SearchIndex';
-import { unpackRelease, moduleIn } from '../../../released/Release';
+import { releasedModule } from '../../../released/Release';
 import { ownSeed } from '../../../support/ownSeed';
 import { Random } from '../../../support/Random';
 import { runs } from '../../../support/runs';
@@ -27,7 +27,7 @@ const LIMITS = {
 const PARTS = ['a', 'ab', 'b/', 'order/', 'é', '\0'];
 const ROUNDS = 60;
 
-const earlier = moduleIn(unpackRelease('0.7.0'), 'storage/durable/DurableLogStore') as {
+const earlier = releasedModule('storage/durable/DurableLogStore') as {
   DurableLogStore: typeof DurableLogStore;
 };
 
@@ -233,7 +233,7 @@ class Schedule {
 afterEach(() => jest.restoreAllMocks());
 
 test.each(Array.from({ length: runs(300, 20) }, (_, at) => ownSeed() + at))(
-  'searches equal a plain scan through trims, crashes, damaged and foreign indexes, and 0.7.0: seed %i',
+  'searches equal a plain scan through trims, crashes, damaged and foreign indexes, and the last release: seed %i',
   (seed) => new Schedule(seed).run(),
 );
 
