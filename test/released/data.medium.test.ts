@@ -1,5 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { chmodSync, cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readConfig } from '../../src';
 import { BackupReader } from '../../src/storage/backup/BackupReader';
 import { restoreBackup } from '../../src/storage/backup/restoreBackup';
 import { entryHashHex, entryIdentity, toLogEntry, EntryKind, type LogEntry } from '../../src/entry/Entry';
@@ -11,7 +12,17 @@ import { lastIndex } from '../../src/storage/storeRules';
 import { MOKKA_CLUSTER } from '../support/processes/programs';
 import { runToEnd } from '../support/processes/StartedProgram';
 import { BACKUPS, DIRECTORIES } from './levelSamples';
-import { answeredLogs, CLUSTER_ID, KEYS, MANIFEST, newFolder, ownerOf, sample, unpack } from './samples';
+import {
+  answeredLogs,
+  CLUSTER_ID,
+  KEYS,
+  keysOf,
+  MANIFEST,
+  newFolder,
+  ownerOf,
+  sample,
+  unpack,
+} from './samples';
 
 /** Data of releases open whole with today's code. They are of 0.2.0 where a test names no release. */
 
@@ -182,4 +193,20 @@ test.each(BACKUPS)('%s of 0.3.0 is restored with its logs and receipts', async (
   expect([store.floor.logNumber, store.receipts.first]).toEqual([held.floor, 1]);
   expect(logsIn(store).at(-1)).toMatchObject({ index: held.lastLog, hash: held.lastLogHash });
   store.close();
+});
+
+test.each([
+  { version: '0.2.0', name: 'cluster-http.json', port: 35710 },
+  { version: '0.8.0', name: 'cluster.json', port: 27490 },
+] as const)('$name of $version is read with its members, key and HTTP port', ({ version, name, port }) => {
+  const folder = newFolder();
+  cpSync(sample('cluster', version), folder, { recursive: true });
+  for (const file of readdirSync(folder)) chmodSync(join(folder, file), 0o600);
+  expect(readConfig({ CLUSTER_CONFIG: join(folder, name), INDEX: '0', DATA_DIR: newFolder() })).toMatchObject(
+    {
+      members: MEMBERS.map((index) => ({ publicKey: keysOf(index, version).publicKey })),
+      keys: keysOf(0, version),
+      http: { port },
+    },
+  );
 });
