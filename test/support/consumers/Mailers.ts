@@ -25,16 +25,12 @@ interface Behaviour {
     ConsumeOptions,
     'ttlMs' | 'retryMs' | 'timeoutMs' | 'concurrency' | 'order' | 'minAgeMs'
   >;
-  /** Further options, which only a program in JavaScript can give. */
-  readonly untypedOptions?: object;
   /** It uses `consumeBatches` with this `maxEvents`, and mails the events of a batch in turn. */
   readonly batchesOf?: number;
   /** Each call first posts to this URL. At a 429 it throws the `RetryLater` of `module`; by default today's. */
   readonly target?: { readonly url: string; readonly module?: string };
   /** It has an `onError`, which prints to stderr. */
   readonly hasOnError?: boolean;
-  /** The deadline of its stop at SIGTERM. */
-  readonly stopMs?: number;
   readonly token?: string;
   /** The path of a release's client; by default today's. */
   readonly module?: string;

@@ -53,11 +53,11 @@ async function handleBatch(events, context) {
 }
 
 const onError = behaviour.hasOnError ? (error) => console.error('onError:', error) : undefined;
-const allOptions = { ...options, ...behaviour.untypedOptions, codec: JSON, onError };
+const allOptions = { ...options, codec: JSON, onError };
 const mailer = behaviour.batchesOf
   ? consumeBatches(log, name, { ...allOptions, maxEvents: behaviour.batchesOf }, handleBatch)
   : consume(log, name, allOptions, handle);
-process.once('SIGTERM', () => mailer.stop({ deadline: behaviour.stopMs }));
+process.once('SIGTERM', () => mailer.stop());
 if (behaviour.throwsInCallbackAt !== undefined)
   process.once('uncaughtException', () => mailer.stop({ deadline: 200 }).then(() => process.exit(1)));
 mailer.done.catch((error) => {
