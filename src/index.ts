@@ -1,4 +1,6 @@
 /** The library: everything that a program needs to run a node in its own process. */
+import './embedded/requireNode';
+
 export { startNode, type EmbeddedNode } from './embedded/startNode';
 export type { StartOptions } from './embedded/startOptions';
 export { AppendManyError, consume, consumeBatches, keepHolding, type LogClient } from './client';

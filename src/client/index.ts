@@ -1,4 +1,5 @@
 /** `mokka-cluster/client`: the log of a cluster over HTTP, for any program. It contains no code of a node. */
+import { badArgument } from './clientErrors';
 import type { ConnectArguments } from './contract';
 import { LogClient } from './LogClient';
 
@@ -90,5 +91,9 @@ export type {
  * @throws RequestError BAD_ARGUMENT
  */
 export function connect(options: ConnectArguments): LogClient {
+  if (!('withResolvers' in Promise))
+    throw badArgument(
+      'this runtime is too old for mokka-cluster: use Node.js 26, or a current browser, Bun or Deno',
+    );
   return new LogClient(options);
 }

@@ -108,7 +108,7 @@ export interface Lock {
    * changed. The reason has the code LOCK_LOST.
    *
    * This signal reads the clock, so it shows a loss right after a pause. A copy from `AbortSignal.any` aborts
-   * only later. Outside Node.js, and before Node.js 20.16, setting the clock forward may abort it.
+   * only later. Outside Node.js, setting the clock forward may abort it.
    */
   readonly signal: AbortSignal;
   /**

@@ -29,7 +29,6 @@ export function writeNewFiles(directory: string, files: readonly NewFile[]): voi
   try {
     const present = files.filter(({ path }) => isPresent(path)).map(({ path }) => path);
     if (present.length > 0) throw new Error(`already there: ${present.join(', ')}`);
-    // Not recursive: with `recursive`, Node 20 hangs if nothing can be created in the parent, as in /proc.
     if (!isPresent(directory)) {
       mkdirSync(directory, DIRECTORY_MODE);
       undo.push(() => rmdirSync(directory));

@@ -14,31 +14,26 @@ const oneCallBytes = Buffer.alloc(ONE_CALL_BYTES_MAX);
 const views: (Buffer | undefined)[] = [];
 
 /**
- * `crypto.hash`, which is a third faster than a Hash object for small inputs. Undefined before Node.js 20.12.
- */
-const hashInOneCall = hash as typeof hash | undefined;
-
-/**
  * SHA-256 over the bytes of `first` from `from` on, then those of `second` up to `to`. Returns 32 characters
  * of latin1, which node:crypto calls binary. Making a Buffer would take twice as long as hashing an entry.
  */
 export function sha256(first: Buffer, from: number, second: Buffer, to: number): string {
   const firstBytes = first.length - from;
-  if (hashInOneCall === undefined || firstBytes + second.length > ONE_CALL_BYTES_MAX)
+  if (firstBytes + second.length > ONE_CALL_BYTES_MAX)
     return createHash('sha256').update(first.subarray(from)).update(second.subarray(0, to)).digest('binary');
   // A loop, because Buffer's `copy` would first allocate a view to copy only a part of a buffer.
   for (let at = 0; at < firstBytes; at++) oneCallBytes[at] = first[from + at] ?? 0;
   oneCallBytes.set(second, firstBytes);
   const length = firstBytes + to;
-  return hashInOneCall('sha256', (views[length] ??= oneCallBytes.subarray(0, length)), 'binary');
+  return hash('sha256', (views[length] ??= oneCallBytes.subarray(0, length)), 'binary');
 }
 
 /** SHA-256 of a single buffer. Returns the digest as 32 characters of latin1. */
 export function sha256OfBytes(bytes: Uint8Array): string {
-  return hashInOneCall?.('sha256', bytes, 'binary') ?? createHash('sha256').update(bytes).digest('binary');
+  return hash('sha256', bytes, 'binary');
 }
 
 /** SHA-256 over the UTF-8 of a text, in 64 hex digits. */
 export function sha256OfText(text: string): string {
-  return hashInOneCall?.('sha256', text, 'hex') ?? createHash('sha256').update(text).digest('hex');
+  return hash('sha256', text, 'hex');
 }

@@ -1,6 +1,6 @@
 /** Data directories, and slow disks. */
 
-import { KiB, MiB } from './bytes';
+import { MiB } from './bytes';
 
 /**
  * Tries to lock a data directory before the start fails. Two processes that start at once both step back and
@@ -75,18 +75,3 @@ export const WRITE_TIME_REMEMBERED_MS = 60_000;
 
 /** A slow disk is logged once in this time, ms, not at each write. */
 export const SLOW_DISK_LOG_MS = 60_000;
-
-/**
- * The largest `bsize` from statfs, in bytes, that is trusted as a disk's block size. ext4, XFS and Btrfs have
- * no larger blocks.
- */
-export const BLOCK_BYTES_TRUSTED_MAX = 64 * KiB;
-
-/** The block size, in bytes, of a shared folder that does not report its own. It is that of APFS and NTFS. */
-export const BLOCK_BYTES_ASSUMED = 4 * KiB;
-
-/**
- * How long, in ms, a node waits, once, for the program `stat` to print a block size. It usually takes a few
- * ms.
- */
-export const BLOCK_QUERY_MS_MAX = 2000;

@@ -22,9 +22,9 @@ const LOAD_WINDOW_MS = 500;
 const FIRST_COMMITS = 32;
 
 /**
- * Under load, the young generation doubles until it holds this much. So it ends at 32 MiB on Node.js 24,
- * which would take twice as much and append no faster. With 16 MiB, many clients would lose 2% of their
- * speed. Node.js 20 never takes more than 16 MiB.
+ * Under load, the young generation doubles until it holds this much. So it ends at 32 MiB, where V8
+ * would take twice as much and append no faster. With 16 MiB, many clients would lose 2% of their
+ * speed.
  */
 const YOUNG_BYTES = 24 * MiB;
 
@@ -48,12 +48,6 @@ const PAIRS_A_NODE_HEAP = 160_000;
 const HEAP_FIT_MS = 1000;
 
 let heapGrowth = HEAP_GROWTH_MAX;
-
-/**
- * Bytes of the pool from which Node.js cuts small buffers. With Node.js 20's 8 KiB, a leader allocates a pool
- * for every 60 adds, and each message with more than 20 entries needs an allocation outside the pool.
- */
-const BUFFER_POOL_BYTES = 65_536;
 
 /** The event of a node by which its load is measured. */
 interface Commits {
@@ -81,7 +75,6 @@ export function tuneForIdle(): void {
  */
 export function tuneForLoad(): void {
   avoidFastApiCalls();
-  Buffer.poolSize = Math.max(Buffer.poolSize, BUFFER_POOL_BYTES);
   // Most of a node's code runs only once for a batch of adds, so V8 would optimise it late.
   optimise('early');
   tuneHeap();

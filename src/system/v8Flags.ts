@@ -6,30 +6,19 @@ import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 /**
- * The major versions of Node.js that get flags. Any version may change them, V8 reports unknown ones on
+ * The major version of Node.js that gets flags. Any version may change them, V8 reports unknown ones on
  * stderr, and no program can ask for them beforehand.
  */
-const KNOWN_VERSIONS = [20, 22, 23, 24, 25, 26];
-
-const VERSION = Number.parseInt(process.versions.node, 10);
+const KNOWN_VERSION = '26.';
 
 let youngObserver: PerformanceObserver | undefined;
 
 /**
- * Sets how much a function must run before V8 optimises it: bytes of bytecode in Node.js 20, and calls later.
- * With lower values, the compiler costs more time than it saves.
+ * Sets after how many calls V8 optimises a function. With fewer, the compiler costs more time than it saves:
+ * 300 slows a new node. 1,000 slows one with several clients.
  */
 export function optimise(when: 'early' | 'usual'): void {
-  const isEarly = when === 'early';
-  if (VERSION === 20) {
-    setFlag(`--interrupt-budget=${isEarly ? 4000 : 67_584}`);
-    // V8 would optimise short functions first, although it compiles them again inside their callers.
-    setFlag(`--max-bytecode-size-for-early-opt=${isEarly ? 0 : 81}`);
-    return;
-  }
-  // After 22, a quicker compiler runs first. There, 300 slows a new node, and 1,000 one with several clients.
-  const earlyCalls = VERSION === 22 ? 300 : 600;
-  setFlag(`--invocation-count-for-turbofan=${isEarly ? earlyCalls : 3000}`);
+  setFlag(`--invocation-count-for-turbofan=${when === 'early' ? 600 : 3000}`);
 }
 
 /**
@@ -61,12 +50,12 @@ export function stopPretenuring(): void {
 }
 
 /**
- * On Node.js 25 and 26, V8 aborts the process if it must drop optimised code during a fast call of a native
+ * V8 aborts the process if it must drop optimised code during a fast call of a native
  * function: "Lazy deopt after a fast API call". `Buffer.byteLength` did so on 26.10, and `copy` on 26.15.
  * Code that is optimised from now on calls such functions in the usual way.
  */
 export function avoidFastApiCalls(): void {
-  if (VERSION >= 25) setFlag('--no-turbo-fast-api-calls');
+  setFlag('--no-turbo-fast-api-calls');
 }
 
 /** The generation takes up to twice this memory, since a collection copies its objects. */
@@ -77,7 +66,9 @@ function youngCapacity(): number {
 
 /** A mistyped value counts as `off`, since the first flags are set before a node checks its variables. */
 function maySetFlags(): boolean {
-  return KNOWN_VERSIONS.includes(VERSION) && (process.env['MOKKA_V8_FLAGS'] ?? 'on').trim() === 'on';
+  return (
+    process.versions.node.startsWith(KNOWN_VERSION) && (process.env['MOKKA_V8_FLAGS'] ?? 'on').trim() === 'on'
+  );
 }
 
 function setFlag(flag: string): void {

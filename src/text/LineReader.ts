@@ -25,7 +25,7 @@ export type InputLine = string | RefusedLine;
  * character is cut, and must be UTF-8. A line over the limit is read to its end in bounded memory, and
  * refused.
  *
- * readline would split a line at a lone CR, and on Node.js 24 at U+2028. It can also damage a character
+ * readline would split a line at a lone CR, and at U+2028. It can also damage a character
  * that is split over two reads.
  *
  * The caller must push a chunk, and then take lines until there are none before it pushes the next one. So at

@@ -221,8 +221,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
       const { server } = this;
       if (server === null) continue;
       this.servers.push(server);
-      // Early releases of Node.js 20 go on to listen after a `close`.
-      server.once('listening', () => (this.closing === true ? server.close() : decided()));
+      server.once('listening', decided);
       const notListening = (error: NodeJS.ErrnoException): void => {
         if (!isNotOfThisMachine(error)) this.unbound(notBound(advice, error));
         else if (absent.push(host) === hosts.length) this.unbound(isElsewhere(advice, hosts, error));

@@ -1,7 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { REPOSITORY } from './repository';
-import { namesBelow } from './namesBelow';
 
 /** The text of a file of the repository. */
 export function textOf(file: string): string {
@@ -40,7 +39,7 @@ export function rows(page: string, heading: string, title: string): Map<string, 
 export function sources(...folders: string[]): string {
   return folders
     .flatMap((folder) =>
-      namesBelow(join(REPOSITORY, folder))
+      readdirSync(join(REPOSITORY, folder), { recursive: true, encoding: 'utf8' })
         .filter((name) => name.endsWith('.ts'))
         .map((name) => textOf(join(folder, name))),
     )

@@ -1,7 +1,7 @@
+import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { REPOSITORY } from './repository';
 import { casesOfShare, newSeeds, type Share } from './share';
-import { namesBelow } from './namesBelow';
 
 const SHARES = [1, 2, 3, 4, 5, 6, 7, 8].map((shardIndex) => ({ shardIndex, shardCount: 8 }));
 const NO_SHARE = { shardIndex: 1, shardCount: 1 };
@@ -12,7 +12,7 @@ describe('the files of the shares', () => {
       './jest/ShareSequencer.cjs',
     );
 
-  const FILES = namesBelow(join(REPOSITORY, 'test'))
+  const FILES = readdirSync(join(REPOSITORY, 'test'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => join(REPOSITORY, 'test', name));
 

@@ -1,8 +1,7 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { preProcessFile } from 'typescript';
 import { REPOSITORY } from '../support/repository';
-import { namesBelow } from '../support/namesBelow';
 
 /** The files of this project that a file imports. The lint's rule against circles ignores imports of types. */
 function importsOf(file: string): string[] {
@@ -25,7 +24,7 @@ test.each(['src', 'scripts'])('no import in %s runs in a circle, not even one of
     for (const imported of importsOf(file))
       if (imported.startsWith(join(REPOSITORY, folder))) visit(imported, [...path, file]);
   };
-  const names = namesBelow(join(REPOSITORY, folder));
+  const names = readdirSync(join(REPOSITORY, folder), { recursive: true, encoding: 'utf8' });
   for (const name of names) if (name.endsWith('.ts')) visit(join(REPOSITORY, folder, name), []);
   expect(checked.size).toBeGreaterThan(50);
   expect(circles).toEqual([]);
@@ -35,7 +34,7 @@ test('the short tests import no development package that npm test leaves out', (
   const { OF_SHORT_TESTS } = jest.requireActual<{ OF_SHORT_TESTS: string[] }>('../../scripts/build/packages');
   const { devDependencies } = jest.requireActual<{ devDependencies: object }>('../../package.json');
   const files = new Set(
-    namesBelow(join(REPOSITORY, 'test'))
+    readdirSync(join(REPOSITORY, 'test'), { recursive: true, encoding: 'utf8' })
       .filter((name) => /(?<!\.(medium|slow|long|wine|guest))\.test\.ts$/.test(name))
       .map((name) => join(REPOSITORY, 'test', name)),
   );

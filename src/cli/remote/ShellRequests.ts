@@ -195,7 +195,7 @@ const lookup = sharedLookup(lookupProcess.lookup);
 
 function transportTrusting(ca: string | undefined): Transport {
   const plain = new http.Agent({ keepAlive: true, lookup });
-  // As in curl, a certificate of --ca need not be a root. Node.js ignores this option before 20.18 and 22.9.
+  // As in curl, a certificate of --ca need not be a root.
   const secure = new https.Agent({ keepAlive: true, lookup, ca, allowPartialTrustChain: ca !== undefined });
   return (url, request) =>
     url.startsWith('https:')

@@ -1,5 +1,5 @@
 /**
- * All used parts of node:readline that are not documented. Tested with Node.js 20, 24 and 26. If a member is
+ * All used parts of node:readline that are not documented. Tested with Node.js 26. If a member is
  * missing, the feature that needs it is skipped, and the prompt works without it.
  */
 import type { Interface } from 'node:readline';

@@ -15,7 +15,7 @@ const CLOSE_OBJECT = 0x7d;
 
 /**
  * The fields of an object in their order, repeated ones too. JSON.parse rounds numbers, keeps only the last
- * of repeated fields, and on Node.js 20 does not give the source of a value.
+ * of repeated fields, and gives no source of an object.
  *
  * @param text an object that JSON.parse has accepted
  */

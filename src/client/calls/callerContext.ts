@@ -14,7 +14,9 @@ const RESOURCE = 'mokka-cluster';
  */
 export function callerContext(): InContext {
   try {
-    const newResource = resourceFactory();
+    // The client imports no module of Node.js, because bundlers for browsers would fail at it.
+    const hooks = runtime().getBuiltinModule?.('node:async_hooks') as typeof import('node:async_hooks');
+    const newResource = (): import('node:async_hooks').AsyncResource => new hooks.AsyncResource(RESOURCE);
     const captured = newResource();
     // Each call gets a copy, because `enterWith` changes the resource in which it runs.
     const inContext: InContext = (call) => captured.runInAsyncScope(newResource).runInAsyncScope(call);
@@ -22,15 +24,4 @@ export function callerContext(): InContext {
   } catch {
     return (call) => call();
   }
-}
-
-/** The client imports no module of Node.js, because bundlers for browsers would fail at it. */
-function resourceFactory(): () => import('node:async_hooks').AsyncResource {
-  const hooks = runtime().getBuiltinModule?.('node:async_hooks') as
-    typeof import('node:async_hooks') | undefined;
-  if (hooks !== undefined) return () => new hooks.AsyncResource(RESOURCE);
-  // Before Node.js 20.16 there is only this way: `process` inherits from EventEmitter.
-  const emitter = Object.getPrototypeOf(Object.getPrototypeOf(runtime())) as object;
-  const { EventEmitterAsyncResource } = emitter.constructor as typeof import('node:events');
-  return () => new EventEmitterAsyncResource({ name: RESOURCE }).asyncResource;
 }

@@ -86,7 +86,7 @@ export class NestedWrites {
   }
 }
 
-/** Returns null in a browser, before Node.js 20.16, and where a runtime has only a stub that throws. */
+/** Returns null in a browser, and where a runtime has only a stub that throws. */
 function sharedStorage(): AsyncLocalStorage<NestedWrites> | null {
   try {
     const hooks = runtime().getBuiltinModule?.('node:async_hooks') as

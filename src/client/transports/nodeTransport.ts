@@ -33,8 +33,7 @@ const lookup = sharedLookup((host, options, callback) => {
 
 /**
  * Sends requests by `node:http`, which takes half the CPU of Node's `fetch`. The module is not imported, so
- * that a bundler does not see it. Returns null in browsers, in Bun and Deno, whose `fetch` is their own, and
- * before Node.js 20.16.
+ * that a bundler does not see it. Returns null in browsers, and in Bun and Deno, whose `fetch` is their own.
  *
  * @param redirected repeats a request that a proxy has redirected, and follows the redirect
  */
@@ -104,7 +103,7 @@ export class NodeTransfer implements Transfer {
     let isConnecting = false;
     if (!outgoing.reusedSocket)
       outgoing.once('socket', (socket) => {
-        // Node.js 20 has no error listener while it frees a socket. Without this one, an error in the last
+        // Node.js has no error listener while it frees a socket. Without this one, an error in the last
         // write of an open request would end the process.
         socket.on('error', NOTHING);
         isConnecting = socket.connecting;

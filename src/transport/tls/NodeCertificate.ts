@@ -43,8 +43,7 @@ export function makeNodeCertificate(secretKey: string): NodeCertificate {
   const tlsOptions: SecureContextOptions = {
     key: privateKey.export({ format: 'pem', type: 'pkcs8' }),
     cert,
-    // Unless this list is empty, Node.js 20 loads all public certificate authorities, which are not needed
-    // here.
+    // No certificate authority is trusted: a member proves its own key.
     ca: [],
     minVersion: 'TLSv1.3',
     maxVersion: 'TLSv1.3',

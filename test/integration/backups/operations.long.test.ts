@@ -6,7 +6,6 @@ import { BackupShell } from '../../support/cluster/BackupShell';
 import { ChangingCluster } from '../../support/cluster/ChangingCluster';
 import type { HttpCluster } from '../../support/cluster/HttpCluster';
 import { urlsOf } from '../../support/cluster/transferShell';
-import { namesBelow } from '../../support/namesBelow';
 import { section, textOf } from '../../support/pages';
 import { freeStartPort } from '../../support/ports';
 import { until } from '../../support/until';
@@ -143,7 +142,8 @@ test.each([
       expect(await run.ended).toMatchObject({ status: 0, stderr: '' });
       counts.push(readdirSync(folder).length);
       const time = new Date(Date.now() - days * DAY_MS);
-      for (const name of namesBelow(folder)) utimesSync(join(folder, name), time, time);
+      for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' }))
+        utimesSync(join(folder, name), time, time);
     }
     expect(counts).toEqual([1, 1, 2]);
     expect(await shell.output('verify backups/000001')).toContain('to log 3 ');

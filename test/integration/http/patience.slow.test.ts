@@ -98,9 +98,6 @@ test('appendMany succeeds on a link that cannot carry a whole batch within idle'
 });
 
 describe('behind a TCP balancer', () => {
-  /** Before Node.js 20.16 the client uses `fetch`, which cannot be made to open a new connection. */
-  const withNodeHttp = 'getBuiltinModule' in process ? test : test.skip;
-
   /** @param route gets the number of each new connection, from 0 */
   async function clientBehind(route: (connection: number) => FakeNode): Promise<LogClient> {
     let connections = 0;
@@ -120,7 +117,7 @@ describe('behind a TCP balancer', () => {
   const readMany = (log: LogClient, count: number): Promise<unknown> =>
     Promise.all(Array.from({ length: count }, () => log.latest('key')));
 
-  withNodeHttp('a read that gets 503 is repeated on a new connection', async () => {
+  test('a read that gets 503 is repeated on a new connection', async () => {
     const [cutOff, healthy] = [await fake(inOrder(unavailable)), await healthyNode()];
     const log = await clientBehind((connection) => (connection === 0 ? cutOff : healthy));
     expect(await log.latest('key', { deadline: 20_000 })).toEqual(entry(1));
@@ -138,7 +135,7 @@ describe('behind a TCP balancer', () => {
     expect(first.probes).toBeLessThan(5);
   });
 
-  withNodeHttp('no second try of many late reads goes to the frozen node', async () => {
+  test('no second try of many late reads goes to the frozen node', async () => {
     const [frozen, healthy] = [await frozenNode(), await healthyNode()];
     const log = await clientBehind((connection) => (connection < 16 || connection % 2 ? frozen : healthy));
     await readMany(log, 16);

@@ -1,11 +1,12 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
-import { namesBelow } from '../../support/namesBelow';
 import { REPOSITORY } from '../../support/repository';
 
 test('the built client and its types import nothing but its own files', () => {
   const folder = join(REPOSITORY, 'dist', 'client');
-  const files = namesBelow(folder).filter((name) => /\.[jt]s$/.test(name));
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    /\.[jt]s$/.test(name),
+  );
   const imported = files.flatMap((name) => {
     const text = readFileSync(join(folder, name), 'utf8');
     const words = /(?:from |import\(|require\()["']([^"']+)["']|<reference [^>]*"([^"]+)"/g;

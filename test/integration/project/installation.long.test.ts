@@ -240,6 +240,26 @@ test.each([
   expect(stderr).toMatch(/^BAD_CONFIG: this is Node.js 24.16.0, and 26 or newer is needed: .*\n$/);
 });
 
+test.each([
+  [
+    'the library',
+    "Object.defineProperty(process, 'versions', { value: { node: '24.16.0' } }); require('./dist')",
+    'this is Node.js 24.16.0, and 26 or newer is needed',
+  ],
+  [
+    'the client',
+    "delete Promise.withResolvers; require('./dist/client').connect({})",
+    'this runtime is too old for mokka-cluster: use Node.js 26',
+  ],
+])('%s throws one clear error on an old Node.js', (_who, program, message) => {
+  const { stdout } = run(
+    process.execPath,
+    ['-p', `try { ${program} } catch (error) { error.message }`],
+    REPOSITORY,
+  );
+  expect(stdout).toContain(message);
+});
+
 test('mokka-cluster needs the Node.js that package.json names', () => {
   const { engines } = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8')) as {
     engines: { node: string };
@@ -262,6 +282,7 @@ test.each([
   ['scripts/build/checkNode.js', 'ES5'],
   ['dist/bin/mokkaCluster.js', 'ES2015'],
   ['dist/bin/requireNode.js', 'ES2015'],
+  ['dist/system/runtime.js', 'ES2015'],
 ] as const)(
   'an old Node.js can read the check of its version: %s has no syntax that came after %s',
   (name, age) => {

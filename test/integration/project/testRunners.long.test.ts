@@ -9,8 +9,8 @@ import { example, install, pack, PACKAGE } from './packedPackage';
 
 /** A user's tests with `startNode({ memory: true })` from the packed package, under each common test runner. */
 
-/** They run on Node.js 20. As devDependencies they would slow the first `npm test`. */
-const TOOLS = ['vitest@4.1.12', 'vite@6.4.6', 'nock@14.0.17'];
+/** As devDependencies they would slow the first `npm test`. */
+const TOOLS = ['vitest@5.1.2', 'vite@8.4.6', 'nock@15.0.7'];
 
 /** A runner that has not ended by then is kept alive by something, ms. */
 const RUN_MS_MAX = 180_000;

@@ -1,7 +1,6 @@
-import { readFileSync, rmSync, statSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Operator } from '../../support/cluster/Operator';
-import { namesBelow } from '../../support/namesBelow';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** The steps of docs/security.md, "Erase a value", on real nodes. */
@@ -14,7 +13,7 @@ afterEach(() => operator.cluster.end());
 
 function isOnDisk(node: number): boolean {
   const folder = operator.cluster.directoryOf(node);
-  return namesBelow(folder)
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .map((name) => join(folder, name))
     .some(
       (path) =>

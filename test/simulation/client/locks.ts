@@ -6,7 +6,7 @@ import type { SimulatedCluster } from '../simulator/SimulatedCluster';
 import { LASTING_MS } from './checks/LockChecks';
 import { MS } from './ClientProcess';
 import type { Activity, Program } from './Program';
-import { undoAll, wrap, type Undo } from './wrap';
+import { wrap, type Undo } from './wrap';
 import { codesOf } from './writers';
 
 const PREFIX = 'lock/';
@@ -19,14 +19,7 @@ export const LOCK_ACTIVITIES: readonly Activity[] = [work, work, stayAlive, keep
 
 /** The machine's uptime is the simulator's time, whatever the wall clock shows. */
 export function simulateUptime(cluster: SimulatedCluster): Undo {
-  return undoAll([offerOs(), wrap(os, 'uptime', () => 1 + cluster.now / MS / 1000)]);
-}
-
-/** Lets the client load `node:os` before Node.js 20.16 too, so that a seed has one schedule everywhere. */
-function offerOs(): Undo {
-  if (Reflect.has(process, 'getBuiltinModule')) return () => undefined;
-  Reflect.set(process, 'getBuiltinModule', (name: string) => (name === 'node:os' ? os : undefined));
-  return () => void Reflect.deleteProperty(process, 'getBuiltinModule');
+  return wrap(os, 'uptime', () => 1 + cluster.now / MS / 1000);
 }
 
 /** If this body is of a transaction that takes the shared lock, a plain log of its key reaches the leader first. */

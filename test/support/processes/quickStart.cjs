@@ -6,8 +6,7 @@ const Module = require('node:module');
 const v8 = require('node:v8');
 
 /** The flags of tuneForLoad that concern the compiler. Those of the heap stay, since tests measure memory. */
-const OPTIMISES_EARLY =
-  /^--(?:interrupt-budget|max-bytecode-size-for-early-opt|invocation-count-for-turbofan)=/;
+const OPTIMISES_EARLY = /^--invocation-count-for-turbofan=/;
 
 /** The module of warmUpVoting. */
 const WARMS_UP = /\/MokkaNode$/;

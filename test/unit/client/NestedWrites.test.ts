@@ -4,7 +4,6 @@ import { CLIENT_OWN_CONFLICTS } from '../../../src/client/clientLimits';
 import { NestedWrites } from '../../../src/client/transactions/NestedWrites';
 import { NOTHING } from '../../../src/client/waits';
 
-const hasStorage = 'getBuiltinModule' in process;
 const writes = new OwnWrites();
 const write = () => writes.report('a');
 
@@ -47,7 +46,7 @@ test('a function that writes its key is named, although another task writes that
   jest.spyOn(console, 'warn').mockReturnValue();
   const nested = traced(write);
   write();
-  expect(endWithConflict(nested)).toMatch(hasStorage ? /^the function writes/ : /^if the function/);
+  expect(endWithConflict(nested)).toMatch(/^the function writes/);
 });
 
 test('the tracing of two attempts stays on until both have ended', () => {
@@ -55,7 +54,7 @@ test('the tracing of two attempts stays on until both have ended', () => {
   const counts = [traced(NOTHING), traced(NOTHING)].map(
     (each) => (each.endWatch(), disable.mock.calls.length),
   );
-  expect(counts).toEqual([0, Number(hasStorage)]);
+  expect(counts).toEqual([0, 1]);
 });
 
 test('an attempt ends although its runtime cannot turn the tracing off', () => {
@@ -66,10 +65,9 @@ test('an attempt ends although its runtime cannot turn the tracing off', () => {
 });
 
 test('a traced function is called although its runtime throws at the import of async_hooks', () => {
-  if (hasStorage)
-    jest.spyOn(process, 'getBuiltinModule').mockImplementation(() => {
-      throw new Error('not implemented');
-    });
+  jest.spyOn(process, 'getBuiltinModule').mockImplementation(() => {
+    throw new Error('not implemented');
+  });
   const call = jest.fn();
   endWithConflict(traced(call));
   expect(call).toHaveBeenCalledTimes(1);

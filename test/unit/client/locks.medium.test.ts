@@ -15,9 +15,6 @@ import { TRANSACTION_BYTES_MAX } from '../../../src/client/sharedLimits';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { LockCluster, type Fate, type Sent } from './LockCluster';
 
-/** Before Node.js 20.16 the client cannot load `node:os`. */
-const HAS_UPTIME = 'getBuiltinModule' in process;
-
 let cluster: LockCluster;
 let log: LogClient;
 
@@ -474,7 +471,7 @@ describe('the signal', () => {
 
   test.each([
     ['aborts within a second after the machine was suspended', 3600, true],
-    ['stays live when the wall clock is set forward, if the uptime is known', 0, !HAS_UPTIME],
+    ['stays live when the wall clock is set forward', 0, false],
   ])('%s', async (_, sleptSeconds, aborts) => {
     const uptime = jest.spyOn(os, 'uptime').mockReturnValue(100);
     const { signal } = await hold(log, { ttlMs: 300_000 });
@@ -490,12 +487,7 @@ describe('the signal', () => {
 test.each([
   ['both other clocks gain 20 ms', 20, () => 101, 100],
   ['both other clocks gain 21 ms', 21, () => 101, 121],
-  [
-    'the wall clock is set forward, and the uptime has whole seconds',
-    5000,
-    () => 100,
-    HAS_UPTIME ? 100 : 5100,
-  ],
+  ['the wall clock is set forward, and the uptime has whole seconds', 5000, () => 100, 100],
   [
     'the wall clock gains 5 s, and a sandbox refuses the uptime',
     5000,

@@ -181,7 +181,7 @@ test('under Node.js the client does not call fetch', async () => {
   const node = await fake((_, answer) => respond(answer, 201, entry(1)));
   const fetched = jest.spyOn(globalThis, 'fetch');
   await clientOf([node]).append('k', 'ü');
-  expect(fetched.mock.calls.length > 0).toBe(!('getBuiltinModule' in process));
+  expect(fetched).not.toHaveBeenCalled();
   expect(node.requests[0]?.body).toBe('{"key":"k","value":"ü"}');
   fetched.mockRestore();
 });

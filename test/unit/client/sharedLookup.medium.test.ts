@@ -3,12 +3,9 @@ import { connect } from '../../../src/client';
 import { sharedLookup } from '../../../src/client/transports/sharedLookup';
 import { errorOf, fake, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, respond } from '../../support/fakes/FakeNode';
-import { unless } from '../../support/processes/disturbances';
 
 afterEach(stopFakes);
 afterEach(() => jest.restoreAllMocks());
-
-const testDirect = unless('getBuiltinModule' in process ? null : 'look-ups, since this Node.js uses fetch');
 
 /** Replaces the resolver: names that begin with `hangs` get no answer, and others are this machine. Returns the asked names. */
 function replaceLookup(): string[] {
@@ -27,7 +24,7 @@ async function nodeNamed(...names: string[]): Promise<string[]> {
   return names.map((name) => node.url.replace('127.0.0.1', name));
 }
 
-testDirect('clients that begin at a name which hangs look it up once, and append at another', async () => {
+test('clients that begin at a name which hangs look it up once, and append at another', async () => {
   const endpoints = await nodeNamed('hangs.test', 'well.test');
   const asked = replaceLookup();
   const random = jest.spyOn(Math, 'random').mockReturnValue(0);
@@ -37,7 +34,7 @@ testDirect('clients that begin at a name which hangs look it up once, and append
   expect(asked.filter((name) => name === 'hangs.test')).toHaveLength(1);
 });
 
-testDirect('each new connection looks its name up again, so no address is kept', async () => {
+test('each new connection looks its name up again, so no address is kept', async () => {
   const log = connect({ endpoints: await nodeNamed('well.test') });
   const asked = replaceLookup();
   await log.get(1);
@@ -46,7 +43,7 @@ testDirect('each new connection looks its name up again, so no address is kept',
   expect(asked.length).toBeGreaterThan(before);
 });
 
-testDirect('an append to a name that hangs ends with NODE_UNREACHABLE at its deadline', async () => {
+test('an append to a name that hangs ends with NODE_UNREACHABLE at its deadline', async () => {
   const log = connect({ endpoints: await nodeNamed('hangs-too.test'), deadline: 100 });
   replaceLookup();
   expect((await errorOf(log.append('k', 'v'))).code).toBe('NODE_UNREACHABLE');

@@ -8,7 +8,7 @@ import { fake, stopFakes } from '../../support/fakes/clientFixture';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 import { entry } from '../../support/fakes/FakeNode';
 
-/** Appends that follow each other closely share a request. Before Node.js 20.16 the client cannot do that. */
+/** Appends that follow each other closely share a request. */
 
 let opened: TestServer;
 /** The number of pushes in each ordered request. */
@@ -38,8 +38,6 @@ afterEach(async () => {
   await opened.close();
 });
 
-const withStreams = 'getBuiltinModule' in process ? describe : describe.skip;
-
 /** Appends until one has gone in a stream, and continues without a pause. */
 async function inStream(more: (log: ReturnType<typeof connect>) => Promise<unknown>): Promise<void> {
   const log = connect({ endpoints: opened.server.address, token: 'token-of-admin' });
@@ -62,7 +60,7 @@ function hideOffer(other?: string): void {
   });
 }
 
-withStreams('a stream of appends', () => {
+describe('a stream of appends', () => {
   test.each([
     ['stays open over a short pause', CLIENT_SINCE_MS - 1, 5],
     ['ends in a long pause', CLIENT_SINCE_MS, 4],

@@ -199,7 +199,6 @@ describe('the second attempt', () => {
 });
 
 describe('a function whose key is written by its own client', () => {
-  const hasStorage = 'getBuiltinModule' in process;
   const charge = () => log.transaction(async (tx) => tx.kv().put('a', `${await get(tx, 'a')}-`));
 
   /** Makes this many attempts with a conflict. Then it moves the clock to this time of the deadline of 60 s. */
@@ -230,8 +229,8 @@ describe('a function whose key is written by its own client', () => {
     const task = setInterval(() => wanted.splice(0).forEach((done) => void charge().then(done)), 1);
     const seen = await afterConflicts(8, () => new Promise<void>((resolve) => wanted.push(resolve)));
     clearInterval(task);
-    expect(seen).toMatchObject({ warnings: 0, traces: Number(hasStorage) });
-    expect(seen.error).toMatch(hasStorage ? /^CONDITION_FAILED what/ : /^CONDITION_FAILED if/);
+    expect(seen).toMatchObject({ warnings: 0, traces: 1 });
+    expect(seen.error).toMatch(/^CONDITION_FAILED what/);
   });
 
   test('in the function warns once for the process, and the error begins with the repeated writes', async () => {
@@ -239,8 +238,8 @@ describe('a function whose key is written by its own client', () => {
     jest.restoreAllMocks();
     runs = 0;
     seen.push(await afterConflicts(8, () => Promise.all([set({ b: '' }), log.kv().put('a', '')]), 61_000));
-    expect(seen).toMatchObject([1, 0].map((warnings) => (hasStorage ? { warnings, traces: 1 } : {})));
-    const words = `${hasStorage ? '' : 'if '}the function writes "a" through the client,.* may have been stored at each attempt`;
+    expect(seen).toMatchObject([1, 0].map((warnings) => ({ warnings, traces: 1 })));
+    const words = `the function writes "a" through the client,.* may have been stored at each attempt`;
     expect(seen[0]?.error).toMatch(new RegExp(`^CONDITION_FAILED ${words}`));
     expect(seen[1]?.error).toMatch(new RegExp(`^BUSY ${words}`));
   });

@@ -30,16 +30,12 @@ const get = (path: string, headers = HOST): string => `GET ${path} HTTP/1.1\r\n$
 
 type Row = [what: string, sent: string, status: number, code: string];
 
-/** Before 20.12.1, Node's parser joins the lines of such a header, as HTTP allows. */
-const UNFOLDS_HEADERS = process.versions.node.localeCompare('20.12.1', 'en', { numeric: true }) < 0;
-const FOLDED: Row = ['a folded header', get('/livez', `${HOST}X: a\r\n b\r\n`), 400, 'BAD_ARGUMENT'];
-
 test.each<Row>([
   ['no request at all', 'NONSENSE\r\n\r\n', 400, 'BAD_ARGUMENT'],
   ['the beginning of TLS', '\x16\x03\x01\x00\xc8\x01', 400, 'BAD_ARGUMENT'],
   ['the beginning of HTTP/2', 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 400, 'BAD_ARGUMENT'],
   ['lines that end with LF alone', 'GET /livez HTTP/1.1\nHost: 127.0.0.1\n\n', 400, 'BAD_ARGUMENT'],
-  ...(UNFOLDS_HEADERS ? [] : [FOLDED]),
+  ['a folded header', get('/livez', `${HOST}X: a\r\n b\r\n`), 400, 'BAD_ARGUMENT'],
   ['no Host', get('/livez', ''), 400, 'BAD_ARGUMENT'],
   ['two Hosts', get('/livez', `${HOST}Host: example.org\r\n`), 400, 'BAD_ARGUMENT'],
   ['two tokens', get('/v1/info', `${HOST}${TOKEN}Authorization: Bearer x\r\n`), 401, 'UNAUTHENTICATED'],

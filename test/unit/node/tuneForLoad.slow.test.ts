@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesBelow } from '../../support/namesBelow';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
@@ -82,19 +81,6 @@ function heapGrowth(how: How, before = ''): number {
 
 test('a function is optimised after less than half of the usual calls', () => {
   expect(2 * callsUntilOptimised('tuned')).toBeLessThan(callsUntilOptimised('as usual'));
-});
-
-test('on Node.js 20, short functions are not optimised first under load, and are again when idle', () => {
-  const code = `
-    Object.defineProperty(process.versions, 'node', { value: '20.11.0' });
-    require('v8').setFlagsFromString = (flag) => flag.includes('early-opt') && console.log(flag);
-    const { tuneForIdle, tuneForLoad } = require('./dist/node/tuneForLoad.js');
-    tuneForLoad();
-    tuneForIdle();
-  `;
-  expect(output([], code, 'tuned')).toBe(
-    '--max-bytecode-size-for-early-opt=0\n--max-bytecode-size-for-early-opt=81\n',
-  );
 });
 
 test('the heap grows to four times its surviving data before it is collected again', () => {
@@ -190,11 +176,10 @@ test('the young generation does not grow while a node loads its modules', () => 
 });
 
 test.each([
-  ['20.11.0', 'on', true],
-  ['24.0.0', ' on ', true],
-  ['20.11.0', 'off', false],
-  ['24.0.0', 'of', false],
-  ['21.7.3', 'on', false],
+  ['26.0.0', 'on', true],
+  ['26.15.1', ' on ', true],
+  ['26.0.0', 'off', false],
+  ['26.15.1', 'of', false],
   ['27.0.0', 'on', false],
 ])(
   'on Node.js %s with MOKKA_V8_FLAGS=%j, each kind of tuning sets flags: %s',
@@ -221,20 +206,15 @@ test('a tuned process survives a collection that drops optimised code during a n
   expect(Number(output(flags, DROP_CODE_IN_CALL, 'tuned'))).toBe(20 * 2 ** 23);
 });
 
-test.each([
-  ['24.16.0', 0],
-  ['25.0.0', 3],
-  ['26.15.1', 3],
-])('on Node.js %s, %i of the kinds of tuning turn fast API calls off', (version, count) => {
+test('each kind of tuning turns fast API calls off', () => {
   const code = `
-    Object.defineProperty(process.versions, 'node', { value: '${version}' });
     require('v8').setFlagsFromString = console.log;
     require('./dist/node/tuneForLoad.js').tuneForIdle();
     require('./dist/node/tuneForLoad.js').tuneForLoad();
     require('./dist/cli/process/limitHeap.js').limitHeap();
   `;
   const flags = output([], code, 'tuned').split('\n');
-  expect(flags.filter((flag) => flag === '--no-turbo-fast-api-calls')).toHaveLength(count);
+  expect(flags.filter((flag) => flag === '--no-turbo-fast-api-calls')).toHaveLength(3);
 });
 
 test.each(['backup', 'verify', 'restore', 'import'])('the command %s limits its heap', (command) => {
@@ -250,7 +230,7 @@ test.each(['backup', 'verify', 'restore', 'import'])('the command %s limits its 
 });
 
 test('only v8Flags.ts sets flags, so that its switch covers all', () => {
-  const setting = namesBelow(join(REPOSITORY, 'src')).filter(
+  const setting = readdirSync(join(REPOSITORY, 'src'), { recursive: true, encoding: 'utf8' }).filter(
     (name) =>
       name.endsWith('.ts') &&
       readFileSync(join(REPOSITORY, 'src', name), 'utf8').includes('setFlagsFromString'),

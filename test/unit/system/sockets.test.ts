@@ -7,7 +7,6 @@ import { PIPE_SECRET_MS_MAX } from '../../../src/limits';
 import { NamedPipes } from '../../../src/system/NamedPipes';
 import { unixSockets } from '../../../src/system/unixSockets';
 import { temporaryFolder } from '../../support/temporaryFolder';
-import { namesBelow } from '../../support/namesBelow';
 
 let temporary = '';
 jest.mock('node:os', () => ({ ...jest.requireActual<object>('node:os'), tmpdir: () => temporary }));
@@ -124,7 +123,7 @@ describe('a Unix socket with a long path', () => {
     const socket = await unixSockets.connect(long, NAME);
     socket.write('info\n');
     expect(await text(socket)).toBe('info\n');
-    expect(namesBelow(directory)).toHaveLength(2);
+    expect(readdirSync(directory, { recursive: true, encoding: 'utf8' })).toHaveLength(2);
   });
 
   test.each([

@@ -11,7 +11,6 @@ import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { openOn } from '../../../support/storage/openOn';
 import { home, newDirectory, refusal } from '../durable/directories';
 import { SteppedDisk } from '../../../support/storage/SteppedDisk';
-import { namesBelow } from '../../../support/namesBelow';
 
 /** A check of a data directory together with the archives of its cluster's nodes. */
 
@@ -108,7 +107,7 @@ test.each([
   });
   const files = directories()
     .filter((directory) => directory !== data)
-    .flatMap((directory) => namesBelow(directory))
+    .flatMap((directory) => readdirSync(directory, { recursive: true, encoding: 'utf8' }))
     .filter((name) => name.endsWith('.seg') && !name.includes(OTHER_IDENTITY));
   expect(found.archived?.files).toBe(files.length);
   expect(found.archived?.lastLog).toBeGreaterThan(100);

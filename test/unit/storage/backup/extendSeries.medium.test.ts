@@ -23,7 +23,6 @@ import { extendSeries } from '../../../../src/storage/backup/extendSeries';
 import { allSeries } from '../../../../src/storage/backup/Series';
 import { takeBackup } from '../../../../src/storage/backup/takeBackup';
 import { verifyBackup } from '../../../../src/storage/backup/verifyBackup';
-import { namesBelow } from '../../../support/namesBelow';
 import { headOf, readAll } from '../../../support/storage/backupFixture';
 import { GrowingLog } from '../../../support/storage/GrowingLog';
 import { buildLog, logs } from '../../../support/storage/logFixture';
@@ -66,9 +65,9 @@ test('a series begins with an ordinary backup, and each run adds one file of the
 });
 
 test('a run without new entries writes nothing', async () => {
-  const before = namesBelow(log.folder);
+  const before = readdirSync(log.folder, { recursive: true, encoding: 'utf8' });
   expect(await log.backUp()).toMatchObject({ made: null, newSeries: null, head: { entries: 0 } });
-  expect(namesBelow(log.folder)).toEqual(before);
+  expect(readdirSync(log.folder, { recursive: true, encoding: 'utf8' })).toEqual(before);
 });
 
 test('a run opens only the first and the last file of its series', async () => {

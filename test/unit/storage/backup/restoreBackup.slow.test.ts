@@ -14,7 +14,6 @@ import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { OWNER } from '../../../support/storage/owner';
 import { CLUSTER_ID, headOf, pointOf, sourceOf } from '../../../support/storage/backupFixture';
 import { temporaryFolder } from '../../../support/temporaryFolder';
-import { namesBelow } from '../../../support/namesBelow';
 
 const entries = buildLog([empty(2), ...logs(50, 2, 100), empty(7), ...logs(50, 7)]);
 
@@ -161,7 +160,7 @@ test('a restore of a long log writes segments, and at most eight journal files',
   const log = buildLog(logs(40, 1, VALUE_BYTES_MAX));
   await takeBackup(sourceOf(log), file);
   await restore();
-  const names = namesBelow(directory);
+  const names = readdirSync(directory, { recursive: true, encoding: 'utf8' });
   expect(names.filter((name) => name.startsWith('journal-')).length).toBeLessThanOrEqual(8);
   expect(names.filter((name) => name.endsWith('.seg')).length).toBeGreaterThanOrEqual(2);
   const store = await DurableLogStore.open({ directory, ...OWNER });
@@ -374,7 +373,7 @@ describe('the disk of a restore', () => {
     const synced: number[] = [];
     jest.spyOn(fs, 'fdatasyncSync').mockImplementation((each) => synced.push(fs.fstatSync(each).ino));
     await restore();
-    const unsynced = namesBelow(directory).filter((name) => {
+    const unsynced = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) => {
       const stats = fs.statSync(join(directory, name));
       return stats.isFile() && !name.startsWith('journal-') && !synced.includes(stats.ino);
     });

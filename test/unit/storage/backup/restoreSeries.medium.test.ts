@@ -3,6 +3,7 @@ import fs, {
   existsSync,
   mkdirSync,
   readFileSync,
+  readdirSync,
   renameSync,
   rmSync,
   statSync,
@@ -22,7 +23,6 @@ import { allSeries } from '../../../../src/storage/backup/Series';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { openStore } from '../../../../src/storage/durable/openStore';
 import { SEGMENT_BYTES } from '../../../../src/storage/StoreLimits';
-import { namesBelow } from '../../../support/namesBelow';
 import { runInProcess } from '../../../support/processes/runInProcess';
 import { pointOf } from '../../../support/storage/backupFixture';
 import { GrowingLog, timeAt } from '../../../support/storage/GrowingLog';
@@ -310,7 +310,9 @@ test('a restore syncs each journal file', async () => {
   const open = jest.spyOn(fs.promises, 'open');
   const directory = temporaryFolder();
   await restoreBackup({ file: log.file(0), directory, owner: OWNER, sameCluster: false });
-  const journals = namesBelow(directory).filter((name) => name.startsWith('journal-'));
+  const journals = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    name.startsWith('journal-'),
+  );
   expect(open.mock.calls.map(([path]) => basename(String(path)))).toEqual(journals);
 });
 
@@ -326,7 +328,12 @@ test('a restore of ten times the retained log frees its trimmed segments on the 
   const directory = temporaryFolder();
   const sizes: number[] = [];
   const onProgress = () =>
-    sizes.push(namesBelow(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0));
+    sizes.push(
+      readdirSync(directory, { recursive: true, encoding: 'utf8' }).reduce(
+        (sum, name) => sum + statSync(join(directory, name)).size,
+        0,
+      ),
+    );
   const [file = ''] = allSeries(log.folder);
   await restoreBackup({ file, directory, owner: OWNER, sameCluster: false, onProgress });
   // The cluster had two segments before each trim. A third may be partly trimmed, and the journal is smaller.
