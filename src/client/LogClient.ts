@@ -52,7 +52,8 @@ import { followLogs, readPage, scanLogs } from './reads/readers';
 import { PAGE_LOGS_DEFAULT } from './sharedLimits';
 import type { Transaction, TransactionOptions, TransactionResult } from './transactionContract';
 import { Transactions } from './transactions/Transactions';
-import { transportOf } from './transports/TransportChoice';
+import { fetchTransport } from './transports/fetchTransport';
+import { nodeTransport } from './transports/nodeTransport';
 
 const TRIM = {
   path: '/v1/trim',
@@ -108,9 +109,10 @@ export class LogClient {
       throw wrongType('trimmedAsMissing must be true or false', trimmedAsMissing);
     const endpoints = new Endpoints(options.endpoints);
     const bearer = token === undefined ? undefined : headerText('token', token);
-    const nodes =
-      requests ??
-      new NodeRequests(endpoints, bearer, msOf(idle), transportOf(endpoints.urls, fetcher), busyNodes);
+    const byFetch = fetchTransport(fetcher ?? ((input, init) => fetch(input, init)));
+    const direct = fetcher === undefined ? nodeTransport(byFetch) : null;
+    endpoints.mayNeedFetch = direct !== null;
+    const nodes = requests ?? new NodeRequests(endpoints, bearer, msOf(idle), direct ?? byFetch, busyNodes);
     let made: string | Promise<string> | undefined;
     const sessionOf = (): string | Promise<string> =>
       (made ??= session === undefined ? randomSession() : namedSession(session));
@@ -119,7 +121,6 @@ export class LogClient {
       deadline,
       underWay,
       session,
-      isStrict: requests !== undefined,
       trimmed: new TrimmedReads(trimmedAsMissing, requests === undefined ? 'connect' : maker),
     });
     this.gets = new GetQueue(this.calls);

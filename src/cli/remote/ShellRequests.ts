@@ -105,7 +105,7 @@ export class ShellRequests extends NodeRequests {
     const answer = await super.answerTo(...request);
     const refusal = answer.status >= 500 ? refusalOf(answer) : null;
     if (refusal instanceof Fault) this.lastRefusal = refusal.error;
-    return { ...answer, isStrict: true };
+    return answer;
   }
 
   /**

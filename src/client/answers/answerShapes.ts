@@ -1,4 +1,4 @@
-/** The shapes of a node's answers. A field that release 0.2.0 does not send must be optional. */
+/** The shapes of a node's answers. A field that release 0.8.0 does not send must be optional. */
 import type {
   LogEntry,
   LogHistory,
@@ -52,61 +52,49 @@ const ENTRY: FieldShapes<LogEntry> = {
   kv: optional(word()),
   ttlMs: optional(whole),
   expired: optional((value): value is true => value === true),
-  transaction: optional(
-    objectOf<Required<LogEntry>['transaction']>({ first: whole, last: whole }, ['first', 'last']),
-  ),
+  transaction: optional(objectOf<Required<LogEntry>['transaction']>({ first: whole, last: whole })),
 };
 
-export const isEntry = objectOf<LogEntry>(ENTRY, ['index', 'hash', 'log']);
+export const isEntry = objectOf<LogEntry>(ENTRY);
 
-/** An entry in a page or a stream. */
-export const isListedEntry = objectOf<LogEntry>(ENTRY);
+export const isAppendResult = objectOf<AppendResult>({ ...ENTRY, log: optional(ENTRY.log) });
 
-export const isAppendResult = objectOf<AppendResult>({ ...ENTRY, log: optional(ENTRY.log) }, [
-  'index',
-  'hash',
-]);
+export const isTransactionResult = objectOf<{ logs: readonly AppendResult[] }>({
+  logs: listOf(isAppendResult),
+});
 
-export const isTransactionResult = objectOf<{ logs: readonly AppendResult[] }>(
-  { logs: listOf(isAppendResult) },
-  ['logs'],
-);
+export const isCheckResult = objectOf<{ index: number }>({ index: whole });
 
-export const isCheckResult = objectOf<{ index: number }>({ index: whole }, ['index']);
+export const isPage = objectOf<PageAnswer>({ logs: listOf(isEntry), next: whole, upToDate: optional(flag) });
 
-export const isPage = objectOf<PageAnswer>(
-  { logs: listOf(isListedEntry), next: whole, upToDate: optional(flag) },
-  ['logs', 'next'],
-);
+export const isHistory = objectOf<LogHistory>({
+  logs: listOf(isEntry),
+  next: nullable(whole),
+  floor: optional(whole),
+});
 
-export const isHistory = objectOf<LogHistory>(
-  { logs: listOf(isListedEntry), next: nullable(whole), floor: optional(whole) },
-  ['logs', 'next'],
-);
+const isPair = objectOf<NodePair>({
+  key: text,
+  value: text,
+  index: whole,
+  createdAt: number,
+  ttlMs: optional(whole),
+});
 
-const isPair = objectOf<NodePair>(
-  { key: text, value: text, index: whole, createdAt: number, ttlMs: optional(whole) },
-  ['key', 'value', 'index'],
-);
+export const isPairPage = objectOf<PairPage>({ pairs: listOf(isPair), next: nullable(text), index: whole });
 
-export const isPairPage = objectOf<PairPage>({ pairs: listOf(isPair), next: nullable(text), index: whole }, [
-  'pairs',
-  'next',
-  'index',
-]);
+const isRefusedKey = objectOf<{ error: object }>({ error: objectOf<object>({}) });
 
-const isRefusedKey = objectOf<{ error: object }>({ error: objectOf<object>({}) }, ['error']);
+export const isPairResults = objectOf<PairResultsAnswer>({
+  results: listOf(nullable(either(isPair, isRefusedKey))),
+  index: whole,
+});
 
-export const isPairResults = objectOf<PairResultsAnswer>(
-  { results: listOf(nullable(either(isPair, isRefusedKey))), index: whole },
-  ['results'],
-);
-
-export const isRenewed = objectOf<{ results: readonly string[] }>({ results: listOf(text) }, ['results']);
+export const isRenewed = objectOf<{ results: readonly string[] }>({ results: listOf(text) });
 
 const isPassed = objectOf<PassedConsumers>({ count: whole, names: listOf(text), needed: whole });
 
-export const isTrimmed = objectOf<Trimmed>({ floor: whole, passed: optional(nullable(isPassed)) }, ['floor']);
+export const isTrimmed = objectOf<Trimmed>({ floor: whole, passed: optional(nullable(isPassed)) });
 
 const isPeer = objectOf<PeerInfo>({
   node: whole,
@@ -119,28 +107,25 @@ const isPeer = objectOf<PeerInfo>({
 
 export const isPrefixes = listOf(text);
 
-export const isInfo = objectOf<NodeInfo>(
-  {
-    index: whole,
-    hash: text,
-    term: number,
-    createdAt: number,
-    committedIndex: whole,
-    floor: whole,
-    node: whole,
-    state: word(),
-    leader: nullable(whole),
-    currentTerm: number,
-    membership: word(),
-    identity: optional(nullable(text)),
-    level: optional(whole),
-    pairs: optional(whole),
-    pairBytes: optional(whole),
-    peers: listOf(isPeer),
-    problem: nullable(text),
-    diskHangs: optional(flag),
-    prefixes: optional(isPrefixes),
-    version: optional(nullable(text)),
-  },
-  ['committedIndex'],
-);
+export const isInfo = objectOf<NodeInfo>({
+  index: whole,
+  hash: text,
+  term: number,
+  createdAt: number,
+  committedIndex: whole,
+  floor: whole,
+  node: whole,
+  state: word(),
+  leader: nullable(whole),
+  currentTerm: number,
+  membership: word(),
+  identity: optional(nullable(text)),
+  level: optional(whole),
+  pairs: optional(whole),
+  pairBytes: optional(whole),
+  peers: listOf(isPeer),
+  problem: nullable(text),
+  diskHangs: optional(flag),
+  prefixes: optional(isPrefixes),
+  version: optional(nullable(text)),
+});

@@ -44,11 +44,6 @@ export interface NodeAnswer {
   readonly head?: AnswerHead;
   /** The node's address, for error messages. */
   readonly url: string;
-  /**
-   * Whether a response with missing fields is refused. The command-line programs need that, because they
-   * print all fields.
-   */
-  readonly isStrict?: boolean;
 }
 
 /**
@@ -104,7 +99,7 @@ function retryAfterOf(head: AnswerHead): number {
 export function contentOf<T>(answer: NodeAnswer, shape: Shape<T>): T {
   const content = parse(answer.text);
   if (answer.status >= 400) throw refusalOf(answer, content);
-  if (!shape(content, answer.isStrict === true)) throw noAnswer(answer);
+  if (!shape(content)) throw noAnswer(answer);
   return content;
 }
 
@@ -145,7 +140,7 @@ export function reportedError(
 
 /** Makes the error for FORBIDDEN. A response without `prefixes` means that the token lacks a scope. */
 function forbiddenOf({ prefixes, index, createdAt }: Record<string, unknown>, message: string): RequestError {
-  if (!isPrefixes(prefixes, true)) return new RequestError('FORBIDDEN', message);
+  if (!isPrefixes(prefixes)) return new RequestError('FORBIDDEN', message);
   const log = whole(index) && whole(createdAt) ? { index, createdAt } : undefined;
   return new ForbiddenKeyError(prefixes, message, log);
 }

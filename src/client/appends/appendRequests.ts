@@ -185,7 +185,7 @@ function beginningOf({ key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex, identi
 /** Reads the answer to {@link requestForOne}. @throws RequestError or Fault if the log was not stored */
 export function outcomeOfOne(write: NamedWrite, answer: NodeAnswer): Outcome {
   if (answer.status >= 400) throw refusalOf(answer);
-  const stored = storedIn(parse(answer.text), write, answer);
+  const stored = storedIn(parse(answer.text), write);
   if (stored === null) throw noAnswer(answer);
   return { results: [stored], failure: null, mayHaveStoredMore: false };
 }
@@ -204,7 +204,7 @@ export function outcomeOfMany(
   const results: (Stored | RequestError)[] = [];
   for (const write of writes) {
     const { result, error }: Line = parse(lines[results.length] ?? '') ?? {};
-    const stored = storedIn(result, write, answer);
+    const stored = storedIn(result, write);
     if (stored !== null) {
       results.push(stored);
       continue;
@@ -230,10 +230,10 @@ interface Line {
 }
 
 /** The entries in a node's result for a write; null if the result does not fit that write. */
-function storedIn(result: unknown, write: NamedWrite, { isStrict = false }: NodeAnswer): Stored | null {
+function storedIn(result: unknown, write: NamedWrite): Stored | null {
   const { logs, nonce } = write;
-  if (logs === undefined) return isAppendResult(result, isStrict) ? entryOf(write, nonce, result) : null;
-  if (!isTransactionResult(result, isStrict) || result.logs.length !== logs.length) return null;
+  if (logs === undefined) return isAppendResult(result) ? entryOf(write, nonce, result) : null;
+  if (!isTransactionResult(result) || result.logs.length !== logs.length) return null;
   const first = result.logs[0]?.index ?? 0;
   return logs.map((log, at) =>
     Object.assign(entryOf(log, nonce, result.logs[at] as AppendResult), {

@@ -38,8 +38,6 @@ interface CallSettings {
   readonly deadline: number;
   readonly underWay: number;
   readonly session: string | undefined;
-  /** Whether a response with missing fields is refused. */
-  readonly isStrict: boolean;
   readonly trimmed: TrimmedReads;
 }
 
@@ -55,7 +53,6 @@ interface NodeEnd {
 export class ClientCalls {
   readonly appends: AppendQueue;
   readonly deadline: number;
-  readonly isStrict: boolean;
   readonly trimmed: TrimmedReads;
   /** A slot for each request in flight, except appends, streams and long polls. */
   readonly slots: RequestSlots;
@@ -88,7 +85,6 @@ export class ClientCalls {
   ) {
     this.appends = new AppendQueue(requests.endpoints, sender);
     this.deadline = settings.deadline;
-    this.isStrict = settings.isStrict;
     this.trimmed = settings.trimmed;
     this.slots = new RequestSlots(settings.underWay);
   }

@@ -49,10 +49,10 @@ export class EventReads {
   async follow(taker: EventTaker): Promise<void> {
     const { settings, lock, dueTimes, signal } = this.parts;
     this.checkFloor(taker.next);
-    const { requests, isStrict } = settings.source.calls;
+    const { requests } = settings.source.calls;
     const deadline = new Deadline(READ_DEADLINE_MS, signal);
     const position = { next: taker.next, identity: lock.identity };
-    const stream = new LogStream(requests, deadline, signal, new KeyFilter(settings), position, isStrict);
+    const stream = new LogStream(requests, deadline, signal, new KeyFilter(settings), position);
     stream.onWait = taker.onWait;
     try {
       while (!signal.aborted) {
@@ -191,7 +191,7 @@ export class EventReads {
     this.checkFloor(from);
     const { settings, lock, signal } = this.parts;
     const request = { deadline: READ_DEADLINE_MS, signal };
-    const pages = new LogPages(settings.source.calls, { ...keys, identity: lock.identity }, request, true);
+    const pages = new LogPages(settings.source.calls, { ...keys, identity: lock.identity }, request);
     return pages.read(from, to, limit);
   }
 

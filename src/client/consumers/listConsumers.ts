@@ -23,7 +23,7 @@ const isStatus = objectOf<ConsumerStatus>({
   ),
 });
 
-const isList = objectOf<ConsumerList>({ consumers: listOf(isStatus), unlisted: whole }, ['consumers']);
+const isList = objectOf<ConsumerList>({ consumers: listOf(isStatus), unlisted: whole });
 
 /**
  * Asks a node for the state of the consumers. With a `name` it lists only that one, with its failing events.

@@ -214,7 +214,7 @@ export function parseRecord<Fields>(value: string, shape: Shape<Fields>): Fields
   if (value.length > RECORD_LENGTH_MAX || hasTooManyParts(value)) return 'too large';
   const content: unknown = parse(value);
   const { version } = Object(content) as { version?: unknown };
-  if (version === VERSION && shape(content, true)) return content;
+  if (version === VERSION && shape(content)) return content;
   return whole(version) && version > VERSION ? 'of a later version' : 'malformed';
 }
 
@@ -238,7 +238,7 @@ export function parseProgress(
     behind,
     marksFrom,
     needed: Math.max(needed, first),
-    work: isWork(work, true) ? work : undefined,
+    work: isWork(work) ? work : undefined,
     minAgeMs: positive(minAgeMs) ? minAgeMs : undefined,
     finishedBefore: positive(finishedBefore) ? finishedBefore : undefined,
   };

@@ -29,6 +29,8 @@ interface NodeState {
 /** The nodes' addresses, what is known of each, and which of them gets the next request. */
 export class Endpoints {
   readonly urls: readonly string[];
+  /** Whether requests pass by the global `fetch`, and none has had a response yet. */
+  mayNeedFetch = false;
   private at: number;
   /** When a node last answered NO_LEADER, monotonic ms. */
   private noLeaderAt = -Infinity;
@@ -114,10 +116,12 @@ export class Endpoints {
    */
   explain(error: RequestError): RequestError {
     const { code, cause } = error;
-    const agoMs = performance.now() - this.noLeaderAt;
     const blamesNode = cause instanceof RequestError && cause.code === 'NODE_UNREACHABLE';
-    if (!blamesNode || agoMs > CLIENT_NO_LEADER_MS) return error;
-    const problem = `A node reached no leader ${Math.ceil(agoMs / 1000)} s ago: check that a majority of the members runs`;
+    const agoMs = performance.now() - this.noLeaderAt;
+    if (!blamesNode || (agoMs > CLIENT_NO_LEADER_MS && !this.mayNeedFetch)) return error;
+    const problem = this.mayNeedFetch
+      ? 'No endpoint has ever answered. If only the global fetch reaches them, as through its proxy or mock, pass fetch to connect'
+      : `A node reached no leader ${Math.ceil(agoMs / 1000)} s ago: check that a majority of the members runs`;
     return requestError(code, { ...partsOf(error), problem }, { cause });
   }
 

@@ -177,6 +177,7 @@ export class NodeRequests {
       { method, headers: all, body, staysOpen, reconnects, isShared },
       ms,
     );
+    this.endpoints.mayNeedFetch = false;
     state.role = head.header('mokka-role') ?? state.role;
     return head;
   }

@@ -19,7 +19,7 @@ export class PairPages {
     private readonly request: RequestOptions,
   ) {
     this.filter = new KeyFilter(keys);
-    this.logs = new LogPages(calls, keys, request, true);
+    this.logs = new LogPages(calls, keys, request);
   }
 
   /**

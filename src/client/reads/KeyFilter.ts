@@ -24,11 +24,6 @@ export class KeyFilter {
     return this.query === '';
   }
 
-  /** Whether an entry has all that {@link selects} reads. */
-  canJudge({ log }: Partial<LogEntry>): boolean {
-    return this.selectsAll || log?.key !== undefined;
-  }
-
   selects({ log }: LogEntry): boolean {
     return this.selectsAll || this.selectsKey(log.key);
   }

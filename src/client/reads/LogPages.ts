@@ -1,4 +1,4 @@
-import { contentOf, identityIn, noAnswer, refusalOf, unreachable, type NodeAnswer } from '../answers/answers';
+import { contentOf, identityIn, refusalOf, unreachable, type NodeAnswer } from '../answers/answers';
 import { isHistory, isPage, type PageAnswer } from '../answers/answerShapes';
 import { checkIdentity } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
@@ -25,16 +25,11 @@ export class LogPages {
   /** The identity that the caller requires of the cluster; null: none. */
   private readonly identity: string | null;
 
-  /**
-   * @param mustMove whether the caller reads on until `upToDate`. A page that does not move on would then be
-   * read for ever.
-   * @throws RequestError BAD_ARGUMENT
-   */
+  /** @throws RequestError BAD_ARGUMENT */
   constructor(
     private readonly calls: ClientCalls,
     selection: FollowOptions,
     private readonly options: RequestOptions,
-    private readonly mustMove = calls.isStrict,
   ) {
     this.identity = selection.identity ?? null;
     checkIdentity(this.identity);
@@ -92,7 +87,7 @@ export class LogPages {
   private async moved(from: number, limit: number, seconds: number): Promise<LogPage> {
     for (let tries = 0; tries < STALLED_PAGES_MAX; tries++) {
       const page = await this.selected(from, limit, seconds);
-      if (!this.mustMove || page.upToDate || page.next > from) return page;
+      if (page.upToDate || page.next > from) return page;
     }
     throw stalled(this.url, from);
   }
@@ -108,7 +103,6 @@ export class LogPages {
     const identity = this.identity === null ? '' : `&identity=${this.identity}`;
     return this.calls.request(pageRequest(`/v1/log?${query}${identity}`, seconds), this.options, (answer) => {
       const page = contentOf(answer, isPage);
-      if (!page.logs.every((entry) => this.filter.canJudge(entry))) throw noAnswer(answer);
       this.url = answer.url;
       this.checkCluster(answer);
       return page;
@@ -146,8 +140,7 @@ function pageRequest(path: string, seconds: number): RequestContent {
 }
 
 /**
- * Reads a page of a key's history. With `isStrict`, as in command-line programs, a page is refused unless its
- * `next` is below `before`.
+ * Reads a page of a key's history. It is refused unless its `next` is below `before`.
  *
  * @throws RequestError or Fault
  */
@@ -159,8 +152,7 @@ export function historyIn(answer: NodeAnswer, before: number, trimmed: TrimmedRe
     return { logs: [], next: null, floor: refusal.floor };
   }
   const history = contentOf(answer, isHistory);
-  if (answer.isStrict === true && history.next !== null && history.next >= before)
-    throw stalled(answer.url, before);
+  if (history.next !== null && history.next >= before) throw stalled(answer.url, before);
   return history;
 }
 

@@ -9,7 +9,7 @@ import {
   reportedError,
   unreachable,
 } from '../answers/answers';
-import { isEntry, isListedEntry } from '../answers/answerShapes';
+import { isEntry } from '../answers/answerShapes';
 import type { TrimmedReads } from '../calls/TrimmedReads';
 import { Fault, ForbiddenKeyError, RequestError, TrimmedError } from '../clientErrors';
 import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from '../clientLimits';
@@ -75,8 +75,6 @@ export class LogStream {
     private readonly signal: AbortSignal | undefined,
     private readonly filter: KeyFilter,
     { next, identity, trimmed = null }: Position,
-    /** Whether no field of a log may be missing. */
-    private readonly isStrict: boolean,
   ) {
     this.next = next;
     this.identity = identity;
@@ -286,7 +284,7 @@ export class LogStream {
     const reported = reportedError(content?.error ?? null, 'message');
     if (reported !== null) throw isTemporary(reported) ? new Fault(reported, false) : reported;
     const entry = content?.index === undefined ? null : (content as LogEntry);
-    if (entry !== null && !(isListedEntry(entry, this.isStrict) && this.filter.canJudge(entry)))
+    if (entry !== null && !isEntry(entry))
       throw new Fault(unreachable(node, 'it sent a line that is not a log'), false);
     const next = entry === null ? content?.next : entry.index + 1;
     if (!this.mayMoveTo(next, entry))

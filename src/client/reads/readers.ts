@@ -56,7 +56,7 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
   const { from, signal, deadline = calls.deadline } = options;
   const stop = new AbortController();
   const request = { deadline, signal: stop.signal };
-  const pages = new LogPages(calls, options, request, true);
+  const pages = new LogPages(calls, options, request);
   if (from === 'end') return;
   let to = toOf('scan', options);
   // A program may abandon a scan between two logs. To leak no listener, the scan has abort listeners only
@@ -66,10 +66,7 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
       from == null
         ? await pages.readFromStart(to, PAGE_LOGS_MAX)
         : await pages.read(await firstIndex(calls, from, request), to, PAGE_LOGS_MAX);
-    // For earlier releases: a program's mock may answer nothing but pages. Unlike a node, it sends no
-    // identity, and then the end of the log is not searched.
-    if (!first.upToDate && pages.cluster !== null)
-      to = await lastIndex(...(await searchOf(calls, request, pages)), to);
+    if (!first.upToDate) to = await lastIndex(...(await searchOf(calls, request, pages)), to);
     return first;
   });
   for (;;) {
@@ -139,14 +136,11 @@ async function streamOf(
     const next = await calls.linked(stop, options.signal, () =>
       firstIndex(calls, from, { deadline, signal }),
     );
-    return new LogStream(
-      calls.requests,
-      new Deadline(deadline, signal),
-      signal,
-      filter,
-      { next, identity, trimmed: options.from === undefined ? calls.trimmed : null },
-      calls.isStrict,
-    );
+    return new LogStream(calls.requests, new Deadline(deadline, signal), signal, filter, {
+      next,
+      identity,
+      trimmed: options.from === undefined ? calls.trimmed : null,
+    });
   } catch (thrown) {
     if (signal.aborted) return null;
     throw thrown;

@@ -1,8 +1,8 @@
 import { isNotConnected, NotSent, type Transport } from './Transport';
 
 /**
- * The cache mode of `fetch` for each method. For earlier releases: nodes of 0.2.0 let browsers keep a log for
- * a year, even after a restore. `no-cache` makes the browser check with the node each time.
+ * The cache mode of `fetch` for each method. `no-cache` makes a browser, or a framework with a `fetch` of its
+ * own, check with the node each time.
  */
 const CACHE = { GET: { cache: 'no-cache' }, POST: { cache: 'no-store' } } as const;
 

@@ -1,4 +1,4 @@
-import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
+import type { Agent, AgentOptions, ClientRequest, IncomingMessage } from 'node:http';
 import type { AnswerHead } from '../answers/answers';
 import { CLIENT_IDLE_CONNECTIONS_MAX, CLIENT_READ_AHEAD_LENGTH } from '../clientLimits';
 import { NOTHING } from '../waits';
@@ -15,15 +15,18 @@ import {
 } from './Transport';
 
 /** `node:http` or `node:https`. */
-type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'request'>;
+type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'globalAgent' | 'request'>;
 
 /** Some gateways refuse a request without a User-Agent. `fetch` sends its own. */
 const USER_AGENT = { 'user-agent': 'mokka-cluster' };
 
 const REDIRECTS = [301, 302, 303, 307, 308];
 
-/** All clients of a process share their connections. An idle one does not keep the process alive. */
-const agents = new Map<HttpModule, Agent>();
+/**
+ * All clients of a process share their connections. An idle one does not keep the process alive. The key is
+ * the module's global agent, which `setGlobalProxyFromEnv` replaces.
+ */
+const agents = new WeakMap<Agent, Agent>();
 const shared = new SharedRequests();
 /** `dns.lookup` is read at each call, as Node.js does, since a program may replace it. */
 const lookup = sharedLookup((host, options, callback) => {
@@ -42,12 +45,7 @@ export function nodeTransport(redirected: Transport): Transport | null {
   if (getBuiltinModule === undefined || (versions?.['bun'] ?? versions?.['deno']) !== undefined) return null;
   const transport: Transport = (url, request) => {
     const http = getBuiltinModule(url.startsWith('https:') ? 'node:https' : 'node:http') as HttpModule;
-    let agent = agents.get(http);
-    if (agent === undefined)
-      agents.set(
-        http,
-        (agent = new http.Agent({ keepAlive: true, maxFreeSockets: CLIENT_IDLE_CONNECTIONS_MAX, lookup })),
-      );
+    const agent = agents.get(http.globalAgent) ?? newAgent(http);
     let transfer: Transfer = new NodeTransfer(http, agent, url, request);
     const head = transfer.head.then((first) => {
       if (request.staysOpen || !REDIRECTS.includes(first.status)) return first;
@@ -66,6 +64,19 @@ export function nodeTransport(redirected: Transport): Transport | null {
     };
   };
   return (url, request) => shared.send(transport, url, request);
+}
+
+/** It uses the proxies that Node.js itself uses, as with NODE_USE_ENV_PROXY. */
+function newAgent(http: HttpModule): Agent {
+  const { proxyEnv } = (http.globalAgent as { options?: AgentOptions }).options ?? {};
+  const agent = new http.Agent({
+    keepAlive: true,
+    maxFreeSockets: CLIENT_IDLE_CONNECTIONS_MAX,
+    lookup,
+    proxyEnv,
+  });
+  agents.set(http.globalAgent, agent);
+  return agent;
 }
 
 /**

@@ -4,7 +4,8 @@ import type { NamedLog } from '../../../src/client/appends/appendRequests';
 import { BatchLength, lengthOf } from '../../../src/client/appends/BatchLength';
 import { CLIENT_BATCH_LENGTH_FIRST, CLIENT_IDLE_MS } from '../../../src/client/clientLimits';
 
-const OK = '{"result":{"index":1,"hash":""}}\n';
+const RESULT = '{"index":1,"term":1,"hash":"","createdAt":0}';
+const OK = `{"result":${RESULT}}\n`;
 const failed = (code: string) => `${JSON.stringify({ error: { code, message: 'no' } })}\n`;
 const problem = (code: string) => JSON.stringify({ code, detail: 'no' });
 
@@ -41,11 +42,7 @@ async function ended<T>(...calls: Promise<T>[]): Promise<T[]> {
 }
 
 test('an append that may be stored is sent again with its first since, and a later one has a newer since', async () => {
-  const { append, requests } = setUp(
-    [504, problem('UNKNOWN_OUTCOME')],
-    [201, '{"index":1,"hash":""}'],
-    [200, OK + OK],
-  );
+  const { append, requests } = setUp([504, problem('UNKNOWN_OUTCOME')], [201, RESULT], [200, OK + OK]);
   const first = [append(), append()];
   while (requests.length === 0) await new Promise(setImmediate);
   await ended(...first, append());
@@ -182,7 +179,7 @@ describe('the length of batches', () => {
         lengths.push(lines);
       }
       await new Promise((resolve) => setTimeout(resolve, body.length / bytesPerMs(lengths.length)));
-      const text = lines === 0 && body !== '' ? '{"index":1,"hash":""}' : OK.repeat(lines);
+      const text = lines === 0 && body !== '' ? RESULT : OK.repeat(lines);
       return new Response(text, { headers: { 'mokka-since': 'mark', 'mokka-role': 'leader' } });
     };
     const logs = Array.from({ length: count }, () => ({ key: 'k', value: 'v'.repeat(991) }));

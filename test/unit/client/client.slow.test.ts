@@ -14,6 +14,7 @@ import {
 import { sinceIn } from '../../../src/client/answers/answers';
 import type { LogEntry as CoreEntry } from '../../../src/entry/Entry';
 import type { RequestErrorCode as CoreCode } from '../../../src/errors';
+import { CALM_INFO } from '../../support/fakes/calmInfo';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, FakeNode, refuse, respond } from '../../support/fakes/FakeNode';
 
@@ -45,11 +46,11 @@ describe('a key', () => {
     const log = clientOf([node]);
     expect((await log.latest('a/b ключ?'))?.index).toBe(9);
     expect(await log.history('a/b')).toEqual({ logs: [entry(7)], next: 7 });
-    await log.history('a', { limit: 3, before: 7 });
+    await log.history('a', { limit: 3, before: 8 });
     expect(node.requests.map(({ url }) => url)).toEqual([
       `/v1/keys/${encodeURIComponent('a/b ключ?')}`,
       '/v1/keys/a%2Fb/log?limit=100',
-      '/v1/keys/a/log?limit=3&before=7',
+      '/v1/keys/a/log?limit=3&before=8',
     ]);
   });
 
@@ -261,7 +262,7 @@ describe('reads', () => {
   test('entries and info request their paths, and return the content', async () => {
     const page = { logs: [entry(5)], next: 6 };
     const node = await fake(({ url }, answer) =>
-      respond(answer, 200, url === '/v1/info' ? { committedIndex: 9 } : page),
+      respond(answer, 200, url === '/v1/info' ? { ...CALM_INFO, committedIndex: 9 } : page),
     );
     const log = clientOf([node]);
     expect(await log.entries({ from: 5, limit: 1 })).toEqual({ ...page, upToDate: false });

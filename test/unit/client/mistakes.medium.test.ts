@@ -10,7 +10,7 @@ afterEach(() => jest.restoreAllMocks());
 type Untyped = Record<keyof LogClient, (...args: unknown[]) => Promise<unknown> & AsyncGenerator>;
 
 async function untyped() {
-  const node = await fake((_, answer) => respond(answer, 200, { ...entry(1), logs: [], next: 1 }));
+  const node = await fake((_, answer) => respond(answer, 200, { ...entry(1), logs: [], next: 9 }));
   return { node, log: clientOf([node]) as unknown as Untyped };
 }
 
@@ -88,7 +88,7 @@ test.each<[keyof LogClient, unknown[], string]>([
   ['append', ['k', 'v', { session: 'of a user' }], 'give it to connect'],
 ])('%s with %j works, and warns once', async (call, args, words) => {
   const warn = jest.spyOn(console, 'warn').mockImplementation();
-  const line = `${JSON.stringify({ ...entry(1), logs: [], next: 1 })}\n`;
+  const line = `${JSON.stringify({ ...entry(1), logs: [], next: 9 })}\n`;
   const log = clientOf([await fake((_, answer) => answer.end(line))]) as unknown as Untyped;
   const run = (): Promise<unknown> => (call === 'follow' ? log.follow(...args).next() : log[call](...args));
   await run();
@@ -107,7 +107,7 @@ test('a saved append with the session of its client works as the options', async
 test('a client in a Proxy works, and its JSON has no token', async () => {
   const { node } = await untyped();
   const log = new Proxy(connect({ endpoints: node.url, token: 'secret' }), {});
-  expect(await log.get(1)).toEqual(entry(1));
+  expect(await log.get(1)).toMatchObject(entry(1));
   expect(JSON.stringify({ log })).toBe('{"log":{}}');
 });
 

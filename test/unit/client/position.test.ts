@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { connect, type FollowOptions, type LogClient } from '../../../src/client';
 import { clientOf, errorOf, fake, stopFakes } from '../../support/fakes/clientFixture';
-import { refuse, respond, type FakeNode } from '../../support/fakes/FakeNode';
+import { entry, refuse, respond, type FakeNode } from '../../support/fakes/FakeNode';
 
 /** A follower's position is one of a cluster: after a restore the logs before it may be others. */
 
@@ -147,7 +147,7 @@ test('a read makes a browser revalidate its cached answer', async () => {
     endpoints: ['http://127.0.0.1:1'],
     fetch: (_, init) => {
       modes.push(Reflect.get(init ?? {}, 'cache'));
-      return Promise.resolve(new Response(JSON.stringify({ index: 1, hash: '', log: {} })));
+      return Promise.resolve(Response.json(entry(1)));
     },
   });
   await log.get(1);

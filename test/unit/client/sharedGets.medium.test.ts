@@ -31,7 +31,7 @@ class Nodes {
     const { keys } = isBatch
       ? (JSON.parse(init?.body as string) as { keys: string[] })
       : { keys: searchParams.getAll('key') };
-    const pairs = keys.map(pairOf);
+    const pairs = keys.map((key) => ({ ...pairOf(key), createdAt: 0 }));
     const content = { ...(isBatch ? { results: pairs } : { pairs }), next: null, index: 1 };
     return new Promise((resolve) => {
       const answer = (response = Response.json(content, { headers })) => resolve(response);

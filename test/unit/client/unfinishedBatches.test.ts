@@ -5,13 +5,14 @@ const HEADERS = { 'mokka-role': 'leader', 'mokka-read-keys': '1000' };
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k', 'l', 'm'];
 
 const pairOf = (key: string) => ({ key, value: key, index: 1 });
+const sentPairOf = (key: string) => ({ ...pairOf(key), createdAt: 0 });
 
 /** A client that has had its first answer. `post` answers the requests for many keys. */
 async function clientOf(post: (keys: string[]) => Promise<Response>) {
   const node: typeof fetch = (url, init) => {
     const key = new URL(url as string).searchParams.get('key');
     if (init?.method === 'POST') return post((JSON.parse(init.body as string) as { keys: string[] }).keys);
-    const page = { pairs: key === null ? [] : [pairOf(key)], next: null, index: 1 };
+    const page = { pairs: key === null ? [] : [sentPairOf(key)], next: null, index: 1 };
     return Promise.resolve(Response.json(page, { headers: HEADERS }));
   };
   const pairs = connect({ endpoints: 'http://a.test', fetch: node }).kv();
@@ -27,7 +28,7 @@ test('after an answer that ends early, the rest is sent at once in parts of its 
   const pairs = await clientOf(async (keys) => {
     sent.push(keys.join(''));
     await new Promise((resolve) => setTimeout(resolve, 10));
-    return Response.json({ results: keys.slice(0, 2).map(pairOf) }, { headers: HEADERS });
+    return Response.json({ results: keys.slice(0, 2).map(sentPairOf), index: 1 }, { headers: HEADERS });
   });
   const all = Promise.all(KEYS.map((key) => pairs.get(key)));
   await jest.advanceTimersByTimeAsync(15);
@@ -42,7 +43,7 @@ test('if the rest of an answer that ended early is refused, its gets are sent al
     await new Promise((resolve) => setTimeout(resolve, 10));
     const isFirst = keys.length === KEYS.length;
     return isFirst
-      ? Response.json({ results: [pairOf('a')] }, { headers: HEADERS })
+      ? Response.json({ results: [sentPairOf('a')], index: 1 }, { headers: HEADERS })
       : new Response('', { status: 403 });
   });
   const all = Promise.all(KEYS.map((key) => pairs.get(key)));

@@ -157,6 +157,7 @@ test('a leader reports its own state and that of its peers', async () => {
   const plain = [...metrics.keys()].filter((name) => Object.keys(valuesOf(metrics, name)).join() === '');
   const reported = Object.fromEntries(plain.map((name) => [name, valuesOf(metrics, name)['']]));
   expect(reported).toEqual({
+    mokka_consumers_unlisted: 0,
     mokka_trims_total: 0,
     mokka_expiries_total: 0,
     mokka_floor_index: 0,
@@ -405,9 +406,8 @@ describe('the metrics of consumers', () => {
     });
   });
 
-  test('count the unlisted ones, unless the node reports no consumers', async () => {
+  test('count the unlisted ones', async () => {
     expect(valuesOf(await exposedWith([]), 'mokka_consumers_unlisted')).toEqual({ '': 7 });
-    expect(valuesOf(await exposed(LEADER), 'mokka_consumers_unlisted')).toEqual({});
   });
 
   test('give each odd name a series of its own', async () => {

@@ -76,15 +76,6 @@ function mockedBy(...answers: object[]): LogClient {
   return connect({ endpoints: 'http://a.test', fetch: () => Promise.resolve(Response.json(next())) });
 }
 
-test('a program takes sparse answers of a mock, but no field of a wrong type', async () => {
-  expect(await mockedBy({ committedIndex: 3, floor: 'text' }, { committedIndex: 3 }).info()).toEqual({
-    committedIndex: 3,
-  });
-  const page = { logs: [{ log: { key: 'k' } }], next: 1 };
-  expect(await mockedBy({ ...page, logs: [null] }, page).entries({ from: 7 })).toMatchObject(page);
-  expect(await mockedBy({ ...page, logs: [{}] }, page).entries({ key: 'k' })).toMatchObject(page);
-});
-
 function exportOf(client: LogClient, written: unknown[] = []): Promise<void> {
   const write = (logs: readonly unknown[]): Promise<void> => Promise.resolve(void written.push(...logs));
   return exportPages(
@@ -117,9 +108,11 @@ describe('a page whose next does not move', () => {
   });
 
   test('does not end a scan if a later page moves, even without logs', async () => {
-    const empty = [1, 2, 3, 4, 4].map((next) => ({ logs: [], next, upToDate: false }));
-    const log = mockedBy(...empty, { logs: [entry(4)], next: 5 });
-    expect((await log.scan({ key: 'key' }).next()).value).toEqual(entry(4));
+    const pages = [1, 2, 3, 4, 4].map((next) => ({ logs: [], next, upToDate: false }));
+    const { client: log } = await serverWith((url) =>
+      url === '/v1/info' ? INFO : (pages.shift() ?? { logs: [entry(4)], next: 5 }),
+    );
+    expect((await log.scan({ key: 'key', to: 4 }).next()).value).toEqual(entry(4));
   });
 });
 

@@ -52,7 +52,7 @@ describe.each(PROGRAMS)('$name', (listed) => {
 
   test('with --json prints results and errors as a command does, if it has that format', async () => {
     const failed = await run([name, '--json', '--hlp']);
-    if (!options.includes('json') || name === 'health') {
+    if (!options.includes('json')) {
       expect(failed).toEqual(refusal('BAD_ARGUMENT'));
       return;
     }
@@ -65,14 +65,13 @@ describe.each(PROGRAMS)('$name', (listed) => {
   });
 
   test('refuses to run if npm took one of its own options, except --json of a local program', async () => {
-    const code = name === 'gen-keys' ? 'BAD_CONFIG' : 'BAD_ARGUMENT';
     const own = options.filter((each) => each !== 'progress' && each !== 'prefix');
     for (const script of ['cli', listed.script ?? 'cli'])
       for (const option of new Set([...own, 'json', 'out'])) {
         const env = { ...BY_NPM, npm_lifecycle_event: script, [variableOf(option)]: 'typed' };
         const isHarmless = !own.includes(option) || (option === 'json' && listed.local !== undefined);
         expect(await run([name], { env })).toEqual(
-          isHarmless ? RAN : refusal(`${code}: npm took --${option} for itself`),
+          isHarmless ? RAN : refusal(`BAD_ARGUMENT: npm took --${option} for itself`),
         );
       }
   });

@@ -28,23 +28,27 @@ test.each([
   '[:]',
   '*',
   'a b',
-])('"%s" is ignored in LISTEN_ADDRESS, and refused with the allowed form in MOKKA_LISTEN_ADDRESS', (text) => {
-  expect(readConfig({ INDEX: '0', LISTEN_ADDRESS: text })).toEqual(readConfig({ INDEX: '0' }));
-  expect(() => readConfig({ INDEX: '0', MOKKA_LISTEN_ADDRESS: text })).toThrow(
-    'environment: MOKKA_LISTEN_ADDRESS must be HOST or HOST:PORT',
-  );
+])('"%s" is refused with the allowed form, under both names of the variable', (text) => {
+  for (const name of ['LISTEN_ADDRESS', 'MOKKA_LISTEN_ADDRESS'])
+    expect(() => readConfig({ INDEX: '0', [name]: text })).toThrow(
+      'LISTEN_ADDRESS must be HOST or HOST:PORT',
+    );
 });
 
 test.each(['0.0.0.0', '[::]:2000', 'a.example'])(
-  'demo keys with %s are refused, for programs too, and LISTEN_ADDRESS is ignored',
+  'demo keys with %s are refused, for programs too',
   (text) => {
-    expect(readConfig({ INDEX: '0', LISTEN_ADDRESS: text }).listenAddress).toBeUndefined();
     expect(() => readConfig({ INDEX: '0', MOKKA_LISTEN_ADDRESS: text })).toThrow(
       /LISTEN_ADDRESS .* demo key/,
     );
     const { address, keys } = readConfig({ INDEX: '0' });
-    const settings = { address, secretKey: keys.secretKey, listenAddress: text };
-    expect(() => new TCPMokka(settings as TCPMokkaSettings)).toThrow(/listenAddress .* demo key/);
+    const settings = {
+      address,
+      members: readConfig({ INDEX: '0' }).members,
+      secretKey: keys.secretKey,
+      listenAddress: text,
+    };
+    expect(() => new TCPMokka(settings as unknown as TCPMokkaSettings)).toThrow(/listenAddress .* demo key/);
   },
 );
 

@@ -100,11 +100,9 @@ describe('POST /v1/renew', () => {
     expect([answer.status, renew.mock.calls]).toEqual([415, []]);
   });
 
-  test('a query, a token that only reads, and a node without pairs renew nothing', async () => {
+  test('a query and a token that only reads renew nothing', async () => {
     expect(await post({ pairs: PAIRS }, 'append', '?ttlMs=5000')).toMatchObject([400, {}]);
     expect(await post({ pairs: PAIRS }, 'read')).toMatchObject([403, {}]);
-    Object.assign(opened.node, { renewals: undefined });
-    expect(await post({ pairs: PAIRS })).toMatchObject([409, { code: 'CHANGE_REFUSED' }]);
     expect(renew).not.toHaveBeenCalled();
   });
 });

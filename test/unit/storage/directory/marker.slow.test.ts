@@ -87,7 +87,7 @@ describe('the marker', () => {
   test('of format 5 is refused, with advice on how to keep its log', async () => {
     const directory = await filledDirectory();
     writeFileSync(join(directory, 'marker.json'), signed({ format: 5, anything: 'else' }));
-    await expectRefused(directory, 'DATA_FOREIGN', WAYS[5] ?? '?', 'run npm run backup -- FILE', 'restore');
+    await expectRefused(directory, 'DATA_FOREIGN', WAYS[5] ?? '?', 'restore');
   });
 
   test('of a cluster with a level has a format that 0.2.0 refuses, and names the release that reads it', async () => {

@@ -243,7 +243,7 @@ function plantInHashes(change: (label: string, content: Buffer) => string | Buff
   jest.spyOn(crypto, 'createHash').mockImplementation((...given) => {
     const hash = createHash(...given);
     const update = hash.update.bind(hash);
-    hash.update = (label: crypto.BinaryLike) => {
+    hash.update = (label: string | NodeJS.ArrayBufferView) => {
       if (typeof label !== 'string' || !label.startsWith('mokka search index')) return update(label);
       hash.update = (content: crypto.BinaryLike) => update(String(change(label, content as Buffer)));
       return hash;
