@@ -15,12 +15,6 @@ export const IMPORT_LINE_BYTES_MAX = 8 * MiB;
 export const IMPORT_REQUEST_BYTES_OWN = 128;
 
 /**
- * How many of its input's first bytes an import keeps, so that an error can name the input's format. They
- * hold the first lines of most files.
- */
-export const IMPORT_HEAD_BYTES = 4 * KiB;
-
-/**
  * A file is read and hashed in blocks of this many bytes. The hashes of a file of 10 GB take 3 MB. A saved
  * fingerprint depends on this number, so another block size would make an unfinished import refuse its file.
  */

@@ -92,10 +92,7 @@ export async function exportPages(
   }
 }
 
-/**
- * Removes the field `transaction`, since an import stores the logs one by one. For earlier releases: their
- * import refuses the field.
- */
+/** Removes the field `transaction`, since an import stores the logs one by one. */
 function withoutTransaction(entry: ExportedLog): ExportedLog {
   if (!('transaction' in entry)) return entry;
   const copy = { ...entry };

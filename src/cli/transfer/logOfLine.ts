@@ -32,8 +32,8 @@ const USUAL_ENTRY =
 const OF_PAIR = ['kv', 'ttlMs', 'expired'];
 const OF_LOG = ['key', 'value'];
 /**
- * The fields of an exported entry. Only `log` is imported, and the cluster makes the others anew. For earlier
- * releases: their export copies `transaction`.
+ * The fields of an exported entry. Only `log` is imported, and the cluster makes the others anew. Stored
+ * exports of releases before 0.6.0 may have `transaction`.
  */
 const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt', 'transaction'];
 const OF_ENTRY_VALUE = ['value', 'nonce'];
@@ -48,7 +48,9 @@ const JSON_BYTES_A_CHARACTER = 6;
 /** An error quotes at most this many characters of a field's name. */
 const NAME_LENGTH_SHOWN = 40;
 
-const HALF_PAIR = /\p{Surrogate}/u;
+/** What to do about a file in another format. */
+export const FORMAT_ADVICE =
+  'the file must be uncompressed text in UTF-8, with one JSON object on each line (LF or CRLF)';
 
 /**
  * @param text `{"key":…,"value":…}` or an entry of an export, without white space at its ends
@@ -92,7 +94,7 @@ function anyLog(text: string): Content {
   try {
     JSON.parse(text);
   } catch (thrown) {
-    throw bad(`it is not JSON (${toError(thrown).message})`);
+    throw bad(`it is not JSON (${toError(thrown).message}): ${FORMAT_ADVICE}`);
   }
   const all = fieldsOf(text, 'it');
   const fields = all.filter(({ name }) => !OF_PAIR.includes(name));
@@ -190,7 +192,7 @@ function refuseOthers(fields: readonly JsonField[], known: readonly string[]): v
 }
 
 function checkText(name: string, text: string, bytesMax: number): void {
-  if (HALF_PAIR.test(text))
+  if (!text.isWellFormed())
     throw bad(`the ${name} has half a surrogate pair, which UTF-8 cannot encode: remove it`);
   if (UTF8_BYTES_A_CHARACTER * text.length <= bytesMax) return;
   const bytes = Buffer.byteLength(text);

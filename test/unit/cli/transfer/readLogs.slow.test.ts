@@ -140,74 +140,22 @@ describe('a bad line', () => {
 
 describe('an input in another format', () => {
   const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
-  const twice = [JSON.parse(GOOD), JSON.parse(GOOD)] as object[];
 
-  test.each<[string, string | Buffer]>([
-    ['gzip', gzipSync(GOOD)],
-    ['in UTF-16:', utf16(`\uFEFF${GOOD}\r\n`)],
-    ['in UTF-16:', utf16(`\uFEFF${GOOD}\r\n`).swap16()],
-    ['in UTF-16LE', utf16(`\n${GOOD}`)],
-    ['in UTF-16BE', utf16(GOOD).swap16()],
-    ['in UTF-32:', Buffer.from('fffe00007b000000', 'hex')],
-    ['is not text', Buffer.from('MOKKA\0\0\x01')],
-    ['CSV', 'key,value\na,1\n'],
-    ['CSV', '\uFEFF"key";"value"\r\n"a";"{}"\r\n'],
-    ['CSV', 'a\t{"n":1}\n'],
-    ['a JSON array', JSON.stringify(twice)],
-    ['a JSON array', JSON.stringify(twice, null, 2)],
-    ['a JSON array', `[${`${GOOD},`.repeat(400_000)}${GOOD}]`],
-    ['spans several lines', JSON.stringify(twice[0], null, 2).replaceAll('\n', '\r\n')],
-    ['spans several lines', '{"key":"a",\n "value":1}'],
-    ['CR alone', `${GOOD}\r${GOOD}\r`],
-    ['CR alone', `${GOOD}\r`.repeat(400_000)],
-  ])('is refused with the cause: %s (%#)', async (words, input) => {
-    await expect(logsOf(input)).rejects.toMatchObject(refusal('BAD_ARGUMENT', words));
-  });
-
-  test.each([`${GOOD},\n${GOOD}`, `{"key":"a","value":1\n${GOOD}`])(
-    'is not guessed for NDJSON with the bad first line of %j',
-    async (input) => {
-      await expect(logsOf(input)).rejects.toThrow('line 1 of F: it is not JSON');
-    },
-  );
-});
-
-describe('the output of another tool', () => {
-  const copied = String.raw`{"key":"b","value":"say \\"hi\\""}`;
-  const quoted = '"{""key"":""a"",""value"":""plain""}"\n';
-  const csv = '"key","value"\r\n"a","plain"\r\n';
-  const coloured = '\x1b[1;39m{\x1b[0m\x1b[34;1m"key"\x1b[0m';
-  const appended = (text: string): Buffer =>
-    Buffer.concat([Buffer.from(`${GOOD}\n`), Buffer.from(text, 'utf16le')]);
-
-  test.each<[string, string | Buffer, RegExp]>([
-    ['\\copy with a quote', copied, /^line 1 .*backslashes are doubled.*psql -At/],
-    ['\\copy with a later quote', `${GOOD}\n${copied}`, /^line 2 .*backslashes are doubled.*psql -At/],
-    ['\\copy csv', quoted, /quoted as CSV.*psql -At/],
-    ['\\copy csv header', `row_to_json\n${quoted}`, /quoted as CSV.*psql -At/],
-    ['\\copy csv of columns', 'a,plain\n', /CSV.*psql -At/],
-    ['psql without -At', ` row_to_json \n-------------\n ${GOOD}\n`, /a table.*psql -At/],
-    ['Export-Csv', csv, /is CSV.*ConvertTo-Json/],
+  test.each<[string, string | Buffer, string]>([
+    ['gzip', gzipSync(GOOD), 'line 1 of F: it is not UTF-8'],
+    ['UTF-16', utf16(`\uFEFF${GOOD}\r\n`), 'line 1 of F: it is not UTF-8'],
+    ['UTF-16 without a mark', utf16(GOOD), 'line 1 of F: it is not JSON'],
     [
-      'Export-Csv with its type',
-      `#TYPE System.Management.Automation.PSCustomObject\r\n${csv}`,
-      /is CSV.*ConvertTo-Json/,
+      'UTF-16 after UTF-8',
+      Buffer.concat([Buffer.from(`${GOOD}\n`), utf16(GOOD)]),
+      'line 2 of F: it is not JSON',
     ],
-    ['jq -C', coloured, /^line 1 .*colour codes.*jq -c -M/],
-    ['jq -C, appended', `${GOOD}\n${coloured}`, /^line 2 .*colour codes.*jq -c -M/],
-    ['UTF-16, appended', appended(`${GOOD}\r\n`), /^line 2 .*is UTF-16.*in UTF-8/],
-    ['UTF-16 with its mark, appended', appended(`\uFEFF${GOOD}\r\n`), /^line 2 .*is UTF-16.*in UTF-8/],
-  ])('is refused with the cause and the way out: %s', async (_, input, message) => {
-    await expect(logsOf(input)).rejects.toMatchObject({
-      code: 'BAD_ARGUMENT',
-      message: expect.stringMatching(message) as unknown,
-    });
-  });
-
-  test.each([
-    [String.raw`{"key":"a\\n"}`, 'it has no "value"'],
-    ['{"key":"a","value":"\x1b[1m\0"}', 'it is not JSON'],
-  ])('is not blamed for the line %j', async (line, words) => {
-    await expect(logsOf(line)).rejects.toThrow(words);
+    ['CSV', 'key,value\na,1\n', 'line 1 of F: it is not JSON'],
+    ['JSON on several lines', '{"key":"a",\n "value":1}', 'line 1 of F: it is not JSON'],
+    ['lines that end with CR', `${GOOD}\r${GOOD}\r`, 'line 1 of F: it is not JSON'],
+    ['a long JSON array', `[${`${GOOD},`.repeat(400_000)}${GOOD}]`, 'line 1 of F: it has more than'],
+  ])('is refused with its line, and with the format that an import needs: %s', async (_, input, words) => {
+    await expect(logsOf(input)).rejects.toThrow(words);
+    await expect(logsOf(input)).rejects.toThrow('in UTF-8, with one JSON object on each line');
   });
 });
