@@ -5,7 +5,6 @@ import { renderConsumers } from '../cli/render/renderConsumers';
 import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { defineProgram, JSON_OPTION, type Output, type Shell } from '../cli/shell/Program';
-import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { requireOneCluster } from '../cli/shell/urlVariable';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { withEnding } from '../cli/transfer/transferErrors';
@@ -24,7 +23,6 @@ ${DEFAULT_CLUSTER_HELP}`;
 export const program = defineProgram(USAGE, {
   options: { ...CHANGE_OPTIONS, ...JSON_OPTION, ...REMOTE_OPTIONS },
   takesWords: true,
-  check: requireUtf8,
   run: async (values, words, shell) => {
     const change = changeOf(values, words);
     const cluster = await findCluster(values, shell.env);

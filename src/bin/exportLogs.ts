@@ -4,7 +4,6 @@ import { checkPrefix } from '../cli/shell/checkPrefix';
 import { badArgument } from '../cli/shell/parseOptions';
 import { withPrefixAdvice } from '../cli/shell/prefixAdvice';
 import { defineProgram, type Shell } from '../cli/shell/Program';
-import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { limitHeap } from '../cli/process/limitHeap';
 import { stdoutJson } from '../cli/process/stdoutJson';
@@ -39,7 +38,6 @@ export const program = defineProgram(USAGE, {
     ...REMOTE_OPTIONS,
   },
   takesWords: true,
-  check: requireUtf8,
   run: async (values, words, { env, progress }) => {
     if (words.length > 0)
       throw badArgument('export takes only options, and writes to stdout: npx mokka-cluster export > FILE');

@@ -6,7 +6,6 @@ import { stopWithNpm } from '../cli/hold/stopWithNpm';
 import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { defineProgram, type Output, type Shell } from '../cli/shell/Program';
-import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { withEnding } from '../cli/transfer/transferErrors';
 import type { Lock, LogClient } from '../client';
@@ -45,7 +44,6 @@ export const program = defineProgram(USAGE, {
     ...REMOTE_OPTIONS,
   },
   takesWords: true,
-  check: requireUtf8,
   run: async (values, words, shell, args) => {
     const given = holdWords(values, words, args);
     const client = connectTo(await findCluster(values, shell.env), { deadline: TRANSFER_FIRST_DEADLINE_MS });

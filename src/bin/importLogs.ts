@@ -6,7 +6,6 @@ import { REMOTE_OPTIONS, requireOwnStdin, type RemoteValues } from '../cli/remot
 import { connectTo } from '../cli/remote/ShellRequests';
 import { badArgument, oneFile } from '../cli/shell/parseOptions';
 import { defineProgram, JSON_OPTION, type Shell } from '../cli/shell/Program';
-import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { CheckedFile } from '../cli/transfer/CheckedFile';
 import { checkPrefixes } from '../cli/transfer/checkPrefixes';
 import { ConsumerRecords } from '../cli/transfer/ConsumerRecords';
@@ -56,7 +55,6 @@ export const program = defineProgram(USAGE, {
   takesWords: true,
   // If npm takes --progress, it leaves the path among the arguments, where it is refused as a second file.
   npmMayTake: ['progress'],
-  check: requireUtf8,
   run: async (values, words, shell) => {
     const file = oneFile(words, 'import FILE, or - for stdin');
     if (values.progress === '') throw badArgument('--progress needs the name of a file');

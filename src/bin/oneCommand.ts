@@ -9,7 +9,6 @@ import { runOneShot } from '../cli/shell/oneShot';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { withPrefixAdvice } from '../cli/shell/prefixAdvice';
 import type { Program, Shell } from '../cli/shell/Program';
-import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { shellHelp } from '../cli/shell/shellHelp';
 import { COMMAND_OPTIONS, oneShotOf, type Call } from '../cli/shell/shellWords';
 import { RequestError } from '../errors';
@@ -30,7 +29,6 @@ export function commandProgram({ name, leading, args }: Call, shell: Shell): Pro
       ...(isPairCommand(name) ? [] : Object.keys(PAIR_OPTIONS).filter((option) => option !== 'identity')),
     ],
     check: () => {
-      requireUtf8();
       // The word after an unknown option may be its value, and not a mistyped command.
       parseOptions(leading, COMMAND_OPTIONS);
       const names = [...shownCommands(COMMANDS), ...PROGRAMS].map((each) => each.name);

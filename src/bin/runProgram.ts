@@ -20,6 +20,11 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
   const listed = findProgram(name);
   let json = optionWords(args).includes('--json');
   try {
+    // Node.js has replaced the bytes of an argument that are not UTF-8.
+    if (given.some((word) => word.includes('\uFFFD')))
+      throw badArgument(
+        'an argument is not UTF-8, or has U+FFFD: give text in UTF-8, binary data as hex or base64',
+      );
     if (listed !== undefined) checkCall(listed, call, shell);
     const program = await (listed?.load() ?? (await import('./oneCommand')).commandProgram(call, shell));
     json &&= 'json' in program.options;

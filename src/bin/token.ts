@@ -6,7 +6,6 @@ import { changeText } from '../cli/files/changeText';
 import { writing } from '../cli/files/Replacement';
 import { badArgument } from '../cli/shell/parseOptions';
 import { defineProgram } from '../cli/shell/Program';
-import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { HTTP_ADDRESS, httpAddressSchema } from '../cli/socket/httpAddressCommand';
 import { readConfig } from '../config/ClusterConfig';
 import { readClusterFile } from '../config/clusterFile';
@@ -83,7 +82,6 @@ export const program = defineProgram(USAGE, {
 
 function grantOf(scopes: readonly Scope[], prefixes: readonly string[] | undefined): Grant {
   if (prefixes === undefined) return { scopes };
-  requireUtf8();
   const grant = { scopes, prefixes: [...new Set(prefixes)] };
   const fault = prefixFault(grant);
   if (fault !== null) throw badArgument(fault);

@@ -32,12 +32,6 @@ export function environmentOf(pid: number): readonly string[] | null {
   return processFile(pid, 'environ')?.split('\0') ?? null;
 }
 
-/** The bytes of this process's own command line. */
-export function ownCommandLine(): Buffer | null {
-  const text = processFile('self', 'cmdline');
-  return text === null ? null : Buffer.from(text, 'latin1');
-}
-
 /**
  * The parent of a process; 0 when the process has ended. null when it cannot be read, for instance without
  * free file descriptors.

@@ -7,6 +7,9 @@ import { jsonStringEnd } from '../../text/jsonStringEnd';
 
 /** Reads the text and JSON files that people write, with errors that name the line. */
 
+/** As in an editor, LF, CRLF and CR each end a line. */
+const LINE_END = /\r\n?|\n/;
+
 /**
  * Makes the error for a file. In its message, `reason` follows the file's name, for example "does not exist".
  */
@@ -70,54 +73,35 @@ function readAvailable(pipe: number, into: Buffer): number | null {
 
 /** Decodes UTF-8, and removes a byte-order mark. */
 export function decodeText(bytes: Buffer, refuse: Refuse): string {
-  if (isUtf16(bytes)) throw refuse('is text in UTF-16: save it as UTF-8');
-  if (!isUtf8(bytes)) throw refuse(`is not UTF-8: see line ${lineOfFirstFault(bytes)}, and save it as UTF-8`);
-  return bytes.toString().replace(/^\uFEFF/, '');
-}
-
-const UTF_16_MARKS = ['fffe', 'feff'];
-
-/**
- * Whether the text is UTF-16: it begins with a byte-order mark, or one of its first two bytes is NUL, as for
- * ASCII characters in UTF-16.
- */
-function isUtf16(bytes: Buffer): boolean {
-  const first = bytes.subarray(0, 2);
-  return UTF_16_MARKS.includes(first.toString('hex')) || first.includes(0);
-}
-
-/** The line of the first character that is not UTF-8. */
-function lineOfFirstFault(bytes: Buffer): number {
-  let line = 1;
-  for (
-    let start = 0, end = bytes.indexOf('\n');
-    end >= 0;
-    start = end + 1, end = bytes.indexOf('\n', start)
-  ) {
-    if (!isUtf8(bytes.subarray(start, end))) return line;
-    line++;
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    const lines = bytes.toString('latin1').split(LINE_END);
+    const line = 1 + lines.findIndex((each) => !isUtf8(Buffer.from(each, 'latin1')));
+    throw refuse(`is not UTF-8: see line ${line}, and save it as UTF-8`);
   }
-  return line;
 }
 
 /**
- * JSON.parse with better errors. They name the line, and never quote the text, which may contain a
- * secret. An object with the same name twice is refused: JSON.parse would silently drop one of the two.
+ * JSON.parse that refuses an object with the same name twice, where it would silently drop one of the two.
+ *
+ * @param isSecret keeps the text out of the error, which the message of Node.js may quote
  */
-export function parseJson(text: string, refuse: Refuse): unknown {
+export function parseJson(text: string, refuse: Refuse, { isSecret = false } = {}): unknown {
   if (text.trim() === '') throw refuse('is empty');
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
-  } catch {
-    throw refuse(`is not valid JSON: ${describeSyntaxFault(text)}`);
+  } catch (thrown) {
+    const { message } = toError(thrown);
+    const detail = isSecret ? /line \d+ column \d+(?=\)$)/.exec(message)?.[0] : message;
+    throw refuse(`is not valid JSON in UTF-8${detail === undefined ? '' : `: ${detail}`}`);
   }
   const repeated = findRepeatedName(text);
   if (repeated === null) return parsed;
   const { name, at } = repeated;
-  throw refuse(
-    `has ${JSON.stringify(name)} twice in one object: see line ${lineAt(text, at)}, and remove one of them`,
-  );
+  const line = text.slice(0, at).split(LINE_END).length;
+  throw refuse(`has ${JSON.stringify(name)} twice in one object: see line ${line}, and remove one of them`);
 }
 
 function attempt<T>(read: () => T, refuse: Refuse): T {
@@ -159,56 +143,4 @@ export function findRepeatedName(text: string): RepeatedName | null {
     }
   }
   return null;
-}
-
-/** The line of the first fault in a text that is not valid JSON, and its cause if it is a common one. */
-export function describeSyntaxFault(text: string): string {
-  const at = firstFault(text);
-  const before = text.slice(0, at).trimEnd();
-  const rest = text.slice(at);
-  if (rest === '') return `see line ${lineAt(text, before.length)}, where the text ends too early`;
-  if (/^[}\]]/.test(rest) && before.endsWith(','))
-    return `see line ${lineAt(text, before.length)}, which has a comma before the closing bracket`;
-  const line = `see line ${lineAt(text, at)}`;
-  // After a missing quote, the // of an address is outside its string. Do not report it as a comment.
-  if (/^(?:\/[/*]|#)/.test(rest) && !/\w:$/.test(before)) return `${line}, JSON has no comments`;
-  return /^['“”„]/.test(rest) ? `${line}, names and strings need straight double quotes` : line;
-}
-
-/** The line of a position, from 1. As in an editor, LF, CRLF and CR each end one. */
-function lineAt(text: string, position: number): number {
-  return text.slice(0, position).split(/\r\n?|\n/).length;
-}
-
-/**
- * The position of the first character that cannot continue the JSON; the text's length if it only ends too
- * early. JSON.parse names no position for an unexpected token, so this searches the longest prefix without a
- * fault.
- */
-function firstFault(text: string): number {
-  let good = 0;
-  let bad = text.length + 1;
-  while (bad - good > 1) {
-    const middle = Math.floor((good + bad) / 2);
-    if (canContinue(text.slice(0, middle))) good = middle;
-    else bad = middle;
-  }
-  return good;
-}
-
-/**
- * Matches the position at the end of an error message of JSON.parse. Later versions of Node.js add line and
- * column. Messages that quote the text do not match.
- */
-const POSITION = / JSON at position (\d+)(?: \(line \d+ column \d+\))?$/;
-
-/** Whether some JSON begins with this text. */
-function canContinue(beginning: string): boolean {
-  try {
-    JSON.parse(beginning);
-    return true;
-  } catch (thrown) {
-    const { message } = toError(thrown);
-    return message.startsWith('Unexpected end') || Number(POSITION.exec(message)?.[1]) >= beginning.length;
-  }
 }

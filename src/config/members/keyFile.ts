@@ -36,7 +36,9 @@ export function readKeyFile(path: string): NodeKeys {
   const text = readTextFile(path, refuse, (stats) => {
     requireOwnersAlone(path, stats, refuse);
   }).trim();
-  const secretKey = text.startsWith('{') ? secretOf(parseJson(text, refuse), refuse) : text;
+  const secretKey = text.startsWith('{')
+    ? secretOf(parseJson(text, refuse, { isSecret: true }), refuse)
+    : text;
   try {
     return keyPairFromSecret(secretKey);
   } catch (thrown) {

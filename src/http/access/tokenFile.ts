@@ -92,7 +92,7 @@ export function readTokenFile(path: string): readonly StoredToken[] {
   const name = `token file ${JSON.stringify(path)}`;
   const refuse: Refuse = (reason) => new StartError('BAD_KEY', escapeControls(`${name} ${reason}`));
   const text = readTextFile(path, refuse, (stats) => requireOwnersAlone(path, stats, refuse));
-  const parsed = fileSchema.safeParse(parseJson(text, refuse));
+  const parsed = fileSchema.safeParse(parseJson(text, refuse, { isSecret: true }));
   if (!parsed.success)
     throw refuse(
       `must hold {"tokens": [{"sha256": 64 hex digits, "scopes": some of ${SCOPES.join(', ')}, "name"?: text, "prefixes"?: [text]}]} with at most ${TOKENS_MAX} of them, as mokka-cluster token create writes it`,

@@ -19,7 +19,7 @@ import { appendLineSchema } from '../contract/schemas';
 import { transactionLineSchema } from '../contract/transactionSchemas';
 import { GrowingBody } from '../requests/GrowingBody';
 import { lineNameOf, markedAs, type Preferences } from '../requests/pushHeaders';
-import { checked, notJson, isTransaction, parseJson } from '../requests/requestBody';
+import { checked, isTransaction, parseJson } from '../requests/requestBody';
 import { transactionOf, transactionOptions } from '../requests/transactionBody';
 import { answersEarly, mayLoseBytes, senderOf, type Sender } from './earlyAnswers';
 import { HeldAnswers } from './HeldAnswers';
@@ -249,7 +249,7 @@ export class NdjsonAppends {
     const slot: Slot = { answer: null, bytes, command: 'add_log' };
     this.slots.push(slot);
     try {
-      if (line instanceof RefusedLine) throw reasonOf(line);
+      if (line instanceof RefusedLine) throw line.error;
       const content = parseJson(line);
       if (isTransaction(content)) slot.command = 'transaction';
       if (this.skipsRest) throw SKIPPED;
@@ -445,8 +445,4 @@ export class NdjsonAppends {
     else if (this.sendsMore) this.exchange.refuse(STALLED);
     else this.exchange.end();
   }
-}
-
-function reasonOf({ head, error }: RefusedLine): RequestError {
-  return error.code === 'BAD_ARGUMENT' ? notJson(head, error.message) : error;
 }

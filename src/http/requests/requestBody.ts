@@ -86,22 +86,17 @@ export async function readBody(
     incoming.once('close', cutShort).once('error', cutShort);
   });
   exchange.throwIfRefused();
-  return decode(Buffer.concat(chunks, length));
+  const body = Buffer.concat(chunks, length);
+  if (!isUtf8(body))
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      'the body is not UTF-8: send text in UTF-8, binary data as hex or base64',
+    );
+  return body.toString();
 }
 
 /** Some editors and programs put this before the first character, to mark the text as UTF-8. */
 const BYTE_ORDER_MARK = '\uFEFF';
-
-/**
- * The error for a text that is not JSON. It has this reason, unless the text is UTF-16. Read as UTF-8, UTF-16
- * contains NULs, which JSON never does.
- */
-export function notJson(text: string, reason: string): RequestError {
-  return new RequestError(
-    'BAD_ARGUMENT',
-    text.includes('\0') ? 'this is UTF-16, or has NUL characters: send JSON in UTF-8' : reason,
-  );
-}
 
 const FLAT_OBJECT = `send one flat object, whose value is a string (encode an object as JSON text, and binary data as base64), or a transaction of at most ${TRANSACTION_LOGS_MAX} logs and ${TRANSACTION_CONDITIONS_MAX} conditions`;
 
@@ -135,12 +130,15 @@ export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
   const isLong = 3 * text.length > HTTP_BODY_BYTES_MAX && Buffer.byteLength(text) > HTTP_BODY_BYTES_MAX;
   if (isLong && text.search(FIELD_OF_TRANSACTION) < 0) throw tooLarge(HTTP_BODY_BYTES_MAX);
   if (hasTooManyParts(text))
-    throw notJson(text, `this has more than ${JSON_PARTS_MAX} fields, items or brackets: ${advice}`);
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      `this has more than ${JSON_PARTS_MAX} fields, items or brackets: ${advice}`,
+    );
   let content: unknown;
   try {
     content = JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
   } catch (thrown) {
-    throw notJson(text, `this is not JSON: ${toError(thrown).message}`);
+    throw new RequestError('BAD_ARGUMENT', `this is not JSON in UTF-8: ${toError(thrown).message}`);
   }
   if (isTransaction(content)) refuseRepeatedList(text);
   return content;
@@ -202,17 +200,6 @@ function faultOf(issue: z.core.$ZodIssue, content: unknown): string {
   if (issue.code !== 'invalid_type' || issue.expected !== 'number') return issue.message;
   const given = issue.path.reduce((parent, name): unknown => Reflect.get(Object(parent), name), content);
   return typeof given === 'string' && /^\d+$/.test(given) ? QUOTED_NUMBER : issue.message;
-}
-
-/**
- * Decodes UTF-8. Decoding replaces invalid bytes with U+FFFD, so only a text with that character is checked
- * again.
- */
-function decode(body: Buffer): string {
-  const text = body.toString('utf8');
-  if (text.includes('\uFFFD') && !isUtf8(body))
-    throw notJson(text, 'the body is not UTF-8: send text in UTF-8, binary data as hex or base64');
-  return text;
 }
 
 function tooLarge(max: number): RequestError {

@@ -66,12 +66,12 @@ describe('a body', () => {
   test.each([
     ['with a mark', '\uFEFF'],
     ['without one', ''],
-  ])('in UTF-16 %s is refused with an error that names UTF-16', async (_, mark) => {
+  ])('in UTF-16 %s is refused with an error that names UTF-8', async (_, mark) => {
     const body = Buffer.from(`${mark}${JSON.stringify({ ...LOG, value: 'tée' })}\n`, 'utf16le');
     for (const order of [body, Buffer.from(body).swap16()])
       for (const headers of [{ 'content-type': 'application/json' }, NDJSON]) {
         const answer = await opened.fetch('/v1/log', { method: 'POST', body: order, headers });
-        expect(await answer.text()).toContain('this is UTF-16');
+        expect(await answer.text()).toMatch(/not (JSON in )?UTF-8/);
       }
     expect(opened.node.log).toEqual([]);
   });

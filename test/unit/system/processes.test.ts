@@ -1,4 +1,4 @@
-import { environmentOf, ownCommandLine, parentOf, processFile } from '../../../src/system/processes';
+import { environmentOf, parentOf, processFile } from '../../../src/system/processes';
 import { withLinuxFile } from '../../support/processes/linuxOnly';
 
 jest.mock('node:fs', () => {
@@ -13,11 +13,10 @@ jest.mock('node:fs', () => {
 const NOBODY = 2 ** 22 + 1;
 const withProc = withLinuxFile('/proc/self', 'reading the data of processes');
 
-withProc('on Linux the parent, the environment and the command line of a process are read', () => {
+withProc('on Linux the parent and the environment of a process are read', () => {
   expect(parentOf(process.pid)).toBe(process.ppid);
   expect(parentOf(process.ppid)).toBeGreaterThanOrEqual(0);
   expect(environmentOf(process.pid)?.some((variable) => variable.startsWith('PATH='))).toBe(true);
-  expect(ownCommandLine()?.includes('jest')).toBe(true);
   expect([parentOf(NOBODY), environmentOf(NOBODY)]).toEqual([0, null]);
 });
 
@@ -28,7 +27,5 @@ test('without /proc, only the parent of this process is known', () => {
     throw Object.assign(new Error('ENOENT'), { code: 'ENOENT' });
   });
   expect(parentOf(process.pid)).toBe(process.ppid);
-  expect([parentOf(1), environmentOf(1), ownCommandLine(), processFile(1, 'status')]).toEqual(
-    new Array(4).fill(null),
-  );
+  expect([parentOf(1), environmentOf(1), processFile(1, 'status')]).toEqual(new Array(3).fill(null));
 });

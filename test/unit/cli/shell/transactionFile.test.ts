@@ -43,11 +43,11 @@ test.each(['\u0001', 'v'])(
 );
 
 test.each([
-  ['is text in UTF-16', Buffer.from(MARK + TEXT, 'utf16le')],
-  ['is text in UTF-16', Buffer.from(TEXT, 'utf16le').swap16()],
+  ['is not UTF-8: see line 1', Buffer.from(MARK + TEXT, 'utf16le')],
+  ['UTF-8', Buffer.from(TEXT, 'utf16le').swap16()],
   ['is not UTF-8: see line 4', Buffer.from(TEXT, 'latin1')],
   ['is empty', '\n'],
-  ['see line 2, which has a comma before the closing bracket', '{\n"logs":[],\n}'],
+  ['line 3 column 1', '{\n"logs":[],\n}'],
   ['has "conditions" twice', '{"conditions":[{"key":"a","ifIndex":1}],"conditions":[]}'],
   ['more than 4096 fields, items or brackets', '['.repeat(5000)],
   ['must be a JSON object', '[]'],
