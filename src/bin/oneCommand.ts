@@ -33,9 +33,6 @@ export function commandProgram({ name, leading, args }: Call, shell: Shell): Pro
       parseOptions(leading, COMMAND_OPTIONS);
       const names = [...shownCommands(COMMANDS), ...PROGRAMS].map((each) => each.name);
       const isHelpOfKv = name === KV && parseOptions(args, COMMAND_OPTIONS).wantsHelp;
-      if (isPairCommand(name))
-        parseOptions(args, COMMAND_OPTIONS, 'put -- before a key or value that begins with a dash');
-      if (name === 'tail') parseOptions(args, COMMAND_OPTIONS, 'use tail [N] [--follow], or see tail --help');
       if (name !== undefined && !isCommand(name) && !isHelpOfKv) throw unknownCommand(name, names);
     },
     run: (values, words) =>

@@ -30,10 +30,8 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
     json &&= 'json' in program.options;
     checkNpm(program, listed, args, shell.env);
     program.check?.();
-    const { values, words, wantsHelp } = parseOptions(args, program.options);
+    const { values, words, wantsHelp } = parseOptions(args, program.options, program.takesWords === true);
     if (wantsHelp) return print({ lines: [program.help] }, shell);
-    if (words[0] !== undefined && program.takesWords !== true)
-      throw badArgument(`unexpected argument '${words[0]}': see ${name} --help`);
     const output = await program.run(values, words, shell, args);
     if (!json || !('result' in output)) return print(output, shell);
     return print(

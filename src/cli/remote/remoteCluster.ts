@@ -115,7 +115,7 @@ function certificatesIn(path: string): string {
   const found = textIn(path, source).match(CERTIFICATE);
   if (found === null)
     throw badArgument(
-      `${source} has no certificate: it must be in PEM format, with the line -----BEGIN CERTIFICATE-----`,
+      `${source} has no certificate: it must be PEM text in UTF-8, with the line -----BEGIN CERTIFICATE-----`,
     );
   try {
     return found.map((text) => new X509Certificate(Buffer.from(text, 'base64')).toString()).join('');

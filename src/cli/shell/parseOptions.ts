@@ -1,8 +1,7 @@
 /** Parses and checks the arguments of a program. */
 import { parseArgs } from 'node:util';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
-import { RequestError } from '../../errors';
-import { nearestName, spaceAdvice } from '../commands/suggestions';
+import { RequestError, toError } from '../../errors';
 
 /** Options by their names. --help shows each as `--name VALUE  help`. */
 export type Options = Readonly<Record<string, Option>>;
@@ -32,47 +31,23 @@ export type Values<O extends Options> = {
 export function parseOptions<O extends Options>(
   args: readonly string[],
   own: O,
-  unknownAdvice = 'see --help',
+  allowPositionals = true,
 ): { values: Values<O>; words: string[]; wantsHelp: boolean } {
-  const help = { type: 'boolean', short: 'h' } as const;
-  const options: Options = { ...own, help };
-  const { values, positionals, tokens } = parseArgs({
-    args: [...args],
-    options,
-    strict: false,
-    tokens: true,
-  });
-  const seen = new Set<string>();
-  for (const token of tokens) {
-    if (token.kind !== 'option') continue;
-    const { name, rawName, value, inlineValue } = token;
-    if (!Object.hasOwn(options, name)) {
-      const nearest = nearestOption(name, Object.keys(options));
-      const advice =
-        spaceAdvice(rawName) ?? (nearest === null ? unknownAdvice : `did you mean --${nearest}?`);
-      throw badArgument(`unknown option '${rawName}': ${advice}`);
-    }
-    if (options[name]?.type === 'boolean') {
-      if (value !== undefined) throw badArgument(`--${name} does not take a value`);
-      continue;
-    }
-    if (value === undefined) throw badArgument(`--${name} needs a value`);
-    if (!inlineValue && /^-./s.test(value))
-      throw badArgument(`--${name} needs a value: if it begins with a dash, write --${name}=VALUE`);
-    if (seen.has(name) && options[name]?.multiple !== true)
-      throw badArgument(`--${name} is given twice: give it once`);
-    seen.add(name);
+  const options = { ...own, help: { type: 'boolean', short: 'h' } } as Options;
+  let parsed;
+  try {
+    parsed = parseArgs({ args: [...args], options, allowPositionals, tokens: true });
+  } catch (thrown) {
+    throw badArgument(`${toError(thrown).message.replaceAll('\n', ' ').replace(/\.$/, '')}; see --help`);
   }
+  const seen = new Set<string>();
+  for (const token of parsed.tokens) {
+    if (token.kind !== 'option' || token.value === undefined || own[token.name]?.multiple === true) continue;
+    if (seen.has(token.name)) throw badArgument(`--${token.name} is given twice: give it once`);
+    seen.add(token.name);
+  }
+  const { values, positionals } = parsed;
   return { values: values as Values<O>, words: positionals, wantsHelp: 'help' in values };
-}
-
-/** Finds a similar option. nearestName expects underscores in names. */
-function nearestOption(name: string, names: readonly string[]): string | null {
-  const nearest = nearestName(
-    name,
-    names.map((each) => each.replaceAll('-', '_')),
-  );
-  return nearest?.replaceAll('_', '-') ?? null;
 }
 
 /** The arguments that may be options: those before `--`. */

@@ -99,8 +99,8 @@ test('--json prints the members in the format of a command’s answer', async ()
 const KEY_OF_DEMO = demoKeys()[0]?.publicKey ?? '';
 
 test.each([
-  ['members', ['all'], /members --help/],
-  ['members', ['--jason'], /did you mean --json/],
+  ['members', ['all'], /see --help/],
+  ['members', ['--jason'], /Unknown option '--jason'/],
   ['add_member', [], /^BAD_ARGUMENT: expected add_member ADDRESS/],
   ['add_member', [''], /tcp:\/\/HOST:PORT\/KEY/],
   ['add_member', ['tcp://10.0.0.4:2000'], /address has no key: .*tcp:\/\/HOST:PORT\/KEY/],

@@ -86,7 +86,7 @@ test.each([
   ['help kv', 0, 'from stdin'],
   ['kv delete -h', 0, '--if-index INDEX'],
   ['kv', 2, 'use one of kv put'],
-  ['kv put n -5', 2, 'put -- before'],
+  ['kv put n -5', 2, "after '--'"],
   ['kv --json get', 2, '{"command":"kv get","ok":false'],
   ['--if-index 1 add_log k v', 2, 'only works with kv put'],
 ])('at a shell, %s needs no node for the status %i and %j', async (words, status, text) => {

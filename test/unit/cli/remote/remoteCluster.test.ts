@@ -55,7 +55,7 @@ test('a token file with a byte-order mark and CRLF is read, and counts before MO
 });
 
 test.each([
-  ['UTF-16', () => fileWith(Buffer.from(`\uFEFF${SECRET}`, 'utf16le'))],
+  ['is not UTF-8', () => fileWith(Buffer.from(`\uFEFF${SECRET}`, 'utf16le'))],
   ['is empty', () => fileWith('\n')],
   ['other than a token', () => fileWith(`Bearer ${SECRET}`)],
   ['does not exist', () => SECRET],
@@ -77,7 +77,7 @@ describe('the file of --ca', () => {
   });
 
   test.each([
-    ['UTF-16', Buffer.from(pems.join(''), 'utf16le')],
+    ['in UTF-8', Buffer.from(pems.join(''), 'utf16le')],
     ['has no certificate', SECRET],
     ['damaged', '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----'],
   ])('is refused with "%s"', (cause, content) => {

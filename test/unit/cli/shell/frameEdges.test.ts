@@ -98,11 +98,7 @@ describe('an option', () => {
 
   test('takes a value that begins with a dash only after =', () => {
     expect(parse('--token-file=-a')).toEqual({ 'token-file': '-a' });
-    expect(() => parse('--token-file', '-a')).toThrow('--token-file=VALUE');
-  });
-
-  test('that is mistyped is suggested with its hyphen', () => {
-    expect(() => parse('--token-fil')).toThrow('did you mean --token-file?');
+    expect(() => parse('--token-file', '-a')).toThrow('--token-file=-XYZ');
   });
 
   test('after -- is an ordinary word', () => {

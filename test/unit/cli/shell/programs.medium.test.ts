@@ -37,11 +37,11 @@ describe.each(PROGRAMS)('$name', (listed) => {
   });
 
   test('refuses unknown options, and missing or surplus values and words', async () => {
-    expect(await run([name, '--hlp'])).toEqual(refusal("unknown option '--hlp': did you mean --help?"));
-    expect(await run([name, 'a'])).toEqual(program.takesWords ? RAN : refusal("unexpected argument 'a'"));
+    expect(await run([name, '--hlp'])).toEqual(refusal("Unknown option '--hlp'"));
+    expect(await run([name, 'a'])).toEqual(program.takesWords ? RAN : refusal("Unexpected argument 'a'"));
     for (const [option, { type }] of Object.entries(program.options))
       expect(await run([name, type === 'string' ? `--${option}` : `--${option}=1`])).toEqual(
-        refusal('a value'),
+        refusal('argument'),
       );
   });
 
@@ -158,7 +158,6 @@ test.each([
   ['kv put --ttl\u00a05s a b', 'U+00A0'],
   ['kv put --ttl 5s\u202fa b', 'U+202F'],
   ['add_log a\u00a0b', 'U+00A0'],
-  ['tail -f', '--follow'],
 ])('the error for "%s" at a shell names %s', async (line, cause) => {
   expect(await run(line.split(' '), { env: { DATA_DIR: temporaryFolder() } })).toEqual(refusal(cause));
 });

@@ -103,6 +103,6 @@ test('a flag may be repeated, and an option after add_log is no repetition', () 
 });
 
 test('of an unknown option and an unknown command, the first is reported', async () => {
-  expect((await runInProcess(['--nod', '1', 'info'])).stderr).toContain('did you mean --node?');
+  expect((await runInProcess(['--nod', '1', 'info'])).stderr).toContain('Unknown option');
   expect((await runInProcess(['bakup', '--all'])).stderr).toContain('did you mean backup?');
 });
