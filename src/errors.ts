@@ -93,9 +93,6 @@ export class RefusedInDoubtError extends RequestError {
 /**
  * Whether a push failed because a committed log has a higher index than the push's condition requires. No try
  * of the push is ever stored then.
- *
- * For earlier releases: TRIMMED does not count, because a leader of 0.4.0 or before may still store such a
- * push.
  */
 export function isConflict(failure: unknown, wanted: number | undefined): boolean {
   if (failure instanceof TransactionRefusedError) return failure.final;

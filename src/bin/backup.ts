@@ -59,7 +59,7 @@ export const program = defineProgram(USAGE, {
     const path = resolve(
       into === undefined ? oneFile(words, 'backup OUT') : oneFile([into], 'backup --into FOLDER'),
     );
-    // For earlier releases: scripts that have MOKKA_URL set rely on a local backup.
+    // Only --url makes a backup remote. MOKKA_URL does not.
     const node = url === undefined ? { directory: localDirectory(values, env) } : chosenNode(values, env);
     const extent = all ? 'all' : unconfirmed ? 'unconfirmed' : 'confirmed';
     const onProgress = (done: number, total: number): void => progress.count(done, total, 'entries');
@@ -153,8 +153,7 @@ function withoutLeader(
   const uncertain = all ? Math.max(0, lastIndex - held.committedIndex) : 0;
   const leftOut = all ? 0 : Math.max(0, held.index - lastIndex);
   const end = `last term ${lastTerm}, last index ${lastIndex}`;
-  // For earlier releases: without --all, programs take the rest of the line on stdout as the path. So nothing
-  // may follow the path there.
+  // Without --all, the line on stdout ends with the path, so that a script can take it from there.
   const doubt = all ? `; ${end}; ${uncertain} of the logs may never have been acknowledged` : '';
   const { lines, result, warnings } = backupOutput(head, made, `written to ${made}${doubt}`);
   if (!all && !json) warnings.unshift(end);

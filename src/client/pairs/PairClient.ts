@@ -149,7 +149,6 @@ export class PairClient implements Pairs<unknown> {
     const { prefix } = this.codec;
     calls.check('watch', options);
     const { key, deadline = calls.deadline } = options;
-    // For earlier releases: a key of null counts as missing.
     const keys = key == null ? { keyPrefix: prefix } : { key: this.codec.wholeKey(key) };
     const valid = new ValidPairs(this.codec, onInvalidOf('watch', options));
     const { signal } = stop;

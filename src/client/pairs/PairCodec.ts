@@ -56,10 +56,7 @@ export class PairCodec {
   }
 }
 
-/**
- * The fields of a pair that expires. For earlier releases: other pairs have none of them, since programs
- * compare whole results.
- */
+/** The fields of a pair that expires. Other pairs have none of them. */
 export function ttlOf({
   ttlMs,
   createdAt = 0,

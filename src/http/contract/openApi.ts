@@ -67,8 +67,8 @@ const PROBLEM_HEADERS = { 'Retry-After': 'with 503: seconds to wait before tryin
 /**
  * The OpenAPI 3.1 document of some routes.
  *
- * @param isMinimal whether the answers to writes may lack `log`. For earlier releases, that is a document of
- * its own: a program with generated types would no longer compile.
+ * @param isMinimal whether the answers to writes may lack `log`. That is a document of its own, so that
+ * generated types keep `log` required for all other programs.
  */
 export function openApi(routes: readonly Route[], version: string, isMinimal = false): Json {
   const paths: Record<string, Record<string, Json>> = {};

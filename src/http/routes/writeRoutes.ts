@@ -51,10 +51,7 @@ import { transactionIn, transactionOptions } from '../requests/transactionBody';
 import { keepOpenHeader } from './keepOpenHeader';
 import { roleHeader } from './roleHeader';
 
-/**
- * The headers that the lines of an ordered request may share. Earlier releases refuse them. So a client that
- * sends them never has its lines stored by a node that ignores their order.
- */
+/** The headers that the lines of an ordered request may share. */
 const SHARED_HEADERS: readonly string[] = ['mokka-session', 'mokka-since'];
 
 const APPEND_HEADERS = {
@@ -125,9 +122,8 @@ export const appendRoute: Route = {
 };
 
 /**
- * `POST /v1/transaction`: stores a transaction. `/v1/log` accepts the same body. For earlier releases, the
- * OpenAPI document describes that body only here: with two kinds of answers at one path, programs with
- * generated types would no longer compile.
+ * `POST /v1/transaction`: stores a transaction. `/v1/log` accepts the same body. The OpenAPI document
+ * describes that body only here, so that generated types have one kind of answer for each path.
  */
 export const transactionRoute: Route = {
   method: 'post',

@@ -106,7 +106,7 @@ export class Members implements Voters {
     return this.has(publicKey) || (this.isFileNewer && this.hasJoined(publicKey));
   }
 
-  /** Whether the store can save a register. A program's own store may be written for an earlier release. */
+  /** Whether the store can save a register. A program's own store need not. */
   get canChange(): boolean {
     return this.parts.store.setMemberRegister !== undefined;
   }

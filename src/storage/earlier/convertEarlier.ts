@@ -13,9 +13,7 @@ import { EarlierLog } from './EarlierLog';
 import { convertedIdentity, type EarlierMarker } from './EarlierMarker';
 import { findEarlierStore } from './findEarlierStore';
 
-/**
- * For earlier releases: this folder reads their data directories, and converts them to the current format.
- */
+/** For stored data: this folder reads the data directories of 0.1.0, and converts them. */
 
 /** The progress of a conversion. */
 export interface ConversionProgress {
