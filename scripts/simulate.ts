@@ -7,7 +7,7 @@ import { randomInt } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { parseArgs } from 'node:util';
 import { describeProgress, ProgressLine } from '../src/cli/process/ProgressLine';
-import { toError } from '../src/errors';
+import { toError } from '../src/shared/errors';
 import { MEMBERS_MAX } from '../src/limits';
 import { runClientSchedule } from '../test/simulation/client/ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from '../test/simulation/client/plants';

@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { takeNoArguments } from '../src/cli/shell/scriptUsage';
-import { toError } from '../src/errors';
+import { toError } from '../src/shared/errors';
 import { CHROMIUM } from './transcripts/chromium';
 import { transcriptsOf, withTranscripts, readPages } from './transcripts/pages';
 import { record } from './transcripts/record';

@@ -1,7 +1,7 @@
 /** The command line and the report that `npm run fuzz` and `npm run torture` share. */
 import { parseArgs } from 'node:util';
 import { ProgressLine } from '../src/cli/process/ProgressLine';
-import { toError } from '../src/errors';
+import { toError } from '../src/shared/errors';
 
 /** The largest seed. */
 const SEED_MAX = 2 ** 48;

@@ -4,7 +4,7 @@ import type { ServedNode } from './api';
 import { readListenAddress, type ListenAddress } from './config/members/listenAddress';
 import { NodeConsumers } from './consumers/NodeConsumers';
 import { unknownIdentity } from './entry/RestoredEnd';
-import { StartError } from './errors';
+import { StartError } from './shared/errors';
 import { leaveUncaught } from './mokka/NodeEvents';
 import { lowestVersionAt } from './mokka/members/ClusterLevel';
 import { warmUpVoting } from './mokka/MokkaNode';

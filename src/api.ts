@@ -1,4 +1,4 @@
-import type { ConsumerList } from './client/consumerStatus';
+import type { ConsumerList } from './shared/consumers/consumerStatus';
 import type {
   KeyOptions,
   LogHistory,
@@ -8,13 +8,13 @@ import type {
   NodePair as Pair,
   PairPage,
   Trimmed,
-} from './client/contract';
+} from './shared/contract';
 import type { Receipts } from './entry/Receipts';
 import type { Entry, LogEntry } from './entry/Entry';
 import type { PairWrite } from './entry/payload';
 import type { EntryExtent } from './entry/EntryExtent';
 import type { LogPoint } from './entry/LogPoint';
-import type { RequestError, TrimmedError } from './errors';
+import type { RequestError, TrimmedError } from './shared/errors';
 
 export type {
   KeyOptions,
@@ -27,7 +27,7 @@ export type {
   PassedConsumers,
   PeerInfo,
   Trimmed,
-} from './client/contract';
+} from './shared/contract';
 
 /**
  * One member of the cluster, as this node sees it. Some fields are known only to the leader, and a follower

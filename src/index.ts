@@ -30,7 +30,7 @@ export {
   TrimmedError,
   type RequestErrorCode,
   type StartErrorCode,
-} from './errors';
+} from './shared/errors';
 export type {
   Db,
   FollowOptions,

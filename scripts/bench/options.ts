@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { whyNpmTookOptions } from '../../src/cli/shell/npmOptions';
 import { quote } from '../../src/config/input/faults';
 import { escapeControls } from '../../src/text/escapeControls';
-import { StartError } from '../../src/errors';
+import { StartError } from '../../src/shared/errors';
 import { READERS_MAX, KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
 import { MiB } from '../../src/limits/bytes';
 

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { toError } from '../../src/errors';
+import { toError } from '../../src/shared/errors';
 
 /** Between two polls, ms: short beside the start of a server, and no load for it. */
 const POLL_MS = 50;

@@ -3,10 +3,11 @@ import { posix } from 'node:path';
 
 /** The folders and single files of src, the lowest first. Each may import only from those before it. */
 const LAYERS = [
+  ...within('shared', ['', 'consumers']),
   ...within('client', ['', 'arguments', 'answers', 'transports', 'nodes', 'appends', 'calls', 'reads']),
   ...within('client', ['locks/Moment', 'locks/HeldLock', 'pairs', 'transactions', 'locks']),
   ...within('client', ['LogClient', 'consumers', 'index']),
-  ...['errors', 'limits', 'text', 'system', 'collections', 'entry', 'api'],
+  ...['limits', 'text', 'system', 'collections', 'entry', 'api'],
   ...within('config', ['input', 'members', '']),
   ...within('http', ['page', 'answers', 'access', 'contract', 'requests', 'lines', 'routes', '']),
   ...within('storage', ['', 'directory', 'keys', 'segments', 'search', 'room', 'archive', 'journal']),
@@ -47,7 +48,7 @@ export function layerOf(file: string): number {
 export function faultOfImport(importer: string, imported: string): string | null {
   const isIn = (folder: string): boolean => imported.startsWith(`${folder}/`);
   if (importer.startsWith('src/')) {
-    if (importer.startsWith('src/client/') && !isIn('src/client'))
+    if (importer.startsWith('src/client/') && !isIn('src/client') && !isIn('src/shared'))
       return 'The client imports nothing of a node.';
     return layerOf(imported) > layerOf(importer)
       ? 'Nothing imports upward: see scripts/lint/layers.mts.'

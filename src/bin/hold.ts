@@ -9,7 +9,7 @@ import { defineProgram, type Output, type Shell } from '../cli/shell/Program';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { withEnding } from '../cli/transfer/transferErrors';
 import type { Lock, LogClient } from '../client';
-import { RequestError, toError } from '../errors';
+import { RequestError, toError } from '../shared/errors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../limits';
 import { HOLD_GRACE_MS, HOLD_TTL_MS_DEFAULT } from '../limits/hold';
 import { CommandSession } from '../system/CommandSession';

@@ -14,8 +14,8 @@ import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { importStream } from '../cli/transfer/importStream';
 import { PROGRESS_ENDING, ProgressFile } from '../cli/transfer/ProgressFile';
 import { withEnding } from '../cli/transfer/transferErrors';
-import { commandFor } from '../client/consumers/consumerErrors';
-import { RequestError } from '../errors';
+import { commandFor } from '../shared/consumers/consumerWords';
+import { RequestError } from '../shared/errors';
 import { TRANSFER_DEADLINE_MS } from '../limits';
 import { escapeControls } from '../text/escapeControls';
 

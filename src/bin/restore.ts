@@ -9,7 +9,7 @@ import { defineProgram, JSON_OPTION, type Output } from '../cli/shell/Program';
 import { restoreBackup, type RestoredBackup, type RestoredMembers } from '../storage/backup/restoreBackup';
 import { pathOf } from '../storage/backup/SeriesReader';
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';
-import { StartError } from '../errors';
+import { StartError } from '../shared/errors';
 import { MEMBERS_MAX } from '../limits';
 import { foundersOf } from '../config/members/clusterFingerprint';
 import { memberNumbers } from '../config/members/Member';

@@ -17,7 +17,7 @@ import { foundersOf } from '../config/members/clusterFingerprint';
 import { isDemoCluster } from '../config/members/demoCluster';
 import { KEY_FILE_MODE } from '../config/members/keyFile';
 import { CLUSTER_FILE_NAME } from '../config/writeCluster';
-import { StartError } from '../errors';
+import { StartError } from '../shared/errors';
 import { escapeControls } from '../text/escapeControls';
 import {
   SCOPES,

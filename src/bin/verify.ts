@@ -7,7 +7,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { badArgument } from '../cli/shell/parseOptions';
 import { defineProgram, type Output } from '../cli/shell/Program';
 import { programFailure, type ProgramFailure } from '../cli/shell/programFailure';
-import { FileError } from '../errors';
+import { FileError } from '../shared/errors';
 import { allSeries, type Series } from '../storage/backup/Series';
 import { MARKER_NAME } from '../storage/directory/MarkerFile';
 import { escapeControls } from '../text/escapeControls';

@@ -18,7 +18,7 @@ import { namedSession, randomSession } from './arguments/sessions';
 import { atCaller } from './atCaller';
 import { ClientCalls } from './calls/ClientCalls';
 import { TrimmedReads, type ClientMaker } from './calls/TrimmedReads';
-import { badArgument } from './clientErrors';
+import { badArgument } from '../shared/clientErrors';
 import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX } from './clientLimits';
 import type {
   Appended,
@@ -28,16 +28,12 @@ import type {
   EntriesOptions,
   FollowOptions,
   HistoryOptions,
-  LogEntry,
-  LogHistory,
-  LogPage,
   NewLog,
-  NodeInfo,
   RequestOptions,
   ScanOptions,
-  Trimmed,
   TrimOptions,
 } from './contract';
+import type { LogEntry, LogHistory, LogPage, NodeInfo, Trimmed } from '../shared/contract';
 import { DISPOSE } from './dispose';
 import { Locks } from './locks/Locks';
 import { BusyNodes } from './nodes/BusyNodes';
@@ -49,7 +45,7 @@ import { PairClient } from './pairs/PairClient';
 import { PairCodec } from './pairs/PairCodec';
 import { historyIn } from './reads/LogPages';
 import { followLogs, readPage, scanLogs } from './reads/readers';
-import { PAGE_LOGS_DEFAULT } from './sharedLimits';
+import { PAGE_LOGS_DEFAULT } from '../shared/limits';
 import type { Transaction, TransactionOptions, TransactionResult } from './transactionContract';
 import { Transactions } from './transactions/Transactions';
 import { fetchTransport } from './transports/fetchTransport';

@@ -1,4 +1,4 @@
-import { ForbiddenKeyError, RequestError } from './clientErrors';
+import { ForbiddenKeyError, RequestError } from '../shared/clientErrors';
 import { CLIENT_SHOWN_KEY_LENGTH_MAX } from './clientLimits';
 import { joinParts, partsOf, withParts } from './errorParts';
 

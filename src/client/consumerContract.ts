@@ -1,6 +1,7 @@
 /** The types of `consume` and `consumeBatches`, which docs/consumers.md describes. */
-import type { RequestError } from './clientErrors';
-import type { LogEntry, LogStart, RequestOptions } from './contract';
+import type { RequestError } from '../shared/clientErrors';
+import type { LogStart, RequestOptions } from './contract';
+import type { LogEntry } from '../shared/contract';
 import type { Codec } from './pairContract';
 import type { Transaction } from './transactionContract';
 

@@ -2,7 +2,7 @@
  * An error's message has the form `cause; outcome: advice`. Its parts are kept beside the error, so that a
  * caller can replace one. "Nothing was stored" is true for one write, but not for the import around it.
  */
-import { RequestError, type RequestErrorCode } from './clientErrors';
+import { RequestError, type RequestErrorCode } from '../shared/clientErrors';
 
 export interface ErrorParts {
   /** The node that the cause is about. */

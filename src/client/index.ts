@@ -1,16 +1,16 @@
 /** `mokka-cluster/client`: the log of a cluster over HTTP, for any program. It contains no code of a node. */
-import { badArgument } from './clientErrors';
+import { badArgument } from '../shared/clientErrors';
 import type { ConnectArguments } from './contract';
 import { LogClient } from './LogClient';
 
 export {
-  AppendManyError,
   ConditionFailedError,
   ForbiddenKeyError,
   RequestError,
   TrimmedError,
   type RequestErrorCode,
-} from './clientErrors';
+} from '../shared/clientErrors';
+export { AppendManyError } from './clientErrors';
 export type {
   BatchContext,
   BatchHandler,
@@ -37,7 +37,12 @@ export {
   skipTrimmedEvents,
 } from './consumers/operations';
 export { RetryLater, type RetryLaterOptions } from './consumers/RetryLater';
-export type { ConsumerList, ConsumerStatus, FailingEvent, OldestEvent } from './consumerStatus';
+export type {
+  ConsumerList,
+  ConsumerStatus,
+  FailingEvent,
+  OldestEvent,
+} from '../shared/consumers/consumerStatus';
 export type {
   Appended,
   AppendManyOptions,
@@ -46,23 +51,25 @@ export type {
   EntriesOptions,
   FollowOptions,
   HistoryOptions,
+  LogStart,
+  NewLog,
+  RequestOptions,
+  ScanOptions,
+  TrimOptions,
+} from './contract';
+export type {
   KeyOptions,
   LogEntry,
   LogHistory,
   LogPage,
-  LogStart,
   Membership,
-  NewLog,
   NodeInfo,
   PairWrite,
   PassedConsumers,
   PeerInfo,
-  RequestOptions,
-  ScanOptions,
   TransactionRange,
   Trimmed,
-  TrimOptions,
-} from './contract';
+} from '../shared/contract';
 export { keepHolding } from './locks/keepHolding';
 export { LogClient } from './LogClient';
 export type {

@@ -1,6 +1,7 @@
 /** The types of `log.kv`, which docs/pairs.md describes. */
-import type { RequestError } from './clientErrors';
-import type { AppendOptions, LogEntry, RequestOptions } from './contract';
+import type { RequestError } from '../shared/clientErrors';
+import type { AppendOptions, RequestOptions } from './contract';
+import type { LogEntry } from '../shared/contract';
 
 /** Converts values to strings, and back. The global `JSON` is a codec. */
 export interface Codec<Value> {

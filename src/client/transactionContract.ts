@@ -1,5 +1,6 @@
 /** The types of `log.transaction`, which docs/transactions.md describes. */
-import type { LogEntry, RequestOptions } from './contract';
+import type { RequestOptions } from './contract';
+import type { LogEntry } from '../shared/contract';
 import type { Codec, Lock, Pair, PutOptions } from './pairContract';
 
 /**

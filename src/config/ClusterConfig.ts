@@ -1,6 +1,6 @@
 import { dirname, join, resolve } from 'node:path';
 import type { ChangedCluster, Retain } from '../api';
-import { StartError } from '../errors';
+import { StartError } from '../shared/errors';
 import { escapeControls } from '../text/escapeControls';
 import { DEFAULT_SETTINGS, readClusterFile } from './clusterFile';
 import { demoKeys, demoMembers, isDemoKey } from './members/demoCluster';

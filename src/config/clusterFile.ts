@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { ChangedCluster, Retain } from '../api';
-import type { StartError } from '../errors';
+import type { StartError } from '../shared/errors';
 import {
   ELECTION_TIMEOUT_HEARTBEATS_MIN,
   ELECTION_TIMEOUT_MS_MAX,

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { StartError, toError } from '../errors';
+import { StartError, toError } from '../shared/errors';
 import { escapeControls } from '../text/escapeControls';
 import { ADDRESS_ALLOWED, readClusterFile } from './clusterFile';
 import { quote } from './input/faults';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { StartError, toError } from '../errors';
+import { StartError, toError } from '../shared/errors';
 import { escapeControls } from '../text/escapeControls';
 import { formatKeyFile, KEY_FILE_MODE, keyFileName } from './members/keyFile';
 import type { NodeKeys } from './members/keyPair';

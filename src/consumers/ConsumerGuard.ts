@@ -1,7 +1,7 @@
 import type { PassedConsumers } from '../api';
-import { theConsumer } from '../client/consumers/consumerErrors';
-import { CONSUMERS_PREFIX } from '../client/consumers/records';
-import { RequestError } from '../errors';
+import { theConsumer } from '../shared/consumers/consumerWords';
+import { CONSUMERS_PREFIX } from '../shared/consumers/records';
+import { RequestError } from '../shared/errors';
 import { NEEDED_AGE_MS_MAX } from '../limits/consumers';
 import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
 import { noSuchLog } from '../mokka/requests/TrimRequests';

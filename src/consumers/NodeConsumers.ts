@@ -1,11 +1,11 @@
 import type { ConsumerApi, ConsumerSelection } from '../api';
-import { describeFault, noSuchConsumer } from '../client/consumers/consumerErrors';
-import { FAILING_KEYS_MAX } from '../client/consumers/consumerLimits';
-import { CONSUMERS_PREFIX, isName, recordPrefixOf, type RecordFault } from '../client/consumers/records';
-import type { SavedConsumer } from '../client/consumers/SavedConsumer';
-import type { ConsumerList, ConsumerStatus, FailingEvent } from '../client/consumerStatus';
+import { describeFault, noSuchConsumer } from '../shared/consumers/consumerWords';
+import { FAILING_KEYS_MAX } from '../shared/consumers/recordLimits';
+import { CONSUMERS_PREFIX, isName, recordPrefixOf, type RecordFault } from '../shared/consumers/records';
+import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
+import type { ConsumerList, ConsumerStatus, FailingEvent } from '../shared/consumers/consumerStatus';
 import { logParts } from '../entry/Entry';
-import { RequestError } from '../errors';
+import { RequestError } from '../shared/errors';
 import {
   CONSUMER_LISTS_MAX,
   COUNT_WAIT_MS,

@@ -1,5 +1,5 @@
-import { keyHashOf } from '../client/consumers/keyHash';
-import type { SavedConsumer } from '../client/consumers/SavedConsumer';
+import { keyHashOf } from '../shared/consumers/keyHash';
+import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
 import { EARLIER_COUNT_MS_MAX, WAITING_EVENTS_MAX } from '../limits/consumers';
 import { hasAge } from './hasAge';
 

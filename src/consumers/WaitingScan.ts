@@ -1,5 +1,5 @@
-import { RESERVED_PREFIX } from '../client/consumers/records';
-import type { SavedConsumer } from '../client/consumers/SavedConsumer';
+import { RESERVED_PREFIX } from '../shared/consumers/records';
+import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
 import { PrefixMap } from '../collections/PrefixMap';
 import { entryPairWrite, KEY_AT, keyEnd, type Entry } from '../entry/Entry';
 import {

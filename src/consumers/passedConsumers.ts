@@ -1,8 +1,8 @@
 /** Finds and names the consumers that a trim passes. */
 import type { PassedConsumers } from '../api';
-import { theConsumer } from '../client/consumers/consumerErrors';
-import { CONSUMERS_PREFIX } from '../client/consumers/records';
-import { RequestError } from '../errors';
+import { theConsumer } from '../shared/consumers/consumerWords';
+import { CONSUMERS_PREFIX } from '../shared/consumers/records';
+import { RequestError } from '../shared/errors';
 import { NAMED_CONSUMERS_MAX, PASSED_WAIT_MS } from '../limits/consumers';
 import { waitAtMost } from '../system/waitAtMost';
 import { readConsumers, type Reads } from './readConsumers';

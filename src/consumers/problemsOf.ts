@@ -1,7 +1,7 @@
-import { commandFor, faultAdvice } from '../client/consumers/consumerErrors';
-import { FAILING_KEYS_MAX } from '../client/consumers/consumerLimits';
-import type { RecordFault } from '../client/consumers/records';
-import type { ConsumerStatus } from '../client/consumerStatus';
+import { commandFor, faultAdvice } from '../shared/consumers/consumerWords';
+import { FAILING_KEYS_MAX } from '../shared/consumers/recordLimits';
+import type { RecordFault } from '../shared/consumers/records';
+import type { ConsumerStatus } from '../shared/consumers/consumerStatus';
 import { STUCK_MS } from '../limits/consumers';
 
 /** A consumer's troubles, the worst first, each with its way out. */

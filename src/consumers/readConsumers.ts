@@ -1,5 +1,5 @@
 import type { Pair, PairReader } from '../api';
-import { SavedConsumer } from '../client/consumers/SavedConsumer';
+import { SavedConsumer } from '../shared/consumers/SavedConsumer';
 import { RECORDS_A_PAGE } from '../limits/consumers';
 
 export interface Reads {

@@ -1,4 +1,4 @@
-import { RequestError } from '../client/clientErrors';
+import { RequestError } from '../shared/clientErrors';
 import { LogClient } from '../client/LogClient';
 import type { TCPMokka } from '../TCPMokka';
 import type { Input } from '../node/leave';

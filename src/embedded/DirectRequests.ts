@@ -1,4 +1,4 @@
-import type { RequestError } from '../client/clientErrors';
+import type { RequestError } from '../shared/clientErrors';
 import { CLIENT_IDLE_MS } from '../client/clientLimits';
 import { partsOf, requestError } from '../client/errorParts';
 import { Endpoints } from '../client/nodes/Endpoints';

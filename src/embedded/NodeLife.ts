@@ -1,4 +1,4 @@
-import { RequestError, StartError, toError } from '../errors';
+import { RequestError, StartError, toError } from '../shared/errors';
 import { runtimeAdvice } from '../system/runtime';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import type * as Logging from '../cli/process/logging';
 import { Stderr } from '../cli/process/Stderr';
-import { StartError } from '../errors';
+import { StartError } from '../shared/errors';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 import { errorOf } from '../system/systemErrors';
 

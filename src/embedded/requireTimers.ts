@@ -1,5 +1,5 @@
 import { randomFill } from 'node:crypto';
-import { StartError } from '../errors';
+import { StartError } from '../shared/errors';
 import { TIMERS_CHECK_MS, TIMERS_CHECK_TURNS } from '../limits';
 
 /**

@@ -4,7 +4,7 @@ import type { ConnectOptions } from '../client/contract';
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';
 import { LOG_LEVELS, type LogLevel } from '../config/environment';
 import { badConfig, strictFields, toFaults, type Fault } from '../config/input/faults';
-import { StartError } from '../errors';
+import { StartError } from '../shared/errors';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 
 /** The options of `connect` that `node.log` has too. */

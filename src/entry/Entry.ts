@@ -1,5 +1,5 @@
-import type { LogEntry, TransactionRange } from '../client/contract';
-import { MalformedEntryError } from '../errors';
+import type { LogEntry, TransactionRange } from '../shared/contract';
+import { MalformedEntryError } from '../shared/errors';
 import { checkCopy, decodeCopy, hasPairWithTtl, TTL_BYTES, type StoredPair } from './copy';
 import { GENESIS_HASH, HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES, type LogPoint } from './LogPoint';
 import { readNumber, writeNumber } from './numbers';

@@ -1,4 +1,4 @@
-import { MalformedEntryError } from '../errors';
+import { MalformedEntryError } from '../shared/errors';
 
 /** Length of an entry's hash, bytes. */
 export const HASH_BYTES = 32;

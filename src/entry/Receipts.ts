@@ -1,7 +1,7 @@
 import { buildEntry, entryHash, entryPushId, type Entry } from './Entry';
 import { readSession, writeSession, type PushId } from './payload';
 import { HASH_BYTES, NUMBER_BYTES, type LogPoint, type PushedEntry } from './LogPoint';
-import { invariant, MalformedEntryError } from '../errors';
+import { invariant, MalformedEntryError } from '../shared/errors';
 import { REMEMBERED_PUSHES_MAX } from '../limits/log';
 
 /**

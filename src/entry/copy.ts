@@ -1,5 +1,5 @@
-import { isTtl, KEY_BYTES_MAX } from '../client/sharedLimits';
-import { MalformedEntryError } from '../errors';
+import { isTtl, KEY_BYTES_MAX } from '../shared/limits';
+import { MalformedEntryError } from '../shared/errors';
 import { VALUE_BYTES_MAX } from '../limits/log';
 import { NUMBER_BYTES } from './LogPoint';
 

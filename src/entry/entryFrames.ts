@@ -1,5 +1,5 @@
 import { ENTRY_BYTES_MAX, ENTRY_BYTES_MIN, parseEntry, type Entry } from './Entry';
-import { MalformedEntryError } from '../errors';
+import { MalformedEntryError } from '../shared/errors';
 import { writeUint32 } from './numbers';
 
 /** The size in bytes of each entry's length prefix. */

@@ -2,9 +2,9 @@
  * The payload of a log: the bytes of one push. They are the same in a message to the leader, and in the
  * entry.
  */
-import type { PairWrite } from '../client/contract';
-import { KEY_BYTES_MAX } from '../client/sharedLimits';
-import { RequestError, MalformedEntryError } from '../errors';
+import type { PairWrite } from '../shared/contract';
+import { KEY_BYTES_MAX } from '../shared/limits';
+import { RequestError, MalformedEntryError } from '../shared/errors';
 import { VALUE_BYTES_MAX } from '../limits/log';
 import { checkTtl, TTL_BYTES } from './copy';
 import { readHalf, readNumber, writeNumber, writeUint32 } from './numbers';

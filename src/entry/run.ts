@@ -2,8 +2,8 @@
  * A run: the consecutive entries of one transaction. A node's Raft log never ends inside a run, and neither
  * does a message or a journal record.
  */
-import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../client/sharedLimits';
-import { MalformedEntryError } from '../errors';
+import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../shared/limits';
+import { MalformedEntryError } from '../shared/errors';
 import { RUN_ENTRY_BYTES_OWN, runOf, type Entry } from './Entry';
 import { payloadId, payloadPairBytes, payloadRun } from './payload';
 import { LENGTH_BYTES } from './entryFrames';

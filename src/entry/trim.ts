@@ -1,5 +1,5 @@
 import { decodePoint, encodePoint, IDENTITY_BYTES, POINT_BYTES, type LogPoint } from './LogPoint';
-import { MalformedEntryError } from '../errors';
+import { MalformedEntryError } from '../shared/errors';
 
 /** The content of a trim's entry: all entries up to and including the floor are removed from the log. */
 export interface Trim {

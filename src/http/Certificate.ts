@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { Server } from 'node:https';
 import { createSecureContext } from 'node:tls';
-import { StartError, toError } from '../errors';
+import { StartError, toError } from '../shared/errors';
 import { escapeControls } from '../text/escapeControls';
 import { CERTIFICATE_SOON_MS, TOKENS_POLL_MS } from '../limits/http';
 import { WatchedFiles } from './access/WatchedFiles';

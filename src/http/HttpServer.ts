@@ -9,7 +9,7 @@ import {
 import type { AddressInfo, Socket } from 'node:net';
 import { createServer as createHttpsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
-import { RequestError } from '../errors';
+import { RequestError } from '../shared/errors';
 import { notBound } from '../system/systemErrors';
 import {
   HTTP_BACKLOG,

@@ -1,4 +1,4 @@
-import { RequestError } from '../errors';
+import { RequestError } from '../shared/errors';
 import { StatusError } from './answers/problemAnswer';
 import type { Route } from './contract/Route';
 import type { Allowed } from './access/Origins';

@@ -17,7 +17,7 @@ import type {
   StoredLogs,
   TransactionApi,
 } from '../api';
-import { InvariantError } from '../errors';
+import { InvariantError } from '../shared/errors';
 import { ConfinedKeys } from './access/ConfinedKeys';
 import type { RouteContext } from './contract/Route';
 

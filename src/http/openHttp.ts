@@ -1,6 +1,6 @@
 import { isLoopback } from '../config/members/Member';
 import type { HttpSettings } from '../config/HttpSettings';
-import { StartError } from '../errors';
+import { StartError } from '../shared/errors';
 import { HTTP_UNREAD_BYTES_MAX } from '../limits/http';
 import { STOP_ANSWERS_MS_MAX } from '../limits';
 import { claimPort, offerPort } from '../system/offeredPorts';

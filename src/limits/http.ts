@@ -3,7 +3,7 @@
  * the other files of this folder.
  */
 
-import { TRANSACTION_BYTES_MAX } from '../client/sharedLimits';
+import { TRANSACTION_BYTES_MAX } from '../shared/limits';
 import { KiB, MiB } from './bytes';
 
 /**

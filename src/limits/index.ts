@@ -5,7 +5,7 @@
  * Code that runs for each entry or packet imports the topic's file. A re-export compiles to a getter, which
  * V8 does not optimise.
  */
-export * from '../client/sharedLimits';
+export * from '../shared/limits';
 export * from './config';
 export * from './log';
 export * from './pairs';

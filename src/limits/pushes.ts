@@ -1,6 +1,6 @@
 /** Pushes, from the call at any node to the answer. */
 
-import { TRANSACTION_CONDITIONS_MAX } from '../client/sharedLimits';
+import { TRANSACTION_CONDITIONS_MAX } from '../shared/limits';
 import { KiB, MiB } from './bytes';
 
 /**

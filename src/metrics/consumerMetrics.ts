@@ -1,4 +1,4 @@
-import type { ConsumerList, ConsumerStatus } from '../client/consumerStatus';
+import type { ConsumerList, ConsumerStatus } from '../shared/consumers/consumerStatus';
 import { MS_PER_S, type SnapshotMetrics } from './SnapshotMetrics';
 
 /** The part of a snapshot with the consumers; null for a node that does not report them. */

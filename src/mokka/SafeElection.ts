@@ -6,7 +6,7 @@ import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
 import { PacketModel } from 'mokka/dist/consensus/models/PacketModel';
 import type { ChangedCluster, MemberProgram } from '../api';
 import { DurationCounts } from '../collections/DurationCounts';
-import { InvariantError, StartError, toError } from '../errors';
+import { InvariantError, StartError, toError } from '../shared/errors';
 import { MEMBERS_MAX, SLEEP_MS_MAX, TICK_MS_MAX, SLOW_WRITE_MS_MAX } from '../limits';
 import type { LogStore } from '../storage/LogStore';
 import { runningRelease } from '../system/packageVersion';

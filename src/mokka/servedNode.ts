@@ -6,7 +6,7 @@ import type {
   TransactionApi,
   TransactionOptions,
 } from '../api';
-import { toError } from '../errors';
+import { toError } from '../shared/errors';
 import { PUSH_DEADLINE_MS } from '../limits/pushes';
 import type { MemberRequests } from './changes/MemberRequests';
 import type { AddCounts } from './pushes/AddCounts';

@@ -1,7 +1,7 @@
 import { openCommandSocket, type CommandSocketOptions } from '../cli/socket/openCommandSocket';
 import type { NodeConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
-import { StartError } from '../errors';
+import { StartError } from '../shared/errors';
 import { openHttp, type OpenHttp, pageLine } from '../http/openHttp';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 import type { TCPMokka } from '../TCPMokka';

@@ -1,4 +1,4 @@
-import { invariant } from '../errors';
+import { invariant } from '../shared/errors';
 import type { LogPoint } from '../entry/LogPoint';
 import { countLeading } from './countLeading';
 

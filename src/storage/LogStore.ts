@@ -5,7 +5,7 @@ import type { EntryExtent } from '../entry/EntryExtent';
 import type { LogPoint } from '../entry/LogPoint';
 import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
-import type { StartError } from '../errors';
+import type { StartError } from '../shared/errors';
 import type { MemberRegister } from './MemberRegister';
 
 /** The level of a cluster that has pairs. A store saves it before its first put, delete or copy. */

@@ -1,4 +1,4 @@
-import { invariant } from '../errors';
+import { invariant } from '../shared/errors';
 import { KEY_STEP_ENTRIES } from '../limits/reads';
 import { EmptyEntries } from './EmptyEntries';
 import { entryHash, entryHashHex, EntryKind, hasKey, parseEntry, type Entry } from '../entry/Entry';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { StartError } from '../errors';
+import { StartError } from '../shared/errors';
 import type { ReadableFile } from './StoreDisk';
 
 /**

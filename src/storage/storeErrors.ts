@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { StartError, FileError, InvariantError, toError } from '../errors';
+import { StartError, FileError, InvariantError, toError } from '../shared/errors';
 import { lacksDescriptors } from '../system/systemErrors';
 
 /**

@@ -1,5 +1,5 @@
-import { IDENTITY } from '../client/arguments/checkArguments';
-import { invariant } from '../errors';
+import { IDENTITY } from '../shared/contract';
+import { invariant } from '../shared/errors';
 import { EntryKind, entryHash, followsHash, isPlainLog, isRunOrTtl, type Entry } from '../entry/Entry';
 import { GENESIS, type LogPoint } from '../entry/LogPoint';
 import { continuesRun, endsRun, runEnd } from '../entry/run';

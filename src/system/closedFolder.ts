@@ -1,6 +1,6 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { toError } from '../errors';
+import { toError } from '../shared/errors';
 import { errorOf } from './systemErrors';
 
 /**

@@ -11,7 +11,7 @@ import { lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { toError } from '../errors';
+import { toError } from '../shared/errors';
 import { PORT_LEFT_MS_MAX } from '../limits';
 import { isPrivate } from './files';
 import { errorOf } from './systemErrors';

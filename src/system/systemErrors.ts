@@ -1,6 +1,6 @@
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
-import { StartError, toError } from '../errors';
+import { StartError, toError } from '../shared/errors';
 import { escapeControls } from '../text/escapeControls';
 
 /** Whether an error of the system says that this process, or its machine, has no free file descriptor. */

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { StartError, toError } from '../errors';
+import { StartError, toError } from '../shared/errors';
 import type { SocketKind } from './SocketKind';
 import { unshared } from './unshared';
 

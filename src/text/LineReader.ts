@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { RequestError } from '../errors';
+import { RequestError } from '../shared/errors';
 import { LINE_BYTES_MAX } from '../limits/prompt';
 
 const LINE_FEED = 0x0a;

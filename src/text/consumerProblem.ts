@@ -1,4 +1,4 @@
-import type { ConsumerList } from '../client/consumerStatus';
+import type { ConsumerList } from '../shared/consumers/consumerStatus';
 
 /** The line of `status` about consumers that have trouble; undefined if none has. */
 export function consumerProblem({ consumers }: ConsumerList): string | undefined {

@@ -1,4 +1,4 @@
-import { ProtocolError } from '../errors';
+import { ProtocolError } from '../shared/errors';
 
 const VERSION = 1;
 const META_BYTES = 1;

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { SecureContext, TLSSocket } from 'node:tls';
 import { ReqSocket } from './axonSockets';
-import { ProtocolError } from '../errors';
+import { ProtocolError } from '../shared/errors';
 import {
   ANSWER_MS_MAX,
   CONNECT_MS_MAX,

@@ -3,7 +3,7 @@ import type { SecureContextOptions } from 'node:tls';
 import { once } from 'node:events';
 import { LISTEN_VARIABLES, type ListenAddress } from '../config/members/listenAddress';
 import { formatAddress } from '../config/members/Member';
-import { type StartError, toError } from '../errors';
+import { type StartError, toError } from '../shared/errors';
 import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits/connections';
 import { cannotListen, notBound, type ListenAdvice } from '../system/systemErrors';
 import { claimPort } from '../system/offeredPorts';

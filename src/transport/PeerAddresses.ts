@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { NAME_LOOKUP_PAUSE_MS, NAME_UNRESOLVED_REPORT_MS } from '../limits/connections';
-import { toError } from '../errors';
+import { toError } from '../shared/errors';
 import type { NameLookup } from './nameLookup';
 
 /**

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
-import { ProtocolError, toError } from '../errors';
+import { ProtocolError, toError } from '../shared/errors';
 import {
   ANSWER_BYTES_WAITING_MAX,
   ANSWERS_WAITING_MAX,

@@ -1,4 +1,4 @@
-import { ProtocolError } from '../errors';
+import { ProtocolError } from '../shared/errors';
 import { ANSWER_PACKETS_MAX } from '../limits/connections';
 import { writeUint32 } from '../entry/numbers';
 

@@ -1,6 +1,6 @@
 import type { ClusterName } from '../api';
 import { isUnknownIdentity, mayBeSameCluster } from '../entry/RestoredEnd';
-import { ProtocolError } from '../errors';
+import { ProtocolError } from '../shared/errors';
 
 /**
  * The highest version of the protocol between nodes that this release supports. A link uses the highest

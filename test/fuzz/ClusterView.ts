@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../src/errors';
+import { ProtocolError } from '../../src/shared/errors';
 import { decodeElectionPacket, isElectionPacket } from '../../src/mokka/messages/ElectionPacket';
 import { decodeLogMessage } from '../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../src/transport/hello';

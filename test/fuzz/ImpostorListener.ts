@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { TLSSocket, type SecureContext } from 'node:tls';
-import { ProtocolError } from '../../src/errors';
+import { ProtocolError } from '../../src/shared/errors';
 import { FRAME_BYTES_MAX } from '../../src/limits';
 import { decodeRequest, encodeAnswer, encodeFrame } from '../../src/transport/frames';
 import { FrameParser } from '../../src/transport/FrameParser';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { ProtocolError } from '../../src/errors';
+import { ProtocolError } from '../../src/shared/errors';
 import { ANSWER_PACKETS_MAX, FRAME_BYTES_MAX } from '../../src/limits';
 import { decodeElectionPacket, isElectionPacket, PacketType } from '../../src/mokka/messages/ElectionPacket';
 import { decodeLogMessage } from '../../src/mokka/messages/codec';

@@ -1,5 +1,5 @@
 import { clusterNameOf } from '../../src/config/members/clusterFingerprint';
-import { toError } from '../../src/errors';
+import { toError } from '../../src/shared/errors';
 import { helloOf, type Hello } from '../../src/transport/hello';
 import { makeNodeCertificate, signingPart } from '../../src/transport/tls/NodeCertificate';
 import { Cluster } from '../support/cluster/Cluster';

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { toError } from '../../src/errors';
+import { toError } from '../../src/shared/errors';
 import type { LogEntry } from '../../src/entry/Entry';
 import { until } from '../support/until';
 import { Recorder } from '../support/cluster/checks/Recorder';

@@ -1,5 +1,5 @@
 import * as client from '../../src/client';
-import * as library from '../../src/errors';
+import * as library from '../../src/shared/errors';
 
 const KINDS = ['RequestError', 'ConditionFailedError', 'TrimmedError'] as const;
 

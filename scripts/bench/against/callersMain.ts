@@ -1,5 +1,5 @@
 /** The process of one side's clients. It takes the steps that the bench sends, and ends with it. */
-import { toError } from '../../../src/errors';
+import { toError } from '../../../src/shared/errors';
 import { connectShipped } from '../clients/mokka';
 import { Payloads } from '../load/requests';
 import { Callers } from './Callers';

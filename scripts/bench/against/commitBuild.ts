@@ -2,7 +2,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { quote } from '../../../src/config/input/faults';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { ROOT } from '../cluster/BenchNode';
 import type { Run } from '../Run';
 

@@ -1,4 +1,4 @@
-import { toError } from '../../../src/errors';
+import { toError } from '../../../src/shared/errors';
 import { toLibraryNode, type FromLibraryNode } from '../cluster/libraryMessages';
 import type { Client } from './Client';
 import { ClientLoad } from './ClientLoad';

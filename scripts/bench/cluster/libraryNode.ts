@@ -7,7 +7,7 @@ import { ConversionLog } from '../../../src/cli/process/ConversionLog';
 import { createNodeLogger } from '../../../src/cli/process/logging';
 import { ProcessLife } from '../../../src/cli/process/ProcessLife';
 import { readConfig } from '../../../src/config/ClusterConfig';
-import { toError } from '../../../src/errors';
+import { toError } from '../../../src/shared/errors';
 import { tuneForLoad } from '../../../src/node/tuneForLoad';
 import { openStore } from '../../../src/storage/durable/openStore';
 import { TCPMokka } from '../../../src/TCPMokka';

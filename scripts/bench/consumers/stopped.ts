@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LogClient } from '../../../src/client';
-import { formatRecord, recordKeysOf } from '../../../src/client/consumers/records';
-import type { ConsumerList } from '../../../src/client/consumerStatus';
+import { formatRecord, recordKeysOf } from '../../../src/shared/consumers/records';
+import type { ConsumerList } from '../../../src/shared/consumers/consumerStatus';
 import { HOST } from '../clients/Client';
 import type { BenchCluster } from '../cluster/BenchCluster';
 import { servedCluster } from '../cluster/servedCluster';

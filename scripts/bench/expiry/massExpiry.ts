@@ -1,4 +1,4 @@
-import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../../../src/client/sharedLimits';
+import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../../../src/shared/limits';
 import { SERVES_WITHIN_MS } from '../cluster/BenchCluster';
 import { servedCluster, type ServedCluster } from '../cluster/servedCluster';
 import { repeat } from '../load/calls';

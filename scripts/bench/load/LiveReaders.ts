@@ -1,5 +1,5 @@
 import type { LogClient } from '../../../src/client';
-import { toError } from '../../../src/errors';
+import { toError } from '../../../src/shared/errors';
 
 /** The part of the client that a reader uses. */
 export type Follows = Pick<LogClient, 'follow'>;

@@ -8,7 +8,7 @@ import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { isDemoCluster } from '../../config/members/demoCluster';
 import { foundersOf } from '../../config/members/clusterFingerprint';
 import { updatedClusterFile } from '../../config/updatedClusterFile';
-import type { StartError } from '../../errors';
+import type { StartError } from '../../shared/errors';
 
 /** Mode of a new file. It has no secrets. */
 const SHARED_FILE_MODE = 0o644;

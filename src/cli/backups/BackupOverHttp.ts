@@ -1,18 +1,13 @@
-import {
-  answerOf,
-  noAnswer,
-  parse,
-  refusalOf,
-  unreachable,
-  type NodeAnswer,
-} from '../../client/answers/answers';
-import { Fault, RequestError } from '../../client/clientErrors';
+import { answerOf, noAnswer, refusalOf, unreachable, type NodeAnswer } from '../../client/answers/answers';
+import { parse } from '../../shared/shapes';
+import { RequestError } from '../../shared/clientErrors';
+import { Fault } from '../../client/clientErrors';
 import { Deadline } from '../../client/nodes/Deadline';
 import type { HttpRequest } from '../../client/transports/HttpRequest';
-import { ENTRIES_TYPE } from '../../client/transports/Transport';
+import { ENTRIES_TYPE } from '../../shared/contract';
 import type { Entry } from '../../entry/Entry';
 import { decodeEntries } from '../../entry/entryFrames';
-import { MalformedEntryError } from '../../errors';
+import { MalformedEntryError } from '../../shared/errors';
 import { backupHeadSchema } from '../../http/contract/backupHeadJson';
 import {
   BACKUP_EXTENT_BYTES,

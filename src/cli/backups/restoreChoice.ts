@@ -1,7 +1,7 @@
 /** Chooses a file or a series, and a point in it, by the arguments of `restore`. */
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { FileError } from '../../errors';
+import { FileError } from '../../shared/errors';
 import type { OnProgress } from '../../storage/backup/BackupSource';
 import { findPoint, rangeOf, type Until } from '../../storage/backup/findPoint';
 import type { RestoredBackup } from '../../storage/backup/restoreBackup';

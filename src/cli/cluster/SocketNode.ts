@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { NODE_START_MS_MAX } from '../../limits';
 import type { NodeInfo } from '../../api';
 import type { WatchedNode } from './ClusterWatch';

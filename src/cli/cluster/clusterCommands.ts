@@ -1,5 +1,5 @@
 import type { NodeInfo } from '../../api';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { isPromptCommand, type Command, type PromptCommand } from '../commands/Command';
 import type { CommandTarget } from '../commands/CommandTarget';
 import { COMMANDS } from '../commands/CommandTable';

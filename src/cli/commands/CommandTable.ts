@@ -1,5 +1,5 @@
 /** The commands of a node, and the functions that find one for a line and parse its arguments. */
-import { RequestError, toError, UnknownFieldsError } from '../../errors';
+import { RequestError, toError, UnknownFieldsError } from '../../shared/errors';
 import { consumerProblem } from '../../text/consumerProblem';
 import { escapeControls } from '../../text/escapeControls';
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';

@@ -1,4 +1,4 @@
-import { RequestError, toError } from '../../errors';
+import { RequestError, toError } from '../../shared/errors';
 import type { NodeInfo } from '../../api';
 import { ADD_WAIT_NOTICE_MS } from '../../limits';
 

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { PushOptions } from '../../api';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 
 /** The condition of an add. Without one the log is always stored. */
 export type AddCondition = Pick<PushOptions, 'ifLast' | 'ifKeyLast'>;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { encodeEntries } from '../../entry/entryFrames';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import type { CommittedLog } from '../../api';
 import { backupHeadJson, type BackupHeadJson } from '../../http/contract/backupHeadJson';
 import type { Command } from './Command';

@@ -1,4 +1,9 @@
-import { RequestError, type FileErrorCode, type RequestErrorCode, type StartErrorCode } from '../../errors';
+import {
+  RequestError,
+  type FileErrorCode,
+  type RequestErrorCode,
+  type StartErrorCode,
+} from '../../shared/errors';
 import type { ErrorHelp } from '../render/render';
 import { nearestName } from './suggestions';
 

@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PairPage } from '../../api';
-import { RESERVED_PREFIX } from '../../client/consumers/records';
+import { RESERVED_PREFIX } from '../../shared/consumers/records';
 import type { LogEntry } from '../../entry/Entry';
 import { HIDING_PAGES_MAX, PAGE_LOGS_MAX } from '../../limits';
 import type { LogList, WithHidden } from '../render/renderTables';

@@ -1,7 +1,7 @@
 /** The commands that read by key, `get` and `history`, and the syntax of their lines. */
 import type { LogHistory } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
 import { renderEntry } from '../render/render';
 import { renderLogs } from '../render/renderTables';

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { FOLLOW_POLL_MS, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../limits';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import type { LogEntry } from '../../entry/Entry';
 import type { ClusterNode } from '../../api';
 import type { LogList } from '../render/renderTables';

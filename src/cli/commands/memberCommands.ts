@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { ClusterMembers, MemberApi, MemberChange } from '../../api';
 import { memberAddressSchema } from '../../config/members/memberAddress';
-import { RequestError, toError } from '../../errors';
+import { RequestError, toError } from '../../shared/errors';
 import { MEMBER_NUMBER_MAX } from '../../limits';
 import type { Command } from './Command';
 

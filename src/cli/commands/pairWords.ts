@@ -1,6 +1,6 @@
 /** The syntax of the `kv` commands, in a line at the prompt and as command-line arguments. */
-import { IDENTITY } from '../../client/arguments/checkArguments';
-import { RequestError, UnknownFieldsError } from '../../errors';
+import { IDENTITY } from '../../shared/contract';
+import { RequestError, UnknownFieldsError } from '../../shared/errors';
 import { isTtl, PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
 import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
 import { fromBase64, readKey, toBase64 } from './addWords';

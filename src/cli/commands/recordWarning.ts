@@ -1,5 +1,5 @@
 /** Warns a person before a command changes the records of a consumer. */
-import { parseRecordKey } from '../../client/consumers/records';
+import { parseRecordKey } from '../../shared/consumers/records';
 import { escapeControls } from '../../text/escapeControls';
 import type { Command } from './Command';
 

@@ -1,6 +1,6 @@
 /** The command `tail`, for all logs or for those of one key. */
 import type { ClusterNode, LogHistory } from '../../api';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
 import type { Style } from '../render/render';
 import { hiddenNote, NO_OTHER_LOGS, renderLogs, type LogList } from '../render/renderTables';

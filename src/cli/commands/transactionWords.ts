@@ -3,7 +3,7 @@
  * have no logs.
  */
 import type { Transaction, TransactionOptions } from '../../api';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { commandTransactionSchema } from '../../http/contract/transactionSchemas';
 import { lineNameOf } from '../../http/requests/pushHeaders';
 import { checked, parseJson } from '../../http/requests/requestBody';

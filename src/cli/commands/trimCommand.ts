@@ -1,10 +1,10 @@
 /** The command `trim`. */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import type { Pair, PairReader, PassedConsumers, Trimmed } from '../../api';
-import { CONSUMERS_PREFIX, recordKeysOf } from '../../client/consumers/records';
+import { CONSUMERS_PREFIX, recordKeysOf } from '../../shared/consumers/records';
 import { nameConsumers, readPassedInTime } from '../../consumers/passedConsumers';
 import { readConsumers } from '../../consumers/readConsumers';
-import { ConditionFailedError, RequestError } from '../../errors';
+import { ConditionFailedError, RequestError } from '../../shared/errors';
 import { TRIM_SAVES_MS_MAX, TRIM_SAVES_PAUSE_MS } from '../../limits';
 import { escapeControls } from '../../text/escapeControls';
 import type { Command, CommandNode } from './Command';

@@ -9,10 +9,10 @@ import {
   type LogStart,
 } from '../../client';
 import { findStart, readConsumer, unusable } from '../../client/consumers/operations';
-import type { SavedConsumer } from '../../client/consumers/SavedConsumer';
+import type { SavedConsumer } from '../../shared/consumers/SavedConsumer';
 import { checkName } from '../../client/consumers/settings';
-import type { FailingEvent } from '../../client/consumerStatus';
-import { RequestError } from '../../errors';
+import type { FailingEvent } from '../../shared/consumers/consumerStatus';
+import { RequestError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
 import { renderEntry } from '../render/render';
 import { renderFailing } from '../render/renderConsumers';

@@ -1,6 +1,6 @@
 import type { LogClient } from '../../client';
-import { isEvent } from '../../client/consumers/records';
-import { ForbiddenKeyError, TrimmedError } from '../../errors';
+import { isEvent } from '../../shared/consumers/records';
+import { ForbiddenKeyError, TrimmedError } from '../../shared/errors';
 import { CONSUMER_QUESTION_EVENTS_MAX, CONSUMER_QUESTION_MS_MAX } from '../../limits';
 import { grouped } from '../process/ProgressLine';
 

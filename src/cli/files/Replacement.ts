@@ -17,7 +17,7 @@ import {
   type Stats,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { FileError, toError } from '../../errors';
+import { FileError, toError } from '../../shared/errors';
 import { isMissing } from '../../storage/directory/durableFile';
 import { syncDirectory } from '../../system/files';
 

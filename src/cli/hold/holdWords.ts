@@ -1,5 +1,5 @@
 /** The arguments of `hold`. */
-import { RENEWABLE_MS_MAX } from '../../client/sharedLimits';
+import { RENEWABLE_MS_MAX } from '../../shared/limits';
 import { keyBytes } from '../../entry/payload';
 import { HOLD_TTL_MS_DEFAULT } from '../../limits/hold';
 import { DURATION_FORMS, durationMs } from '../../text/duration';

@@ -1,4 +1,4 @@
-import { RequestError, toError } from '../../errors';
+import { RequestError, toError } from '../../shared/errors';
 import { COMMANDS_IN_FLIGHT_MAX, READ_BYTES_RESERVED } from '../../limits/prompt';
 import type { InputLine } from '../../text/LineReader';
 import { Deque } from '../../collections/Deque';

@@ -1,5 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
-import { RequestError, errorFields } from '../../errors';
+import { RequestError, errorFields } from '../../shared/errors';
 import { waitAtMost } from '../../system/waitAtMost';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import { ANSWER_PIECE_LENGTH } from '../../limits/prompt';

@@ -8,7 +8,7 @@ import {
   TransactionRefusedError,
   TrimmedError,
   UnknownFieldsError,
-} from '../../errors';
+} from '../../shared/errors';
 import {
   CLIENT_ANSWER_MS_MAX,
   CLIENT_PROBE_STEPS,

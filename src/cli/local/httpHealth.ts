@@ -2,7 +2,7 @@ import { request as httpRequest, type RequestOptions } from 'node:http';
 import { z } from 'zod';
 import { NodeUnreachableError } from './NodeClient';
 import type { HttpSettings } from '../../config/HttpSettings';
-import { toError } from '../../errors';
+import { toError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
 import { livenessSchema, problemSchema, readinessSchema } from '../../http/contract/schemas';
 import type { Check } from '../../http/routes/probeRoutes';

@@ -1,4 +1,4 @@
-import { StartError, toError } from '../../errors';
+import { StartError, toError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
 import { STOP_MS_MAX } from '../../limits';
 import { onStopSignal } from '../../system/signals';

@@ -1,4 +1,4 @@
-import { FileError } from '../../errors';
+import { FileError } from '../../shared/errors';
 
 /**
  * Ends the process when its output cannot be written. If the reader is gone, as with `| head`, it ends

@@ -10,7 +10,7 @@ import type {
 } from '../../api';
 import { LogClient } from '../../client';
 import { contentOf, type NodeAnswer } from '../../client/answers/answers';
-import type { Shape } from '../../client/answers/shapes';
+import type { Shape } from '../../shared/shapes';
 import { throwWithoutKey } from '../../client/atCaller';
 import { Deadline } from '../../client/nodes/Deadline';
 import type { RequestContent } from '../../client/nodes/NodeRequests';

@@ -8,7 +8,8 @@ import {
   type NodeAnswer,
   type AnswerHead,
 } from '../../client/answers/answers';
-import { Fault, RequestError } from '../../client/clientErrors';
+import { RequestError } from '../../shared/clientErrors';
+import { Fault } from '../../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../../client/clientLimits';
 import { Endpoints } from '../../client/nodes/Endpoints';
 import { NodeRequests, type RequestContent } from '../../client/nodes/NodeRequests';

@@ -1,16 +1,6 @@
 /** Validators for the HTTP responses that only command-line programs request: status and members. */
 import type { ClusterMember, ClusterMembers, MemberStatus } from '../../api';
-import {
-  flag,
-  listOf,
-  nullable,
-  number,
-  objectOf,
-  optional,
-  text,
-  whole,
-  word,
-} from '../../client/answers/shapes';
+import { flag, listOf, nullable, number, objectOf, optional, text, whole, word } from '../../shared/shapes';
 import type { ClusterStatus } from '../commands/Command';
 
 const MEMBER = {

@@ -1,5 +1,5 @@
 /** Checks all addresses of a cluster at once, and explains why one cannot be used. */
-import { parse } from '../../client/answers/answers';
+import { parse } from '../../shared/shapes';
 import { Fault } from '../../client/clientErrors';
 import { HttpRequest } from '../../client/transports/HttpRequest';
 import { fieldsOf, reasonOf, type Transport } from '../../client/transports/Transport';

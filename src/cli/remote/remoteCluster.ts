@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { fstatSync, statSync } from 'node:fs';
 import { readTextFileOrPipe } from '../../config/input/textFile';
-import { RequestError, StartError, toError } from '../../errors';
+import { RequestError, StartError, toError } from '../../shared/errors';
 import type { RemoteCluster } from './ShellRequests';
 
 export type { RemoteCluster };

@@ -1,5 +1,5 @@
 /** Formats the state of consumers for people. Any token with `append` can write its texts. */
-import type { ConsumerList, ConsumerStatus, FailingEvent } from '../../client/consumerStatus';
+import type { ConsumerList, ConsumerStatus, FailingEvent } from '../../shared/consumers/consumerStatus';
 import { escapeControls } from '../../text/escapeControls';
 import { columnsOf, paint, splitCharacters, wrap, type Style } from './render';
 

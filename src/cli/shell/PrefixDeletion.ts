@@ -3,9 +3,9 @@
  */
 import type { NodeInfo, Pair, PairPage } from '../../api';
 import { describeOneOfMany } from '../../client/answers/answers';
-import { parseRecordKey } from '../../client/consumers/records';
+import { parseRecordKey } from '../../shared/consumers/records';
 import { NOTHING, onAbort, onTimeout } from '../../client/waits';
-import { ConditionFailedError, RequestError, toError } from '../../errors';
+import { ConditionFailedError, RequestError, toError } from '../../shared/errors';
 import { DELETE_LAST_ANSWERS_MS } from '../../limits';
 import { escapeControls } from '../../text/escapeControls';
 import { findCommand } from '../commands/CommandTable';

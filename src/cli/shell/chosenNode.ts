@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { MEMBER_NUMBER_MAX } from '../../limits';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
 

@@ -1,4 +1,4 @@
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { durationMs } from '../../text/duration';
 import { wholeNumber } from '../commands/wholeNumber';
 

@@ -1,7 +1,7 @@
 import type { Pair } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { encodePayload } from '../../entry/payload';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { TRIM_QUESTION_MS_MAX } from '../../limits/consumers';
 import { waitAtMost } from '../../system/waitAtMost';
 import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';

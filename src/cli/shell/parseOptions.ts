@@ -1,7 +1,7 @@
 /** Parses and checks the arguments of a program. */
 import { parseArgs } from 'node:util';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
-import { RequestError, toError } from '../../errors';
+import { RequestError, toError } from '../../shared/errors';
 
 /** Options by their names. --help shows each as `--name VALUE  help`. */
 export type Options = Readonly<Record<string, Option>>;

@@ -1,4 +1,11 @@
-import { errorFields, FileError, InvariantError, RequestError, StartError, toError } from '../../errors';
+import {
+  errorFields,
+  FileError,
+  InvariantError,
+  RequestError,
+  StartError,
+  toError,
+} from '../../shared/errors';
 import { isDiskFull } from '../../storage/storeErrors';
 import { closedFolderOf } from '../../system/closedFolder';
 import { NodeUnreachableError } from '../local/NodeClient';

@@ -1,7 +1,7 @@
 /** `transaction` at a shell: its JSON may come from a file, or from stdin. */
 import { createReadStream } from 'node:fs';
 import { decodeText, parseJson } from '../../config/input/textFile';
-import { FileError, RequestError, toError } from '../../errors';
+import { FileError, RequestError, toError } from '../../shared/errors';
 import { hasTooManyParts } from '../../http/requests/requestBody';
 import { HTTP_TRANSACTION_BYTES_MAX, JSON_PARTS_MAX } from '../../limits/http';
 import { transaction } from '../commands/transactionCommand';

@@ -1,5 +1,5 @@
 import type { NodeInfo } from '../../api';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { FollowedNode } from '../local/FollowedNode';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
 import { SharedConnection } from '../local/SharedConnection';

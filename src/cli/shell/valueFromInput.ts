@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { fstatSync } from 'node:fs';
 import type { Readable } from 'node:stream';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { VALUE_BYTES_MAX } from '../../limits';
 
 /**

@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 import { SOCKET_CLIENTS_MAX, SOCKET_IDLE_MS_MAX, STOP_ANSWERS_MS_MAX } from '../../limits';
 import { errorOf } from '../../system/systemErrors';
 import { CommandLoad } from '../answers/CommandLoad';

@@ -1,5 +1,5 @@
 import type { LogReader } from '../../api';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { toBase64 } from '../commands/addWords';
 import type { Command } from '../commands/Command';
 import { listJson } from '../commands/entryJson';

@@ -1,7 +1,7 @@
 import { chmodSync, lstatSync, mkdirSync, renameSync, rmdirSync, unlinkSync, type Stats } from 'node:fs';
 import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
-import { StartError, toError } from '../../errors';
+import { StartError, toError } from '../../shared/errors';
 import { isPrivate } from '../../system/files';
 import { localSockets } from '../../system/localSockets';
 

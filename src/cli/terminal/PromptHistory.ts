@@ -1,5 +1,5 @@
 import { appendFileSync, chmodSync, existsSync, readFileSync } from 'node:fs';
-import { toError } from '../../errors';
+import { toError } from '../../shared/errors';
 import { HISTORY_LINES_MAX, HISTORY_LINE_LENGTH_MAX } from '../../limits';
 import { replaceText } from '../files/Replacement';
 

@@ -3,7 +3,7 @@ import type { NodeInfo } from '../../api';
 import { LINE_BYTES_MAX } from '../../limits';
 import { IS_WINDOWS } from '../../system/platform';
 import { waitAtMost } from '../../system/waitAtMost';
-import { RequestError, toError } from '../../errors';
+import { RequestError, toError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
 import type { LogEntry } from '../../entry/Entry';
 import { CommandQueue, type CommandAnswer } from '../lines/CommandQueue';

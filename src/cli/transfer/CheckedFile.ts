@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { realpathSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
-import { FileError, RequestError, toError } from '../../errors';
+import { FileError, RequestError, toError } from '../../shared/errors';
 import { IMPORT_BLOCK_BYTES } from '../../limits';
 import { isMissing } from '../../storage/directory/durableFile';
 import { ConsumerRecords } from './ConsumerRecords';

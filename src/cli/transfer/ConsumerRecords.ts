@@ -1,5 +1,5 @@
 import type { LogClient } from '../../client';
-import type { Shape } from '../../client/answers/shapes';
+import type { Shape } from '../../shared/shapes';
 import { randomSession } from '../../client/arguments/sessions';
 import {
   isControl,
@@ -10,8 +10,8 @@ import {
   parseRecord,
   parseRecordKey,
   type RecordKeys,
-} from '../../client/consumers/records';
-import { ConditionFailedError, ForbiddenKeyError } from '../../errors';
+} from '../../shared/consumers/records';
+import { ConditionFailedError, ForbiddenKeyError } from '../../shared/errors';
 import type { InputLog } from './logOfLine';
 
 const SHAPES: Record<keyof RecordKeys, Shape<unknown>> = {

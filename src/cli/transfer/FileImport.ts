@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { AppendManyError, type Appended, type AppendManyOptions, type LogClient } from '../../client';
-import { FileError, ForbiddenKeyError, isFromClient, RequestError } from '../../errors';
+import { FileError, ForbiddenKeyError, isFromClient, RequestError } from '../../shared/errors';
 import {
   IMPORT_PART_LENGTH_MAX,
   IMPORT_PART_LOGS_MAX,

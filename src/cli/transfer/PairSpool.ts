@@ -3,7 +3,7 @@ import { open, unlink, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Pair } from '../../api';
-import { FileError, toError } from '../../errors';
+import { FileError, toError } from '../../shared/errors';
 import { EXPORT_MEMORY_BYTES_MAX } from '../../limits';
 
 /** The offset and length in bytes of a page in the temporary file. */

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { z } from 'zod';
 import { readTextFile } from '../../config/input/textFile';
-import { FileError, StartError, toError } from '../../errors';
+import { FileError, StartError, toError } from '../../shared/errors';
 import { changeText } from '../files/changeText';
 
 /** The name of the progress file is that of the input with this ending, unless the user gives another. */

@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { SHARED_TOKEN_NAME } from '../../config/httpConfig';
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { readTextFile } from '../../config/input/textFile';
-import { RequestError, StartError, toError } from '../../errors';
+import { RequestError, StartError, toError } from '../../shared/errors';
 import { NodeClient } from '../local/NodeClient';
 import { NODE_DIRECTORY } from '../local/localNodes';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';

@@ -1,5 +1,5 @@
 import { AppendManyError, type LogClient, type NewLog } from '../../client';
-import { FileError, toError } from '../../errors';
+import { FileError, toError } from '../../shared/errors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import { grouped } from '../process/ProgressLine';
 import { ConsumerRecords } from './ConsumerRecords';

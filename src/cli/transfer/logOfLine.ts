@@ -1,8 +1,8 @@
 /** Reads the log in one line of an import. It refuses all that a node would refuse. */
 import type { NewLog } from '../../client';
-import { isTtl, KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../client/sharedLimits';
+import { isTtl, KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
 import type { PairWrite } from '../../entry/payload';
-import { RequestError, toError } from '../../errors';
+import { RequestError, toError } from '../../shared/errors';
 import { HTTP_BODY_BYTES_MAX } from '../../limits/http';
 import { VALUE_BYTES_MAX } from '../../limits/log';
 import { IMPORT_REQUEST_BYTES_OWN } from '../../limits/transfer';

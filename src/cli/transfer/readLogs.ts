@@ -1,4 +1,4 @@
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { IMPORT_LINE_BYTES_MAX } from '../../limits';
 import { LineReader, RefusedLine } from '../../text/LineReader';
 import { FORMAT_ADVICE, logOfLine, type InputLog } from './logOfLine';

@@ -1,9 +1,9 @@
 import { describeOneOfMany } from '../../client/answers/answers';
-import { FileError, ForbiddenKeyError, RequestError, toError, TrimmedError } from '../../errors';
+import { FileError, ForbiddenKeyError, RequestError, toError, TrimmedError } from '../../shared/errors';
 
 /**
  * Copies a RequestError or FileError, and ends its message with `ending`, which says how much of the work was
- * done. An error of the client gets the class from `src/errors`. Other errors are returned unchanged.
+ * done. An error of the client gets the class from `src/shared/errors`. Other errors are returned unchanged.
  */
 export function withEnding(thrown: unknown, ending: string): Error {
   const error = toError(thrown);

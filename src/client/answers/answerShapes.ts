@@ -9,7 +9,7 @@ import type {
   PassedConsumers,
   PeerInfo,
   Trimmed,
-} from '../contract';
+} from '../../shared/contract';
 import {
   either,
   flag,
@@ -22,7 +22,7 @@ import {
   whole,
   word,
   type FieldShapes,
-} from './shapes';
+} from '../../shared/shapes';
 
 /**
  * The entry in the answer to an append. With the header `Prefer: return=minimal` it lacks the field `log`.

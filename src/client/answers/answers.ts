@@ -1,17 +1,17 @@
 import {
   ConditionFailedError,
-  Fault,
   ForbiddenKeyError,
   isCode,
   RequestError,
   TransactionRefusedError,
   TrimmedError,
   UnknownFieldsError,
-} from '../clientErrors';
+} from '../../shared/clientErrors';
+import { Fault } from '../clientErrors';
 import { CLIENT_RETRY_AFTER_MS_MAX } from '../clientLimits';
 import { joinParts, partsOf, requestError } from '../errorParts';
 import { isPrefixes } from './answerShapes';
-import { whole, type Shape } from './shapes';
+import { whole, type Shape, parse } from '../../shared/shapes';
 
 /** Statuses after which a retry may succeed. */
 const TRIED_AGAIN = [503, 504];
@@ -174,16 +174,6 @@ export function staysInDoubt(content: object | null): boolean {
 /** The error for a node that did not answer, or whose answer is not one of a node. */
 export function unreachable(url: string, reason: string, cause?: unknown): RequestError {
   return requestError('NODE_UNREACHABLE', { address: url, cause: reason }, { cause });
-}
-
-/** A JSON object, null for anything else. */
-export function parse(text: string): object | null {
-  try {
-    const content: unknown = JSON.parse(text);
-    return typeof content === 'object' ? content : null;
-  } catch {
-    return null;
-  }
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { TimeLimit, WaitingCall } from '../WaitingCalls';
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import type { LogContent, NamedWrite, Stored } from './appendRequests';
 
 /** An append or the commit of a transaction, from its call until its result. */

@@ -1,5 +1,6 @@
 import { unreachable } from '../answers/answers';
-import { Fault, RequestError } from '../clientErrors';
+import { RequestError } from '../../shared/clientErrors';
+import { Fault } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import { requestError } from '../errorParts';
 import { finalError, pauseAfter } from '../nodes/Deadline';

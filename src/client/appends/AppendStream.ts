@@ -1,5 +1,5 @@
 import { CLIENT_STREAM_LOG_GROWTH_MAX } from '../clientLimits';
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { LineStream } from '../nodes/LineStream';
 import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';

@@ -1,15 +1,17 @@
 import { describeOneOfMany } from '../answers/answers';
 import { atCaller } from '../atCaller';
-import { AppendManyError, RequestError, type RequestErrorCode } from '../clientErrors';
+import { RequestError, type RequestErrorCode } from '../../shared/clientErrors';
+import { AppendManyError } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from '../clientLimits';
-import type { Appended, LogEntry, NewLog } from '../contract';
+import type { Appended, NewLog } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { describeCause } from '../transports/Transport';
 import { onAbort } from '../waits';
 import type { Append, AppendState } from './Append';
 import type { AppendQueue } from './AppendQueue';
 import type { NamedLog } from './appendRequests';
 import { lengthOf } from './BatchLength';
-import { passableIndex } from './isPassed';
+import { passableIndex } from '../../shared/isPassed';
 
 /** Checks a log, and makes its append. @throws RequestError BAD_ARGUMENT */
 export type AppendOf = (

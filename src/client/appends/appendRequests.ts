@@ -1,18 +1,19 @@
 import {
   isTemporary,
   noAnswer,
-  parse,
   refusalOf,
   reportedError,
   staysInDoubt,
   type NodeAnswer,
 } from '../answers/answers';
+import { parse } from '../../shared/shapes';
 import { isAppendResult, isTransactionResult, type AppendResult } from '../answers/answerShapes';
 import { isAscii, sessionOfKey } from '../arguments/sessions';
-import { Fault, TransactionRefusedError, type RequestError } from '../clientErrors';
-import type { LogEntry } from '../contract';
+import { TransactionRefusedError, type RequestError } from '../../shared/clientErrors';
+import { Fault } from '../clientErrors';
+import type { LogEntry } from '../../shared/contract';
 import type { RequestContent } from '../nodes/NodeRequests';
-import { isPassed, passableIndex } from './isPassed';
+import { isPassed, passableIndex } from '../../shared/isPassed';
 
 /** The requests that append logs, and their answers. */
 

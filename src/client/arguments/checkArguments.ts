@@ -1,6 +1,14 @@
-import { badArgument, type RequestError } from '../clientErrors';
-import { isTtl, IDEMPOTENCY_KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
+import { badArgument, type RequestError } from '../../shared/clientErrors';
+import {
+  isTtl,
+  IDEMPOTENCY_KEY_BYTES_MAX,
+  RENEWABLE_MS_MAX,
+  TTL_MS_MAX,
+  TTL_MS_MIN,
+} from '../../shared/limits';
 import { isAscii } from './sessions';
+import { IDENTITY } from '../../shared/contract';
+import { conversionAdvice } from '../../shared/conversionAdvice';
 
 /**
  * Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result
@@ -88,22 +96,6 @@ export function textOf(name: 'key' | 'value', given: unknown): string {
 }
 
 /**
- * Advice that ends the error message "value must be a string, " for an object or binary data; null for
- * anything else. Nodes use it too.
- */
-export function conversionAdvice(given: unknown): string | null {
-  if (typeof given !== 'object' || given === null) return null;
-  const isBinary =
-    ArrayBuffer.isView(given) ||
-    Object.prototype.toString.call(given) === '[object ArrayBuffer]' ||
-    // JSON.stringify writes a Buffer like this.
-    ('type' in given && given.type === 'Buffer');
-  if (isBinary)
-    return "not binary data: encode it first, for instance with Buffer.from(value).toString('base64')";
-  return `not ${Array.isArray(given) ? 'an array' : 'an object'}: encode it first, for instance with JSON.stringify(value)`;
-}
-
-/**
  * Returns a key that is read. A number, a Buffer and an object with its own `toString` count too.
  *
  * @throws RequestError
@@ -179,9 +171,6 @@ export function idempotencyKeyOf(given: unknown): string {
     );
   return given;
 }
-
-/** The form of a cluster's identity. */
-export const IDENTITY = /^[0-9a-f]{32}$/;
 
 export function isIdentity(given: unknown): given is string {
   return typeof given === 'string' && IDENTITY.test(given);

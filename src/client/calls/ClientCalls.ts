@@ -1,6 +1,6 @@
 import { contentOf, type NodeAnswer } from '../answers/answers';
 import { isEntry } from '../answers/answerShapes';
-import type { Shape } from '../answers/shapes';
+import type { Shape } from '../../shared/shapes';
 import { commitOf, type Append, type AppendState } from '../appends/Append';
 import { AppendQueue } from '../appends/AppendQueue';
 import type { LogContent, NamedLog } from '../appends/appendRequests';
@@ -17,9 +17,10 @@ import {
 import { checkOptions, checkSession } from '../arguments/checkOptions';
 import { identityOf } from '../arguments/laterOptions';
 import { randomSession } from '../arguments/sessions';
-import { badArgument, RequestError, TrimmedError } from '../clientErrors';
+import { badArgument, RequestError, TrimmedError } from '../../shared/clientErrors';
 import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';
-import type { AppendOptions, LogEntry, RequestOptions } from '../contract';
+import type { AppendOptions, RequestOptions } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { requestError } from '../errorParts';
 import { Deadline } from '../nodes/Deadline';
 import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';

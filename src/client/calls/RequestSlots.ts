@@ -1,4 +1,4 @@
-import type { RequestError } from '../clientErrors';
+import type { RequestError } from '../../shared/clientErrors';
 import { CLIENT_WAITING_MAX } from '../clientLimits';
 import { requestError } from '../errorParts';
 import { onAbort, onTimeout } from '../waits';

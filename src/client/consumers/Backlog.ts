@@ -1,7 +1,7 @@
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { BehindKey } from './BehindKey';
 import { READ_AHEAD_LENGTH, READ_AHEAD_SHARES_MIN } from './consumerLimits';
-import type { Failure, Mark, MarkedEvent, Progress } from './records';
+import type { Failure, Mark, MarkedEvent, Progress } from '../../shared/consumers/records';
 import { without } from './without';
 
 /**

@@ -1,5 +1,5 @@
 import type { HandlerContext } from '../consumerContract';
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { NOTHING, onAbort } from '../waits';
 import type { Backlog } from './Backlog';
 import type { Blocking } from './Blocking';
@@ -7,7 +7,7 @@ import { batchBlocks } from './consumerErrors';
 import { BATCH_LENGTH_MAX, BATCHES_IN_MEMORY } from './consumerLimits';
 import type { ConsumerStore } from './ConsumerStore';
 import type { EventTaker } from './EventReads';
-import type { Progress } from './records';
+import type { Progress } from '../../shared/consumers/records';
 import type { Report } from './reports';
 import type { Rounds } from './Rounds';
 import type { Settings } from './settings';

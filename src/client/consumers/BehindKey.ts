@@ -1,4 +1,4 @@
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { EVENT_OVERHEAD_LENGTH } from './consumerLimits';
 
 /**

@@ -1,8 +1,9 @@
-import { badArgument } from '../clientErrors';
+import { badArgument } from '../../shared/clientErrors';
 import type { LogStart } from '../contract';
 import type { HeldLock } from '../locks/HeldLock';
 import { firstIndex } from '../reads/readers';
-import { removed, theConsumer, trimmedStart } from './consumerErrors';
+import { removed, trimmedStart } from './consumerErrors';
+import { theConsumer } from '../../shared/consumers/consumerWords';
 import { READ_DEADLINE_MS, START_DEADLINE_MS } from './consumerLimits';
 import { controlIn } from './ConsumerStore';
 import { warnWhileWaiting } from './ownProcess';

@@ -1,11 +1,12 @@
-import type { Shape } from '../answers/shapes';
+import type { Shape } from '../../shared/shapes';
 import { randomSession } from '../arguments/sessions';
-import { badArgument, ConditionFailedError, TrimmedError } from '../clientErrors';
+import { badArgument, ConditionFailedError, TrimmedError } from '../../shared/clientErrors';
 import type { HeldLock } from '../locks/HeldLock';
 import type { Lock, Pair } from '../pairContract';
 import { WRITER_PLAN } from '../transactions/ReadPlan';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
-import { otherOption, theConsumer, unusableRecord } from './consumerErrors';
+import { otherOption, unusableRecord } from './consumerErrors';
+import { theConsumer } from '../../shared/consumers/consumerWords';
 import { READ_DEADLINE_MS } from './consumerLimits';
 import {
   formatRecord,
@@ -18,7 +19,7 @@ import {
   type Failure,
   type MarkedEvent,
   type Progress,
-} from './records';
+} from '../../shared/consumers/records';
 import type { Settings } from './settings';
 
 /** A consumer's records, for the instance that holds its lock. Call {@link open} first. */

@@ -1,4 +1,4 @@
-import { TrimmedError } from '../clientErrors';
+import { TrimmedError } from '../../shared/clientErrors';
 import type { HeldLock } from '../locks/HeldLock';
 import { ENDED, onAbort, onTimeout, wait, waitAtMost, type Cancel } from '../waits';
 import { Backlog } from './Backlog';
@@ -11,10 +11,10 @@ import { ConsumerStore, GenerationEnded } from './ConsumerStore';
 import type { DueTimes } from './DueTimes';
 import { EventReads, type EventTaker } from './EventReads';
 import { FailureRecords } from './FailureRecords';
-import { keyHashOf } from './keyHash';
+import { keyHashOf } from '../../shared/consumers/keyHash';
 import type { OwnLocks } from './OwnLocks';
 import { listAsWorking } from './ownProcess';
-import type { Progress } from './records';
+import type { Progress } from '../../shared/consumers/records';
 import { Recovery } from './Recovery';
 import type { Report } from './reports';
 import { Rounds } from './Rounds';

@@ -1,4 +1,4 @@
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import type { HeldLock } from '../locks/HeldLock';
 import { NOTHING, wait } from '../waits';
 import { DUE_CHECK_MS, KNOWN_ENDS_MAX, READ_DEADLINE_MS } from './consumerLimits';

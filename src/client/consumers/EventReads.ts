@@ -1,17 +1,17 @@
-import { ForbiddenKeyError, TrimmedError } from '../clientErrors';
-import type { KeyOptions, LogEntry, LogPage } from '../contract';
+import { ForbiddenKeyError, TrimmedError } from '../../shared/clientErrors';
+import type { KeyOptions, LogEntry, LogPage } from '../../shared/contract';
 import { Deadline } from '../nodes/Deadline';
 import { KeyFilter } from '../reads/KeyFilter';
 import { LogPages } from '../reads/LogPages';
 import { LogStream } from '../reads/LogStream';
-import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../sharedLimits';
+import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../../shared/limits';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
 import { unusableRecord } from './consumerErrors';
 import { IDLE_LOGS_MAX, READ_DEADLINE_MS } from './consumerLimits';
 import type { ConsumerStore } from './ConsumerStore';
 import type { DueTimes } from './DueTimes';
-import { CONSUMERS_PREFIX, isEvent } from './records';
+import { CONSUMERS_PREFIX, isEvent } from '../../shared/consumers/records';
 import type { Settings } from './settings';
 
 /** Gets what the main reader reads. */

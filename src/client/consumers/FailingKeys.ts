@@ -1,4 +1,4 @@
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
 import { endedLock } from './consumerErrors';

@@ -1,6 +1,6 @@
 import type { LogContent } from '../appends/appendRequests';
 import { REWRITE_BURST_BYTES, REWRITE_BYTES_A_SECOND } from './consumerLimits';
-import { formatRecord, type Failure } from './records';
+import { formatRecord, type Failure } from '../../shared/consumers/records';
 import type { Settings } from './settings';
 
 /** The put or delete of one event's failure. */

@@ -1,10 +1,11 @@
 import { msOf, wholeNumber } from '../arguments/checkArguments';
-import { RequestError, TrimmedError } from '../clientErrors';
+import { RequestError, TrimmedError } from '../../shared/clientErrors';
 import type { RequestOptions } from '../contract';
 import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
 import { ENDED, NOTHING, waitAtMost } from '../waits';
 import type { Backlog } from './Backlog';
-import { explainForbidden, isRetryable, theConsumer } from './consumerErrors';
+import { explainForbidden, isRetryable } from './consumerErrors';
+import { theConsumer } from '../../shared/consumers/consumerWords';
 import {
   HANDLED_PAGE_LOGS,
   HANDLED_POLL_GROWTH,
@@ -13,7 +14,7 @@ import {
 } from './consumerLimits';
 import { controlIn, progressIn } from './ConsumerStore';
 import type { Instance } from './Instance';
-import { isEvent, type Progress } from './records';
+import { isEvent, type Progress } from '../../shared/consumers/records';
 
 interface Wait extends WaitingCall {
   readonly index: number;

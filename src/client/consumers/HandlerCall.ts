@@ -1,4 +1,4 @@
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import type { HeldLock } from '../locks/HeldLock';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import type { Backlog } from './Backlog';
@@ -7,7 +7,7 @@ import { explainTooLarge, isFinalRefusal, skipped } from './consumerErrors';
 import { COMMIT_DEADLINE_MS } from './consumerLimits';
 import { GenerationEnded, type ConsumerStore } from './ConsumerStore';
 import { HandlerRun } from './HandlerRun';
-import { formatRecord } from './records';
+import { formatRecord } from '../../shared/consumers/records';
 import type { Saves } from './Saves';
 import type { Settings } from './settings';
 import type { SharedCommits } from './SharedCommits';

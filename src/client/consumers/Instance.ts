@@ -10,7 +10,7 @@ import { GenerationEnded } from './ConsumerStore';
 import { ConsumerWork } from './ConsumerWork';
 import { DueTimes } from './DueTimes';
 import { OwnLocks } from './OwnLocks';
-import { formatRecord } from './records';
+import { formatRecord } from '../../shared/consumers/records';
 import { reportOf, type Report } from './reports';
 import type { Settings } from './settings';
 

@@ -1,7 +1,8 @@
 import { inBackground, type Cancel } from '../waits';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
-import { FAILING_KEYS_MAX, PROBE_INTERVAL_MS, RETRIES_A_SUCCESS } from './consumerLimits';
+import { PROBE_INTERVAL_MS, RETRIES_A_SUCCESS } from './consumerLimits';
+import { FAILING_KEYS_MAX } from '../../shared/consumers/recordLimits';
 import type { Recovery } from './Recovery';
 import type { Retries } from './Retries';
 

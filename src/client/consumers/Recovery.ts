@@ -3,7 +3,7 @@ import type { BehindKey } from './BehindKey';
 import { ALONE_EVENTS_MAX, UNSAVED_CALLS_A_SLOT } from './consumerLimits';
 import type { ConsumerStore } from './ConsumerStore';
 import type { OwnLocks } from './OwnLocks';
-import type { SavedWork } from './records';
+import type { SavedWork } from '../../shared/consumers/records';
 import type { Settings } from './settings';
 
 interface RecoveryParts {

@@ -3,7 +3,7 @@ import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
 import type { Blocking } from './Blocking';
 import { CRASH_STOP_MS, LATE_CRASH_MS, ROUND_CALLS_MAX, UNSAVED_CALLS_A_SLOT } from './consumerLimits';
-import type { SavedWork } from './records';
+import type { SavedWork } from '../../shared/consumers/records';
 import type { Recovery } from './Recovery';
 import type { Settings } from './settings';
 

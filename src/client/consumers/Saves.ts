@@ -1,9 +1,9 @@
 import type { LogContent } from '../appends/appendRequests';
-import { RequestError } from '../clientErrors';
+import { RequestError } from '../../shared/clientErrors';
 import { NOTHING, onAbort, wait } from '../waits';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
-import { theConsumer } from './consumerErrors';
+import { theConsumer } from '../../shared/consumers/consumerWords';
 import {
   BEHIND_KEYS_A_MARKED_EVENT,
   FAILURES_A_WRITE_MAX,
@@ -14,7 +14,7 @@ import {
 } from './consumerLimits';
 import type { ConsumerStore } from './ConsumerStore';
 import type { FailureRecords, FailureWrite } from './FailureRecords';
-import { formatRecord } from './records';
+import { formatRecord } from '../../shared/consumers/records';
 import type { Report } from './reports';
 import type { Rounds } from './Rounds';
 import type { Settings } from './settings';

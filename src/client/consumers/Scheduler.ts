@@ -1,10 +1,12 @@
-import { RequestError, TrimmedError } from '../clientErrors';
-import type { LogEntry } from '../contract';
+import { RequestError, TrimmedError } from '../../shared/clientErrors';
+import type { LogEntry } from '../../shared/contract';
 import { NOTHING, onAbort, waitAtMost } from '../waits';
 import type { Batches } from './Batches';
 import type { BehindKey } from './BehindKey';
-import { skipped, theConsumer, trimmedEvents, trimmedKey } from './consumerErrors';
-import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX, LAST_SAVE_MS, WARNINGS_INTERVAL_MS } from './consumerLimits';
+import { skipped, trimmedEvents, trimmedKey } from './consumerErrors';
+import { theConsumer } from '../../shared/consumers/consumerWords';
+import { LAST_SAVE_MS, WARNINGS_INTERVAL_MS } from './consumerLimits';
+import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX } from '../../shared/consumers/recordLimits';
 import type { DueTimes } from './DueTimes';
 import type { EventTaker } from './EventReads';
 import { FailingKeys, type FailingParts } from './FailingKeys';

@@ -1,10 +1,10 @@
 import type { LogContent } from '../appends/appendRequests';
 import { CLIENT_GATHER_STEPS } from '../clientLimits';
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import { isFinalRefusal } from './consumerErrors';
 import { SHARED_COMMITS_MAX } from './consumerLimits';
-import { formatRecord, type Mark } from './records';
+import { formatRecord, type Mark } from '../../shared/consumers/records';
 import type { Settings } from './settings';
 
 /** The commit of one handler. */

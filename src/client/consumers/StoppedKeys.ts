@@ -1,4 +1,4 @@
-import { TrimmedError } from '../clientErrors';
+import { TrimmedError } from '../../shared/clientErrors';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
 import type { ConsumerStore } from './ConsumerStore';

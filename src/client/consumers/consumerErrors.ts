@@ -6,10 +6,11 @@ import {
   RequestError,
   TransactionRefusedError,
   TrimmedError,
-} from '../clientErrors';
+} from '../../shared/clientErrors';
 import { partsOf, requestError } from '../errorParts';
-import { CONSUMERS_PREFIX, type Control, type RecordFault } from './records';
+import { CONSUMERS_PREFIX, type Control, type RecordFault } from '../../shared/consumers/records';
 import type { Settings } from './settings';
+import { theConsumer, commandFor, faultAdvice } from '../../shared/consumers/consumerWords';
 
 /** After these errors, and after temporary ones, an instance begins again. */
 const RETRYABLE = [
@@ -32,39 +33,6 @@ const REFUSALS = ['BAD_COMMAND', 'BAD_ARGUMENT', 'TOO_LARGE', 'FORBIDDEN', 'STOR
 export function isFinalRefusal(thrown: unknown): boolean {
   if (thrown instanceof TransactionRefusedError) return thrown.final;
   return thrown instanceof RequestError && REFUSALS.includes(thrown.code);
-}
-
-/** For messages: `the consumer "mailer"`. */
-export function theConsumer({ name }: Pick<Settings, 'name'>): string {
-  return `the consumer ${JSON.stringify(name)}`;
-}
-
-/** For messages: a command that a person can paste into a shell, whatever the consumer's name is. */
-export function commandFor(action: string, name: string, option = ''): string {
-  const word = /^[\w./-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
-  const words = name.startsWith('-') ? [option, '--', word] : [word, option];
-  return ['mokka-cluster consumers', action, ...words].filter((each) => each !== '').join(' ');
-}
-
-/** As `consumers` shows it: `progress is missing`. */
-export function describeFault({ record, flaw }: RecordFault): string {
-  return `${record} is ${flaw}`;
-}
-
-/** A fault with its way out. */
-export function faultAdvice(name: string, fault: RecordFault): string {
-  const cause = `its record ${describeFault(fault)}`;
-  if (fault.flaw === 'of a later version') return `${cause}: upgrade mokka-cluster`;
-  if (fault.record === 'control') return `${cause}: run ${commandFor('remove', name)}`;
-  const origin = fault.flaw === 'missing' ? ', as after an import' : '';
-  return `${cause}${origin}: choose an index, a time or end, and run ${commandFor('reset', name, '--from START')}`;
-}
-
-export function noSuchConsumer(name: string): RequestError {
-  return new RequestError(
-    'NOT_FOUND',
-    `there is no consumer ${JSON.stringify(name)}: mokka-cluster consumers lists them`,
-  );
 }
 
 export function otherOption(

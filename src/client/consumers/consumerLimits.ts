@@ -1,4 +1,5 @@
 /** The defaults and limits of a consumer, with their reasons. */
+import { FAILING_KEYS_MAX } from '../../shared/consumers/recordLimits';
 
 /** Calls at once, by default: enough to hide a target's latency, and too few to flood it. */
 export const CONCURRENCY = 16;
@@ -33,12 +34,6 @@ export const DUE_CHECK_MS = 500;
  */
 export const KNOWN_ENDS_MAX = 2000;
 
-/** The length of a name. With three bytes for each character, a record's key stays below 1 KiB. */
-export const NAME_LENGTH_MAX = 256;
-
-/** With this many failing keys, a consumer takes no new events. Its target is probably down. */
-export const FAILING_KEYS_MAX = 1000;
-
 /**
  * At that limit, one key is probed this often, ms. Five probes fit into 10 s, since some keys never succeed.
  */
@@ -50,9 +45,6 @@ export const PROBE_INTERVAL_MS = 2000;
  * refuses most of these retries, so its handler should throw `RetryLater`.
  */
 export const RETRIES_A_SUCCESS = 16;
-
-/** With this many keys behind, the main reader waits. The progress then has about 300 kB. */
-export const BEHIND_KEYS_MAX = 10_000;
 
 /**
  * The budget for events that wait in memory, in characters. The keys that are behind share it equally. A key
@@ -176,9 +168,6 @@ export const IDLE_CHECK_MS = 5000;
  */
 export const IDLE_LOGS_MAX = 10_000;
 
-/** The length of an error's text in a record or a warning. */
-export const ERROR_LENGTH_MAX = 1000;
-
 /** Records of failures in one transaction. It stays below 1 MiB if JSON escapes each of their characters. */
 export const FAILURES_A_WRITE_MAX = 128;
 
@@ -218,18 +207,3 @@ export const HANDLED_WAITS_MAX = 65_536;
 /** By default, this many warnings of one kind are printed within the time below. Others are only counted. */
 export const WARNINGS_MAX = 10;
 export const WARNINGS_INTERVAL_MS = 60_000;
-
-/** The skipped events that a control record lists: ten rounds of skipping all failing keys. */
-export const SKIPPED_MAX = 10 * FAILING_KEYS_MAX;
-
-/** A longer record counts as too large. The longest real one, a progress, has two thirds of this. */
-export const RECORD_LENGTH_MAX = 512 * 1024;
-
-/**
- * A record with more commas and opening brackets is not parsed at all. A real one has about half as many.
- * A megabyte of brackets can block a node until it loses its leadership.
- */
-export const RECORD_PARTS_MAX = 2 * Math.max(BEHIND_KEYS_MAX, SKIPPED_MAX);
-
-/** The highest number in a record. No index is higher, and the next number is still a safe integer. */
-export const RECORD_NUMBER_MAX = 2 ** 48;

@@ -1,5 +1,10 @@
-import { flag, listOf, nullable, number, objectOf, optional, text, whole } from '../answers/shapes';
-import type { ConsumerList, ConsumerStatus, FailingEvent, OldestEvent } from '../consumerStatus';
+import { flag, listOf, nullable, number, objectOf, optional, text, whole } from '../../shared/shapes';
+import type {
+  ConsumerList,
+  ConsumerStatus,
+  FailingEvent,
+  OldestEvent,
+} from '../../shared/consumers/consumerStatus';
 import type { RequestOptions } from '../contract';
 import type { LogClient } from '../LogClient';
 import { checkClient, checkName } from './settings';

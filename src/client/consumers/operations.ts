@@ -11,13 +11,14 @@ import {
   ForbiddenKeyError,
   RequestError,
   TrimmedError,
-} from '../clientErrors';
-import type { LogEntry, LogStart, RequestOptions } from '../contract';
+} from '../../shared/clientErrors';
+import type { LogStart, RequestOptions } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import type { LogClient } from '../LogClient';
 import type { Pair } from '../pairContract';
 import { firstIndex } from '../reads/readers';
-import { commandFor, faultAdvice, noSuchConsumer, theConsumer } from './consumerErrors';
-import { RECORD_NUMBER_MAX, SKIPPED_MAX } from './consumerLimits';
+import { commandFor, faultAdvice, noSuchConsumer, theConsumer } from '../../shared/consumers/consumerWords';
+import { RECORD_NUMBER_MAX, SKIPPED_MAX } from '../../shared/consumers/recordLimits';
 import {
   formatRecord,
   isEvent,
@@ -27,8 +28,8 @@ import {
   recordPrefixOf,
   type Control,
   type Progress,
-} from './records';
-import { SavedConsumer } from './SavedConsumer';
+} from '../../shared/consumers/records';
+import { SavedConsumer } from '../../shared/consumers/SavedConsumer';
 import { checkClient, checkName, startOf } from './settings';
 
 /** Ends the pauses of failing events, and those of `RetryLater`. An instance that starts does so anyway. */

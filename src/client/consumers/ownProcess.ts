@@ -1,6 +1,6 @@
 /** Finds instances that wait for another one of their own process, as after a hot reload. */
 import { inBackground, NOTHING, onAbort, type Cancel } from '../waits';
-import { theConsumer } from './consumerErrors';
+import { theConsumer } from '../../shared/consumers/consumerWords';
 import { OWN_PROCESS_CHECK_MS } from './consumerLimits';
 
 /** A reload may load this package anew, so all its copies share the list. Keep the fields of its items. */

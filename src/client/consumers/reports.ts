@@ -1,9 +1,10 @@
-import { RequestError } from '../clientErrors';
+import { RequestError } from '../../shared/clientErrors';
 import type { FailedEvent } from '../consumerContract';
 import { fieldsOf } from '../transports/Transport';
-import { ERROR_LENGTH_MAX, WARNINGS_INTERVAL_MS, WARNINGS_MAX } from './consumerLimits';
+import { WARNINGS_INTERVAL_MS, WARNINGS_MAX } from './consumerLimits';
+import { ERROR_LENGTH_MAX } from '../../shared/consumers/recordLimits';
 import type { Settings } from './settings';
-import { shortened } from './shortened';
+import { shortened } from '../../shared/consumers/shortened';
 
 /**
  * Passes an error to `onError`, or prints it. It never throws.

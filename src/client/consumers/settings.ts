@@ -3,26 +3,34 @@ import { checkKey, isDate, wholeNumberIn, wrongType } from '../arguments/checkAr
 import { checkConsumeOptions } from '../arguments/checkOptions';
 import { warnOnce } from '../arguments/warnOnce';
 import { callerContext, type InContext } from '../calls/callerContext';
-import { badArgument } from '../clientErrors';
+import { badArgument } from '../../shared/clientErrors';
 import { TIMER_MS_MAX } from '../clientLimits';
 import type { BatchHandler, EventHandler, HandlingOptions } from '../consumerContract';
 import type { LogStart } from '../contract';
 import { LogClient } from '../LogClient';
-import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
+import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
 import { describeCause } from '../transports/Transport';
 import {
   BATCH_EVENTS,
   BATCH_EVENTS_MAX,
-  BEHIND_KEYS_MAX,
   CONCURRENCY,
-  FAILING_KEYS_MAX,
   LOCK_TTL_MS,
-  NAME_LENGTH_MAX,
-  RECORD_NUMBER_MAX,
   RETRY_MS,
   TIMEOUT_MS,
 } from './consumerLimits';
-import { isName, NAME_END, recordKeysOf, RESERVED_PREFIX, type RecordKeys } from './records';
+import {
+  BEHIND_KEYS_MAX,
+  FAILING_KEYS_MAX,
+  NAME_LENGTH_MAX,
+  RECORD_NUMBER_MAX,
+} from '../../shared/consumers/recordLimits';
+import {
+  isName,
+  NAME_END,
+  recordKeysOf,
+  RESERVED_PREFIX,
+  type RecordKeys,
+} from '../../shared/consumers/records';
 import { batchesWithCodec, withCodec, type HandleBatch, type HandleEvent } from './withCodec';
 
 /** The checked arguments of a consumer. */

@@ -1,5 +1,5 @@
 /** Turns logs into the events that a handler gets. */
-import { badArgument, RequestError } from '../clientErrors';
+import { badArgument, RequestError } from '../../shared/clientErrors';
 import type {
   BatchContext,
   BatchHandler,
@@ -8,7 +8,7 @@ import type {
   HandlerContext,
   HandlingOptions,
 } from '../consumerContract';
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { describeCause } from '../transports/Transport';
 import { isPromise } from '../waits';
 import { pauseIn } from './RetryLater';

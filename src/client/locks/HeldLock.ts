@@ -1,7 +1,7 @@
 import { describeOneOfMany } from '../answers/answers';
 import { wrongType } from '../arguments/checkArguments';
 import { markLock } from '../arguments/misplacedLocks';
-import type { RequestError } from '../clientErrors';
+import type { RequestError } from '../../shared/clientErrors';
 import { CLIENT_LOCK_CHECK_MS, CLIENT_LOCK_LIVE_SHARE } from '../clientLimits';
 import { DISPOSE } from '../dispose';
 import { requestError } from '../errorParts';

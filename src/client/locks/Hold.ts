@@ -1,7 +1,7 @@
 import { isTemporary, unreachable } from '../answers/answers';
 import { msOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { ConditionFailedError, RequestError, TransactionRefusedError } from '../clientErrors';
+import { ConditionFailedError, RequestError, TransactionRefusedError } from '../../shared/clientErrors';
 import {
   CLIENT_ABANDONED_PUT_MS,
   CLIENT_LOCK_LAST_TRY_MS,

@@ -1,6 +1,7 @@
 import { contentOf, noAnswer } from '../answers/answers';
 import { isRenewed } from '../answers/answerShapes';
-import { Fault, RequestError } from '../clientErrors';
+import { RequestError } from '../../shared/clientErrors';
+import { Fault } from '../clientErrors';
 import {
   CLIENT_LOCK_RENEW_SHARE,
   CLIENT_LOCK_RETRY_SHARE,
@@ -9,7 +10,7 @@ import {
 } from '../clientLimits';
 import { pauseAfter } from '../nodes/Deadline';
 import type { NodeRequests } from '../nodes/NodeRequests';
-import { RENEWED_PAIRS_MAX } from '../sharedLimits';
+import { RENEWED_PAIRS_MAX } from '../../shared/limits';
 import type { HttpRequest } from '../transports/HttpRequest';
 import type { HeldLock } from './HeldLock';
 import { Moment } from './Moment';

@@ -1,5 +1,5 @@
 /** The messages about a lock whose key has a pair. */
-import { ConditionFailedError } from '../clientErrors';
+import { ConditionFailedError } from '../../shared/clientErrors';
 import { withParts } from '../errorParts';
 
 /** The pair that makes a `hold` wait. */

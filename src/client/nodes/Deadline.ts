@@ -1,6 +1,7 @@
 import { msOf } from '../arguments/checkArguments';
 import { atCaller } from '../atCaller';
-import { Fault, RequestError } from '../clientErrors';
+import { RequestError } from '../../shared/clientErrors';
+import { Fault } from '../clientErrors';
 import { CLIENT_PAUSE_MS, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import { partsOf, requestError, type Doubt } from '../errorParts';
 import { timeToWake, wait } from '../waits';

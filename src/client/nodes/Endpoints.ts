@@ -1,5 +1,6 @@
 import { wrongType } from '../arguments/checkArguments';
-import { badArgument, type Fault, RequestError } from '../clientErrors';
+import { badArgument, RequestError } from '../../shared/clientErrors';
+import { type Fault } from '../clientErrors';
 import { CLIENT_NO_LEADER_MS, CLIENT_SINCE_MS } from '../clientLimits';
 import { partsOf, requestError } from '../errorParts';
 

@@ -1,5 +1,5 @@
 import { answerOf, keepOpenMsOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
-import { RequestError, type RequestErrorCode } from '../clientErrors';
+import { RequestError, type RequestErrorCode } from '../../shared/clientErrors';
 import { CLIENT_LOST_MS, CLIENT_PROBE_MS } from '../clientLimits';
 import { partsOf, type Doubt } from '../errorParts';
 import { HttpRequest } from '../transports/HttpRequest';

@@ -2,7 +2,7 @@ import { unreachable, type NodeAnswer } from '../answers/answers';
 import { checkKey, msOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { noTurnWithin, tooManyWait } from '../calls/RequestSlots';
-import { RequestError } from '../clientErrors';
+import { RequestError } from '../../shared/clientErrors';
 import {
   CLIENT_GET_KEYS_LENGTH_MAX,
   CLIENT_GET_REQUESTS_MAX,
@@ -10,7 +10,8 @@ import {
   CLIENT_GETS_ALONE_MIN,
   CLIENT_WAITING_MAX,
 } from '../clientLimits';
-import type { NodePair, RequestOptions } from '../contract';
+import type { RequestOptions } from '../contract';
+import type { NodePair } from '../../shared/contract';
 import { finalError } from '../nodes/Deadline';
 import { WaitingCalls, type TimeLimit, type WaitingCall } from '../WaitingCalls';
 import { ENDED } from '../waits';

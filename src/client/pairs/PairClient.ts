@@ -2,8 +2,9 @@ import { checkKey, lockMsOf, wrongType } from '../arguments/checkArguments';
 import { limitOf, onInvalidOf } from '../arguments/laterOptions';
 import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { RequestError } from '../clientErrors';
-import type { LogEntry, RequestOptions } from '../contract';
+import { RequestError } from '../../shared/clientErrors';
+import type { RequestOptions } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import type { HeldLock, LockPut, LoopWork } from '../locks/HeldLock';
 import type {
   HoldOptions,
@@ -17,7 +18,7 @@ import type {
   WatchOptions,
 } from '../pairContract';
 import { interruptible } from '../reads/readers';
-import { PAGE_LOGS_MAX } from '../sharedLimits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 import type { GetQueue } from './GetQueue';
 import type { PairCodec } from './PairCodec';
 import { PairPages } from './PairPages';

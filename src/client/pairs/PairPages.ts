@@ -1,10 +1,11 @@
 import { contentOf, noAnswer } from '../answers/answers';
 import { isPairPage } from '../answers/answerShapes';
 import type { ClientCalls } from '../calls/ClientCalls';
-import type { KeyOptions, PairPage, RequestOptions } from '../contract';
+import type { RequestOptions } from '../contract';
+import type { KeyOptions, PairPage } from '../../shared/contract';
 import { KeyFilter } from '../reads/KeyFilter';
 import { LogPages } from '../reads/LogPages';
-import { PAGE_LOGS_MAX } from '../sharedLimits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 
 /** The pages of pairs of one call. They all come from the same cluster. */
 export class PairPages {

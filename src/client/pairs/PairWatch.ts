@@ -1,10 +1,11 @@
 import type { ClientCalls } from '../calls/ClientCalls';
-import { RequestError, TrimmedError } from '../clientErrors';
-import type { KeyOptions, LogEntry, RequestOptions } from '../contract';
+import { RequestError, TrimmedError } from '../../shared/clientErrors';
+import type { RequestOptions } from '../contract';
+import type { KeyOptions, LogEntry } from '../../shared/contract';
 import { pauseAfter } from '../nodes/Deadline';
 import type { Pair, PairChange } from '../pairContract';
 import { followTogether } from '../reads/readers';
-import { PAGE_LOGS_MAX } from '../sharedLimits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { wait } from '../waits';
 import { ttlOf } from './PairCodec';
 import { PairPages } from './PairPages';

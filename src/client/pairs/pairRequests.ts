@@ -1,10 +1,10 @@
 /** The requests that get pairs by their keys, and their answers. */
 import { contentOf, identityIn, noAnswer, reportedError, type NodeAnswer } from '../answers/answers';
 import { isPairPage, isPairResults } from '../answers/answerShapes';
-import type { RequestError } from '../clientErrors';
-import type { NodePair } from '../contract';
+import type { RequestError } from '../../shared/clientErrors';
+import type { NodePair } from '../../shared/contract';
 import type { RequestContent } from '../nodes/NodeRequests';
-import { PAGE_LOGS_MAX } from '../sharedLimits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 
 /** The pair of a key, null if it has none, or why a node refuses the key. */
 export type KeyResult = NodePair | null | RequestError;

@@ -1,6 +1,6 @@
 import { askedKeyOf, checkKey } from '../arguments/checkArguments';
-import { badArgument } from '../clientErrors';
-import type { KeyOptions, LogEntry } from '../contract';
+import { badArgument } from '../../shared/clientErrors';
+import type { KeyOptions, LogEntry } from '../../shared/contract';
 
 /** The `key` or `keyPrefix` of a read. Nodes apply it. A proxy may drop it, so readers check each log too. */
 export class KeyFilter {

@@ -3,10 +3,11 @@ import { isHistory, isPage, type PageAnswer } from '../answers/answerShapes';
 import { checkIdentity } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { TrimmedReads } from '../calls/TrimmedReads';
-import { RequestError, TrimmedError } from '../clientErrors';
-import type { LogHistory, LogPage, RequestOptions, FollowOptions } from '../contract';
+import { RequestError, TrimmedError } from '../../shared/clientErrors';
+import type { RequestOptions, FollowOptions } from '../contract';
+import type { LogHistory, LogPage } from '../../shared/contract';
 import type { RequestContent } from '../nodes/NodeRequests';
-import { PAGE_WAIT_S_MAX } from '../sharedLimits';
+import { PAGE_WAIT_S_MAX } from '../../shared/limits';
 import { KeyFilter } from './KeyFilter';
 
 /**

@@ -4,16 +4,17 @@ import {
   identityIn,
   isTemporary,
   notJoined,
-  parse,
   refusalOf,
   reportedError,
   unreachable,
 } from '../answers/answers';
+import { parse } from '../../shared/shapes';
 import { isEntry } from '../answers/answerShapes';
 import type { TrimmedReads } from '../calls/TrimmedReads';
-import { Fault, ForbiddenKeyError, RequestError, TrimmedError } from '../clientErrors';
+import { ForbiddenKeyError, RequestError, TrimmedError } from '../../shared/clientErrors';
+import { Fault } from '../clientErrors';
 import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from '../clientLimits';
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { AnswerTimes } from '../nodes/AnswerTimes';
 import type { Deadline } from '../nodes/Deadline';
 import { KEEP_ALIVE, type NodeRequests } from '../nodes/NodeRequests';

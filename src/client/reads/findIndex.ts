@@ -1,7 +1,7 @@
 /**
  * Finds the end of the log, or a time in it, by reading single logs. Nodes of every release can answer that.
  */
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 
 type LogTime = Pick<LogEntry, 'createdAt'>;
 

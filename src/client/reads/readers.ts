@@ -4,17 +4,11 @@ import { isInfo } from '../answers/answerShapes';
 import { checkIdentity, isDate, wholeNumber, wrongType } from '../arguments/checkArguments';
 import { toOf } from '../arguments/laterOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { badArgument } from '../clientErrors';
-import type {
-  LogEntry,
-  LogPage,
-  EntriesOptions,
-  RequestOptions,
-  ScanOptions,
-  FollowOptions,
-} from '../contract';
+import { badArgument } from '../../shared/clientErrors';
+import type { EntriesOptions, RequestOptions, ScanOptions, FollowOptions } from '../contract';
+import type { LogEntry, LogPage } from '../../shared/contract';
 import { Deadline } from '../nodes/Deadline';
-import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../sharedLimits';
+import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../../shared/limits';
 import { NOTHING } from '../waits';
 import { indexAt, lastIndex, type GetLog } from './findIndex';
 import { KeyFilter } from './KeyFilter';

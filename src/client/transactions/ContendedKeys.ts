@@ -1,5 +1,5 @@
 import { CLIENT_CONTENDED_KEYS_MAX, CLIENT_CONTENDED_MS } from '../clientLimits';
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { inBackground } from '../waits';
 import { KeyTurns } from './KeyTurns';
 import type { Condition } from './Read';

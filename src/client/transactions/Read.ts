@@ -1,5 +1,5 @@
 /** The reads of a transaction, and the conditions that they become. */
-import type { LogEntry, NodePair } from '../contract';
+import type { LogEntry, NodePair } from '../../shared/contract';
 import type { AsOf } from '../pairs/pairRequests';
 
 /** A condition that holds while the result of a read is current. Once it is false, it stays false. */

@@ -1,7 +1,12 @@
 import type { LogContent } from '../appends/appendRequests';
 import { keyPathOf } from '../arguments/checkArguments';
-import { ConditionFailedError, RequestError, TransactionRefusedError, TrimmedError } from '../clientErrors';
-import type { LogEntry } from '../contract';
+import {
+  ConditionFailedError,
+  RequestError,
+  TransactionRefusedError,
+  TrimmedError,
+} from '../../shared/clientErrors';
+import type { LogEntry } from '../../shared/contract';
 import { requestError } from '../errorParts';
 import type { HeldLock } from '../locks/HeldLock';
 import type { Pair } from '../pairContract';

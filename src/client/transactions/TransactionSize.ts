@@ -1,13 +1,13 @@
 import type { LogContent } from '../appends/appendRequests';
 import { checkKey } from '../arguments/checkArguments';
-import { badArgument, RequestError } from '../clientErrors';
+import { badArgument, RequestError } from '../../shared/clientErrors';
 import { requestError } from '../errorParts';
 import {
   KEY_BYTES_MAX,
   TRANSACTION_BYTES_MAX,
   TRANSACTION_CONDITIONS_MAX,
   TRANSACTION_LOGS_MAX,
-} from '../sharedLimits';
+} from '../../shared/limits';
 
 /**
  * Checks each read and write of one attempt of a transaction as a node would. So a mistake throws at the call

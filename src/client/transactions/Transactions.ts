@@ -1,7 +1,7 @@
 import { msOf, wrongType } from '../arguments/checkArguments';
 import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { ConditionFailedError, RequestError, TransactionRefusedError } from '../clientErrors';
+import { ConditionFailedError, RequestError, TransactionRefusedError } from '../../shared/clientErrors';
 import {
   CLIENT_CONFLICT_PAUSE_MS_MAX,
   CLIENT_CONFLICT_PAUSE_ATTEMPTS,

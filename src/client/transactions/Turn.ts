@@ -1,5 +1,5 @@
 import { CLIENT_TURN_ROUND_TRIPS, CLIENT_TURN_SHARE_OF_DEADLINE } from '../clientLimits';
-import type { LogEntry } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { NOTHING, onTimeout } from '../waits';
 import type { KeyTurns, Waiter } from './KeyTurns';
 import { pairAfter, type PairRead } from './Read';

@@ -1,6 +1,6 @@
 import { askedKeyOf, textOf, ttlMsOf, wrongType } from '../arguments/checkArguments';
-import { badArgument } from '../clientErrors';
-import type { LogEntry } from '../contract';
+import { badArgument } from '../../shared/clientErrors';
+import type { LogEntry } from '../../shared/contract';
 import type { Codec, Pair } from '../pairContract';
 import { PairCodec } from '../pairs/PairCodec';
 import type { Transaction, TransactionPairs } from '../transactionContract';

@@ -1,10 +1,5 @@
 import type { AnswerHead } from '../answers/answers';
 
-/**
- * @internal The media type of a backup's entries. NodeTransfer returns each of their bytes as one character.
- */
-export const ENTRIES_TYPE = 'application/vnd.mokka-cluster.entries';
-
 /** A request to one node. */
 export interface OutgoingRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';

@@ -5,7 +5,6 @@ import { NOTHING } from '../waits';
 import { sharedLookup } from './sharedLookup';
 import { SharedRequests } from './SharedRequests';
 import {
-  ENTRIES_TYPE,
   isNotConnected,
   NotSent,
   runtime,
@@ -13,6 +12,7 @@ import {
   type Transfer,
   type Transport,
 } from './Transport';
+import { ENTRIES_TYPE } from '../../shared/contract';
 
 /** `node:http` or `node:https`. */
 type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'globalAgent' | 'request'>;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
 import { CONFIG_FAULTS_SHOWN_MAX } from '../../limits';
 

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { type Stats, closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs';
-import { toError } from '../../errors';
+import { toError } from '../../shared/errors';
 import { CONFIG_FILE_BYTES_MAX, PIPE_POLL_MS, PIPE_WAIT_MS_MAX } from '../../limits';
 import { closedFolderOf } from '../../system/closedFolder';
 import { jsonStringEnd } from '../../text/jsonStringEnd';

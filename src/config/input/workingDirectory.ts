@@ -1,5 +1,5 @@
 import { isAbsolute } from 'node:path';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 
 /**
  * Checks that a relative path can be resolved. Call this before using a path that a user gave.

@@ -1,6 +1,6 @@
 import type { Stats } from 'node:fs';
 import { z } from 'zod';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
 import { keyPairFromSecret, type NodeKeys } from './keyPair';
 import { parseJson, readTextFile, type Refuse } from '../input/textFile';

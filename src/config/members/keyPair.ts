@@ -1,7 +1,7 @@
 import { ECDH, createECDH, createHash } from 'node:crypto';
 import { inspect } from 'node:util';
 import nacl from 'tweetnacl';
-import { StartError, invariant } from '../../errors';
+import { StartError, invariant } from '../../shared/errors';
 
 /** Ed25519 seed and public key, 64 bytes, in hex. */
 const SECRET_KEY_HEX_LENGTH = 128;

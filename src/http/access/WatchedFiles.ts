@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { toError } from '../../errors';
+import { toError } from '../../shared/errors';
 
 /** Files that a running node reads again when one of them changes. */
 export class WatchedFiles {

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { linkSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { requireOwnersAlone } from '../../config/members/keyFile';
 import { parseJson, readTextFile, type Refuse } from '../../config/input/textFile';
-import { StartError, toError } from '../../errors';
+import { StartError, toError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
 import { KEY_BYTES_MAX } from '../../limits';
 import { TOKEN_PREFIXES_BYTES_MAX, TOKENS_MAX } from '../../limits/http';

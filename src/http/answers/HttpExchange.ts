@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { PushMarks } from '../../api';
-import { toError, type RequestError } from '../../errors';
+import { toError, type RequestError } from '../../shared/errors';
 import { HTTP_BYTES_OWN, HTTP_LINGER_MS } from '../../limits/http';
 import { problemAnswer, type HttpAnswer } from './problemAnswer';
 import type { Release, MemoryBudget } from './MemoryBudget';

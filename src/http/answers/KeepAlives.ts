@@ -1,5 +1,5 @@
 import type { ServedNode, StoredLogs } from '../../api';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import {
   FOLLOW_COMMENT_MS,
   KEEP_ALIVE_MS_MIN,

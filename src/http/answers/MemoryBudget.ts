@@ -1,4 +1,4 @@
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { HTTP_BYTES_MAX, HTTP_BYTES_OWN, HTTP_MEMORY_WAIT_MS_MAX } from '../../limits/http';
 
 /** Releases reserved memory. A second call does nothing. */

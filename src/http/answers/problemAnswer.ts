@@ -1,4 +1,10 @@
-import { errorFields, RequestError, toError, type RequestErrorCode, type ErrorFields } from '../../errors';
+import {
+  errorFields,
+  RequestError,
+  toError,
+  type RequestErrorCode,
+  type ErrorFields,
+} from '../../shared/errors';
 import { HTTP_DETAIL_LENGTH_MAX, RETRY_AFTER_S } from '../../limits/http';
 import type { JsonText } from './JsonText';
 

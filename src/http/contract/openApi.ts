@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
 import type { DocumentedAnswer, Route } from './Route';
 import { backupHeadSchema } from './backupHeadJson';

@@ -1,6 +1,6 @@
 /** The schemas of a renewal. The node's core checks its limits. */
 import { z } from 'zod';
-import { RENEWABLE_MS_MAX, RENEWED_PAIRS_MAX } from '../../client/sharedLimits';
+import { RENEWABLE_MS_MAX, RENEWED_PAIRS_MAX } from '../../shared/limits';
 import { identitySchema } from './schemas';
 import { objectLike } from './transactionSchemas';
 

@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { IDENTITY, conversionAdvice } from '../../client/arguments/checkArguments';
-import { PAGE_LOGS_DEFAULT, PAGE_WAIT_S_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../client/sharedLimits';
+import { conversionAdvice } from '../../shared/conversionAdvice';
+import { IDENTITY } from '../../shared/contract';
+import { PAGE_LOGS_DEFAULT, PAGE_WAIT_S_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
 import { memberAddressSchema } from '../../config/members/memberAddress';
 import { KEY_BYTES_MAX, PAGE_LOGS_MAX, VALUE_BYTES_MAX, MEMBER_NUMBER_MAX } from '../../limits';
 

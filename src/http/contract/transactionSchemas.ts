@@ -1,10 +1,6 @@
 /** The schemas of transactions, and of the check of their conditions. The node's core checks their limits. */
 import { z } from 'zod';
-import {
-  TRANSACTION_BYTES_MAX,
-  TRANSACTION_CONDITIONS_MAX,
-  TRANSACTION_LOGS_MAX,
-} from '../../client/sharedLimits';
+import { TRANSACTION_BYTES_MAX, TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import {
   appendSchema,
   entrySchema,

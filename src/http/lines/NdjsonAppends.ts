@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import type { PushApi, TransactionApi } from '../../api';
-import { passableIndex } from '../../client/appends/isPassed';
-import { TRANSACTION_LOGS_MAX } from '../../client/sharedLimits';
+import { passableIndex } from '../../shared/isPassed';
+import { TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import { Deque } from '../../collections/Deque';
-import { isConflict, RequestError } from '../../errors';
+import { isConflict, RequestError } from '../../shared/errors';
 import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
 import {
   HTTP_BYTES_OWN,

@@ -1,7 +1,7 @@
 /** The answer to one line of NDJSON. */
 import type { PushMarks } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { errorFields, toError } from '../../errors';
+import { errorFields, toError } from '../../shared/errors';
 import { problemOf } from '../answers/problemAnswer';
 
 /** The kind of an NDJSON line. A line that could not be parsed counts as `add_log`. */

@@ -4,7 +4,7 @@ import { counted, number, shortKey } from './words.js';
 /** @typedef {{ key: string, value: string, index: number, createdAt: number, ttlMs?: number }} Pair */
 /** @typedef {{ pairs: Pair[], next: string | null, index: number, hidesRecords?: true }} PairPage */
 
-/** The longest `ttlMs` that can be renewed, as in src/client/sharedLimits.ts. */
+/** The longest `ttlMs` that can be renewed, as in src/shared/limits.ts. */
 const RENEWABLE_MS_MAX = 300_000;
 
 /** @type {[string, number][]} */

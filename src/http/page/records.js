@@ -1,6 +1,6 @@
 /** Hides and guards the records of consumers. This file needs no browser. */
 
-/** The keys of the records begin with these, as in src/client/consumers/records.ts. */
+/** The keys of the records begin with these, as in src/shared/consumers/records.ts. */
 const RESERVED_PREFIX = '_mokka/';
 const CONSUMERS_PREFIX = `${RESERVED_PREFIX}consumers/`;
 /** Sorts after the key of each record. */

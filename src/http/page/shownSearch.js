@@ -7,7 +7,7 @@
 const READ_LOGS_MAX = 20_000;
 /** Limits the search among large logs. It is enough for a full list if each log fills a page. */
 const REQUESTS_MAX = 60;
-/** The most logs in a node's page, as in src/client/sharedLimits.ts. */
+/** The most logs in a node's page, as in src/shared/limits.ts. */
 const PAGE_LOGS_MAX = 1000;
 
 /** @typedef {import('./words.js').Entry} Entry */

@@ -1,5 +1,5 @@
 import type { KeyOptions } from '../../api';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import type { HttpExchange } from '../answers/HttpExchange';
 
 /**

@@ -1,4 +1,4 @@
-import { ForbiddenKeyError, RequestError } from '../../errors';
+import { ForbiddenKeyError, RequestError } from '../../shared/errors';
 import type { ServedNode } from '../../api';
 
 /**

@@ -1,9 +1,9 @@
 /** Reads the headers of an append: the id that makes a retry safe, the conditions, and the preferences. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../client/sharedLimits';
+import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../shared/limits';
 import { SESSION } from '../../entry/payload';
 import { sha256OfText } from '../../entry/sha256';
-import { RequestError, UnknownFieldsError } from '../../errors';
+import { RequestError, UnknownFieldsError } from '../../shared/errors';
 import type { Conditions, PushOptions, TransactionLog } from '../../api';
 import { identitySchema, isWholeNumber } from '../contract/schemas';
 import type { Incoming } from '../answers/messages';

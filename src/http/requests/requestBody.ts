@@ -1,8 +1,8 @@
 /** Checks, reads and parses the body of a request. */
 import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
-import { TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../client/sharedLimits';
-import { RequestError, toError, UnknownFieldsError } from '../../errors';
+import { TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../shared/limits';
+import { RequestError, toError, UnknownFieldsError } from '../../shared/errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, JSON_PARTS_MAX } from '../../limits/http';
 import type { MemoryBudget } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';

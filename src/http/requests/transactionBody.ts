@@ -1,7 +1,7 @@
 /** Reads a transaction, or the check of its conditions, from parsed JSON. */
 import { z } from 'zod';
 import type { Condition, Conditions, Transaction, TransactionOptions } from '../../api';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import {
   checkSchema,
   transactionSchema,

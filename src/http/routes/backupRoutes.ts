@@ -5,12 +5,12 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import type { BackedUpLog, CommittedLog } from '../../api';
-import { ENTRIES_TYPE } from '../../client/transports/Transport';
+import { ENTRIES_TYPE } from '../../shared/contract';
 import { ENTRY_BYTES_MAX, ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { readExtent } from '../../entry/EntryExtent';
 import { encodeEntries } from '../../entry/entryFrames';
 import { collectReceipts } from '../../entry/Receipts';
-import { RequestError, TrimmedError } from '../../errors';
+import { RequestError, TrimmedError } from '../../shared/errors';
 import { BACKUP_MEMORY_BYTES_MAX, BACKUP_EXTENT_BYTES, BACKUP_RESPONSE_BYTES_MAX } from '../../limits';
 import { jsonAnswer, JSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { MemoryBudget } from '../answers/MemoryBudget';

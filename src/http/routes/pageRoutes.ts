@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { RequestError, toError } from '../../errors';
+import { RequestError, toError } from '../../shared/errors';
 import { lacksDescriptors } from '../../system/systemErrors';
 import { NOT_STORED } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';

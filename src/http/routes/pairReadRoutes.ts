@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { NodePairs, PairPage } from '../../api';
-import { PAGE_LOGS_DEFAULT, TRANSACTION_CONDITIONS_MAX } from '../../client/sharedLimits';
-import { RequestError } from '../../errors';
+import { PAGE_LOGS_DEFAULT, TRANSACTION_CONDITIONS_MAX } from '../../shared/limits';
+import { RequestError } from '../../shared/errors';
 import { PAGE_LOGS_MAX } from '../../limits';
 import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';

@@ -1,4 +1,4 @@
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
 import type { Route } from '../contract/Route';
 import { putSchema } from '../contract/schemas';

@@ -1,7 +1,7 @@
 import type { KeyOptions } from '../../api';
-import { PAGE_LOGS_DEFAULT } from '../../client/sharedLimits';
+import { PAGE_LOGS_DEFAULT } from '../../shared/limits';
 import { entryHashHex, type Entry } from '../../entry/Entry';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { HTTP_IDLE_MS } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
 import { NOT_STORED, revalidated, JSON_TYPE, STREAMED } from '../answers/jsonAnswer';

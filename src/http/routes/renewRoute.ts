@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { RENEWED_PAIRS_MAX } from '../../client/sharedLimits';
-import { RequestError } from '../../errors';
+import { RENEWED_PAIRS_MAX } from '../../shared/limits';
+import { RequestError } from '../../shared/errors';
 import { HTTP_RENEWAL_BYTES_MAX } from '../../limits/http';
 import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import { MemoryBudget } from '../answers/MemoryBudget';

@@ -1,7 +1,7 @@
 import type { NodeApi } from 'mokka/dist/consensus/api/NodeApi';
 import type { ChangedCluster, ClusterName } from '../../api';
 import { clusterNameOf, type ClusterOfFile } from '../../config/members/clusterFingerprint';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
 import { keyOf, endpointOf } from '../../config/members/Member';
 import type { Members } from '../members/Members';

@@ -8,7 +8,7 @@ import type {
   MemberStatus,
 } from '../../api';
 import { WaitList } from '../../collections/WaitList';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import {
   LAGS_DEADLINE_MS,
   MEMBER_ANSWERS_MAX,

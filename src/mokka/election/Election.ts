@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../errors';
+import { ProtocolError } from '../../shared/errors';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { SLEEP_MS_MAX } from '../../limits/election';
 import { compareRegisters } from '../../storage/MemberRegister';

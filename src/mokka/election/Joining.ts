@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../errors';
+import { ProtocolError } from '../../shared/errors';
 import {
   FORM_LISTEN_HEARTBEATS,
   FORM_LISTEN_MS,

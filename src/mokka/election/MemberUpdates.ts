@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../errors';
+import { ProtocolError } from '../../shared/errors';
 import { compareRegisters, type MemberRegister } from '../../storage/MemberRegister';
 import type { Members, NextMembers, SavedRegisters } from '../members/Members';
 import { PacketType, versionOf, type ElectionPacket, type PacketOf } from '../messages/ElectionPacket';

@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
 import { CANDIDATES_MAX } from '../../limits/reads';
 import { AMPLE_SPACE_BYTES } from '../../limits/trims';

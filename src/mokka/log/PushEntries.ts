@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { RECEIPTS_SENT_MAX } from '../../limits/log';
 import { entryHasPayload, type Entry } from '../../entry/Entry';
 import type { PushId } from '../../entry/payload';

@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { REMEMBER_STEP_BYTES } from '../../limits/log';
 import { TRIM_SEARCH_STEP_ENTRIES } from '../../limits/trims';
 import { entryPushId, EntryKind, type Entry } from '../../entry/Entry';

@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { RECENT_BYTES_MAX } from '../../limits/log';
 import type { LogLimits } from '../context';
 import type { Entry, EntryMemory } from '../../entry/Entry';

@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import type { PushId } from '../../entry/payload';
 
 /** A session that has pushes in the window: the range of recent indexes whose pushes are remembered. */

@@ -1,7 +1,7 @@
 import { REGISTER_LEVEL } from '../../storage/MemberRegister';
 import { PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
 import type { NodeInfo } from '../../api';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 import { PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../../storage/LogStore';
 import { PacketType, type ElectionPacket } from '../messages/ElectionPacket';
 import { hasQuorum, type Report, type Voters } from './Members';

@@ -1,4 +1,4 @@
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import type { LogStore } from '../../storage/LogStore';
 import { storeLevel, type ClusterLevel, type StoredFeature } from './ClusterLevel';
 

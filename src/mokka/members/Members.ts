@@ -1,6 +1,6 @@
 import type { ChangedCluster } from '../../api';
 import { keyOf } from '../../config/members/Member';
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import type { LogStore } from '../../storage/LogStore';
 import {
   NO_REGISTER,

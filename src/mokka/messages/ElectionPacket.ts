@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { ProtocolError } from '../../errors';
+import { ProtocolError } from '../../shared/errors';
 import { ELECTION_PACKET_BYTES_MAX } from '../../limits/election';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { memberRegister, NO_REGISTER, type RegisterVersion } from '../../storage/MemberRegister';

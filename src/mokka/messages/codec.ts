@@ -1,7 +1,7 @@
 /** Encodes and decodes the messages of the log, in the protocol version of a link. */
 import { Packr, Unpackr } from 'msgpackr';
 import type { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
-import { invariant, ProtocolError } from '../../errors';
+import { invariant, ProtocolError } from '../../shared/errors';
 import type { LogMessage } from './LogMessage';
 import type { AllCodecs, Codecs, Messages } from './fields';
 import { PUSH_CODECS } from './pushCodecs';

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
-import { ProtocolError, toError } from '../../errors';
+import { ProtocolError, toError } from '../../shared/errors';
 import type { LogMessage } from './LogMessage';
 
 /** The schema of a safe integer from 0. That is enough for numbers that the receiver only compares. */

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { bytes, entryNumber, messageCodec, number } from './fields';
 import { HASH_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
 import { PAYLOAD_BYTES_MAX, readSession, SESSION, SESSION_BYTES, writeSession } from '../../entry/payload';
-import { ProtocolError } from '../../errors';
+import { ProtocolError } from '../../shared/errors';
 import { FORWARD_PUSHES_MAX } from '../../limits/pushes';
 import {
   isEntryNumber,

@@ -3,7 +3,7 @@
  */
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { payloadPairWrite } from '../../entry/payload';
-import { ProtocolError } from '../../errors';
+import { ProtocolError } from '../../shared/errors';
 import type { ForwardedPush } from './LogMessage';
 
 /**

@@ -6,7 +6,7 @@ import type { Entry } from '../../entry/Entry';
 import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
 import { HASH_BYTES, IDENTITY_BYTES } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
-import { ProtocolError } from '../../errors';
+import { ProtocolError } from '../../shared/errors';
 import { READERS_MAX } from '../../limits/reads';
 import { APPEND_ENTRIES_MAX } from '../../limits/replication';
 import type { Space } from '../../storage/LogStore';

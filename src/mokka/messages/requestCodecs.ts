@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { bytes, entryNumber, incarnation, messageCodec, number } from './fields';
 import type { MemberChange } from '../../api';
-import { KEY_BYTES_MAX, RENEWED_PAIRS_MAX } from '../../client/sharedLimits';
+import { KEY_BYTES_MAX, RENEWED_PAIRS_MAX } from '../../shared/limits';
 import { MEMBERS_LISTED_MAX } from '../../limits/config';
 import { memberAddress } from '../../storage/MemberRegister';
 import type {

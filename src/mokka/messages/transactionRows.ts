@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod';
-import { KEY_BYTES_MAX, TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../client/sharedLimits';
-import { ProtocolError } from '../../errors';
+import { KEY_BYTES_MAX, TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../shared/limits';
+import { ProtocolError } from '../../shared/errors';
 import { entryNumber } from './fields';
 import {
   isEntryNumber,

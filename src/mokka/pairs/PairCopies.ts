@@ -1,6 +1,6 @@
 import { copiedBytes, type StoredPair } from '../../entry/copy';
 import { entryPairs } from '../../entry/Entry';
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import {
   COPIES_A_QUIET_STEP,
   COPIES_A_STEP_MAX,

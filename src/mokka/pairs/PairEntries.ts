@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 
 /** The capacity of an empty table, in rows. */
 const ROWS_MIN = 16;

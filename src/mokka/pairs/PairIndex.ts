@@ -1,5 +1,5 @@
 import BTree from 'sorted-btree';
-import { RENEWABLE_MS_MAX } from '../../client/sharedLimits';
+import { RENEWABLE_MS_MAX } from '../../shared/limits';
 import { withLength } from '../../collections/withLength';
 import { PAIR_HEADER_BYTES, TTL_BYTES } from '../../entry/copy';
 import { ENTRY_BYTES_MIN } from '../../entry/Entry';

@@ -1,4 +1,4 @@
-import { RequestError, type RequestErrorCode } from '../../errors';
+import { RequestError, type RequestErrorCode } from '../../shared/errors';
 import { DurationCounts } from '../../collections/DurationCounts';
 
 /**

@@ -1,4 +1,4 @@
-import { ConditionFailedError, type RequestError, toError, TrimmedError } from '../../errors';
+import { ConditionFailedError, type RequestError, toError, TrimmedError } from '../../shared/errors';
 import {
   PUSH_CHECK_MS,
   PUSH_DEFERRED_RETRY_MS,

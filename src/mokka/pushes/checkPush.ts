@@ -1,9 +1,9 @@
 /** Checks and parses the arguments of `push`. */
-import { conversionAdvice } from '../../client/arguments/checkArguments';
-import { isTtl, TTL_MS_MIN } from '../../client/sharedLimits';
+import { conversionAdvice } from '../../shared/conversionAdvice';
+import { isTtl, TTL_MS_MIN } from '../../shared/limits';
 import { SESSION } from '../../entry/payload';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { isEntryNumber } from '../messages/LogMessage';
 
 /**

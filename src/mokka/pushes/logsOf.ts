@@ -1,7 +1,7 @@
 import type { TransactionLog } from '../../api';
 import { buildEntry, entryHashHex, withPairWrite, type LogEntry } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import type { PendingPush } from './PendingPushes';
 
 /**

@@ -1,4 +1,4 @@
-import { ConditionFailedError, RefusedInDoubtError, RequestError, TrimmedError } from '../../errors';
+import { ConditionFailedError, RefusedInDoubtError, RequestError, TrimmedError } from '../../shared/errors';
 import { MiB } from '../../limits/bytes';
 import { PAIR_BYTES_MAX, PAIRS_MAX } from '../../limits/pairs';
 import type { RefusedAnswer } from '../messages/LogMessage';

@@ -1,12 +1,8 @@
 /** A transaction as a push: its arguments, its bytes and its refusals. */
 import type { Condition, Transaction, TransactionLog } from '../../api';
-import {
-  TRANSACTION_BYTES_MAX,
-  TRANSACTION_CONDITIONS_MAX,
-  TRANSACTION_LOGS_MAX,
-} from '../../client/sharedLimits';
+import { TRANSACTION_BYTES_MAX, TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import { encodePayload, keyBytes, payloadPairBytes, type PushId } from '../../entry/payload';
-import { RefusedInDoubtError, RequestError, TransactionRefusedError } from '../../errors';
+import { RefusedInDoubtError, RequestError, TransactionRefusedError } from '../../shared/errors';
 import type { UnmetAt } from '../log/ConditionSearch';
 import {
   isEntryNumber,

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { invariant, ProtocolError } from '../../errors';
+import { invariant, ProtocolError } from '../../shared/errors';
 import { READERS_REPORT_MS, SPACE_REPORT_MS } from '../../limits/replication';
 import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import { framedBytes } from '../../entry/entryFrames';

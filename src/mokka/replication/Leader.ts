@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../errors';
+import { ProtocolError } from '../../shared/errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
 import { isPlainLog, type Entry } from '../../entry/Entry';
 import { encodeExpiry, payloadPairWrite, type PushId } from '../../entry/payload';

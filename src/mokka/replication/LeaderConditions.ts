@@ -1,6 +1,6 @@
 import { EntryKind, KEY_AT, keyEnd } from '../../entry/Entry';
 import { keyTextOf } from '../../entry/payload';
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { ConditionSearch, type CheckedState } from '../log/ConditionSearch';
 import type { LocalLog } from '../log/LocalLog';
 import type { PushedTransaction } from '../messages/LogMessage';

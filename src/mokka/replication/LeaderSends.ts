@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, READERS_REPORT_VALID_MS } from '../../limits/replication';
 import { entryHash, type Entry } from '../../entry/Entry';
 import type { Outbox } from '../context';

@@ -2,7 +2,7 @@ import { ENTRY_BYTES_MIN } from '../../entry/Entry';
 import { payloadKey, payloadPairWrite } from '../../entry/payload';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import type { PushedEntry } from '../../entry/LogPoint';
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import type { LocalLog } from '../log/LocalLog';
 import { payloadsOf } from '../log/PushEntries';
 import type { PairCondition } from '../messages/pushCondition';

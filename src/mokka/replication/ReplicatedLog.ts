@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { COMMIT_INDEX_SAVE_MS } from '../../limits/log';
 import type { Entry } from '../../entry/Entry';
 import type { OnDurable } from '../../storage/LogStore';

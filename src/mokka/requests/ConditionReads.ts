@@ -1,6 +1,6 @@
 import type { Conditions } from '../../api';
 import { keyTextOf } from '../../entry/payload';
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { ConditionSearch, type CheckedState } from '../log/ConditionSearch';
 import { requireIdentity } from '../pushes/pushErrors';
 import { conditionUnmet, encodeConditions } from '../pushes/transactions';

@@ -1,4 +1,4 @@
-import { RequestError, TrimmedError } from '../../errors';
+import { RequestError, TrimmedError } from '../../shared/errors';
 import {
   FILTERED_PAGE_MS_MAX,
   KEY_PAGES_MAX,

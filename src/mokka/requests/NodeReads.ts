@@ -1,4 +1,4 @@
-import { RequestError, StartError, toError, TrimmedError } from '../../errors';
+import { RequestError, StartError, toError, TrimmedError } from '../../shared/errors';
 import {
   BACKUP_EXTENT_BYTES,
   BACKUP_PAGE_BYTES_MAX,

@@ -2,7 +2,7 @@ import type { NodePairs, Pair, PairPage, PairPageOptions, PairsOfKeys } from '..
 import { RecentMap } from '../../collections/RecentMap';
 import { entryPairs, type Entry } from '../../entry/Entry';
 import { keyTextOf, keyBytes } from '../../entry/payload';
-import { invariant, RequestError } from '../../errors';
+import { invariant, RequestError } from '../../shared/errors';
 import {
   CACHED_PAIR_BYTES_MAX,
   CACHED_PAIR_BYTES_OWN,

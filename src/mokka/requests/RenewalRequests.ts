@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Renewal, RenewalApi, RenewalResult } from '../../api';
 import { keyBytes } from '../../entry/payload';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { READ_CONFIRM_RETRY_MS, RENEWED_PAIRS_MAX, RENEWED_PAIRS_WAITING_MAX } from '../../limits';
 import type { NodeContext } from '../context';
 import type { Asker, Election } from '../election/Election';

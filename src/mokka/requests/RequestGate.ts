@@ -1,4 +1,4 @@
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import type { Members } from '../members/Members';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { Gate } from '../pushes/NewPushes';

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { READERS_MAX, LOOKUPS_A_POSITION } from '../../limits';
 import type { FollowOptions, PageFollowOptions, StoredPages } from '../../api';
 import { DecodedEntries } from '../../entry/DecodedEntries';

@@ -1,5 +1,5 @@
 import { WaitList } from '../../collections/WaitList';
-import { RequestError, toError } from '../../errors';
+import { RequestError, toError } from '../../shared/errors';
 import { READ_CONFIRM_RETRY_MS, TRIM_CHECK_WAIT_MS, TRIMS_WAITING_MAX } from '../../limits';
 import type { TrimApi, Trimmed } from '../../api';
 import type { NodeContext } from '../context';

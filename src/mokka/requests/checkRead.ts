@@ -1,4 +1,4 @@
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { PAGE_LOGS_MAX } from '../../limits';
 import { badArgument, isObject } from '../pushes/checkPush';
 

@@ -2,7 +2,7 @@
 import type { KeyOptions } from '../../api';
 import { hasKeyPrefix, type Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
-import { RequestError } from '../../errors';
+import { RequestError } from '../../shared/errors';
 import { CANDIDATES_MAX, KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits';
 import type { Candidates } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { entryHashHex, parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../errors';
+import { MalformedEntryError } from '../../shared/errors';
 import { entryBounds, LENGTH_BYTES } from '../../entry/entryFrames';
 import { readWhole } from '../directory/durableFile';
 import { Segment } from '../segments/Segment';

@@ -2,7 +2,7 @@ import { accessSync, constants, readdirSync, statSync } from 'node:fs';
 import { mkdir, readdir, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { badConfig } from '../../config/input/faults';
-import { toError, type StartError } from '../../errors';
+import { toError, type StartError } from '../../shared/errors';
 import { DIRECTORY_MODE, makeDirectory } from '../directory/durableFile';
 import type { SegmentArchive } from '../segments/TrimmedSegments';
 import { ARCHIVE_RETRY_MS, ARCHIVE_SLOW_MS } from '../StoreLimits';

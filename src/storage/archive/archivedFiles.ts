@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { readdirSync } from 'node:fs';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 
 /** The layout of an archive: the names of its folders and files, and the search for its segments. */
 

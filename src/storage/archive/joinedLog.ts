@@ -1,6 +1,6 @@
 import { type Entry, entryHash } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 
 /**
  * A source of {@link joinedLog}: a part of the Raft log whose entries are read in order, from its first one

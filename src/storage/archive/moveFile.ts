@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { copyFile, open, rename, unlink, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, parse } from 'node:path';
-import { toError } from '../../errors';
+import { toError } from '../../shared/errors';
 import { syncDirectoryLater, syncFileLater } from '../../system/files';
 import { sizeOf } from '../directory/durableFile';
 import { ARCHIVE_COMPARE_BYTES } from '../StoreLimits';

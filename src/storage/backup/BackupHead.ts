@@ -1,4 +1,4 @@
-import { FileError, MalformedEntryError } from '../../errors';
+import { FileError, MalformedEntryError } from '../../shared/errors';
 import { PAIRS_RELEASE, RELEASE_BYTES, releaseIn, TRANSACTIONS_RELEASE, writtenLater } from '../laterVersion';
 import { RECEIPTS_MAX } from '../StoreLimits';
 import {

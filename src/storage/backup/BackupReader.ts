@@ -1,6 +1,6 @@
 import { entryHash, parseEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
 import { HASH_BYTES, type LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError, FileError } from '../../errors';
+import { MalformedEntryError, FileError } from '../../shared/errors';
 import { LENGTH_BYTES, readEntryLength } from '../../entry/entryFrames';
 import { continuesRun, endsRun } from '../../entry/run';
 import { PairCheck } from '../PairCheck';

@@ -10,7 +10,7 @@ import {
   rmSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { FileError, invariant, toError } from '../../errors';
+import { FileError, invariant, toError } from '../../shared/errors';
 import { BACKUP_ROOM_BYTES_MIN, BACKUP_SYNC_BYTES } from '../../limits';
 import { FILE_MODE, writeWhole } from '../directory/durableFile';
 import { syncDirectory } from '../../system/files';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
-import { FileError, toError } from '../../errors';
+import { FileError, toError } from '../../shared/errors';
 import { readWhole } from '../directory/durableFile';
 import { CHECKSUM_BYTES, damagedBackup } from './BackupHead';
 

@@ -14,7 +14,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { FileError, StartError, toError } from '../../errors';
+import { FileError, StartError, toError } from '../../shared/errors';
 import { syncDirectory } from '../../system/files';
 import { DirectoryLock } from '../directory/DirectoryLock';
 import { FILE_MODE, makeDirectory, writeWhole } from '../directory/durableFile';

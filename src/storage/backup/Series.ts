@@ -13,7 +13,7 @@
  */
 import { lstatSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { FileError, toError } from '../../errors';
+import { FileError, toError } from '../../shared/errors';
 import { indexName } from '../indexName';
 import { damagedBackup, lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';

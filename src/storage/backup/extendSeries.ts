@@ -6,7 +6,7 @@ import { existsSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { followsHash, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { FileError, RequestError } from '../../errors';
+import { FileError, RequestError } from '../../shared/errors';
 import { syncDirectory } from '../../system/files';
 import { makeDirectory } from '../directory/durableFile';
 import { chainFault } from '../storeRules';

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { keyOf } from '../../config/members/Member';
-import { FileError, invariant, RequestError } from '../../errors';
+import { FileError, invariant, RequestError } from '../../shared/errors';
 import { entryHashHex, EntryKind, entryTrim, isPairEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
 import { restoredEnd } from '../../entry/RestoredEnd';
 import { DurableLogStore } from '../durable/DurableLogStore';

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { InvariantError, MalformedEntryError, RequestError } from '../../errors';
+import { InvariantError, MalformedEntryError, RequestError } from '../../shared/errors';
 import { entryHashHex, EntryKind, entryTrim, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { BACKUP_TRIES_MAX } from '../../limits';

@@ -10,7 +10,7 @@ import {
   unlink,
 } from 'node:fs';
 import { join } from 'node:path';
-import { toError } from '../../errors';
+import { toError } from '../../shared/errors';
 import { syncDirectory, syncOpenDirectory } from '../../system/files';
 import type { RunningSync, StoreDisk, StoreFile } from '../StoreDisk';
 import { FILE_MODE, isMissing, makeDirectory, readWhole, writeWhole } from './durableFile';

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { basename, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { StartError, toError } from '../../errors';
+import { StartError, toError } from '../../shared/errors';
 import { LOCK_RETRY_MS_MAX, LOCK_TRIES_MAX } from '../../limits';
 import { localSockets, mayBeOverloaded } from '../../system/localSockets';
 import { isRunning } from '../../system/processes';

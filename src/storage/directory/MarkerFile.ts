@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { IDENTITY } from '../../client/arguments/checkArguments';
-import { invariant, StartError } from '../../errors';
+import { IDENTITY } from '../../shared/contract';
+import { invariant, StartError } from '../../shared/errors';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import { isDemoCluster } from '../../config/members/demoCluster';
 import { damaged } from '../storeErrors';

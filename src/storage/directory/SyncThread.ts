@@ -1,5 +1,5 @@
 import { MessageChannel, receiveMessageOnPort, type MessagePort, type Worker } from 'node:worker_threads';
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { sharedNumber, startThread } from '../../system/threads';
 import type { RunningSync } from '../StoreDisk';
 import { SYNC_LOOP, type SyncError, type SyncLoopData } from './syncLoop';

@@ -1,7 +1,7 @@
 import { mkdirSync, readSync, statSync, writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { toError } from '../../errors';
+import { toError } from '../../shared/errors';
 import { syncDirectory } from '../../system/files';
 import type { StoreDisk } from '../StoreDisk';
 

@@ -1,4 +1,4 @@
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 
 /** The formats that a start converts. Release 0.1.0 wrote 3. No release wrote any other format before 6. */
 const CONVERTED_FORMATS = [3, 4];

@@ -1,6 +1,6 @@
 import { parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../errors';
+import { MalformedEntryError } from '../../shared/errors';
 import { damagedSegment } from '../storeErrors';
 import type { Segments } from '../segments/Segments';
 import { knownFault } from '../storeRules';

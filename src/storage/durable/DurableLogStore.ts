@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import type { ClusterOfFile } from '../../config/members/clusterFingerprint';
-import { invariant, type StartError } from '../../errors';
+import { invariant, type StartError } from '../../shared/errors';
 import { EntryKind, type Entry } from '../../entry/Entry';
 import type { EntryExtent } from '../../entry/EntryExtent';
 import type { LogPoint } from '../../entry/LogPoint';

@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import type { Entry } from '../../entry/Entry';
 
 /**

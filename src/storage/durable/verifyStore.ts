@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 import { VERIFY_STEP_BYTES } from '../../limits';
 import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import { GENESIS, type LogPoint } from '../../entry/LogPoint';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { StartError, toError } from '../../errors';
+import { StartError, toError } from '../../shared/errors';
 import { MARKER_NAME } from '../directory/MarkerFile';
 import { JOURNAL_NAME } from '../journal/Journal';
 import { replaceFile } from '../directory/durableFile';

@@ -1,6 +1,6 @@
 import { ENTRY_BYTES_MAX, type Entry } from '../../entry/Entry';
 import { NUMBER_BYTES } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../errors';
+import { MalformedEntryError } from '../../shared/errors';
 import { decodeEntries, LENGTH_BYTES } from '../../entry/entryFrames';
 import { damagedEarlier } from '../storeErrors';
 import type { LmdbFile, LmdbRecord, LmdbTable } from './LmdbFile';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Entry } from '../../entry/Entry';
 import { HASH_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../errors';
+import { MalformedEntryError } from '../../shared/errors';
 import { decodeEntries } from '../../entry/entryFrames';
 import { sha256 } from '../../entry/sha256';
 import { SECTOR_BYTES, type StoreDisk, readContent } from '../StoreDisk';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { IDENTITY } from '../../client/arguments/checkArguments';
+import { IDENTITY } from '../../shared/contract';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
 
 const common = {

@@ -1,4 +1,4 @@
-import type { StartError } from '../../errors';
+import type { StartError } from '../../shared/errors';
 import type { ReadableFile } from '../StoreDisk';
 import { damagedEarlier } from '../storeErrors';
 

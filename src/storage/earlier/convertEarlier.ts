@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { entryHash, type Entry } from '../../entry/Entry';
 import { GENESIS, type LogPoint } from '../../entry/LogPoint';
-import { InvariantError, StartError } from '../../errors';
+import { InvariantError, StartError } from '../../shared/errors';
 import { MARKER_NAME, checkOwner, type StoreOwner } from '../directory/MarkerFile';
 import type { LogStore } from '../LogStore';
 import type { StoreDisk } from '../StoreDisk';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 import { MARKER_NAME, readStoreOwner } from '../directory/MarkerFile';
 import { type StoreDisk, readContent } from '../StoreDisk';
 import { damagedEarlier } from '../storeErrors';

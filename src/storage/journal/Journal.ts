@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { invariant, StartError, MalformedEntryError } from '../../errors';
+import { invariant, StartError, MalformedEntryError } from '../../shared/errors';
 import type { Entry } from '../../entry/Entry';
 import { decodePoint, encodePoint, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
 import { decodeEntries, encodeEntries, LENGTH_BYTES } from '../../entry/entryFrames';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import type { Entry } from '../../entry/Entry';
 import { encodePoint, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
 import { damaged } from '../storeErrors';

@@ -1,7 +1,7 @@
 import { Deque } from '../../collections/Deque';
 import type { Entry } from '../../entry/Entry';
 import { framedBytes } from '../../entry/entryFrames';
-import type { StartError } from '../../errors';
+import type { StartError } from '../../shared/errors';
 import type { OnDurable } from '../LogStore';
 import type { RunningSync } from '../StoreDisk';
 import { UNSYNCED_BYTES_MAX, type StoreLimits } from '../StoreLimits';

@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { KEY_BYTES_MAX } from '../../client/sharedLimits';
+import { KEY_BYTES_MAX } from '../../shared/limits';
 
 /** Bits of a key's hash. Two keys have the same hash once in 2 million. */
 export const KEY_HASH_BITS = 21;

@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { HASH_BYTES } from '../../entry/LogPoint';
 import { KEY_HASH_BITS } from './KeyHash';
 import {

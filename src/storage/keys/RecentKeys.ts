@@ -1,4 +1,4 @@
-import { invariant } from '../../errors';
+import { invariant } from '../../shared/errors';
 import { EntryKind, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { KEY_HASH_BITS, type KeyHash } from './KeyHash';
 import { KeyList } from './KeyList';

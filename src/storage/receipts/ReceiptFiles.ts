@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { MalformedEntryError, toError } from '../../errors';
+import { MalformedEntryError, toError } from '../../shared/errors';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
 import { errorOf } from '../../system/systemErrors';
 import { INDEX_NAME, indexName } from '../indexName';

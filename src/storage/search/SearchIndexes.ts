@@ -1,4 +1,4 @@
-import { StartError, toError } from '../../errors';
+import { StartError, toError } from '../../shared/errors';
 import type { Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { countLeading } from '../countLeading';

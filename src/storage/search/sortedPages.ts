@@ -10,7 +10,7 @@
  * A key needs its bytes only up to the first one that both its neighbours lack. Example: `bill/7`, `order/12`
  * and `order/34` need `b`, `order/1` and `order/3`.
  */
-import { KEY_BYTES_MAX } from '../../client/sharedLimits';
+import { KEY_BYTES_MAX } from '../../shared/limits';
 import type { KeyList } from '../keys/KeyList';
 
 /** A page ends with the first record that reaches this size. A disk reads so much at once. */

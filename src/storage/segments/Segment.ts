@@ -1,4 +1,4 @@
-import { invariant, MalformedEntryError } from '../../errors';
+import { invariant, MalformedEntryError } from '../../shared/errors';
 import { EntryKind, entryHashHex, isPairEntry, parseEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
 import type { EntryExtent } from '../../entry/EntryExtent';
 import type { LogPoint } from '../../entry/LogPoint';

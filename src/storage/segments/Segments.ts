@@ -1,5 +1,5 @@
 import { basename, join } from 'node:path';
-import { invariant, StartError, MalformedEntryError } from '../../errors';
+import { invariant, StartError, MalformedEntryError } from '../../shared/errors';
 import { parseEntry, type Entry } from '../../entry/Entry';
 import type { EntryExtent } from '../../entry/EntryExtent';
 import type { LogPoint } from '../../entry/LogPoint';

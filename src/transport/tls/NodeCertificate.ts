@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
-import { StartError } from '../../errors';
+import { StartError } from '../../shared/errors';
 
 /** The TLS key and certificate with which a node authenticates on its links. */
 export interface NodeCertificate {

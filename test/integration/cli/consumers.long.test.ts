@@ -1,7 +1,7 @@
 /** `consumers`, `trim` and `status` at real nodes with consumers. */
 import { consume, listConsumers, type Consumer, type LogClient } from '../../../src/client';
 import { readConsumer } from '../../../src/client/consumers/operations';
-import { CONSUMERS_PREFIX, recordKeysOf } from '../../../src/client/consumers/records';
+import { CONSUMERS_PREFIX, recordKeysOf } from '../../../src/shared/consumers/records';
 import { CONSUMER_QUESTION_EVENTS_MAX } from '../../../src/limits';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { clientOf, start, urlsOf } from '../../support/cluster/transferShell';

@@ -1,7 +1,7 @@
 /** The records of consumers at real terminals, and in pipes. */
 import { spawnSync } from 'node:child_process';
 import type { LogClient } from '../../../src/client';
-import { recordKeysOf } from '../../../src/client/consumers/records';
+import { recordKeysOf } from '../../../src/shared/consumers/records';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { clientOf, urlsOf } from '../../support/cluster/transferShell';

@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeConsumer } from '../../../src/client';
-import { recordKeysOf } from '../../../src/client/consumers/records';
+import { recordKeysOf } from '../../../src/shared/consumers/records';
 import { CALM, Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { healthy } from '../../support/cluster/onCluster';

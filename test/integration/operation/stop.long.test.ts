@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { createLogger } from 'bunyan';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import type { Entry } from '../../../src/entry/Entry';
 import type { OnDurable } from '../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';

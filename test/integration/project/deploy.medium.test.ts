@@ -6,7 +6,7 @@ import { PROGRAMS } from '../../../src/bin/programs';
 import { COMMANDS } from '../../../src/cli/commands/CommandTable';
 import { readEnvironment } from '../../../src/config/environment';
 import { keyFileName } from '../../../src/config/members/keyFile';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { HUNG_WRITE_MS_MAX, STOP_MS_MAX } from '../../../src/limits';
 import { unless } from '../../support/processes/disturbances';
 import { REPOSITORY } from '../../support/repository';

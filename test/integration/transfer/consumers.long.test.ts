@@ -1,6 +1,6 @@
 /** Imports of files that have records of consumers. */
 import { consume, removeConsumer, type LogClient } from '../../../src/client';
-import { formatRecord, recordKeysOf } from '../../../src/client/consumers/records';
+import { formatRecord, recordKeysOf } from '../../../src/shared/consumers/records';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { clientOf, fileOf, logsIn, start } from '../../support/cluster/transferShell';
 import type { Ending } from '../../support/processes/StartedProgram';

@@ -1,7 +1,7 @@
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { helloOf, type Hello } from '../../../src/transport/hello';
 import { Link } from '../../../src/transport/Link';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';

@@ -2,7 +2,7 @@ import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import { networkInterfaces } from 'node:os';
 import { connect, createServer, type Socket } from 'node:net';
 import { once } from 'node:events';
-import type { StartError } from '../../../src/errors';
+import type { StartError } from '../../../src/shared/errors';
 import { helloOf } from '../../../src/transport/hello';
 import { Link } from '../../../src/transport/Link';
 import { Listener } from '../../../src/transport/Listener';

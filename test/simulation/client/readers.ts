@@ -1,6 +1,6 @@
 /** The activities that read the log. */
-import { RequestError } from '../../../src/client/clientErrors';
-import type { KeyOptions } from '../../../src/client/contract';
+import { RequestError } from '../../../src/shared/clientErrors';
+import type { KeyOptions } from '../../../src/shared/contract';
 import { ReaderChecks } from './checks/ReaderChecks';
 import type { Activity, Program } from './Program';
 import { codesOf, KEYS, QUIET_KEY } from './writers';

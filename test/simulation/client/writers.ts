@@ -1,6 +1,7 @@
 /** The activities that change the log. */
 import { AppendManyError } from '../../../src/client/clientErrors';
-import type { LogEntry, NewLog } from '../../../src/client/contract';
+import type { NewLog } from '../../../src/client/contract';
+import type { LogEntry } from '../../../src/shared/contract';
 import { VALUE_BYTES_MAX } from '../../../src/limits';
 import { DOUBTS } from './checks/AppendChecks';
 import type { Activity, Program } from './Program';

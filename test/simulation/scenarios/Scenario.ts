@@ -1,4 +1,4 @@
-import { toError } from '../../../src/errors';
+import { toError } from '../../../src/shared/errors';
 import type { NodeInfo } from '../../../src/api';
 import { Clients, type PushPlan } from '../simulator/clients/Clients';
 import { DENIALS, History, type PushRecord } from '../../support/history/History';

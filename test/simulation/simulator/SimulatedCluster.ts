@@ -1,5 +1,5 @@
 import type { Retain } from '../../../src/api';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { MEMBERS_MAX, RETRY_MS_MAX } from '../../../src/limits';
 import type { LogLimits } from '../../../src/mokka/context';
 import { keyPairFromSecret, type NodeKeys } from '../../../src/config/members/keyPair';

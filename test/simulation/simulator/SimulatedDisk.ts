@@ -1,5 +1,5 @@
 import type { ClusterOfFile } from '../../../src/config/members/clusterFingerprint';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import type { Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
 import type { RestoredEnd } from '../../../src/entry/RestoredEnd';

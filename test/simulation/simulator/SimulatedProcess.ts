@@ -1,6 +1,6 @@
 import { EntryKind, entryPairWrite, isPairEntry, isRunOrTtl } from '../../../src/entry/Entry';
 import { framedBytes } from '../../../src/entry/entryFrames';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { PAIRS, TRANSACTIONS } from '../../../src/mokka/members/ClusterLevel';
 import { drainMicrotasks } from './world/microtasks';
 import { SimulatedTimer, type Host } from './world/hostGlobals';

@@ -1,4 +1,4 @@
-import { formatRecord, recordKeysOf } from '../../../src/client/consumers/records';
+import { formatRecord, recordKeysOf } from '../../../src/shared/consumers/records';
 
 /** The puts of a stopped consumer that needs the logs from an index on. */
 export function stoppedConsumer(name: string, needed: number, keyPrefix = '') {

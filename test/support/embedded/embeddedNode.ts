@@ -5,7 +5,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { createLogger } from 'bunyan';
 import type * as Library from '../../../src';
-import { toError } from '../../../src/errors';
+import { toError } from '../../../src/shared/errors';
 
 /** What the program's node is. */
 export interface EmbeddedSettings {

@@ -28,7 +28,12 @@ import {
   type LogEntry,
 } from '../../../src/entry/Entry';
 import { encodePayload, keyBytes, type PairWrite, type RunPosition } from '../../../src/entry/payload';
-import { ConditionFailedError, RequestError, TrimmedError, type RequestErrorCode } from '../../../src/errors';
+import {
+  ConditionFailedError,
+  RequestError,
+  TrimmedError,
+  type RequestErrorCode,
+} from '../../../src/shared/errors';
 import { type Scope, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { HttpNode } from '../../../src/http/contract/Route';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';

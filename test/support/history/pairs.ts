@@ -1,5 +1,5 @@
 import type { Pair, PairPageOptions } from '../../../src/api';
-import { passableIndex } from '../../../src/client/appends/isPassed';
+import { passableIndex } from '../../../src/shared/isPassed';
 import type { LogEntry } from '../../../src/entry/Entry';
 import type { PairWrite } from '../../../src/entry/payload';
 

@@ -1,4 +1,4 @@
-import { toError } from '../../../src/errors';
+import { toError } from '../../../src/shared/errors';
 import {
   SECTOR_BYTES,
   type RunningSync,

@@ -4,7 +4,7 @@ import { buildEntry, EntryKind, isPairEntry, isRunOrTtl, type Entry } from '../.
 import { GENESIS, GENESIS_HASH } from '../../../src/entry/LogPoint';
 import { Receipts } from '../../../src/entry/Receipts';
 import { encodeTrim } from '../../../src/entry/trim';
-import { TrimmedError } from '../../../src/errors';
+import { TrimmedError } from '../../../src/shared/errors';
 import type { BackupHead } from '../../../src/storage/backup/BackupHead';
 import type { BackupSource } from '../../../src/storage/backup/BackupSource';
 import { extendSeries, type ExtendedSeries } from '../../../src/storage/backup/extendSeries';

@@ -1,5 +1,5 @@
 import { decodeEntries } from '../../../src/entry/entryFrames';
-import { MalformedEntryError } from '../../../src/errors';
+import { MalformedEntryError } from '../../../src/shared/errors';
 import { JOURNAL_NAME } from '../../../src/storage/journal/Journal';
 import { GENERATION_BYTES } from '../../../src/storage/journal/JournalRecord';
 

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TrialResult } from '../../../scripts/trial';
-import { toError } from '../../../src/errors';
+import { toError } from '../../../src/shared/errors';
 import { Cluster } from '../../support/cluster/Cluster';
 import type { TortureOptions } from '../torture';
 import { Application } from './Application';

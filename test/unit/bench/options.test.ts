@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { readOptions } from '../../../scripts/bench/options';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 
 function refusal(line: string, env: NodeJS.ProcessEnv = {}): string {
   try {

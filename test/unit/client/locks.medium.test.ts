@@ -11,7 +11,7 @@ import {
 } from '../../../src/client';
 import { DISPOSE } from '../../../src/client/dispose';
 import { Moment } from '../../../src/client/locks/Moment';
-import { TRANSACTION_BYTES_MAX } from '../../../src/client/sharedLimits';
+import { TRANSACTION_BYTES_MAX } from '../../../src/shared/limits';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { LockCluster, type Fate, type Sent } from './LockCluster';
 

@@ -7,7 +7,7 @@ import {
   CLIENT_TURN_WAITERS_MAX,
   CLIENT_TURNS_BEFORE_GAP,
 } from '../../../src/client/clientLimits';
-import { TRANSACTION_LOGS_MAX } from '../../../src/client/sharedLimits';
+import { TRANSACTION_LOGS_MAX } from '../../../src/shared/limits';
 import { ContendedKeys } from '../../../src/client/transactions/ContendedKeys';
 import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
 import type { Transactions } from '../../../src/client/transactions/Transactions';

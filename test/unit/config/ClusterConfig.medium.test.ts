@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { readConfig } from '../../../src/config/ClusterConfig';
 import { demoKeys } from '../../../src/config/members/demoCluster';
 import { generateKeyPair, type NodeKeys } from '../../../src/config/members/keyPair';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { CONFIG_FILE_BYTES_MAX, MEMBERS_MAX } from '../../../src/limits';
 import { temporaryFolder } from '../../support/temporaryFolder';
 

@@ -5,7 +5,7 @@ import { clusterFingerprint, foundersOf } from '../../../src/config/members/clus
 import { formatKeyFile, keyFileName } from '../../../src/config/members/keyFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { updatedClusterFile } from '../../../src/config/updatedClusterFile';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { MEMBER_NUMBER_MAX, MEMBERS_LISTED_MAX } from '../../../src/limits';
 import { temporaryFolder } from '../../support/temporaryFolder';
 

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { readClusterFile } from '../../../src/config/clusterFile';
 import { demoMembers } from '../../../src/config/members/demoCluster';
 import { findRepeatedName, parseJson } from '../../../src/config/input/textFile';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** A cluster.json as editors and people write it. */

@@ -5,7 +5,7 @@ import { demoMembers } from '../../../src/config/members/demoCluster';
 import { readKeyFile } from '../../../src/config/members/keyFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { makeNewMember } from '../../../src/config/newMember';
-import { StartError, toError } from '../../../src/errors';
+import { StartError, toError } from '../../../src/shared/errors';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
 const [{ publicKey: first }, { publicKey: second }] = [generateKeyPair(), generateKeyPair()];

@@ -10,7 +10,7 @@ import {
   FAILING_KEYS_MAX,
   RECORD_LENGTH_MAX,
   RECORD_PARTS_MAX,
-} from '../../../src/client/consumers/consumerLimits';
+} from '../../../src/shared/consumers/recordLimits';
 import { BackgroundRead } from '../../../src/consumers/BackgroundRead';
 import { NodeConsumers } from '../../../src/consumers/NodeConsumers';
 import { WaitingEvents } from '../../../src/consumers/WaitingEvents';

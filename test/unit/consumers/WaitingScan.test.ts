@@ -1,6 +1,6 @@
-import { keyHashOf } from '../../../src/client/consumers/keyHash';
-import { formatRecord } from '../../../src/client/consumers/records';
-import { SavedConsumer } from '../../../src/client/consumers/SavedConsumer';
+import { keyHashOf } from '../../../src/shared/consumers/keyHash';
+import { formatRecord } from '../../../src/shared/consumers/records';
+import { SavedConsumer } from '../../../src/shared/consumers/SavedConsumer';
 import { WaitingScan } from '../../../src/consumers/WaitingScan';
 import { buildEntry } from '../../../src/entry/Entry';
 import { encodePayload } from '../../../src/entry/payload';

@@ -1,5 +1,5 @@
-import { FAILING_KEYS_MAX } from '../../../src/client/consumers/consumerLimits';
-import type { ConsumerStatus } from '../../../src/client/consumerStatus';
+import { FAILING_KEYS_MAX } from '../../../src/shared/consumers/recordLimits';
+import type { ConsumerStatus } from '../../../src/shared/consumers/consumerStatus';
 import { problemsOf } from '../../../src/consumers/problemsOf';
 import { STUCK_MS } from '../../../src/limits/consumers';
 

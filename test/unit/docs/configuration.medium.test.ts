@@ -5,7 +5,7 @@ import { readConfig, type NodeConfig } from '../../../src/config/ClusterConfig';
 import { LOG_LEVELS } from '../../../src/config/environment';
 import { generateKeyPair, PUBLIC_KEY_HEX_LENGTH } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
-import { StartError, toError } from '../../../src/errors';
+import { StartError, toError } from '../../../src/shared/errors';
 import { rows, sources } from '../../support/pages';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';

@@ -6,7 +6,7 @@ import { NodeClient } from '../../../src/cli/local/NodeClient';
 import { parseErrorHelp } from '../../../src/cli/commands/errorHelp';
 import { readKeyFile } from '../../../src/config/members/keyFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
-import { toError, type StartError } from '../../../src/errors';
+import { toError, type StartError } from '../../../src/shared/errors';
 import { neverAnswered, neverSent } from '../../../src/mokka/pushes/pushErrors';
 import { describeProblem } from '../../../src/mokka/status/problem';
 import { damagedSegment } from '../../../src/storage/storeErrors';

@@ -1,7 +1,7 @@
 import { encodeCopy } from '../../../src/entry/copy';
 import { buildEntry, EntryKind, entryPairs, isPairEntry, parseEntry } from '../../../src/entry/Entry';
 import { encodePayload } from '../../../src/entry/payload';
-import { MalformedEntryError } from '../../../src/errors';
+import { MalformedEntryError } from '../../../src/shared/errors';
 
 const ID = { session: '00000000000000aa', nonce: 1 };
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');

@@ -9,7 +9,7 @@ import {
   toLogEntry,
 } from '../../../src/entry/Entry';
 import { encodeExpiry, encodePayload, payloadId, payloadPairBytes } from '../../../src/entry/payload';
-import { MalformedEntryError } from '../../../src/errors';
+import { MalformedEntryError } from '../../../src/shared/errors';
 
 const ID = { session: '00000000000000aa', nonce: 1 };
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');

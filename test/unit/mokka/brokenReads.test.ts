@@ -1,4 +1,4 @@
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { LoneNode } from './LoneNode';
 
 test.each([

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { InvariantError } from '../../../src/errors';
+import { InvariantError } from '../../../src/shared/errors';
 import { EmptyEntries } from '../../../src/storage/EmptyEntries';
 
 /** The same by counting through the log. */

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { InvariantError } from '../../../src/errors';
+import { InvariantError } from '../../../src/shared/errors';
 import { VALUE_BYTES_MAX } from '../../../src/limits';
 import { EntryKind, hasKey, type Entry } from '../../../src/entry/Entry';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';

@@ -1,4 +1,4 @@
-import { InvariantError } from '../../../src/errors';
+import { InvariantError } from '../../../src/shared/errors';
 import { framedBytes } from '../../../src/entry/entryFrames';
 import { RUN_BYTES_MAX } from '../../../src/entry/run';
 import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../../src/limits';

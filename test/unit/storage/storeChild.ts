@@ -5,7 +5,7 @@
 import { readFileSync, writeSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
-import { StartError, toError } from '../../../src/errors';
+import { StartError, toError } from '../../../src/shared/errors';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { make, type Call } from './calls';
 import { buildLog, logs } from '../../support/storage/logFixture';

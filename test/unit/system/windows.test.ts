@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import promises from 'node:fs/promises';
 import { join } from 'node:path';
 import { requireOwnersAlone } from '../../../src/config/members/keyFile';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import {
   isPrivate,
   syncDirectory,

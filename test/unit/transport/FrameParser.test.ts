@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { ProtocolError } from '../../../src/errors';
+import { ProtocolError } from '../../../src/shared/errors';
 import { FrameParser } from '../../../src/transport/FrameParser';
 import { encodeFrame } from '../../../src/transport/frames';
 

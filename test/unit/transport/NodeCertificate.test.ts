@@ -1,7 +1,7 @@
 import { createServer, connect } from 'node:tls';
 import { once } from 'node:events';
 import nacl from 'tweetnacl';
-import { StartError } from '../../../src/errors';
+import { StartError } from '../../../src/shared/errors';
 import { makeNodeCertificate, signingKeyOf, signingPart } from '../../../src/transport/tls/NodeCertificate';
 
 const pair = nacl.sign.keyPair();

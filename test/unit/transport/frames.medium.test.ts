@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { ProtocolError } from '../../../src/errors';
+import { ProtocolError } from '../../../src/shared/errors';
 import { ANSWER_PACKETS_MAX, FRAME_BYTES_MAX, PACKET_BYTES_MAX } from '../../../src/limits';
 import { FrameParser } from '../../../src/transport/FrameParser';
 import {

@@ -1,7 +1,7 @@
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import * as fc from 'fast-check';
 import { unknownIdentity } from '../../../src/entry/RestoredEnd';
-import { ProtocolError } from '../../../src/errors';
+import { ProtocolError } from '../../../src/shared/errors';
 import { HELLO_FRAME_BYTES_MAX } from '../../../src/limits';
 import { encodeFrame } from '../../../src/transport/frames';
 import {

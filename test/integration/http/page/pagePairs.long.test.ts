@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../../scripts/transcripts/chromium';
 import { connect, type LogClient } from '../../../../src/client';
-import { RENEWABLE_MS_MAX } from '../../../../src/client/sharedLimits';
+import { RENEWABLE_MS_MAX } from '../../../../src/shared/limits';
 import { HttpCluster } from '../../../support/cluster/HttpCluster';
 import { faintOf, overflowing } from './looks';
 import { focusByTab, focused, NARROW, openPage, polled } from './openPage';

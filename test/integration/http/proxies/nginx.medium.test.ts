@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { request, type ClientRequest, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import { PAGE_WAIT_S_MAX } from '../../../../src/client/sharedLimits';
+import { PAGE_WAIT_S_MAX } from '../../../../src/shared/limits';
 import { FOLLOW_COMMENT_MS, PROBE_MS_MAX } from '../../../../src/limits/http';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 import { unless } from '../../../support/processes/disturbances';

@@ -1,4 +1,4 @@
-import { RequestError } from '../../../../src/client/clientErrors';
+import { RequestError } from '../../../../src/shared/clientErrors';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
 import { MS } from '../ClientProcess';
 import { TAGS, type CommittedLogs } from './CommittedLogs';

@@ -1,4 +1,4 @@
-import type { KeyOptions } from '../../../../src/client/contract';
+import type { KeyOptions } from '../../../../src/shared/contract';
 import { entryPairWrite, entryTransaction, logParts } from '../../../../src/entry/Entry';
 import type { PairWrite } from '../../../../src/entry/payload';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';

@@ -1,5 +1,5 @@
 import { TrimmedError, type BatchContext, type ConsumedEvent } from '../../../../src/client';
-import type { Control, Mark, Progress } from '../../../../src/client/consumers/records';
+import type { Control, Mark, Progress } from '../../../../src/shared/consumers/records';
 import { Random } from '../../../support/Random';
 import { BadEvents } from '../consumers/BadEvents';
 import { RECORDS, type ConsumerPlan } from '../consumers/plan';

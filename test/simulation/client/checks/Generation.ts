@@ -1,4 +1,4 @@
-import type { Control, Progress } from '../../../../src/client/consumers/records';
+import type { Control, Progress } from '../../../../src/shared/consumers/records';
 import { RECORDS } from '../consumers/plan';
 import type { CommittedLog } from './CommittedLogs';
 import type { Run } from './ConsumerChecks';

@@ -1,5 +1,5 @@
-import { TrimmedError } from '../../../../src/client/clientErrors';
-import type { KeyOptions, LogEntry } from '../../../../src/client/contract';
+import { TrimmedError } from '../../../../src/shared/clientErrors';
+import type { KeyOptions, LogEntry } from '../../../../src/shared/contract';
 import type { Program } from '../Program';
 
 /** One reader gets every selected log once, in order and in time. */

@@ -5,7 +5,7 @@ import { EVENT_OVERHEAD_LENGTH } from '../../../../src/client/consumers/consumer
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { working } from '../../../../src/client/consumers/ownProcess';
-import { recordKeysOf } from '../../../../src/client/consumers/records';
+import { recordKeysOf } from '../../../../src/shared/consumers/records';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { uncaughtListeners } from '../../../../src/client/consumers/uncaughtExceptions';
 import { Random } from '../../../support/Random';

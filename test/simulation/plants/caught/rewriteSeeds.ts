@@ -1,4 +1,4 @@
-import { toError } from '../../../../src/errors';
+import { toError } from '../../../../src/shared/errors';
 import { FIRST_SEEDS_FILE, firstSeedOf, saveFirstSeed } from './savedSeeds';
 import { checkWithoutBug, findSeed, type PlantSearch } from './PlantSearch';
 

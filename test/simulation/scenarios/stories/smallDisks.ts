@@ -1,4 +1,4 @@
-import { toError } from '../../../../src/errors';
+import { toError } from '../../../../src/shared/errors';
 import { DISK_POLL_MS } from '../../../../src/storage/StoreLimits';
 import { Random } from '../../../support/Random';
 import type { SimulatedStore } from '../../simulator/SimulatedStore';

@@ -1,5 +1,5 @@
 import { entryHash, type Entry } from '../../../../src/entry/Entry';
-import { toError } from '../../../../src/errors';
+import { toError } from '../../../../src/shared/errors';
 import type { SimulatedProcess } from '../SimulatedProcess';
 
 /**

@@ -1,4 +1,4 @@
-import { ConditionFailedError, toError, TrimmedError } from '../../../../src/errors';
+import { ConditionFailedError, toError, TrimmedError } from '../../../../src/shared/errors';
 import type { PushApi, PushOptions } from '../../../../src/api';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import type { PairWrite } from '../../../../src/entry/payload';

@@ -1,4 +1,4 @@
-import { RequestError, toError, TrimmedError } from '../../../../src/errors';
+import { RequestError, toError, TrimmedError } from '../../../../src/shared/errors';
 import type { History } from '../../../support/history/History';
 import type { ListRecord } from '../../../support/history/lists';
 import type { SimulatedCluster } from '../SimulatedCluster';

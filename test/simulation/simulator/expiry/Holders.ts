@@ -1,5 +1,5 @@
 import type { Pair, RenewalResult } from '../../../../src/api';
-import { RequestError, toError } from '../../../../src/errors';
+import { RequestError, toError } from '../../../../src/shared/errors';
 import { RENEWABLE_MS_MAX } from '../../../../src/limits';
 import type { Clients } from '../clients/Clients';
 import { MAY_FAIL_WITH } from '../clients/ListClients';

@@ -1,5 +1,5 @@
 import type { MemberChange } from '../../../../src/api';
-import { RequestError, toError } from '../../../../src/errors';
+import { RequestError, toError } from '../../../../src/shared/errors';
 import type { RegisteredMember } from '../../../../src/storage/MemberRegister';
 import type { SimulatedCluster } from '../SimulatedCluster';
 import type { SimulatedProcess } from '../SimulatedProcess';

@@ -1,6 +1,6 @@
 import type { CommittedRange, PairPageOptions, PairReader } from '../../../../src/api';
 import type { Entry } from '../../../../src/entry/Entry';
-import { RequestError, toError, TrimmedError } from '../../../../src/errors';
+import { RequestError, toError, TrimmedError } from '../../../../src/shared/errors';
 import type { History } from '../../../support/history/History';
 import { describePairs, sortedPairs, type PairReadRecord } from '../../../support/history/pairs';
 import { MAY_FAIL_WITH } from '../clients/ListClients';

@@ -1,6 +1,6 @@
 import type { Condition, NodePairs, NodeTransactions, TransactionLog } from '../../../../src/api';
 import { toLogEntry, type LogEntry } from '../../../../src/entry/Entry';
-import { RequestError, toError, TransactionRefusedError, TrimmedError } from '../../../../src/errors';
+import { RequestError, toError, TransactionRefusedError, TrimmedError } from '../../../../src/shared/errors';
 import type { History, TimedLog } from '../../../support/history/History';
 import { nameOfEmpty } from '../../../support/history/pairs';
 import { MAY_FAIL_WITH } from '../clients/ListClients';

@@ -1,5 +1,5 @@
 import { AwakeTime } from '../../AwakeTime';
-import { RequestError, type RequestErrorCode } from '../../../../src/errors';
+import { RequestError, type RequestErrorCode } from '../../../../src/shared/errors';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { History, type PushRecord } from '../../history/History';
 import type { Answer, NodeProcess } from '../NodeProcess';

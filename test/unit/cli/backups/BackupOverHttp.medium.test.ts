@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { BackupOverHttp } from '../../../../src/cli/backups/BackupOverHttp';
-import { ENTRIES_TYPE } from '../../../../src/client/transports/Transport';
+import { ENTRIES_TYPE } from '../../../../src/shared/contract';
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 import { encodePoint, GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { RECEIPT_BYTES, Receipts } from '../../../../src/entry/Receipts';

@@ -7,7 +7,7 @@ import { COMMANDS, findCommand } from '../../../../src/cli/commands/CommandTable
 import type { HelpResult } from '../../../../src/cli/render/render';
 import { answerJson } from '../../../../src/cli/lines/PipePrompt';
 import { NodeClient, type ClientAnswer } from '../../../../src/cli/local/NodeClient';
-import { RequestError, TrimmedError } from '../../../../src/errors';
+import { RequestError, TrimmedError } from '../../../../src/shared/errors';
 import type { CommittedLog } from '../../../../src/api';
 import type { Entry } from '../../../../src/entry/Entry';
 import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';

@@ -9,7 +9,7 @@ import {
   type FileErrorCode,
   type RequestErrorCode,
   type StartErrorCode,
-} from '../../../../src/errors';
+} from '../../../../src/shared/errors';
 import { REPOSITORY } from '../../../support/repository';
 
 describe('errors', () => {

@@ -2,7 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { findCommand } from '../../../../src/cli/commands/CommandTable';
 import { followLogs, listLogs, tailLogs } from '../../../../src/cli/commands/logLists';
 import { localTarget, sourceOf } from '../../../../src/cli/commands/CommandTarget';
-import { TrimmedError } from '../../../../src/errors';
+import { TrimmedError } from '../../../../src/shared/errors';
 import { LIST_BYTES_MAX } from '../../../../src/limits';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { FakeNode } from '../FakeNode';

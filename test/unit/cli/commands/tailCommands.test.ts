@@ -4,7 +4,7 @@ import { findCommand, splitLine } from '../../../../src/cli/commands/CommandTabl
 import { followLogs, oneByOne } from '../../../../src/cli/commands/logLists';
 import { localTarget, sourceOf } from '../../../../src/cli/commands/CommandTarget';
 import { exactTailLine, tail } from '../../../../src/cli/commands/tailCommands';
-import { RequestError, TrimmedError } from '../../../../src/errors';
+import { RequestError, TrimmedError } from '../../../../src/shared/errors';
 import { KEYS } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
 

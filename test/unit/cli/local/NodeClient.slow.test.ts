@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { NodeClient, NodeUnreachableError, whyUnreachable } from '../../../../src/cli/local/NodeClient';
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 import { localSockets } from '../../../../src/system/localSockets';
 import { CLIENT_PROBE_MS_MAX, CLIENT_SILENT_MS, LINE_BYTES_MAX } from '../../../../src/limits';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';

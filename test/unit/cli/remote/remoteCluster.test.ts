@@ -3,7 +3,7 @@ import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { givenToken, remoteClusterOf } from '../../../../src/cli/remote/remoteCluster';
-import { toError } from '../../../../src/errors';
+import { toError } from '../../../../src/shared/errors';
 import { PIPE_WAIT_MS_MAX } from '../../../../src/limits';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 

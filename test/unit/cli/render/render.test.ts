@@ -14,7 +14,7 @@ import {
   splitCharacters,
 } from '../../../../src/cli/render/render';
 import { COMMANDS } from '../../../../src/cli/commands/CommandTable';
-import { RequestError } from '../../../../src/errors';
+import { RequestError } from '../../../../src/shared/errors';
 import { escapeControls } from '../../../../src/text/escapeControls';
 import type { NodeInfo } from '../../../../src/api';
 

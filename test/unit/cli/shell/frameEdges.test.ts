@@ -4,7 +4,7 @@ import { program as backup } from '../../../../src/bin/backup';
 import { ProgressLine } from '../../../../src/cli/process/ProgressLine';
 import { whyNpmTookOptions } from '../../../../src/cli/shell/npmOptions';
 import { hasOption, parseOptions } from '../../../../src/cli/shell/parseOptions';
-import { FileError } from '../../../../src/errors';
+import { FileError } from '../../../../src/shared/errors';
 import { environmentOf } from '../../../../src/system/processes';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { runInProcess as run } from '../../../support/processes/runInProcess';

@@ -6,7 +6,7 @@ import { PROGRAMS } from '../../../../src/bin/programs';
 import { NodeUnreachableError } from '../../../../src/cli/local/NodeClient';
 import type { Program } from '../../../../src/cli/shell/Program';
 import { GENESIS } from '../../../../src/entry/LogPoint';
-import { FileError, InvariantError, RequestError, StartError } from '../../../../src/errors';
+import { FileError, InvariantError, RequestError, StartError } from '../../../../src/shared/errors';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { runInProcess as run } from '../../../support/processes/runInProcess';
 

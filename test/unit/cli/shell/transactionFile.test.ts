@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { findCommand } from '../../../../src/cli/commands/CommandTable';
 import { readTransaction } from '../../../../src/cli/shell/shellTransaction';
 import { oneShotOf } from '../../../../src/cli/shell/shellWords';
-import { TRANSACTION_BYTES_MAX } from '../../../../src/client/sharedLimits';
+import { TRANSACTION_BYTES_MAX } from '../../../../src/shared/limits';
 import { LINE_BYTES_MAX } from '../../../../src/limits';
 import { runInProcess } from '../../../support/processes/runInProcess';
 import { temporaryFolder } from '../../../support/temporaryFolder';

@@ -1,7 +1,7 @@
 import { Batches } from '../../../../src/client/consumers/Batches';
 import { BATCH_LENGTH_MAX } from '../../../../src/client/consumers/consumerLimits';
 import type { Batch } from '../../../../src/client/consumers/withCodec';
-import type { LogEntry } from '../../../../src/client/contract';
+import type { LogEntry } from '../../../../src/shared/contract';
 import { LOCK, partsWith, useFakeTime } from './parts';
 
 useFakeTime();

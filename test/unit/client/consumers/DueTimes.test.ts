@@ -1,6 +1,6 @@
 import { KNOWN_ENDS_MAX } from '../../../../src/client/consumers/consumerLimits';
 import { DueTimes } from '../../../../src/client/consumers/DueTimes';
-import type { LogEntry } from '../../../../src/client/contract';
+import type { LogEntry } from '../../../../src/shared/contract';
 import { useFakeTime } from './parts';
 
 useFakeTime();

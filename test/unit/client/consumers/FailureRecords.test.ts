@@ -1,5 +1,5 @@
 import { FailureRecords } from '../../../../src/client/consumers/FailureRecords';
-import type { Failure } from '../../../../src/client/consumers/records';
+import type { Failure } from '../../../../src/shared/consumers/records';
 import { partsWith, upTo, useFakeTime } from './parts';
 
 useFakeTime();

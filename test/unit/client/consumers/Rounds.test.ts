@@ -1,5 +1,5 @@
 import { Blocking } from '../../../../src/client/consumers/Blocking';
-import type { SavedWork } from '../../../../src/client/consumers/records';
+import type { SavedWork } from '../../../../src/shared/consumers/records';
 import { Recovery } from '../../../../src/client/consumers/Recovery';
 import { Rounds } from '../../../../src/client/consumers/Rounds';
 import { keyAt, LOCK, partsWith, PREVIOUS, upTo, useFakeTime } from './parts';

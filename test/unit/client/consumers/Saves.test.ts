@@ -1,7 +1,7 @@
 import type { LogContent } from '../../../../src/client/appends/appendRequests';
-import { RequestError } from '../../../../src/client/clientErrors';
+import { RequestError } from '../../../../src/shared/clientErrors';
 import { FailureRecords } from '../../../../src/client/consumers/FailureRecords';
-import type { Failure } from '../../../../src/client/consumers/records';
+import type { Failure } from '../../../../src/shared/consumers/records';
 import type { Rounds } from '../../../../src/client/consumers/Rounds';
 import { Saves } from '../../../../src/client/consumers/Saves';
 import { FAILED, keyAt, partsWith, upTo, useFakeTime } from './parts';

@@ -1,5 +1,6 @@
 import { LogClient, RequestError } from '../../../../src/client';
-import { Fault, ForbiddenKeyError, TrimmedError } from '../../../../src/client/clientErrors';
+import { ForbiddenKeyError, TrimmedError } from '../../../../src/shared/clientErrors';
+import { Fault } from '../../../../src/client/clientErrors';
 import { settingsOf } from '../../../../src/client/consumers/settings';
 import { HeldLock } from '../../../../src/client/locks/HeldLock';
 import { Moment } from '../../../../src/client/locks/Moment';

@@ -9,8 +9,8 @@ import {
   skipTrimmedEvents,
   type LogClient,
 } from '../../../../src';
-import { ConditionFailedError, TrimmedError } from '../../../../src/client/clientErrors';
-import { RECORD_NUMBER_MAX, SKIPPED_MAX } from '../../../../src/client/consumers/consumerLimits';
+import { ConditionFailedError, TrimmedError } from '../../../../src/shared/clientErrors';
+import { RECORD_NUMBER_MAX, SKIPPED_MAX } from '../../../../src/shared/consumers/recordLimits';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { PairClient } from '../../../../src/client/pairs/PairClient';

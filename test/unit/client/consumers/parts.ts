@@ -3,7 +3,7 @@ import { Backlog } from '../../../../src/client/consumers/Backlog';
 import { BehindKey } from '../../../../src/client/consumers/BehindKey';
 import type { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { OwnLocks } from '../../../../src/client/consumers/OwnLocks';
-import { recordKeysOf } from '../../../../src/client/consumers/records';
+import { recordKeysOf } from '../../../../src/shared/consumers/records';
 import type { Settings } from '../../../../src/client/consumers/settings';
 import type { HeldLock } from '../../../../src/client/locks/HeldLock';
 

@@ -1,5 +1,5 @@
 import { requireOwnersAlone } from '../../../../src/config/members/keyFile';
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 
 const check = (uid: number, mode: string) => (): void =>
   requireOwnersAlone('key', { uid, mode: parseInt(mode, 8) }, (why) => new StartError('BAD_KEY', why));

@@ -15,7 +15,7 @@ import {
   type NodeKeys,
   shareAKey,
 } from '../../../../src/config/members/keyPair';
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 
 /** The part of elliptic's points that the tests use, which mokka's types call any. */
 interface CurvePoint {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, request, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { TRANSACTION_LOGS_MAX } from '../../../../src/client/sharedLimits';
+import { TRANSACTION_LOGS_MAX } from '../../../../src/shared/limits';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';

@@ -1,4 +1,4 @@
-import { RequestError } from '../../../../src/errors';
+import { RequestError } from '../../../../src/shared/errors';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;

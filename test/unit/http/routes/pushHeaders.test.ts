@@ -1,4 +1,4 @@
-import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../../../src/client/sharedLimits';
+import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../../../src/shared/limits';
 import { lineNameOf, pushNameOf, type PushName } from '../../../../src/http/requests/pushHeaders';
 
 const SESSION = '00000000000000aa';

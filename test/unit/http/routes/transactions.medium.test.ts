@@ -3,7 +3,7 @@ import {
   TRANSACTION_BYTES_MAX,
   TRANSACTION_CONDITIONS_MAX,
   TRANSACTION_LOGS_MAX,
-} from '../../../../src/client/sharedLimits';
+} from '../../../../src/shared/limits';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { HTTP_BODY_BYTES_MAX, HTTP_TRANSACTION_BYTES_MAX } from '../../../../src/limits/http';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';

@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import { Election } from '../../../../src/mokka/election/Election';
 import type { ElectionNode, Role } from '../../../../src/mokka/election/ElectionNode';
 import { WriteTimes } from '../../../../src/mokka/election/WriteTimes';

@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import {
   FORM_LISTEN_HEARTBEATS,
   FORM_LISTEN_MS,

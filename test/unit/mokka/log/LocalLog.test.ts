@@ -1,5 +1,5 @@
 import { CANDIDATES_MAX, FLUSH_BYTES_MAX } from '../../../../src/limits';
-import { InvariantError } from '../../../../src/errors';
+import { InvariantError } from '../../../../src/shared/errors';
 import { buildEntry, EntryKind, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import type { LogPoint } from '../../../../src/entry/LogPoint';

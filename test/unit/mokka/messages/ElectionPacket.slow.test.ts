@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import { ELECTION_PACKET_BYTES_MAX } from '../../../../src/limits';
 import { decodeElectionPacket, PacketType } from '../../../../src/mokka/messages/ElectionPacket';
 import { ENTRY_NUMBER_MAX } from '../../../../src/entry/Entry';

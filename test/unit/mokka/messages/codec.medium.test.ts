@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { pack, Unpackr } from 'msgpackr';
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import { APPEND_ENTRIES_MAX, READERS_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../../../src/limits';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';

@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import { PUSH_CODECS } from '../../../../src/mokka/messages/pushCodecs';
 import { REPLICATION_CODECS } from '../../../../src/mokka/messages/replicationCodecs';
 

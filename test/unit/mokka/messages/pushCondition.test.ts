@@ -1,5 +1,5 @@
 import { encodePayload } from '../../../../src/entry/payload';
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import { decodeCondition, encodeCondition } from '../../../../src/mokka/messages/pushCondition';
 
 const ID = { session: '00000000000000aa', nonce: 1 };

@@ -6,7 +6,7 @@ import {
   RequestError,
   TransactionRefusedError,
   TrimmedError,
-} from '../../../../src/errors';
+} from '../../../../src/shared/errors';
 import { PUSHES_AFTER_CONFLICT } from '../../../../src/limits';
 import { ContinuingSequence } from '../../../../src/mokka/pushes/ContinuingSequence';
 

@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import {
   APPENDS_IN_FLIGHT_MAX,
   LATE_BYTES_MAX,

@@ -1,4 +1,4 @@
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { LocalLog } from '../../../../src/mokka/log/LocalLog';
 import { entryHash, type Entry } from '../../../../src/entry/Entry';

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import { DIVERGENCE_PROBE_MS, PROCESS_MET_MS_MIN } from '../../../../src/limits';
 import type { AppendedMessage, AppendMessage, LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';

@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import { APPEND_RESEND_MS, PROCESS_MET_MS_MIN } from '../../../../src/limits';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { LogBus, run } from './LogBus';

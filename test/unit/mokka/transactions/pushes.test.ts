@@ -2,7 +2,7 @@ import type { Transaction } from '../../../../src/api';
 import { entryHash, toLogEntry } from '../../../../src/entry/Entry';
 import { encodePayload, payloadId } from '../../../../src/entry/payload';
 import { checkRun } from '../../../../src/entry/run';
-import { isConflict, MalformedEntryError, ProtocolError, RequestError } from '../../../../src/errors';
+import { isConflict, MalformedEntryError, ProtocolError, RequestError } from '../../../../src/shared/errors';
 import { FLUSH_CONDITIONS_MAX, TRANSACTION_BYTES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';

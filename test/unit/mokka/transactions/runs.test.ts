@@ -1,5 +1,5 @@
 import { toLogEntry } from '../../../../src/entry/Entry';
-import { ProtocolError } from '../../../../src/errors';
+import { ProtocolError } from '../../../../src/shared/errors';
 import { FLUSH_BYTES_MAX } from '../../../../src/limits';
 import { FiledStore, PairBus } from '../pairs/PairBus';
 

@@ -14,7 +14,7 @@ import {
 import { rename } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 import { DirectoryArchive, type ArchiveOptions } from '../../../../src/storage/archive/DirectoryArchive';
 import type { Rename } from '../../../../src/storage/archive/moveFile';
 import { unless } from '../../../support/processes/disturbances';

@@ -10,7 +10,7 @@ import {
 } from '../../../../src/storage/backup/BackupHead';
 import { encodeEntries, LENGTH_BYTES } from '../../../../src/entry/entryFrames';
 import { takeBackup } from '../../../../src/storage/backup/takeBackup';
-import { FileError, TrimmedError } from '../../../../src/errors';
+import { FileError, TrimmedError } from '../../../../src/shared/errors';
 import {
   buildEntry,
   ENTRY_BYTES_MAX,

@@ -11,7 +11,7 @@ import fs, {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Entry } from '../../../../src/entry/Entry';
-import { MalformedEntryError } from '../../../../src/errors';
+import { MalformedEntryError } from '../../../../src/shared/errors';
 import {
   BACKUP_LEFTOVER_MS,
   BACKUP_SYNC_BYTES,

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 import { DirectoryLock } from '../../../../src/storage/directory/DirectoryLock';
 import { localSockets } from '../../../../src/system/localSockets';
 import { IS_MACOS } from '../../../../src/system/platform';

@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { clusterFingerprint } from '../../../../src/config/members/clusterFingerprint';
 import { readConfig } from '../../../../src/config/ClusterConfig';
-import { InvariantError } from '../../../../src/errors';
+import { InvariantError } from '../../../../src/shared/errors';
 import { readStoreOwner } from '../../../../src/storage/directory/MarkerFile';
 import { CrashingDisk } from '../../../support/storage/CrashingDisk';
 import { OWNER } from '../../../support/storage/owner';

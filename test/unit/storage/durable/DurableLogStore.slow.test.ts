@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { encodeCopy } from '../../../../src/entry/copy';
 import { buildEntry, EntryKind } from '../../../../src/entry/Entry';
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 import { VALUE_BYTES_MAX } from '../../../../src/limits';
 import { JOURNAL_BYTES } from '../../../../src/storage/StoreLimits';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';

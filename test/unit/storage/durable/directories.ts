@@ -1,6 +1,6 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { StartError, type StartErrorCode } from '../../../../src/errors';
+import { StartError, type StartErrorCode } from '../../../../src/shared/errors';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import type { StoreLimits } from '../../../../src/storage/StoreLimits';
 import { buildLog, empty, logs } from '../../../support/storage/logFixture';

@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 import { KeyHash } from '../../../../src/storage/keys/KeyHash';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { footerBytes, TRAILER_BYTES } from '../../../../src/storage/segments/SegmentFooter';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { StartError } from '../../../../src/errors';
+import type { StartError } from '../../../../src/shared/errors';
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 import { verifyStore } from '../../../../src/storage/durable/verifyStore';
 import {

@@ -1,4 +1,4 @@
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { CrashingDisk } from '../../../support/storage/CrashingDisk';
 import { buildLog, empty, KEYS, logs } from '../../../support/storage/logFixture';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 import { findEarlierStore } from '../../../../src/storage/earlier/findEarlierStore';
 import type { CrashingDisk } from '../../../support/storage/CrashingDisk';
 import { runs } from '../../../support/runs';

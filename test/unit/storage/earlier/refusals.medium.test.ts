@@ -1,6 +1,6 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { FileError, StartError } from '../../../../src/errors';
+import { FileError, StartError } from '../../../../src/shared/errors';
 import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { verifyStore } from '../../../../src/storage/durable/verifyStore';

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { StartError } from '../../../../src/errors';
+import { StartError } from '../../../../src/shared/errors';
 import type { Entry } from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { Journal, type JournalState } from '../../../../src/storage/journal/Journal';

@@ -1,4 +1,4 @@
-import { ProtocolError } from '../../../../../src/errors';
+import { ProtocolError } from '../../../../../src/shared/errors';
 import { buildEntry, EntryKind, entryTrim } from '../../../../../src/entry/Entry';
 import type { LogPoint } from '../../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../../src/entry/trim';

@@ -8,7 +8,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { StartError } from '../../../../../src/errors';
+import { StartError } from '../../../../../src/shared/errors';
 import type { DurableLogStore } from '../../../../../src/storage/durable/DurableLogStore';
 import { CrashingDisk } from '../../../../support/storage/CrashingDisk';
 import { openOn } from '../../../../support/storage/openOn';

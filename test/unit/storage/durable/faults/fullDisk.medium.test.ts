@@ -1,4 +1,4 @@
-import { StartError } from '../../../../../src/errors';
+import { StartError } from '../../../../../src/shared/errors';
 import type { Entry } from '../../../../../src/entry/Entry';
 import type { DurableLogStore } from '../../../../../src/storage/durable/DurableLogStore';
 import type { StoreDisk, StoreFile } from '../../../../../src/storage/StoreDisk';

@@ -1,12 +1,12 @@
-import { describeFault } from '../../../../src/client/consumers/consumerErrors';
+import { describeFault } from '../../../../src/shared/consumers/consumerWords';
 import { Readable } from 'node:stream';
 import {
   BEHIND_KEYS_MAX,
   ERROR_LENGTH_MAX,
   FAILING_KEYS_MAX,
-} from '../../../../src/client/consumers/consumerLimits';
-import { parseRecordKey, recordPrefixOf } from '../../../../src/client/consumers/records';
-import { SavedConsumer } from '../../../../src/client/consumers/SavedConsumer';
+} from '../../../../src/shared/consumers/recordLimits';
+import { parseRecordKey, recordPrefixOf } from '../../../../src/shared/consumers/records';
+import { SavedConsumer } from '../../../../src/shared/consumers/SavedConsumer';
 
 const CONTROL = { keyPrefix: '', order: 'key' };
 const FAILURE = { attempts: 2, error: 'down' };

@@ -42,3 +42,13 @@ export function objectOf<T>(fields: FieldShapes<T>): Shape<T> {
     return true;
   };
 }
+
+/** A JSON object, null for anything else. */
+export function parse(text: string): object | null {
+  try {
+    const content: unknown = JSON.parse(text);
+    return typeof content === 'object' ? content : null;
+  } catch {
+    return null;
+  }
+}

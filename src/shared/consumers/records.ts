@@ -2,12 +2,10 @@
  * The keys and values of a consumer. They are released data: docs/consumer-design.md has their format.
  * A release that changes the meaning of any record raises the version of the control record.
  */
-import { parse } from '../answers/answers';
-import { flag, listOf, objectOf, optional, text, whole, type Shape } from '../answers/shapes';
-import type { LogEntry } from '../contract';
-import type { Pair } from '../pairContract';
-import { KEY_BYTES_MAX } from '../sharedLimits';
-import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX, RECORD_NUMBER_MAX, RECORD_PARTS_MAX } from './consumerLimits';
+import { parse, flag, listOf, objectOf, optional, text, whole, type Shape } from '../shapes';
+import type { LogEntry, NodePair } from '../contract';
+import { KEY_BYTES_MAX } from '../limits';
+import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX, RECORD_NUMBER_MAX, RECORD_PARTS_MAX } from './recordLimits';
 
 /** The keys of this package. No handler gets one. */
 export const RESERVED_PREFIX = '_mokka/';
@@ -220,7 +218,7 @@ export function parseRecord<Fields>(value: string, shape: Shape<Fields>): Fields
 
 /** Parses the progress of a control record, and moves it past `skippedTo`. Or says why it cannot be used. */
 export function parseProgress(
-  { value, index }: Pick<Pair, 'value' | 'index'>,
+  { value, index }: Pick<NodePair, 'value' | 'index'>,
   { generation, skippedTo = 0 }: Control,
 ): Progress | Flaw {
   const progress = parseRecord(value, isProgress);

@@ -5,8 +5,8 @@
  * - {@link StartError}: the process cannot start or go on. It has the exit status for the process.
  * - {@link InvariantError}: a bug. The process must stop rather than go on with wrong data.
  */
-import * as client from './client/clientErrors';
-import type { RequestErrorCode } from './client/clientErrors';
+import * as client from './clientErrors';
+import type { RequestErrorCode } from './clientErrors';
 
 // Re-export no value with `export { … } from`. That makes a getter, and slows each call of `invariant`.
 export type { RequestErrorCode };

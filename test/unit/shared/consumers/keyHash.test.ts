@@ -1,4 +1,4 @@
-import { keyHashOf } from '../../../../src/client/consumers/keyHash';
+import { keyHashOf } from '../../../../src/shared/consumers/keyHash';
 
 const hashOf = keyHashOf({ generation: '0123456789abcdef', order: 'key' });
 

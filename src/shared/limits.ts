@@ -1,7 +1,4 @@
-/**
- * The limits that nodes enforce and the client must know. They are here because the client imports nothing of
- * a node.
- */
+/** The limits that nodes enforce and the client must know. */
 
 /** A log's key, in bytes of UTF-8. */
 export const KEY_BYTES_MAX = 1024;

@@ -1,4 +1,4 @@
-import { ConditionFailedError, TrimmedError, type RequestError } from '../clientErrors';
+import { ConditionFailedError, TrimmedError, type RequestError } from './clientErrors';
 
 /**
  * Whether a refusal shows that the last log, the pair or the floor is past the index that the append

@@ -1,6 +1,6 @@
 /** Reads consumers from their pairs, for operators and for nodes. Any token may have written the values. */
-import type { Pair } from '../pairContract';
-import { BEHIND_KEYS_MAX, ERROR_LENGTH_MAX, FAILING_KEYS_MAX } from './consumerLimits';
+import type { NodePair } from '../contract';
+import { BEHIND_KEYS_MAX, ERROR_LENGTH_MAX, FAILING_KEYS_MAX } from './recordLimits';
 import { keyHashOf } from './keyHash';
 import {
   isControl,
@@ -18,7 +18,7 @@ import {
 } from './records';
 import { shortened } from './shortened';
 
-type RecordPair = Pick<Pair, 'key' | 'value' | 'index'>;
+type RecordPair = Pick<NodePair, 'key' | 'value' | 'index'>;
 
 /** A consumer as of its last save, with the later requests of operators. Only this class sets its fields. */
 export class SavedConsumer {

@@ -1,0 +1,28 @@
+/** The limits of a consumer's records. Its instances write within them, and nodes read within them. */
+
+/** The length of a name. With three bytes for each character, a record's key stays below 1 KiB. */
+export const NAME_LENGTH_MAX = 256;
+
+/** With this many failing keys, a consumer takes no new events. Its target is probably down. */
+export const FAILING_KEYS_MAX = 1000;
+
+/** With this many keys behind, the main reader waits. The progress then has about 300 kB. */
+export const BEHIND_KEYS_MAX = 10_000;
+
+/** The length of an error's text in a record or a warning. */
+export const ERROR_LENGTH_MAX = 1000;
+
+/** The skipped events that a control record lists: ten rounds of skipping all failing keys. */
+export const SKIPPED_MAX = 10 * FAILING_KEYS_MAX;
+
+/** A longer record counts as too large. The longest real one, a progress, has two thirds of this. */
+export const RECORD_LENGTH_MAX = 512 * 1024;
+
+/**
+ * A record with more commas and opening brackets is not parsed at all. A real one has about half as many.
+ * A megabyte of brackets can block a node until it loses its leadership.
+ */
+export const RECORD_PARTS_MAX = 2 * Math.max(BEHIND_KEYS_MAX, SKIPPED_MAX);
+
+/** The highest number in a record. No index is higher, and the next number is still a safe integer. */
+export const RECORD_NUMBER_MAX = 2 ** 48;
