@@ -4,7 +4,7 @@
  */
 import { accessSync, constants, mkdirSync, statfsSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { ProgressLine } from '../src/cli/process/ProgressLine';
+import { ProgressLine } from '../src/system/ProgressLine';
 import { StartError } from '../src/shared/errors';
 import { resolveCommit } from './bench/against/commitBuild';
 import { measureAgainst } from './bench/against/measureAgainst';

@@ -6,7 +6,7 @@
 import { randomInt } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { parseArgs } from 'node:util';
-import { describeProgress, ProgressLine } from '../src/cli/process/ProgressLine';
+import { describeProgress, ProgressLine } from '../src/system/ProgressLine';
 import { toError } from '../src/shared/errors';
 import { MEMBERS_MAX } from '../src/limits';
 import { runClientSchedule } from '../test/simulation/client/ClientSchedule';

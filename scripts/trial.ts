@@ -1,6 +1,6 @@
 /** The command line and the report that `npm run fuzz` and `npm run torture` share. */
 import { parseArgs } from 'node:util';
-import { ProgressLine } from '../src/cli/process/ProgressLine';
+import { ProgressLine } from '../src/system/ProgressLine';
 import { toError } from '../src/shared/errors';
 
 /** The largest seed. */

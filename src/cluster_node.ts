@@ -1,5 +1,5 @@
 import './node/startSmall';
-import { ProcessLife } from './cli/process/ProcessLife';
+import { ProcessLife } from './system/ProcessLife';
 import { NODE_USAGE, takeNoArguments } from './cli/shell/scriptUsage';
 import { readConfig } from './config/ClusterConfig';
 import { mokkaSettings } from './node/mokkaSettings';

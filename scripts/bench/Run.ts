@@ -1,5 +1,5 @@
 import type { BenchOptions } from './options';
-import type { ProgressLine } from '../../src/cli/process/ProgressLine';
+import type { ProgressLine } from '../../src/system/ProgressLine';
 import type { RunLife } from './RunLife';
 
 /** The name under which this product's rows appear beside those of peers. */

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { watchNpm } from '../../src/cli/process/ProcessLife';
+import { watchNpm } from '../../src/system/ProcessLife';
 import { toError } from '../../src/shared/errors';
 
 /** How long a process that was asked to end may clean up after itself, ms; then it is killed. */

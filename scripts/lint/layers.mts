@@ -26,7 +26,7 @@ const LAYERS = [
   ]),
   ...within('mokka', ['status', 'requests', 'changes', '']),
   ...['consumers', 'metrics'],
-  ...within('cli', ['files', 'answers', 'render', 'process', 'commands', 'lines', 'terminal']),
+  ...within('cli', ['answers', 'render', 'process', 'commands', 'lines', 'terminal']),
   ...within('cli', ['socket', 'local', 'remote', 'shell', 'transfer', 'backups']),
   ...within('cli', ['hold', 'consumers', 'cluster', '']),
   ...['TCPMokka', 'node', 'cluster_node', 'embedded', 'index'],

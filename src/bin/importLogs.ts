@@ -1,7 +1,7 @@
 /** `mokka-cluster import FILE`: appends the logs in a file of NDJSON, or in stdin. See docs/import.md. */
 import { fstatSync } from 'node:fs';
 import { limitHeap } from '../cli/process/limitHeap';
-import { grouped } from '../cli/process/ProgressLine';
+import { grouped } from '../system/ProgressLine';
 import { REMOTE_OPTIONS, requireOwnStdin, type RemoteValues } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { badArgument, oneFile } from '../cli/shell/parseOptions';

@@ -1,7 +1,7 @@
 /** Connects {@link runProgram} with this process. */
 import { once } from 'node:events';
 import { isatty } from 'node:tty';
-import { ProgressLine } from '../cli/process/ProgressLine';
+import { ProgressLine } from '../system/ProgressLine';
 import { watchOutput } from '../cli/process/watchOutput';
 import { shellStyle } from '../cli/render/render';
 import type { Shell } from '../cli/shell/Program';

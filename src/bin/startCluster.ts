@@ -10,8 +10,8 @@
 import { join, resolve } from 'node:path';
 import { ClusterPrompt } from '../cli/cluster/ClusterPrompt';
 import { majorityOf } from '../cli/cluster/clusterCommands';
-import { ProcessLife } from '../cli/process/ProcessLife';
-import { Stderr } from '../cli/process/Stderr';
+import { ProcessLife } from '../system/ProcessLife';
+import { Stderr } from '../system/Stderr';
 import { parseNodeMessage } from '../cli/cluster/supervision';
 import { defineProgram, type Output } from '../cli/shell/Program';
 import { readConfig } from '../config/ClusterConfig';

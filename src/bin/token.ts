@@ -2,8 +2,8 @@
 import { statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fingerprintOf, nodesIn, resultOf } from '../cli/local/localNodes';
-import { changeText } from '../cli/files/changeText';
-import { writing } from '../cli/files/Replacement';
+import { changeText } from '../system/changeText';
+import { writing } from '../system/Replacement';
 import { badArgument } from '../cli/shell/parseOptions';
 import { defineProgram } from '../cli/shell/Program';
 import { HTTP_ADDRESS, httpAddressSchema } from '../cli/socket/httpAddressCommand';

@@ -13,7 +13,7 @@ import { MARKER_NAME } from '../storage/directory/MarkerFile';
 import { escapeControls } from '../text/escapeControls';
 import { verifyBackup } from '../storage/backup/verifyBackup';
 import { limitHeap } from '../cli/process/limitHeap';
-import { grouped, type ProgressLine } from '../cli/process/ProgressLine';
+import { grouped, type ProgressLine } from '../system/ProgressLine';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { verifyStore, type VerifiedStore } from '../storage/durable/verifyStore';
 import { logsInWords, pairWarnings, rangeInWords, trimInWords } from '../cli/backups/backupOutput';

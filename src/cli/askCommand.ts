@@ -5,7 +5,7 @@ import { localTarget } from './commands/CommandTarget';
 import { PipePrompt } from './lines/PipePrompt';
 import type { Prompt } from './lines/Prompt';
 import { fitColumns, paint, terminalWidth, wrap } from './render/render';
-import type { Stderr } from './process/Stderr';
+import type { Stderr } from '../system/Stderr';
 
 /** Options of a prompt on this process's stdin and stdout. */
 export interface PromptOptions {

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
-import type * as Logging from '../cli/process/logging';
-import { Stderr } from '../cli/process/Stderr';
+import type * as Logging from '../node/logging';
+import { Stderr } from '../system/Stderr';
 import { StartError } from '../shared/errors';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 import { errorOf } from '../system/systemErrors';
@@ -20,7 +20,7 @@ export function guestLogger(own: Logger | undefined, options: Logging.LoggerOpti
  */
 function defaultLogger(options: Logging.LoggerOptions): ElectionLogger {
   try {
-    const { createNodeLogger } = createRequire(__filename)('../cli/process/logging') as typeof Logging;
+    const { createNodeLogger } = createRequire(__filename)('../node/logging') as typeof Logging;
     return createNodeLogger(options, new Stderr(process.stderr));
   } catch (cause) {
     throw new StartError(

@@ -1,4 +1,4 @@
-import { ConversionLog } from '../cli/process/ConversionLog';
+import { ConversionLog } from '../node/ConversionLog';
 import { DISPOSE } from '../client/dispose';
 import type { LogClient } from '../client/LogClient';
 import type { NodeConfig } from '../config/ClusterConfig';

@@ -64,3 +64,9 @@ function whyNot(setting: string, error: NodeJS.ErrnoException): string {
     return 'EACCES; this user may not use the port: choose 1024 or higher, or grant the permission';
   return `${code ?? message}; check ${setting}`;
 }
+
+/** Whether an error means that there is no such file. */
+export function isMissing(error: unknown): boolean {
+  const { code }: NodeJS.ErrnoException = toError(error);
+  return code === 'ENOENT';
+}

@@ -1,7 +1,7 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
-import { eachLine } from '../../../src/cli/lines/eachLine';
+import { eachLine } from '../../../src/text/eachLine';
 import { LineReader } from '../../../src/text/LineReader';
 import type { NodeInfo } from '../../../src/api';
 import type { LogEntry } from '../../../src/entry/Entry';

@@ -3,9 +3,9 @@
  * bench requests one over IPC. Its stdin and stdout answer commands as those of any node.
  */
 import { askCommand } from '../../../src/cli/askCommand';
-import { ConversionLog } from '../../../src/cli/process/ConversionLog';
-import { createNodeLogger } from '../../../src/cli/process/logging';
-import { ProcessLife } from '../../../src/cli/process/ProcessLife';
+import { ConversionLog } from '../../../src/node/ConversionLog';
+import { createNodeLogger } from '../../../src/node/logging';
+import { ProcessLife } from '../../../src/system/ProcessLife';
 import { readConfig } from '../../../src/config/ClusterConfig';
 import { toError } from '../../../src/shared/errors';
 import { tuneForLoad } from '../../../src/node/tuneForLoad';

@@ -1,5 +1,5 @@
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
-import { eachLine } from '../../../src/cli/lines/eachLine';
+import { eachLine } from '../../../src/text/eachLine';
 import type { RunLife } from '../RunLife';
 
 /** How a server is started and ended. */

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { z } from 'zod';
-import { eachLine } from '../../../src/cli/lines/eachLine';
+import { eachLine } from '../../../src/text/eachLine';
 import { etcdFailovers, etcdLevels } from './etcd';
 import { serverPath } from './installed';
 import { ONE_DISK, oneDiskLevels } from './oneDisk';

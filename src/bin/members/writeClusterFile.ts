@@ -1,6 +1,6 @@
 import { lstatSync, statSync } from 'node:fs';
 import type { ClusterMembers } from '../../api';
-import { replaceText, writing } from '../../cli/files/Replacement';
+import { replaceText, writing } from '../../system/Replacement';
 import { parseClusterFile } from '../../config/clusterFile';
 import { badConfig, type Fault } from '../../config/input/faults';
 import { readTextFile } from '../../config/input/textFile';

@@ -11,7 +11,7 @@ import { PromptHistory } from '../terminal/PromptHistory';
 import { SocketNode } from './SocketNode';
 import { terminalWidth, wrap } from '../render/render';
 import { renderClusterState } from './renderClusterState';
-import type { Stderr } from '../process/Stderr';
+import type { Stderr } from '../../system/Stderr';
 import { TerminalPrompt } from '../terminal/TerminalPrompt';
 
 /** The nodes that the prompt controls. */

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { eachLine } from '../lines/eachLine';
+import { eachLine } from '../../text/eachLine';
 import { escapeControls } from '../../text/escapeControls';
 import { LINE_BYTES_MAX, NODE_KILL_MS } from '../../limits';
 import { requestStop } from '../../system/signals';

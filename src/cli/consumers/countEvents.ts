@@ -2,7 +2,7 @@ import type { LogClient } from '../../client';
 import { isEvent } from '../../shared/consumers/records';
 import { ForbiddenKeyError, TrimmedError } from '../../shared/errors';
 import { CONSUMER_QUESTION_EVENTS_MAX, CONSUMER_QUESTION_MS_MAX } from '../../limits';
-import { grouped } from '../process/ProgressLine';
+import { grouped } from '../../system/ProgressLine';
 
 export interface EventCount {
   readonly count: number;

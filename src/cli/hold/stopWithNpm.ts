@@ -1,6 +1,6 @@
 import { liveProcess } from '../../system/processes';
 import { STOP_SIGNALS } from '../../system/signals';
-import { chainToNpm, watchNpm } from '../process/ProcessLife';
+import { chainToNpm, watchNpm } from '../../system/ProcessLife';
 
 /**
  * Treats the end of the npm or npx that waits for this process as SIGTERM, because npm's shell passes no

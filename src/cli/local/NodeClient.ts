@@ -18,7 +18,7 @@ import {
 } from '../../limits';
 import { lockingPid } from '../../storage/directory/DirectoryLock';
 import { localSockets } from '../../system/localSockets';
-import { eachLine } from '../lines/eachLine';
+import { eachLine } from '../../text/eachLine';
 import { SOCKET_NAME } from '../socket/CommandSocket';
 
 /**

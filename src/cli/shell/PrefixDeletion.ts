@@ -11,7 +11,7 @@ import { escapeControls } from '../../text/escapeControls';
 import { findCommand } from '../commands/CommandTable';
 import { RECORD_RISK } from '../commands/recordWarning';
 import { NodeUnreachableError } from '../local/NodeClient';
-import { grouped } from '../process/ProgressLine';
+import { grouped } from '../../system/ProgressLine';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import { badArgument } from './parseOptions';
 import { isYes, type Output, type Shell } from './Program';

@@ -1,5 +1,5 @@
 /** The interface between `bin/runProgram` and each program of `mokka-cluster`. */
-import type { ProgressLine } from '../process/ProgressLine';
+import type { ProgressLine } from '../../system/ProgressLine';
 import type { Style } from '../render/render';
 import type { Options, Values } from './parseOptions';
 

@@ -1,6 +1,6 @@
 import type { ClusterNode } from '../../api';
 import { CATCH_UP_SHOWN_ENTRIES } from '../../limits';
-import { describeProgress } from '../process/ProgressLine';
+import { describeProgress } from '../../system/ProgressLine';
 
 /** Time between two checks, ms. */
 const POLL_MS = 1000;

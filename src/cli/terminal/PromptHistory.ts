@@ -1,7 +1,7 @@
 import { appendFileSync, chmodSync, existsSync, readFileSync } from 'node:fs';
 import { toError } from '../../shared/errors';
 import { HISTORY_LINES_MAX, HISTORY_LINE_LENGTH_MAX } from '../../limits';
-import { replaceText } from '../files/Replacement';
+import { replaceText } from '../../system/Replacement';
 
 /** Only the owner may read the file, since its lines contain stored values. */
 const MODE = 0o600;

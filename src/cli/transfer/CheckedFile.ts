@@ -3,7 +3,7 @@ import { realpathSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { FileError, RequestError, toError } from '../../shared/errors';
 import { IMPORT_BLOCK_BYTES } from '../../limits';
-import { isMissing } from '../../storage/directory/durableFile';
+import { isMissing } from '../../system/systemErrors';
 import { ConsumerRecords } from './ConsumerRecords';
 import { countTtls, type InputLog } from './logOfLine';
 import { readLogs } from './readLogs';

@@ -9,7 +9,7 @@ import {
   TRANSFER_FIRST_DEADLINE_MS,
 } from '../../limits';
 import { parseSince } from '../../mokka/pushes/checkPush';
-import { grouped } from '../process/ProgressLine';
+import { grouped } from '../../system/ProgressLine';
 import type { CheckedFile } from './CheckedFile';
 import { newLogOf, type InputLog } from './logOfLine';
 import type { Progress, ProgressFile } from './ProgressFile';

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { z } from 'zod';
 import { readTextFile } from '../../config/input/textFile';
 import { FileError, StartError, toError } from '../../shared/errors';
-import { changeText } from '../files/changeText';
+import { changeText } from '../../system/changeText';
 
 /** The name of the progress file is that of the input with this ending, unless the user gives another. */
 export const PROGRESS_ENDING = '.progress';

@@ -3,7 +3,7 @@ import type { Pair, PairPage } from '../../api';
 import type { LogEntry, LogPage } from '../../client';
 import { RequestError, TrimmedError } from '../../shared/errors';
 import { EXPORT_PAIRS_TRIES_MAX, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../limits';
-import { grouped } from '../process/ProgressLine';
+import { grouped } from '../../system/ProgressLine';
 import { putOf, type ExportedLog } from './exportPairs';
 import { PairSpool } from './PairSpool';
 import { withEnding } from './transferErrors';

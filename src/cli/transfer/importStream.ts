@@ -1,7 +1,7 @@
 import { AppendManyError, type LogClient, type NewLog } from '../../client';
 import { FileError, toError } from '../../shared/errors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
-import { grouped } from '../process/ProgressLine';
+import { grouped } from '../../system/ProgressLine';
 import { ConsumerRecords } from './ConsumerRecords';
 import { countTtls, newLogOf } from './logOfLine';
 import { readLogs } from './readLogs';

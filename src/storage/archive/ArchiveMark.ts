@@ -3,7 +3,8 @@ import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { shellQuote } from '../../system/shell';
-import { DIRECTORY_MODE, FILE_MODE, isMissing, sizeOf } from '../directory/durableFile';
+import { DIRECTORY_MODE, FILE_MODE, sizeOf } from '../directory/durableFile';
+import { isMissing } from '../../system/systemErrors';
 import { syncDirectoryLater, syncFileLater } from '../../system/files';
 
 /** The file in a data directory that names the archive of the node's trimmed logs. */

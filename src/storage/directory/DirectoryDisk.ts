@@ -13,7 +13,8 @@ import { join } from 'node:path';
 import { toError } from '../../shared/errors';
 import { syncDirectory, syncOpenDirectory } from '../../system/files';
 import type { RunningSync, StoreDisk, StoreFile } from '../StoreDisk';
-import { FILE_MODE, isMissing, makeDirectory, readWhole, writeWhole } from './durableFile';
+import { FILE_MODE, makeDirectory, readWhole, writeWhole } from './durableFile';
+import { isMissing } from '../../system/systemErrors';
 import { JournalSyncs } from './JournalSyncs';
 import { SpareDescriptors } from './SpareDescriptors';
 

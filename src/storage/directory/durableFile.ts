@@ -1,9 +1,9 @@
 import { mkdirSync, readSync, statSync, writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { toError } from '../../shared/errors';
 import { syncDirectory } from '../../system/files';
 import type { StoreDisk } from '../StoreDisk';
+import { isMissing } from '../../system/systemErrors';
 
 /** File operations that handle partial reads and writes, or that survive a crash. */
 
@@ -44,12 +44,6 @@ export async function sizeOf(path: string): Promise<number | null> {
     if (isMissing(error)) return null;
     throw error;
   }
-}
-
-/** Whether an error means that there is no such file. */
-export function isMissing(error: unknown): boolean {
-  const { code }: NodeJS.ErrnoException = toError(error);
-  return code === 'ENOENT';
 }
 
 /**

@@ -13,7 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { changeText } from '../../../src/cli/files/changeText';
+import { changeText } from '../../../src/system/changeText';
 import { PromptHistory } from '../../../src/cli/terminal/PromptHistory';
 import { hashToken, readTokenFile } from '../../../src/http/access/tokenFile';
 import { HISTORY_LINES_MAX } from '../../../src/limits';
@@ -55,7 +55,7 @@ function accessOf(path: string): number[] {
 
 /** Runs a script with `changeText` and `file` in a process of its own. */
 function script(text: string): StartedProgram {
-  const module = JSON.stringify(join(REPOSITORY, 'dist/cli/files/changeText.js'));
+  const module = JSON.stringify(join(REPOSITORY, 'dist/system/changeText.js'));
   const head = `const fs = require('node:fs'), { changeText } = require(${module}), file = ${JSON.stringify(file)};`;
   return new StartedProgram([process.execPath, '-e', `${head} ${text}`], { input: true });
 }

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { NodeInfo } from '../../../src/api';
 import type { LogEntry } from '../../../src/entry/Entry';
-import { eachLine } from '../../../src/cli/lines/eachLine';
+import { eachLine } from '../../../src/text/eachLine';
 import { childOf } from '../processes/linuxProcesses';
 import { QUICK_START } from '../processes/programs';
 import { REPOSITORY } from '../repository';

@@ -1,4 +1,4 @@
-import { formatRecord } from '../../../src/cli/process/logging';
+import { formatRecord } from '../../../src/node/logging';
 import { wrap } from '../../../src/cli/render/render';
 import { SlowDiskLog } from '../../../src/storage/watch/SlowDiskLog';
 import { linesWithoutRecords, withoutNotices } from './notices';

@@ -1,5 +1,5 @@
 import { runProgram } from '../../../src/bin/runProgram';
-import { ProgressLine } from '../../../src/cli/process/ProgressLine';
+import { ProgressLine } from '../../../src/system/ProgressLine';
 import type { Shell } from '../../../src/cli/shell/Program';
 
 /** A stream without output is left out. */

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeInfo } from '../../../src/api';
-import { eachLine } from '../../../src/cli/lines/eachLine';
+import { eachLine } from '../../../src/text/eachLine';
 import { connect } from '../../../src/client';
 import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
 import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { FollowedNode } from '../../../../src/cli/local/FollowedNode';
-import { eachLine } from '../../../../src/cli/lines/eachLine';
+import { eachLine } from '../../../../src/text/eachLine';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 

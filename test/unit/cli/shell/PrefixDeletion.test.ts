@@ -1,7 +1,7 @@
 import type { Pair } from '../../../../src/api';
 import { parsePairLine, type PairWords } from '../../../../src/cli/commands/pairWords';
 import { NodeUnreachableError } from '../../../../src/cli/local/NodeClient';
-import { ProgressLine } from '../../../../src/cli/process/ProgressLine';
+import { ProgressLine } from '../../../../src/system/ProgressLine';
 import type { CommandRunner } from '../../../../src/cli/shell/CommandRunner';
 import { PrefixDeletion } from '../../../../src/cli/shell/PrefixDeletion';
 import { programFailure } from '../../../../src/cli/shell/programFailure';

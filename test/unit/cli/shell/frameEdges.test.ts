@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { program as backup } from '../../../../src/bin/backup';
-import { ProgressLine } from '../../../../src/cli/process/ProgressLine';
+import { ProgressLine } from '../../../../src/system/ProgressLine';
 import { whyNpmTookOptions } from '../../../../src/cli/shell/npmOptions';
 import { hasOption, parseOptions } from '../../../../src/cli/shell/parseOptions';
 import { FileError } from '../../../../src/shared/errors';

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { eachLine } from '../../../../src/cli/lines/eachLine';
+import { eachLine } from '../../../../src/text/eachLine';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { runInProcess } from '../../../support/processes/runInProcess';

@@ -1,8 +1,8 @@
 import { runsUsInForeground, stopWithNpm } from '../../../../src/cli/hold/stopWithNpm';
-import { watchNpm } from '../../../../src/cli/process/ProcessLife';
+import { watchNpm } from '../../../../src/system/ProcessLife';
 import { liveProcess } from '../../../../src/system/processes';
 
-jest.mock('../../../../src/cli/process/ProcessLife', () => ({
+jest.mock('../../../../src/system/ProcessLife', () => ({
   chainToNpm: () => [3, 2],
   watchNpm: jest.fn(),
 }));

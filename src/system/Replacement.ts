@@ -17,9 +17,9 @@ import {
   type Stats,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { FileError, toError } from '../../shared/errors';
-import { isMissing } from '../../storage/directory/durableFile';
-import { syncDirectory } from '../../system/files';
+import { FileError, toError } from '../shared/errors';
+import { isMissing } from './systemErrors';
+import { syncDirectory } from './files';
 
 /** The suffix of a draft, which is the temporary file with a file's next content. */
 const DRAFT_ENDING = /^\.[0-9a-f]{16}\.new$/;

@@ -1,8 +1,8 @@
-import { StartError, toError } from '../../shared/errors';
-import { escapeControls } from '../../text/escapeControls';
-import { STOP_MS_MAX } from '../../limits';
-import { onStopSignal } from '../../system/signals';
-import { environmentOf, parentOf } from '../../system/processes';
+import { StartError, toError } from '../shared/errors';
+import { escapeControls } from '../text/escapeControls';
+import { STOP_MS_MAX } from '../limits';
+import { onStopSignal } from './signals';
+import { environmentOf, parentOf } from './processes';
 import { Stderr } from './Stderr';
 
 /**

@@ -1,10 +1,10 @@
 import { Writable } from 'node:stream';
 import { createLogger, nameFromLevel, WARN, type LogLevelString } from 'bunyan';
 import type Logger from 'bunyan';
-import { escapeControls } from '../../text/escapeControls';
-import { LOG_BYTES_WAITING_MAX } from '../../limits';
-import { localTime, terminalWidth, wrap } from '../render/render';
-import { writeOrDrop, type Stderr } from './Stderr';
+import { escapeControls } from '../text/escapeControls';
+import { LOG_BYTES_WAITING_MAX } from '../limits';
+import { localTime, terminalWidth, wrap } from '../cli/render/render';
+import { writeOrDrop, type Stderr } from '../system/Stderr';
 
 /** The node's data in each log record. */
 export interface LoggerOptions {

@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import { describeProgress, grouped, ProgressLine } from '../../../../src/cli/process/ProgressLine';
+import { describeProgress, grouped, ProgressLine } from '../../../src/system/ProgressLine';
 
 const terminal = (isTTY: boolean): { stream: NodeJS.WriteStream; written: () => string } => {
   const stream = Object.assign(new PassThrough({ encoding: 'utf8' }), { isTTY, columns: 40 });

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { LineReader, type InputLine } from '../../text/LineReader';
+import { LineReader, type InputLine } from './LineReader';
 
 /**
  * Calls `take` with each line of a stream, as {@link LineReader} splits them. readline is not used, because

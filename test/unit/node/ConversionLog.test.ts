@@ -1,5 +1,5 @@
-import { ConversionLog } from '../../../../src/cli/process/ConversionLog';
-import { CONVERSION_LOG_MS } from '../../../../src/limits';
+import { ConversionLog } from '../../../src/node/ConversionLog';
+import { CONVERSION_LOG_MS } from '../../../src/limits';
 
 afterEach(() => jest.restoreAllMocks());
 

@@ -1,10 +1,6 @@
-import { CONVERSION_LOG_MS } from '../../limits';
-import type {
-  Conversion,
-  ConversionListener,
-  ConversionProgress,
-} from '../../storage/earlier/convertEarlier';
-import { describeProgress, grouped } from './ProgressLine';
+import { CONVERSION_LOG_MS } from '../limits';
+import type { Conversion, ConversionListener, ConversionProgress } from '../storage/earlier/convertEarlier';
+import { describeProgress, grouped } from '../system/ProgressLine';
 
 /**
  * Logs the conversion of a node's data: its progress from time to time, and at the end the folder of the

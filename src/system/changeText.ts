@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { FILE_LOCK_HELD_MS, FILE_LOCK_POLL_MS, FILE_LOCK_WAIT_MS_MAX } from '../../limits';
+import { FILE_LOCK_HELD_MS, FILE_LOCK_POLL_MS, FILE_LOCK_WAIT_MS_MAX } from '../limits';
 import { draftsOf, Replacement, targetOf, writing } from './Replacement';
 
 /**
