@@ -1,7 +1,7 @@
 /** `mokka-cluster consumers`: shows consumers, and mends one. See docs/consumer-operations.md. */
 import { ConsumerChange } from '../cli/consumers/ConsumerChange';
 import { CHANGE_OPTIONS, CHANGE_USAGES, changeOf } from '../cli/consumers/consumerWords';
-import { renderConsumers } from '../cli/render/renderConsumers';
+import { renderConsumers } from '../prompt/render/renderConsumers';
 import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { defineProgram, JSON_OPTION, type Output, type Shell } from '../cli/shell/Program';

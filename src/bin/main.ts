@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { isatty } from 'node:tty';
 import { ProgressLine } from '../system/ProgressLine';
 import { watchOutput } from '../cli/process/watchOutput';
-import { shellStyle } from '../cli/render/render';
+import { shellStyle } from '../prompt/render/render';
 import type { Shell } from '../cli/shell/Program';
 import { packageVersion } from '../system/packageVersion';
 import { runtimeAdvice } from '../system/runtime';

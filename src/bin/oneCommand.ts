@@ -2,8 +2,8 @@
  * `mokka-cluster COMMAND…`: runs one command on a node, through the socket in its data directory or over
  * HTTP.
  */
-import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../cli/commands/CommandTable';
-import { isPairCommand, KV, PAIR_OPTIONS } from '../cli/commands/pairWords';
+import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../prompt/commands/CommandTable';
+import { isPairCommand, KV, PAIR_OPTIONS } from '../prompt/commands/pairWords';
 import { whyNpmTookOptions } from '../cli/shell/npmOptions';
 import { runOneShot } from '../cli/shell/oneShot';
 import { parseOptions } from '../cli/shell/parseOptions';

@@ -1,4 +1,4 @@
-import type { ProgramName } from '../cli/commands/suggestions';
+import type { ProgramName } from '../prompt/commands/suggestions';
 import type { Program } from '../cli/shell/Program';
 
 /** A separate program: `mokka-cluster NAME …`. All other words are commands for a running node. */

@@ -2,7 +2,7 @@
  * The steps that all programs and commands of `mokka-cluster` share: parsing, help, output and exit status.
  */
 import { stdoutJson } from '../cli/process/stdoutJson';
-import { paint, renderError } from '../cli/render/render';
+import { paint, renderError } from '../prompt/render/render';
 import { whyNpmTookOptions } from '../cli/shell/npmOptions';
 import { badArgument, hasOption, optionWords, parseOptions } from '../cli/shell/parseOptions';
 import type { Output, Program, Shell } from '../cli/shell/Program';

@@ -6,7 +6,7 @@ import { changeText } from '../system/changeText';
 import { writing } from '../system/Replacement';
 import { badArgument } from '../cli/shell/parseOptions';
 import { defineProgram } from '../cli/shell/Program';
-import { HTTP_ADDRESS, httpAddressSchema } from '../cli/socket/httpAddressCommand';
+import { HTTP_ADDRESS, httpAddressSchema } from '../prompt/socket/httpAddressCommand';
 import { readConfig } from '../config/ClusterConfig';
 import { readClusterFile } from '../config/clusterFile';
 import { dataDirectoryOf } from '../config/input/dataDirectory';

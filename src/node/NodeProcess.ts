@@ -1,7 +1,7 @@
 import type Logger from 'bunyan';
 import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
-import { CommandLoad } from '../cli/answers/CommandLoad';
-import { askCommand } from '../cli/askCommand';
+import { CommandLoad } from '../prompt/answers/CommandLoad';
+import { askCommand } from '../prompt/askCommand';
 import { notifySupervisor } from '../cli/cluster/supervision';
 import { ConversionLog } from './ConversionLog';
 import type { ProcessLife } from '../system/ProcessLife';

@@ -1,4 +1,4 @@
-import type { Prompt } from '../cli/lines/Prompt';
+import type { Prompt } from '../prompt/lines/Prompt';
 import { STOP_ANSWERS_MS_MAX } from '../limits';
 import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 

@@ -3,7 +3,7 @@ import { createLogger, nameFromLevel, WARN, type LogLevelString } from 'bunyan';
 import type Logger from 'bunyan';
 import { escapeControls } from '../text/escapeControls';
 import { LOG_BYTES_WAITING_MAX } from '../limits';
-import { localTime, terminalWidth, wrap } from '../cli/render/render';
+import { localTime, terminalWidth, wrap } from '../prompt/render/render';
 import { writeOrDrop, type Stderr } from '../system/Stderr';
 
 /** The node's data in each log record. */

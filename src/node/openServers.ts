@@ -1,4 +1,4 @@
-import { openCommandSocket, type CommandSocketOptions } from '../cli/socket/openCommandSocket';
+import { openCommandSocket, type CommandSocketOptions } from '../prompt/socket/openCommandSocket';
 import type { NodeConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../shared/errors';

@@ -1,7 +1,7 @@
 import type { ClusterMembers, MemberChange } from '../../api';
 import { NodeUnreachableError } from '../../cli/local/NodeClient';
 import { connectToChosen } from '../../cli/local/runningNodes';
-import { CHANGE, SHOW } from '../../cli/commands/memberCommands';
+import { CHANGE, SHOW } from '../../prompt/commands/memberCommands';
 import { ClusterOverHttp } from '../../cli/remote/ClusterOverHttp';
 import { REMOTE_OPTIONS, type RemoteCluster } from '../../cli/remote/remoteCluster';
 import { NODE_OPTION, type NodeChoice } from '../../cli/shell/chosenNode';

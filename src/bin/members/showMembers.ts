@@ -1,6 +1,6 @@
 /** `mokka-cluster members`: shows the members of the cluster, as a running node knows them. */
 import type { ClusterMembers } from '../../api';
-import { renderMembers } from '../../cli/render/renderTables';
+import { renderMembers } from '../../prompt/render/renderTables';
 import { badArgument } from '../../cli/shell/parseOptions';
 import { defineProgram } from '../../cli/shell/Program';
 import { escapeControls } from '../../text/escapeControls';

@@ -15,7 +15,7 @@ import {
   RECEIPTS,
   receiptsSchema,
   UNCONFIRMED,
-} from '../commands/backupCommands';
+} from '../../prompt/commands/backupCommands';
 import type { NodeClient } from '../local/NodeClient';
 
 /**

@@ -8,7 +8,7 @@ import type { RestoredBackup } from '../../storage/backup/restoreBackup';
 import { allSeries, hasSeriesName, Series, seriesNames } from '../../storage/backup/Series';
 import { pathOf, type Backup } from '../../storage/backup/SeriesReader';
 import { escapeControls } from '../../text/escapeControls';
-import { wholeNumber } from '../commands/wholeNumber';
+import { wholeNumber } from '../../prompt/commands/wholeNumber';
 import { indexOrTime } from '../shell/indexOrTime';
 import { badArgument } from '../shell/parseOptions';
 import { rangeInWords } from './backupOutput';

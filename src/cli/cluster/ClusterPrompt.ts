@@ -6,13 +6,13 @@ import { makeDirectory } from '../../storage/directory/durableFile';
 import { asStoreFailed } from '../../storage/storeErrors';
 import { clusterCommands, clusterTarget, type ClusterControl } from './clusterCommands';
 import { ClusterWatch } from './ClusterWatch';
-import type { PromptEnd } from '../lines/Prompt';
-import { PromptHistory } from '../terminal/PromptHistory';
+import type { PromptEnd } from '../../prompt/lines/Prompt';
+import { PromptHistory } from '../../prompt/terminal/PromptHistory';
 import { SocketNode } from './SocketNode';
-import { terminalWidth, wrap } from '../render/render';
+import { terminalWidth, wrap } from '../../prompt/render/render';
 import { renderClusterState } from './renderClusterState';
 import type { Stderr } from '../../system/Stderr';
-import { TerminalPrompt } from '../terminal/TerminalPrompt';
+import { TerminalPrompt } from '../../prompt/terminal/TerminalPrompt';
 
 /** The nodes that the prompt controls. */
 interface StartedNodes extends Omit<ClusterControl, 'use'> {

@@ -4,7 +4,7 @@ import { NODE_START_MS_MAX } from '../../limits';
 import type { NodeInfo } from '../../api';
 import type { WatchedNode } from './ClusterWatch';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
-import type { Effect } from '../commands/Command';
+import type { Effect } from '../../prompt/commands/Command';
 
 /** The pause in ms between two tries to connect to a node that is starting. */
 const CONNECT_AGAIN_MS = 50;

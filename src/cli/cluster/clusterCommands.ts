@@ -1,10 +1,10 @@
 import type { NodeInfo } from '../../api';
 import { RequestError } from '../../shared/errors';
-import { isPromptCommand, type Command, type PromptCommand } from '../commands/Command';
-import type { CommandTarget } from '../commands/CommandTarget';
-import { COMMANDS } from '../commands/CommandTable';
-import { wrap } from '../render/render';
-import type { LogList } from '../render/renderTables';
+import { isPromptCommand, type Command, type PromptCommand } from '../../prompt/commands/Command';
+import type { CommandTarget } from '../../prompt/commands/CommandTarget';
+import { COMMANDS } from '../../prompt/commands/CommandTable';
+import { wrap } from '../../prompt/render/render';
+import type { LogList } from '../../prompt/render/renderTables';
 import type { SocketNode } from './SocketNode';
 
 /** The operations of a prompt that controls several nodes of this machine. */

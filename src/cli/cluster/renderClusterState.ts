@@ -1,5 +1,5 @@
 import type { CatchingUp, ClusterState, WatchedState } from './ClusterWatch';
-import { fitColumns, paint, type Color, type Style } from '../render/render';
+import { fitColumns, paint, type Color, type Style } from '../../prompt/render/render';
 
 const STATE_COLORS: Readonly<Record<Exclude<WatchedState, CatchingUp>, Color>> = {
   leader: 'green',

@@ -1,6 +1,6 @@
 /** Parses the arguments of `mokka-cluster consumers`. */
 import type { LogStart } from '../../client';
-import { wholeNumber } from '../commands/wholeNumber';
+import { wholeNumber } from '../../prompt/commands/wholeNumber';
 import { indexOrTime } from '../shell/indexOrTime';
 import { badArgument, type Values } from '../shell/parseOptions';
 

@@ -3,7 +3,7 @@ import { RENEWABLE_MS_MAX } from '../../shared/limits';
 import { keyBytes } from '../../entry/payload';
 import { HOLD_TTL_MS_DEFAULT } from '../../limits/hold';
 import { DURATION_FORMS, durationMs } from '../../text/duration';
-import { parseTtl } from '../commands/pairWords';
+import { parseTtl } from '../../prompt/commands/pairWords';
 import { badArgument } from '../shell/parseOptions';
 
 export const HOLD_USAGE = 'npx mokka-cluster hold [--ttl TIME] [--wait TIME] KEY -- COMMAND…';

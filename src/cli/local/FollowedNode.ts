@@ -5,9 +5,9 @@ import type { LogEntry } from '../../entry/Entry';
 import { RequestError, TrimmedError } from '../../shared/errors';
 import { FOLLOW_RETRY_MS } from '../../limits';
 import { escapeControls } from '../../text/escapeControls';
-import type { TailedLog } from '../commands/logLists';
-import type { LogList } from '../render/renderTables';
-import { keyPageLine } from '../socket/keyPageCommand';
+import type { TailedLog } from '../../prompt/commands/logLists';
+import type { LogList } from '../../prompt/render/renderTables';
+import { keyPageLine } from '../../prompt/socket/keyPageCommand';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
 import { otherNodesAdvice } from './runningNodes';
 

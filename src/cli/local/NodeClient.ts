@@ -19,7 +19,7 @@ import {
 import { lockingPid } from '../../storage/directory/DirectoryLock';
 import { localSockets } from '../../system/localSockets';
 import { eachLine } from '../../text/eachLine';
-import { SOCKET_NAME } from '../socket/CommandSocket';
+import { SOCKET_NAME } from '../../prompt/socket/CommandSocket';
 
 /**
  * The error in a node's answer. `lastIndex` comes with CONDITION_FAILED, and `floor` with TRIMMED.

@@ -6,7 +6,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { MARKER_NAME } from '../../storage/directory/MarkerFile';
-import { SHOW } from '../commands/memberCommands';
+import { SHOW } from '../../prompt/commands/memberCommands';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
 
 /** The name of a node's directory in DATA_DIR. */

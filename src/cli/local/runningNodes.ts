@@ -1,7 +1,7 @@
 /** Finds the nodes of this machine that run. */
 import { basename, dirname } from 'node:path';
 import { localSockets } from '../../system/localSockets';
-import { SOCKET_NAME } from '../socket/CommandSocket';
+import { SOCKET_NAME } from '../../prompt/socket/CommandSocket';
 import { NODE_DIRECTORY, nodesIn } from './localNodes';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
 

@@ -16,7 +16,7 @@ import { Deadline } from '../../client/nodes/Deadline';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
 import { PairPages } from '../../client/pairs/PairPages';
 import { REMOTE_DEADLINE_MS, REMOTE_RETRY_MS_MAX, TRIM_ANSWER_MS_MAX } from '../../limits';
-import type { ClusterStatus, CommandContext } from '../commands/Command';
+import type { ClusterStatus, CommandContext } from '../../prompt/commands/Command';
 import { isMembers, isStatus } from './memberShapes';
 import { PagedLogs } from './PagedLogs';
 import { ShellRequests, type RemoteCluster } from './ShellRequests';

@@ -1,7 +1,7 @@
 import { RequestError, TrimmedError, type LogClient, type LogEntry } from '../../client';
 import { lastIndex } from '../../client/reads/findIndex';
 import { LIST_BYTES_MAX } from '../../limits';
-import { bytesOf, type LogSource } from '../commands/logLists';
+import { bytesOf, type LogSource } from '../../prompt/commands/logLists';
 
 /**
  * Reads the logs of `list` and `tail` in pages. Each request may be answered by another node, after a failure

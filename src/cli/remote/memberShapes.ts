@@ -1,7 +1,7 @@
 /** Validators for the HTTP responses that only command-line programs request: status and members. */
 import type { ClusterMember, ClusterMembers, MemberStatus } from '../../api';
 import { flag, listOf, nullable, number, objectOf, optional, text, whole, word } from '../../shared/shapes';
-import type { ClusterStatus } from '../commands/Command';
+import type { ClusterStatus } from '../../prompt/commands/Command';
 
 const MEMBER = {
   node: whole,

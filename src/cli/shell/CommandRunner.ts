@@ -1,7 +1,7 @@
 import type { NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import type { Command } from '../commands/Command';
-import type { LogList } from '../render/renderTables';
+import type { Command } from '../../prompt/commands/Command';
+import type { LogList } from '../../prompt/render/renderTables';
 
 /** A command, with its line for a node's socket, and its parsed arguments. */
 export interface ParsedCommand {

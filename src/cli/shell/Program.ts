@@ -1,6 +1,6 @@
 /** The interface between `bin/runProgram` and each program of `mokka-cluster`. */
 import type { ProgressLine } from '../../system/ProgressLine';
-import type { Style } from '../render/render';
+import type { Style } from '../../prompt/render/render';
 import type { Options, Values } from './parseOptions';
 
 /** A program's access to its process: environment variables, output, terminal and signals. */

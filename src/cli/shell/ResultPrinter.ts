@@ -1,4 +1,4 @@
-import { SHORTENED, type Style } from '../render/render';
+import { SHORTENED, type Style } from '../../prompt/render/render';
 import type { Shell } from './Program';
 
 /**

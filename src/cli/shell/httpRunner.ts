@@ -1,6 +1,6 @@
 import { escapeControls } from '../../text/escapeControls';
-import { trimmedNote } from '../commands/keyCommands';
-import type { TailedList } from '../commands/tailCommands';
+import { trimmedNote } from '../../prompt/commands/keyCommands';
+import type { TailedList } from '../../prompt/commands/tailCommands';
 import { ClusterOverHttp } from '../remote/ClusterOverHttp';
 import type { RemoteCluster } from '../remote/remoteCluster';
 import type { CommandRunner } from './CommandRunner';

@@ -1,6 +1,6 @@
 import { RequestError } from '../../shared/errors';
 import { durationMs } from '../../text/duration';
-import { wholeNumber } from '../commands/wholeNumber';
+import { wholeNumber } from '../../prompt/commands/wholeNumber';
 
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:?\d\d)?)?$/;
 

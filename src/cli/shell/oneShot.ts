@@ -4,13 +4,19 @@ import { encodePayload } from '../../entry/payload';
 import { RequestError } from '../../shared/errors';
 import { TRIM_QUESTION_MS_MAX } from '../../limits/consumers';
 import { waitAtMost } from '../../system/waitAtMost';
-import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';
+import {
+  findCommand,
+  helpOf,
+  isCommand,
+  parseArguments,
+  splitLine,
+} from '../../prompt/commands/CommandTable';
 import { NodeUnreachableError } from '../local/NodeClient';
 import { stdoutJson } from '../process/stdoutJson';
 import { requireOwnStdin } from '../remote/remoteCluster';
-import type { CommandHelp, HelpResult } from '../render/render';
-import { renderLogs } from '../render/renderTables';
-import { endedWait, reportWhyWaiting } from '../commands/WaitingWrites';
+import type { CommandHelp, HelpResult } from '../../prompt/render/render';
+import { renderLogs } from '../../prompt/render/renderTables';
+import { endedWait, reportWhyWaiting } from '../../prompt/commands/WaitingWrites';
 import {
   exactAddLine,
   isConditionalAdd,
@@ -18,11 +24,11 @@ import {
   parseCondition,
   storesItsWords,
   toBase64,
-} from '../commands/addWords';
-import { isPairCommand, KV, type PairCommandName } from '../commands/pairWords';
-import { exactTailLine } from '../commands/tailCommands';
-import { TRANSACTION } from '../commands/transactionWords';
-import { trim, trimQuestion, type TrimWords } from '../commands/trimCommand';
+} from '../../prompt/commands/addWords';
+import { isPairCommand, KV, type PairCommandName } from '../../prompt/commands/pairWords';
+import { exactTailLine } from '../../prompt/commands/tailCommands';
+import { TRANSACTION } from '../../prompt/commands/transactionWords';
+import { trim, trimQuestion, type TrimWords } from '../../prompt/commands/trimCommand';
 import { chosenNode, type ChosenNode } from './chosenNode';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import { PrefixDeletion } from './PrefixDeletion';

@@ -9,8 +9,8 @@ import {
 import { isDiskFull } from '../../storage/storeErrors';
 import { closedFolderOf } from '../../system/closedFolder';
 import { NodeUnreachableError } from '../local/NodeClient';
-import { spaceAdvice } from '../commands/suggestions';
-import { statusOfCode } from '../commands/errorHelp';
+import { spaceAdvice } from '../../prompt/commands/suggestions';
+import { statusOfCode } from '../../prompt/commands/errorHelp';
 
 /** An error that ends a program. `code` is INTERNAL for errors that are not this project's. */
 export interface ProgramFailure extends ReturnType<typeof errorFields> {

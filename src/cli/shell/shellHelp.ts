@@ -1,8 +1,8 @@
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
 import { DURATION_FORMS } from '../../text/duration';
-import { findCommand, shownCommands, COMMANDS } from '../commands/CommandTable';
-import { isPairCommand, KV } from '../commands/pairWords';
-import { renderHelp, type Style } from '../render/render';
+import { findCommand, shownCommands, COMMANDS } from '../../prompt/commands/CommandTable';
+import { isPairCommand, KV } from '../../prompt/commands/pairWords';
+import { renderHelp, type Style } from '../../prompt/render/render';
 import { TIME_FORMS } from './indexOrTime';
 import { optionRows } from './Program';
 import { COMMAND_OPTIONS } from './shellWords';

@@ -1,12 +1,17 @@
 /** The `kv` commands at a shell: a value may come from stdin, and a list prints all its pages. */
 import type { PairPage } from '../../api';
 import { keyBytes } from '../../entry/payload';
-import { findCommand } from '../commands/CommandTable';
-import { kvList } from '../commands/pairCommands';
-import { exactPairLine, pairWords, type PairCommandName, type PairWords } from '../commands/pairWords';
+import { findCommand } from '../../prompt/commands/CommandTable';
+import { kvList } from '../../prompt/commands/pairCommands';
+import {
+  exactPairLine,
+  pairWords,
+  type PairCommandName,
+  type PairWords,
+} from '../../prompt/commands/pairWords';
 import { stdoutJson } from '../process/stdoutJson';
 import { requireOwnStdin } from '../remote/remoteCluster';
-import type { WithHidden } from '../render/renderTables';
+import type { WithHidden } from '../../prompt/render/renderTables';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import type { Shell } from './Program';
 import { ResultPrinter } from './ResultPrinter';

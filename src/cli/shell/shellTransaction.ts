@@ -4,13 +4,13 @@ import { decodeText, parseJson } from '../../config/input/textFile';
 import { FileError, RequestError, toError } from '../../shared/errors';
 import { hasTooManyParts } from '../../http/requests/requestBody';
 import { HTTP_TRANSACTION_BYTES_MAX, JSON_PARTS_MAX } from '../../limits/http';
-import { transaction } from '../commands/transactionCommand';
+import { transaction } from '../../prompt/commands/transactionCommand';
 import {
   exactTransactionLine,
   isJsonObject,
   TRANSACTION,
   transactionWords,
-} from '../commands/transactionWords';
+} from '../../prompt/commands/transactionWords';
 import { requireOwnStdin } from '../remote/remoteCluster';
 import type { ParsedCommand } from './CommandRunner';
 import { badArgument, oneFile } from './parseOptions';

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { storesItsWords } from '../commands/addWords';
+import { storesItsWords } from '../../prompt/commands/addWords';
 import {
   checkPairOptions,
   decoded,
@@ -8,7 +8,7 @@ import {
   PAIR_OPTIONS,
   parseIdentity,
   type PairOptions,
-} from '../commands/pairWords';
+} from '../../prompt/commands/pairWords';
 import { REMOTE_OPTIONS } from '../remote/remoteCluster';
 import { checkPrefix } from './checkPrefix';
 import { NODE_OPTION, type NodeChoice } from './chosenNode';

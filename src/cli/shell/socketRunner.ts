@@ -3,9 +3,9 @@ import { RequestError } from '../../shared/errors';
 import { FollowedNode } from '../local/FollowedNode';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
 import { SharedConnection } from '../local/SharedConnection';
-import { trimmedNote } from '../commands/keyCommands';
-import { followLogs } from '../commands/logLists';
-import type { TailedList } from '../commands/tailCommands';
+import { trimmedNote } from '../../prompt/commands/keyCommands';
+import { followLogs } from '../../prompt/commands/logLists';
+import type { TailedList } from '../../prompt/commands/tailCommands';
 import type { CommandRunner } from './CommandRunner';
 
 /** Sends commands to the node of this machine that has this data directory. */

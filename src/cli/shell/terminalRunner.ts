@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { wait } from '../../client/waits';
 import { RECORD_WARNING_MS } from '../../limits';
-import { RecordFilter, withoutRecords } from '../commands/hiddenRecords';
-import { recordWarning } from '../commands/recordWarning';
-import type { LogList } from '../render/renderTables';
+import { RecordFilter, withoutRecords } from '../../prompt/commands/hiddenRecords';
+import { recordWarning } from '../../prompt/commands/recordWarning';
+import type { LogList } from '../../prompt/render/renderTables';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import { badArgument } from './parseOptions';
 import type { Shell } from './Program';

@@ -12,7 +12,7 @@ import { RequestError, StartError, toError } from '../../shared/errors';
 import { NodeClient } from '../local/NodeClient';
 import { NODE_DIRECTORY } from '../local/localNodes';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
-import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
+import { HTTP_ADDRESS, httpAddressSchema } from '../../prompt/socket/httpAddressCommand';
 
 /** Describes the default of {@link findCluster} in --help. */
 export const DEFAULT_CLUSTER_HELP =

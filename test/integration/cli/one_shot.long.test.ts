@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { COMMANDS } from '../../../src/cli/commands/CommandTable';
+import { COMMANDS } from '../../../src/prompt/commands/CommandTable';
 import { SOCKET_CLIENTS_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { Cluster } from '../../support/cluster/Cluster';

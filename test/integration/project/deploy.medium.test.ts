@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { parse } from 'yaml';
 import { PROGRAMS } from '../../../src/bin/programs';
-import { COMMANDS } from '../../../src/cli/commands/CommandTable';
+import { COMMANDS } from '../../../src/prompt/commands/CommandTable';
 import { readEnvironment } from '../../../src/config/environment';
 import { keyFileName } from '../../../src/config/members/keyFile';
 import { StartError } from '../../../src/shared/errors';

@@ -1,5 +1,5 @@
 import { formatRecord } from '../../../src/node/logging';
-import { wrap } from '../../../src/cli/render/render';
+import { wrap } from '../../../src/prompt/render/render';
 import { SlowDiskLog } from '../../../src/storage/watch/SlowDiskLog';
 import { linesWithoutRecords, withoutNotices } from './notices';
 

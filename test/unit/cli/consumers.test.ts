@@ -1,7 +1,7 @@
-import type { CommandNode } from '../../../src/cli/commands/Command';
-import { trim } from '../../../src/cli/commands/trimCommand';
+import type { CommandNode } from '../../../src/prompt/commands/Command';
+import { trim } from '../../../src/prompt/commands/trimCommand';
 import { changeOf } from '../../../src/cli/consumers/consumerWords';
-import { renderConsumers } from '../../../src/cli/render/renderConsumers';
+import { renderConsumers } from '../../../src/prompt/render/renderConsumers';
 import type { ConsumerStatus } from '../../../src/shared/consumers/consumerStatus';
 import { ConditionFailedError, RequestError } from '../../../src/shared/errors';
 import { runInProcess } from '../../support/processes/runInProcess';

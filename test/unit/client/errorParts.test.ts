@@ -1,4 +1,4 @@
-import { renderError } from '../../../src/cli/render/render';
+import { renderError } from '../../../src/prompt/render/render';
 import { withEnding } from '../../../src/cli/transfer/transferErrors';
 import { describeOneOfMany, reportedError } from '../../../src/client/answers/answers';
 import { atCaller, throwWithoutKey } from '../../../src/client/atCaller';

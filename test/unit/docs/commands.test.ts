@@ -1,4 +1,4 @@
-import { COMMANDS } from '../../../src/cli/commands/CommandTable';
+import { COMMANDS } from '../../../src/prompt/commands/CommandTable';
 import { PROGRAMS } from '../../../src/bin/programs';
 import { readPages } from '../../../scripts/transcripts/pages';
 import { rows, textOf } from '../../support/pages';

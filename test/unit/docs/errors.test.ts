@@ -3,7 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { NodeClient } from '../../../src/cli/local/NodeClient';
-import { parseErrorHelp } from '../../../src/cli/commands/errorHelp';
+import { parseErrorHelp } from '../../../src/prompt/commands/errorHelp';
 import { readKeyFile } from '../../../src/config/members/keyFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { toError, type StartError } from '../../../src/shared/errors';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { backupSourceOf } from '../../../../src/cli/backups/backupSource';
-import { HEAD, LOCATE, PAGE, UNCONFIRMED } from '../../../../src/cli/commands/backupCommands';
+import { HEAD, LOCATE, PAGE, UNCONFIRMED } from '../../../../src/prompt/commands/backupCommands';
 import { NodeClient } from '../../../../src/cli/local/NodeClient';
 import { SEGMENT_WRITE_BYTES } from '../../../../src/storage/StoreLimits';
 import { loneMember, nodesOfEachTest } from '../../../support/embedded/startedNodes';

@@ -1,7 +1,7 @@
 import { ClusterWatch, type ClusterState } from '../../../../src/cli/cluster/ClusterWatch';
 import { STATUS_POLL_MS, STATUS_SILENT_MS } from '../../../../src/limits';
 import type { NodeInfo } from '../../../../src/api';
-import { FakeNode } from '../FakeNode';
+import { FakeNode } from '../../prompt/FakeNode';
 
 /** A node that answers a poll, rejects it, or leaves it waiting. */
 class Watched {

@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { CommandSocket } from '../../../../src/cli/socket/CommandSocket';
+import { CommandSocket } from '../../../../src/prompt/socket/CommandSocket';
 import { SocketNode } from '../../../../src/cli/cluster/SocketNode';
-import { exactAddLine, toBase64 } from '../../../../src/cli/commands/addWords';
+import { exactAddLine, toBase64 } from '../../../../src/prompt/commands/addWords';
 import { until } from '../../../support/until';
 import { KEYS } from '../../../support/storage/logFixture';
-import { FakeNode } from '../FakeNode';
+import { FakeNode } from '../../prompt/FakeNode';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 /** Shorter than users have it. */

@@ -3,7 +3,7 @@ import {
   clusterTarget,
   type ClusterControl,
 } from '../../../../src/cli/cluster/clusterCommands';
-import { COMMANDS, findCommand } from '../../../../src/cli/commands/CommandTable';
+import { COMMANDS, findCommand } from '../../../../src/prompt/commands/CommandTable';
 import { KEY_BYTES_MAX } from '../../../../src/limits';
 
 class Control implements ClusterControl {

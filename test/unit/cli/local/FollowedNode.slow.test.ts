@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { FollowedNode } from '../../../../src/cli/local/FollowedNode';
 import { eachLine } from '../../../../src/text/eachLine';
-import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
+import { SOCKET_NAME } from '../../../../src/prompt/socket/CommandSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 let directory: string;

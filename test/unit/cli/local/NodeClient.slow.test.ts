@@ -4,7 +4,7 @@ import { NodeClient, NodeUnreachableError, whyUnreachable } from '../../../../sr
 import { StartError } from '../../../../src/shared/errors';
 import { localSockets } from '../../../../src/system/localSockets';
 import { CLIENT_PROBE_MS_MAX, CLIENT_SILENT_MS, LINE_BYTES_MAX } from '../../../../src/limits';
-import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
+import { SOCKET_NAME } from '../../../../src/prompt/socket/CommandSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 let directory: string;

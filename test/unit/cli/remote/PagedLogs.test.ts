@@ -1,4 +1,4 @@
-import { listLogs, tailLogs } from '../../../../src/cli/commands/logLists';
+import { listLogs, tailLogs } from '../../../../src/prompt/commands/logLists';
 import { PagedLogs } from '../../../../src/cli/remote/PagedLogs';
 import {
   TrimmedError,
@@ -8,7 +8,7 @@ import {
   type NodeInfo,
 } from '../../../../src/client';
 import { LIST_BYTES_MAX } from '../../../../src/limits';
-import { FakeNode } from '../FakeNode';
+import { FakeNode } from '../../prompt/FakeNode';
 
 /** A client of a cluster in which `info` comes from a node that lags. */
 class FakeClient {

@@ -1,5 +1,5 @@
 import type { Pair } from '../../../../src/api';
-import { parsePairLine, type PairWords } from '../../../../src/cli/commands/pairWords';
+import { parsePairLine, type PairWords } from '../../../../src/prompt/commands/pairWords';
 import { NodeUnreachableError } from '../../../../src/cli/local/NodeClient';
 import { ProgressLine } from '../../../../src/system/ProgressLine';
 import type { CommandRunner } from '../../../../src/cli/shell/CommandRunner';

@@ -4,7 +4,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { eachLine } from '../../../../src/text/eachLine';
-import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
+import { SOCKET_NAME } from '../../../../src/prompt/socket/CommandSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { runInProcess } from '../../../support/processes/runInProcess';
 

@@ -1,6 +1,6 @@
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findCommand } from '../../../../src/cli/commands/CommandTable';
+import { findCommand } from '../../../../src/prompt/commands/CommandTable';
 import { readTransaction } from '../../../../src/cli/shell/shellTransaction';
 import { oneShotOf } from '../../../../src/cli/shell/shellWords';
 import { TRANSACTION_BYTES_MAX } from '../../../../src/shared/limits';

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
-import { entryJson } from '../../../../src/cli/commands/entryJson';
+import { entryJson } from '../../../../src/prompt/commands/entryJson';
 import type { InputLog } from '../../../../src/cli/transfer/logOfLine';
 import { readLogs } from '../../../../src/cli/transfer/readLogs';
 import { IMPORT_LINE_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../src/limits';

@@ -1,14 +1,14 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommittedLog } from '../../../../src/api';
-import { backupCommands } from '../../../../src/cli/commands/backupCommands';
-import { COMMANDS } from '../../../../src/cli/commands/CommandTable';
-import { CommandSocket } from '../../../../src/cli/socket/CommandSocket';
+import { backupCommands } from '../../../../src/prompt/commands/backupCommands';
+import { COMMANDS } from '../../../../src/prompt/commands/CommandTable';
+import { CommandSocket } from '../../../../src/prompt/socket/CommandSocket';
 import type { Entry } from '../../../../src/entry/Entry';
 import { MOKKA_CLUSTER } from '../../../support/processes/programs';
 import { runToEnd } from '../../../support/processes/StartedProgram';
 import { CALM_INFO } from '../../../support/fakes/calmInfo';
-import { FakeNode } from '../../cli/FakeNode';
+import { FakeNode } from '../../prompt/FakeNode';
 import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { CLUSTER_ID, IDENTITY, pointOf } from '../../../support/storage/backupFixture';
 import { temporaryFolder } from '../../../support/temporaryFolder';
