@@ -1,7 +1,11 @@
-/** Tests run from their TypeScript sources; types are checked by `npm run typecheck`, once, not in every test file. */
+/**
+ * Tests run from their TypeScript sources; types are checked by `npm run typecheck`, once, not in every test
+ * file.
+ */
 
-// Through jest's sandbox each look at a global takes many times as long, which inner loops notice: the simulator and the
-// stores take a quarter less with these. Tests put others in the place of Date and of timers, so those are not among them.
+// Through jest's sandbox each look at a global takes many times as long, which inner loops notice: the
+// simulator and the stores take a quarter less with these. Tests put others in the place of Date and of
+// timers, so those are not among them.
 const BUILT_INS =
   'Array BigInt Buffer Error Map Math Number Object Promise Set String Symbol Uint8Array'.split(' ');
 
@@ -23,7 +27,8 @@ module.exports = {
   },
   // fast-check is an ES module, which jest itself loads only with an experimental flag of Node.js.
   transformIgnorePatterns: ['/node_modules/(?!fast-check/)'],
-  // So many files at once keep two cores busy. With more, each test only gets less of them, and misses its deadlines.
+  // So many files at once keep two cores busy. With more, each test only gets less of them, and misses its
+  // deadlines.
   maxWorkers: 3,
   testSequencer: '<rootDir>/test/support/jest/ShareSequencer.cjs',
   sandboxInjectedGlobals: BUILT_INS,

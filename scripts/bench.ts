@@ -1,6 +1,7 @@
 /**
- * `npm run bench`: starts clusters of real nodes, loads them, and prints what came out: `--help` lists what it can
- * measure. Rows go to stdout, everything else to stderr. Status 2 for options that are wrong, 1 for a run that failed.
+ * `npm run bench`: starts clusters of real nodes, loads them, and prints what came out: `--help` lists what
+ * it can measure. Rows go to stdout, everything else to stderr. Status 2 for options that are wrong, 1 for a
+ * run that failed.
  */
 import { accessSync, constants, mkdirSync, statfsSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';

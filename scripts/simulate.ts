@@ -1,7 +1,7 @@
 /**
- * `npm run simulate`: runs schedules of the deterministic simulator (test/simulation) and ends with 0 only if all
- * passed, or if the bug that it was to plant was caught; with 1 if not, with 2 and one line on stderr for arguments
- * that it does not understand.
+ * `npm run simulate`: runs schedules of the deterministic simulator (test/simulation) and ends with 0 only if
+ * all passed, or if the bug that it was to plant was caught; with 1 if not, with 2 and one line on stderr for
+ * arguments that it does not understand.
  */
 import { randomInt } from 'node:crypto';
 import { createRequire } from 'node:module';
@@ -120,8 +120,8 @@ async function runSchedules(options: Options): Promise<void> {
   const started = performance.now();
   const elapsed = (): number => (performance.now() - started) / 1000;
   const progress = new ProgressLine();
-  // The seed is to be seen also where a schedule never ends, or ends the process: at a terminal in the progress line, elsewhere
-  // at the beginning of the schedule's own line.
+  // The seed is to be seen also where a schedule never ends, or ends the process: at a terminal in the
+  // progress line, elsewhere at the beginning of the schedule's own line.
   const showsProgress = process.stderr.isTTY;
   let passed = 0;
   let failed = 0;

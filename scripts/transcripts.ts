@@ -1,7 +1,7 @@
 /**
- * `npm run transcripts`: runs the commands that the pages in docs show, in real terminals and temporary directories, and
- * writes their output into the pages. It also takes the page's screenshots. Needs tmux, and chromium for those.
- * Status 1 when a command does not do what its page shows.
+ * `npm run transcripts`: runs the commands that the pages in docs show, in real terminals and temporary
+ * directories, and writes their output into the pages. It also takes the page's screenshots. Needs tmux, and
+ * chromium for those. Status 1 when a command does not do what its page shows.
  */
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -8,7 +8,10 @@ export const OURS = 'mokka-cluster';
 /** The value of one column of a row. */
 export type Cell = string | number | boolean | null | readonly number[];
 
-/** One line of what was measured: a JSON object, or a row of the table of its measure. Units end the columns' names. */
+/**
+ * One line of what was measured: a JSON object, or a row of the table of its measure. Units end the columns'
+ * names.
+ */
 export interface Row {
   readonly measure:
     | 'add'

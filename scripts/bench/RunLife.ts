@@ -19,8 +19,8 @@ interface ChildCare {
 }
 
 /**
- * The end of a run: whatever way it ends (its last row, an error, Ctrl-C, npm gone), each process that it started
- * ends with it, and its data are removed.
+ * The end of a run: whatever way it ends (its last row, an error, Ctrl-C, npm gone), each process that it
+ * started ends with it, and its data are removed.
  */
 export class RunLife {
   readonly #children = new Map<ChildProcess, ChildCare>();
@@ -63,7 +63,10 @@ export class RunLife {
     child.once('error', () => this.#children.delete(child));
   }
 
-  /** Ends the run for an error, with the last words of what still runs; not for those that the end itself causes. */
+  /**
+   * Ends the run for an error, with the last words of what still runs; not for those that the end itself
+   * causes.
+   */
   fail(thrown: unknown): void {
     if (this.#ending) return;
     process.stderr.write(`bench: ${toError(thrown).message}\n`);

@@ -7,7 +7,10 @@ import { StartError } from '../../src/shared/errors';
 import { READERS_MAX, KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
 import { MiB } from '../../src/limits/bytes';
 
-/** How the load reaches the node: by the shipped client over HTTP, as lines over pipes, or by `logApi.push` inside it. */
+/**
+ * How the load reaches the node: by the shipped client over HTTP, as lines over pipes, or by `logApi.push`
+ * inside it.
+ */
 export const MODES = ['client', 'pipe', 'library'] as const;
 export type Mode = (typeof MODES)[number];
 
@@ -66,7 +69,10 @@ const AGAINST_LEVEL_OPTIONS = ['inflight', 'clients', 'key', 'value'];
 
 /** The options of one run of the bench. */
 export interface BenchOptions {
-  /** The levels of requests in flight, and those of clients with one append each. One of the lists may be empty. */
+  /**
+   * The levels of requests in flight, and those of clients with one append each. One of the lists may be
+   * empty.
+   */
   readonly inflight: readonly number[];
   readonly clients: readonly number[];
   /** Length of a measurement, and of what runs before it, s. */
@@ -145,7 +151,10 @@ const INFLIGHT_MAX = 65_536;
 const SECONDS_MAX = 3600;
 const ROUNDS_MAX = 100;
 
-/** A timer of 1 ms cannot tell a shorter pause from its own gaps. With longer syncs a cluster needs longer timeouts. */
+/**
+ * A timer of 1 ms cannot tell a shorter pause from its own gaps. With longer syncs a cluster needs longer
+ * timeouts.
+ */
 const SLOW_DISK_MS_MIN = 2;
 const SLOW_DISK_MS_MAX = 100;
 

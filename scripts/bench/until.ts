@@ -5,7 +5,8 @@ import { toError } from '../../src/shared/errors';
 const POLL_MS = 50;
 
 /**
- * Polls until there is an answer other than undefined. A poll that fails is repeated: its server may be starting.
+ * Polls until there is an answer other than undefined. A poll that fails is repeated: its server may be
+ * starting.
  *
  * @throws Error after `timeoutMs`, with the reason of the last failure.
  */

@@ -1,7 +1,7 @@
 /**
- * Runs the compiler, but only when something has changed. Its errors go to stderr. Each file of dist is replaced whole,
- * so that three nodes that start at once may all compile while one of them already runs. Plain JavaScript: it is what
- * compiles TypeScript.
+ * Runs the compiler, but only when something has changed. Its errors go to stderr. Each file of dist is
+ * replaced whole, so that three nodes that start at once may all compile while one of them already runs.
+ * Plain JavaScript: it is what compiles TypeScript.
  */
 const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
@@ -29,7 +29,8 @@ const PROGRAM = join('bin', 'mokkaCluster.js');
 
 /**
  * Installs and compiles what is missing, and returns the exit status.
- * The first start in a clone checks no types, which would take most of its time. A start after an edit checks them.
+ * The first start in a clone checks no types, which would take most of its time. A start after an edit checks
+ * them.
  */
 function build({ isStart = IS_BEFORE_NPX } = {}) {
   const records = isStart ? [CHECKED, COMPILED] : [CHECKED];
@@ -74,7 +75,9 @@ function writeRecord(path, time) {
   fs.renameSync(next, path);
 }
 
-/** Compiles into a folder of this process, and then moves the files to dist. Returns false if src has errors. */
+/**
+ * Compiles into a folder of this process, and then moves the files to dist. Returns false if src has errors.
+ */
 function compile(options) {
   fs.mkdirSync(DIST, { recursive: true });
   const folder = fs.mkdtempSync(join(DIST, '.next-'));

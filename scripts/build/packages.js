@@ -20,7 +20,9 @@ const ROOT = resolve(__dirname, '..', '..');
 /** Whether this is a package that another project has installed. It comes compiled, and changes nothing. */
 const IS_INSTALLED = basename(dirname(ROOT)) === 'node_modules';
 
-/** `prepare` is a step of an installation. But up to npm 11, npx also runs it in a clone, before the command. */
+/**
+ * `prepare` is a step of an installation. But up to npm 11, npx also runs it in a clone, before the command.
+ */
 const IS_BEFORE_NPX = process.env.npm_lifecycle_event === 'prepare' && process.env.npm_command === 'exec';
 
 /** The development packages that `npm test` uses. */
@@ -32,7 +34,10 @@ const OF_SHORT_TESTS = [
 /** npm writes this file last. So an installation without it was interrupted. */
 const NPM_RECORD = 'node_modules/.package-lock.json';
 
-/** Its name while packages are added to a finished installation. Nodes can run meanwhile, and after an interruption. */
+/**
+ * Its name while packages are added to a finished installation. Nodes can run meanwhile, and after an
+ * interruption.
+ */
 const EARLIER_RECORD = 'node_modules/.package-lock.earlier.json';
 
 /** The records of pnpm, yarn and bun. */
@@ -65,7 +70,10 @@ function requirePackages(others, { only = false } = {}) {
   else if (!isComplete()) install(isComplete, only ? (env) => installOnly(others, env) : installAll);
 }
 
-/** Whether the clone can be written, and its packages are neither shared through a link nor another installer's. */
+/**
+ * Whether the clone can be written, and its packages are neither shared through a link nor another
+ * installer's.
+ */
 function mayInstall() {
   const isLink = lstatSync(join(ROOT, 'node_modules'), { throwIfNoEntry: false })?.isSymbolicLink() === true;
   if (isLink || !has('package-lock.json') || OTHER_RECORDS.some(has)) return false;
@@ -104,8 +112,8 @@ function install(isComplete, work) {
 }
 
 /**
- * Returns npm's errors. `npm ci` removes all packages first. So a finished installation, such as one without the
- * development packages, is only added to: nodes may run from it, and the registry may be out of reach.
+ * Returns npm's errors. `npm ci` removes all packages first. So a finished installation, such as one without
+ * the development packages, is only added to: nodes may run from it, and the registry may be out of reach.
  */
 function installAll(env) {
   const [record, earlier] = [NPM_RECORD, EARLIER_RECORD].map((name) => join(ROOT, name));

@@ -1,4 +1,7 @@
-/** Settings that instances share. `config.mts` is an instance, and `config.mts dark true size 12` sets two: see docs/recipes.md. */
+/**
+ * Settings that instances share. `config.mts` is an instance, and `config.mts dark true size 12` sets two:
+ * see docs/recipes.md.
+ */
 import { connect, type TransactionPairs } from 'mokka-cluster/client';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;

@@ -1,4 +1,7 @@
-/** A read model in PostgreSQL. It applies each event of an account to the table `balances`, once: see docs/recipes.md. */
+/**
+ * A read model in PostgreSQL. It applies each event of an account to the table `balances`, once: see
+ * docs/recipes.md.
+ */
 import { connect, consumeBatches, type BatchContext, type ConsumedEvent } from 'mokka-cluster/client';
 import { DatabaseError, type ClientBase } from 'pg';
 import { openPool } from './database.mts';
@@ -9,7 +12,10 @@ const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
 const NAME = 'balances';
 const PREFIX = 'account/';
 
-/** Applies a whole batch: $1 has its accounts, and $2 its values. A missing amount must fail, since `sum` ignores NULL. */
+/**
+ * Applies a whole batch: $1 has its accounts, and $2 its values. A missing amount must fail, since `sum`
+ * ignores NULL.
+ */
 const APPLY = `
   INSERT INTO balances
   SELECT name, sum(coalesce(value::json ->> 'amount', 'no amount')::bigint)
@@ -23,7 +29,10 @@ const MOVE = 'UPDATE positions SET next = $2, identity = $3 WHERE consumer = $1'
 const BAD_EVENT = /^(22|23|54)/;
 const REBUILD = 'rebuild the model, as in "Repair the read model" of docs/recipes.md';
 
-/** Runs in one transaction. The row's lock makes it wait for an instance that has lost its turn, but still writes. */
+/**
+ * Runs in one transaction. The row's lock makes it wait for an instance that has lost its turn, but still
+ * writes.
+ */
 async function handle(db: ClientBase, events: ConsumedEvent[], batch: BatchContext): Promise<void> {
   const { next, identity } = await readPosition(db, 'FOR UPDATE');
   if (identity !== null && identity !== batch.identity)
@@ -50,7 +59,10 @@ async function apply(db: ClientBase, events: ConsumedEvent[]): Promise<void> {
   ]);
 }
 
-/** After a batch fails, the next has one event. So a bad event soon comes alone, and is noted in `refused_logs`. */
+/**
+ * After a batch fails, the next has one event. So a bad event soon comes alone, and is noted in
+ * `refused_logs`.
+ */
 async function applyOrRefuse(db: ClientBase, event: ConsumedEvent): Promise<void> {
   await db.query('SAVEPOINT event');
   try {
@@ -74,7 +86,8 @@ async function main(): Promise<void> {
   // Replace this name too. Each new connection ends its stuck sessions, so a frozen instance holds up the
   // others for only about 15 s.
   const transaction = openPool('bank-consumer');
-  // Only a new consumer uses `from`. It then begins where the database is, so it can continue a loop of your own.
+  // Only a new consumer uses `from`. It then begins where the database is, so it can continue a loop of your
+  // own.
   const { next: from } = await transaction(readPosition);
   const consumer = consumeBatches(
     log,

@@ -1,9 +1,14 @@
-/** The connections of the relay and the consumer. A database that has become silent causes an error: see docs/recipes.md. */
+/**
+ * The connections of the relay and the consumer. A database that has become silent causes an error: see
+ * docs/recipes.md.
+ */
 import { Client, Pool, type ClientBase } from 'pg';
 
 const { DATABASE_URL } = process.env;
 
-/** How long a connect or a query may take. After a failover, the old server may never answer and never close. */
+/**
+ * How long a connect or a query may take. After a failover, the old server may never answer and never close.
+ */
 const SILENCE_MS_MAX = 10_000;
 
 const OPTIONS = {
@@ -12,7 +17,9 @@ const OPTIONS = {
   query_timeout: SILENCE_MS_MAX,
 };
 
-/** An instance may be frozen, or may have ended unknown to the server. Its transaction would keep its locks. */
+/**
+ * An instance may be frozen, or may have ended unknown to the server. Its transaction would keep its locks.
+ */
 const END_STUCK_SESSIONS = `
   SELECT pg_terminate_backend(pid) FROM pg_stat_activity
   WHERE application_name = $1 AND datname = current_database() AND usename = current_user

@@ -1,6 +1,6 @@
 /**
- * A worker of a group that counts the logs of each key under `clicks/`, each exactly once: see docs/recipes.md.
- * A hash divides the keys into partitions. Each has a lock and a position in a pair.
+ * A worker of a group that counts the logs of each key under `clicks/`, each exactly once: see
+ * docs/recipes.md. A hash divides the keys into partitions. Each has a lock and a position in a pair.
  *
  * Unlike a consumer, the group has no retries or timeouts. A log that always throws ends each worker in turn,
  * and a call that hangs blocks its partition. An effect outside the log can happen twice whenever a worker

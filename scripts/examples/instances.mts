@@ -1,4 +1,7 @@
-/** Each instance announces itself, and knows the live ones. `instances.mts NAME ADDRESS` is one: see docs/recipes.md. */
+/**
+ * Each instance announces itself, and knows the live ones. `instances.mts NAME ADDRESS` is one: see
+ * docs/recipes.md.
+ */
 import { once } from 'node:events';
 import { connect, keepHolding } from 'mokka-cluster/client';
 

@@ -1,11 +1,17 @@
-/** Appends each row of the table `outbox` to the log, once. After an error, start it again: see docs/recipes.md. */
+/**
+ * Appends each row of the table `outbox` to the log, once. After an error, start it again: see
+ * docs/recipes.md.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'mokka-cluster/client';
 import { openDatabase } from './database.mts';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
 
-/** A batch ends with the row that reaches one of these. It is in memory several times: as rows, as JSON and as bytes. */
+/**
+ * A batch ends with the row that reaches one of these. It is in memory several times: as rows, as JSON and as
+ * bytes.
+ */
 const ROWS_MAX = 1000;
 const BYTES_MAX = 4_000_000;
 

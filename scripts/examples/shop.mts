@@ -1,4 +1,7 @@
-/** A whole service. It takes orders over HTTP, mails each one, and reminds of unpaid ones: see docs/recipes.md. */
+/**
+ * A whole service. It takes orders over HTTP, mails each one, and reminds of unpaid ones: see
+ * docs/recipes.md.
+ */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
@@ -59,7 +62,9 @@ function unavailable(error: unknown): Reply {
   return [503, 'the request may have been stored: send it again'];
 }
 
-/** Stands for your mail service. A crash can repeat a call, so the service must ignore an id that it knows. */
+/**
+ * Stands for your mail service. A crash can repeat a call, so the service must ignore an id that it knows.
+ */
 function sendMail(subject: string, { id, key, value }: ConsumedEvent<Order>): void {
   console.log(`${subject} for ${key} to customer ${value.customer}, id ${subject}-${id}`);
 }

@@ -17,7 +17,9 @@ function evolve(balance: number, { type, amount }: WalletEvent): number {
   return type === 'deposited' ? balance + amount : balance - amount;
 }
 
-/** Returns the events of a command, or null to refuse it. It may run several times, so it has no other effect. */
+/**
+ * Returns the events of a command, or null to refuse it. It may run several times, so it has no other effect.
+ */
 function decide(balance: number, amount: number): WalletEvent[] | null {
   if (amount >= 0) return [{ type: 'deposited', amount }];
   if (balance + amount < FEE) return null;

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { definePlugin, defineRule, type ESTree } from '@oxlint/plugins';
-import { faultOfImport, layerOf } from './layers.mts';
+import { faultOfImport, positionOf } from './layers.mts';
 
 /** Prettier wraps code at this width, but no comments. */
 const LINE_LENGTH_MAX = 110;
@@ -26,7 +26,7 @@ const layers = defineRule({
     };
     return {
       Program(node) {
-        if (importer.startsWith('src/') && layerOf(importer) < 0)
+        if (importer.startsWith('src/') && positionOf(importer) === undefined)
           context.report({
             node,
             message: 'This file is in no layer: add its folder to scripts/lint/layers.mts.',

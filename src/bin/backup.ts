@@ -12,9 +12,9 @@ import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
 import { chosenNode, localDirectory, NODE_OPTION, type ChosenNode } from '../cli/shell/chosenNode';
 import { badArgument, oneFile, type Values } from '../cli/shell/parseOptions';
 import { defineProgram, JSON_OPTION, type Output, type Shell } from '../cli/shell/Program';
-import type { BackupSource } from '../storage/backup/BackupSource';
-import { extendSeries } from '../storage/backup/extendSeries';
-import { takeBackup, type TakenBackup } from '../storage/backup/takeBackup';
+import type { BackupSource } from '../backup/BackupSource';
+import { extendSeries } from '../backup/extendSeries';
+import { takeBackup, type TakenBackup } from '../backup/takeBackup';
 
 const USAGE = `npx mokka-cluster backup [--node N] [--unconfirmed] [--all] [--json] OUT
 npx mokka-cluster backup --into FOLDER [--full] [--url A,B,C] [--json]

@@ -43,7 +43,8 @@ export interface ConnectOptions {
    * lack their beginning.
    *
    * A given position that is trimmed still fails with a TrimmedError. So do a reader that a trim overtakes,
-   * and `ifKeyLast: 0`. The option does not change where consumers, watches and locks read.  See docs/client.md.
+   * and `ifKeyLast: 0`. The option does not change where consumers, watches and locks read.  See
+   * docs/client.md.
    */
   readonly trimmedAsMissing?: boolean | undefined;
 }

@@ -108,7 +108,7 @@ export class NodeMetrics {
    * @throws RequestError NODE_UNREACHABLE when the node has stopped
    */
   async text(): Promise<string> {
-    const [disk, consumerList = null] = await Promise.all([
+    const [disk, consumerList] = await Promise.all([
       diskUse(this.options.dataDirectory),
       this.node.served.consumers.recent(),
     ]);

@@ -6,7 +6,10 @@ import { PROTOCOL_VERSION } from '../../src/transport/hello';
 /** Packets that are kept as models of what members really send. */
 const MODELS_MAX = 64;
 
-/** What a thief has learned of the cluster by listening with a member's key: so that its lies are near the truth. */
+/**
+ * What a thief has learned of the cluster by listening with a member's key: so that its lies are near the
+ * truth.
+ */
 export class ClusterView {
   term = 0;
   proof: string | null = null;

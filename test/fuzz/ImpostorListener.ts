@@ -11,8 +11,8 @@ import { signingKeyOf } from '../../src/transport/tls/NodeCertificate';
 export type Answering = (from: string, packets: readonly Buffer[]) => Buffer[];
 
 /**
- * Listens at the address of the member whose key was stolen, and answers the nodes that connect to it. A node sends a
- * second hello when it has learned its cluster's identity. That hello gets no answer.
+ * Listens at the address of the member whose key was stolen, and answers the nodes that connect to it. A node
+ * sends a second hello when it has learned its cluster's identity. That hello gets no answer.
  */
 export class ImpostorListener {
   /** Frames answered. */

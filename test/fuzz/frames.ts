@@ -11,7 +11,10 @@ import { mutate } from './mutate';
 import { PacketMaker } from './packets';
 import type { ClusterView } from './ClusterView';
 
-/** Of 1,000 frames: how many are well-formed, have a packet that is not, or are no frames at all; the rest is cut. */
+/**
+ * Of 1,000 frames: how many are well-formed, have a packet that is not, or are no frames at all; the rest is
+ * cut.
+ */
 const WELL_FORMED = 910;
 const BAD_PACKET = 60;
 const BAD_FRAME = 18;
@@ -25,8 +28,8 @@ export interface FuzzFrame {
   /** How many frames a node finds in it, the one that it closes the connection for included. */
   readonly count: number;
   /**
-   * `risky`: the node may close the connection for it, and then reads nothing after it. `unfinished`: the node waits
-   * for more, so that it must be the last on its connection.
+   * `risky`: the node may close the connection for it, and then reads nothing after it. `unfinished`: the
+   * node waits for more, so that it must be the last on its connection.
    */
   readonly is: 'fine' | 'risky' | 'unfinished';
 }
@@ -39,8 +42,8 @@ export function payloadDigest(payload: Buffer): string {
 /**
  * Makes frames, the same ones for the same random numbers and the same view.
  *
- * Between bursts it holds back what ends the term or puts off the next election: a stolen key may stop progress, and
- * adds are to go on meanwhile.
+ * Between bursts it holds back what ends the term or puts off the next election: a stolen key may stop
+ * progress, and adds are to go on meanwhile.
  */
 export class FrameMaker {
   private readonly packets: PacketMaker;

@@ -20,8 +20,8 @@ const HONEST = [0, 1];
 const STOLEN = 2;
 
 /**
- * Of the frames, one in so many warms up: until then the caches of the log and V8's and malloc's heaps grow to the size
- * that they keep.
+ * Of the frames, one in so many warms up: until then the caches of the log and V8's and malloc's heaps grow
+ * to the size that they keep.
  */
 const WARM_UP = 4;
 
@@ -85,8 +85,8 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzResult> {
     for (const index of [...HONEST, STOLEN]) cluster.start(index);
     await cluster.leader();
     await cluster.node(STOLEN).kill();
-    // The stolen member may have led. As the leader, a thief gets the users' pushes and can make them fail, which the checks here
-    // do not allow. usurper.long.test.ts tests such a leader.
+    // The stolen member may have led. As the leader, a thief gets the users' pushes and can make them fail,
+    // which the checks here do not allow. usurper.long.test.ts tests such a leader.
     await cluster.leader();
     return await new Fuzzer(cluster, options).run();
   } finally {

@@ -22,8 +22,8 @@ export class ClientProgram {
   private writes = 0;
 
   /**
-   * @param usesPairs whether it puts and deletes pairs, each on the condition that the pair is as it left it. Every
-   * second write is then a transaction, which puts a pair with a TTL. Otherwise it only appends.
+   * @param usesPairs whether it puts and deletes pairs, each on the condition that the pair is as it left it.
+   * Every second write is then a transaction, which puts a pair with a TTL. Otherwise it only appends.
    */
   constructor(
     private readonly http: HttpCluster,
@@ -42,7 +42,10 @@ export class ClientProgram {
     while (!ended.signal.aborted) await this.write().then(pace);
   }
 
-  /** Follows the log from its beginning up to the first log with this key. Resolves with the hashes of the logs. */
+  /**
+   * Follows the log from its beginning up to the first log with this key. Resolves with the hashes of the
+   * logs.
+   */
   async followUpTo(key: string): Promise<string[]> {
     const hashes: string[] = [];
     for await (const { hash, log } of this.log.follow({ from: 1 })) {

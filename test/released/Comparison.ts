@@ -1,7 +1,9 @@
 /** Texts for people: their words may change. */
 const PROSE = ['message', 'detail', 'title', 'advice', 'summary', 'usage', 'happened', 'warning'];
 
-/** What is measured, or drawn by an election or a clock: another number or name of the same type is as good. */
+/**
+ * What is measured, or drawn by an election or a clock: another number or name of the same type is as good.
+ */
 const MEASURED = [
   'term',
   'currentTerm',
@@ -15,7 +17,9 @@ const MEASURED = [
   'behind',
 ];
 
-/** Texts with numbers of their cluster in them, as ports, identities and releases, by which they may differ. */
+/**
+ * Texts with numbers of their cluster in them, as ports, identities and releases, by which they may differ.
+ */
 const NUMBERED = ['address', 'http', 'since', 'mokka-since', 'identity', 'version'];
 
 /** A log in an answer. */
@@ -30,7 +34,10 @@ interface Place {
   readonly exactly: boolean;
 }
 
-/** Compares the answers that programs of a release got with those that they get today. What is new is no difference. */
+/**
+ * Compares the answers that programs of a release got with those that they get today. What is new is no
+ * difference.
+ */
 export class Comparison {
   /** What programs would miss, each with its path. */
   readonly differences: string[] = [];
@@ -60,7 +67,10 @@ export class Comparison {
       this.differences.push(`${path}: ${json(released)} was answered, and now ${json(today)}`);
   }
 
-  /** Commands, checks and codes have names, and there may be more of them; other lists are as long as they were. */
+  /**
+   * Commands, checks and codes have names, and there may be more of them; other lists are as long as they
+   * were.
+   */
   private compareLists(
     { path, exactly }: Place,
     released: readonly unknown[],

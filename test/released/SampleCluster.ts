@@ -169,7 +169,9 @@ export class SampleCluster {
     return [...pairs.map(hashed), ...(next === null ? [] : await this.pairsAt(node, next))];
   }
 
-  /** A node has these pairs of users. Its only logs after `lastLog` are the expiries of pairs that are due. */
+  /**
+   * A node has these pairs of users. Its only logs after `lastLog` are the expiries of pairs that are due.
+   */
   async expectPairs(node: number, saved: readonly SamplePair[], lastLog: number): Promise<void> {
     const pairs = await this.pairsAt(node);
     const later = await all(this.clientOf(node).scan({ from: lastLog + 1 }));

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HEAD_BYTES, encodeHead, type BackupHead } from '../../src/storage/backup/BackupHead';
-import { BackupReader } from '../../src/storage/backup/BackupReader';
-import { takeBackup } from '../../src/storage/backup/takeBackup';
+import { HEAD_BYTES, encodeHead, type BackupHead } from '../../src/backup/BackupHead';
+import { BackupReader } from '../../src/backup/BackupReader';
+import { takeBackup } from '../../src/backup/takeBackup';
 import {
   buildEntry,
   buildFirstEntry,
@@ -37,8 +37,9 @@ import { recordsOf, recordsWrittenAgain } from '../support/storage/journalRecord
 import { KEYS, newFolder, ownerOf, sample, unpack } from './samples';
 
 /**
- * The bytes of release 0.2.0. Whatever is read of a sample is held against the values in this file, and written again: it must
- * be the same bytes. So a field that changes its place is noticed, even where reader and writer change it alike.
+ * The bytes of release 0.2.0. Whatever is read of a sample is held against the values in this file, and
+ * written again: it must be the same bytes. So a field that changes its place is noticed, even where reader
+ * and writer change it alike.
  */
 
 const IDENTITY = '90673659fd45d7920fc26b8fe41dc58f';

@@ -22,8 +22,8 @@ const log = (index: number, key: string, value: string): object => ({
 });
 
 /**
- * Each command that a node answers, in order: its words, the exit status, and a part of the result or of the error. The
- * command line answers `help` and wrong names by itself.
+ * Each command that a node answers, in order: its words, the exit status, and a part of the result or of the
+ * error. The command line answers `help` and wrong names by itself.
  */
 const COMMANDS: readonly [words: readonly string[], status: number, answer: object][] = [
   [['add_log', 'super', 'test'], 0, log(1, 'super', 'test')],

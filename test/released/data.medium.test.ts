@@ -1,8 +1,8 @@
 import { chmodSync, cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readConfig } from '../../src';
-import { BackupReader } from '../../src/storage/backup/BackupReader';
-import { restoreBackup } from '../../src/storage/backup/restoreBackup';
+import { BackupReader } from '../../src/backup/BackupReader';
+import { restoreBackup } from '../../src/backup/restoreBackup';
 import { entryHashHex, entryIdentity, toLogEntry, EntryKind, type LogEntry } from '../../src/entry/Entry';
 import { LocalLog } from '../../src/mokka/log/LocalLog';
 import { LOG_LIMITS } from '../../src/mokka/context';

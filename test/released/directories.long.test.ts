@@ -10,21 +10,23 @@ import { runToEnd } from '../support/processes/StartedProgram';
 import { RELEASED, TODAY, type Release } from './Release';
 
 /**
- * Data that the last release writes here, opened by today's nodes, by that release again, and by today's once more.
+ * Data that the last release writes here, opened by today's nodes, by that release again, and by today's once
+ * more.
  *
- * The second step is a promise: a person who has started a new release can go back, as long as no new feature was used. A
- * node also writes by itself: when it opens a directory, when it becomes the leader, and when it stops. The last release has
- * to read all of that.
+ * The second step is a promise: a person who has started a new release can go back, as long as no new feature
+ * was used. A node also writes by itself: when it opens a directory, when it becomes the leader, and when it
+ * stops. The last release has to read all of that.
  *
  * Three changes break this promise:
  * - A node by itself writes another format number into marker.json, or converts the directory.
  * - A node by itself writes a record, an entry or a file in a shape that the last release does not read.
- * - The new release relies on a file that the last one does not know. That file is out of date when the new release comes
- *   back.
+ * - The new release relies on a file that the last one does not know. That file is out of date when the new
+ *   release comes back.
  *
- * So a new format begins with a user's first write that needs it, or with a command of its own. It never begins with a
- * start. Before anything else in the new format, the node writes the new number into marker.json and syncs it. Then the last
- * release refuses the directory with DATA_FOREIGN and does not misread it.
+ * So a new format begins with a user's first write that needs it, or with a command of its own. It never
+ * begins with a start. Before anything else in the new format, the node writes the new number into
+ * marker.json and syncs it. Then the last release refuses the directory with DATA_FOREIGN and does not
+ * misread it.
  */
 
 /** Adds of the largest value: together they fill one segment. */

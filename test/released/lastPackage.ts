@@ -9,7 +9,8 @@ export const LAST_VERSION = '0.8.0';
 const PACKAGE = join(__dirname, '6d329c9', `mokka-cluster-${LAST_VERSION}.tgz`);
 
 /**
- * Unpacks the last release, and returns the folder of its package. It runs with the packages that this clone has.
+ * Unpacks the last release, and returns the folder of its package. It runs with the packages that this clone
+ * has.
  *
  * @throws Error when this clone lacks a package that the release needs.
  */

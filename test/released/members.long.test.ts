@@ -2,9 +2,9 @@ import { EmbeddedCluster } from '../support/embedded/EmbeddedCluster';
 import { BOTH_ORDERS } from './Release';
 
 /**
- * Two programs, each with one member of a cluster in its process: one has the library of the last release, the other today's. They are
- * one cluster as long as both speak a common version of the protocol (PROTOCOL_VERSION and PROTOCOL_VERSION_LOWEST in
- * src/transport/hello.ts).
+ * Two programs, each with one member of a cluster in its process: one has the library of the last release,
+ * the other today's. They are one cluster as long as both speak a common version of the protocol
+ * (PROTOCOL_VERSION and PROTOCOL_VERSION_LOWEST in src/transport/hello.ts).
  */
 
 const PAIRS = BOTH_ORDERS.map(([leader, follower]) => ({ leader, follower }));

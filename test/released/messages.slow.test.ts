@@ -7,7 +7,10 @@ import { decodeLogMessage, encodeLogMessage } from '../../src/mokka/messages/cod
 import { releasedModule } from './Release';
 import { readJson } from './samples';
 
-/** The bytes of every message between nodes in protocol 11, which the last release speaks. They are never edited. */
+/**
+ * The bytes of every message between nodes in protocol 11, which the last release speaks. They are never
+ * edited.
+ */
 
 const VERSION = 11;
 

@@ -2,7 +2,9 @@ import { decodeElectionPacket, PacketType } from '../../src/mokka/messages/Elect
 import { commonVersion, decodeHello, encodeHello } from '../../src/transport/hello';
 import { releasedModule } from './Release';
 
-/** The hello of a link and the packets of the election, as the last release sends them. They are never edited. */
+/**
+ * The hello of a link and the packets of the election, as the last release sends them. They are never edited.
+ */
 
 const SENDER = `02${'a1'.repeat(64)}`;
 const PEER = `03${'b2'.repeat(64)}`;

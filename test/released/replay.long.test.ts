@@ -6,8 +6,9 @@ import { SampleCluster, type SampleRequest } from './SampleCluster';
 import { foundersOf, readJson } from './samples';
 
 /**
- * Programs read the JSON of lines and of HTTP. These lines and requests went to node 0 of a new cluster of 0.8.0, in this
- * order. Today's answers must have all that those had. New fields pass, and so do other words for people.
+ * Programs read the JSON of lines and of HTTP. These lines and requests went to node 0 of a new cluster of
+ * 0.8.0, in this order. Today's answers must have all that those had. New fields pass, and so do other words
+ * for people.
  */
 
 const VERSION = '0.8.0';

@@ -13,8 +13,8 @@ import { RELEASED, TODAY, type Release } from './Release';
 import { replaceLastMember } from './replaceLastMember';
 
 /**
- * A cluster of the last release is upgraded one machine at a time, goes back in the same way, and is upgraded again.
- * Meanwhile programs write and follow: by plain HTTP, and with the clients of both releases.
+ * A cluster of the last release is upgraded one machine at a time, goes back in the same way, and is upgraded
+ * again. Meanwhile programs write and follow: by plain HTTP, and with the clients of both releases.
  */
 
 const MACHINES = [0, 1, 2];

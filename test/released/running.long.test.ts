@@ -11,7 +11,9 @@ import { DIRECTORIES, RETRIES, TOKEN } from './levelSamples';
 import { expectWhole, type Entries } from './SampleCluster';
 import { answeredLogs, KEYS, MANIFEST, readCompressed, readJson, sample, unpack } from './samples';
 
-/** Data and backups of 0.2.0 and 0.3.0 in real nodes, which are stopped, killed, checked and started again. */
+/**
+ * Data and backups of 0.2.0 and 0.3.0 in real nodes, which are stopped, killed, checked and started again.
+ */
 
 const MEMBERS = [0, 1, 2];
 
@@ -19,7 +21,10 @@ function run(words: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<End
   return runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env: { ...process.env, ...env } });
 }
 
-/** Starts all members, and checks whether they hold this many logs, those that programs were answered with among them. */
+/**
+ * Starts all members, and checks whether they hold this many logs, those that programs were answered with
+ * among them.
+ */
 async function expectServed(cluster: Cluster, floor: number, logs: number): Promise<void> {
   cluster.startAll();
   await cluster.leader();

@@ -91,7 +91,9 @@ export function remainingCalls(nodes: SampleCluster, { remaining, failedAttempts
     .map((event) => ({ ...event, attempt: (failedAttempts[event.index] ?? 0) + 1 }));
 }
 
-/** Stops an instance when it has handled all events. It must have got exactly the remaining ones, in order. */
+/**
+ * Stops an instance when it has handled all events. It must have got exactly the remaining ones, in order.
+ */
 export async function expectRemaining(
   nodes: SampleCluster,
   sample: SampleConsumer,

@@ -8,7 +8,9 @@ import { keyPairFromSecret, type NodeKeys } from '../../src/config/members/keyPa
 import type { LogEntry } from '../../src/entry/Entry';
 import type { StoreOwner } from '../../src/storage/directory/MarkerFile';
 
-/** The samples of releases, as README.md describes them. Where no version is given, they are those of 0.2.0. */
+/**
+ * The samples of releases, as README.md describes them. Where no version is given, they are those of 0.2.0.
+ */
 
 /** The folder of each release. */
 const COMMITS = {

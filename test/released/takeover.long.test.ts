@@ -1,4 +1,7 @@
-/** During a deploy, instances of one consumer with the clients of the last release and of today take over from each other. */
+/**
+ * During a deploy, instances of one consumer with the clients of the last release and of today take over from
+ * each other.
+ */
 import { listConsumers } from '../../src/client';
 import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { HttpCluster } from '../support/cluster/HttpCluster';

@@ -40,7 +40,8 @@ test('the last release verifies a trimmed log with receipts and search indexes, 
   store.trimTo(floor);
   await until(ARCHIVED_WITHIN_MS, 'the trimmed files are archived', () => {
     disk.endLater();
-    // A file is named by its first entry. The first one that is left may hold trimmed entries, the second one none.
+    // A file is named by its first entry. The first one that is left may hold trimmed entries, the second one
+    // none.
     return parseInt(disk.names('log').sort()[1] ?? '', 10) > FLOOR + 1 ? true : undefined;
   });
   store.close();

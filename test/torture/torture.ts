@@ -57,9 +57,9 @@ class Leaders {
 }
 
 /**
- * Real nodes under real faults: kill -9, SIGSTOP, cuts, lost disks, slow and failing disks, while clients push and
- * get on all of them. Then all is healed, every node must hold the same log, and the clients' history must be one
- * that a single append-only log can explain.
+ * Real nodes under real faults: kill -9, SIGSTOP, cuts, lost disks, slow and failing disks, while clients
+ * push and get on all of them. Then all is healed, every node must hold the same log, and the clients'
+ * history must be one that a single append-only log can explain.
  */
 export async function torture(options: TortureOptions): Promise<TortureResult> {
   const { seed, signal } = options;

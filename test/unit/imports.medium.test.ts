@@ -3,7 +3,9 @@ import { dirname, join, relative } from 'node:path';
 import { preProcessFile } from 'typescript';
 import { REPOSITORY } from '../support/repository';
 
-/** The files of this project that a file imports. The lint's rule against circles ignores imports of types. */
+/**
+ * The files of this project that a file imports. The lint's rule against circles ignores imports of types.
+ */
 function importsOf(file: string): string[] {
   return preProcessFile(readFileSync(file, 'utf8'))
     .importedFiles.filter(({ fileName }) => fileName.startsWith('.'))

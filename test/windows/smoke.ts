@@ -1,6 +1,7 @@
 /**
- * Follows the steps of a user of Windows, with real processes. Run it in the root of a clone: `npx ts-node test/windows/smoke.ts`.
- * smoke.wine.test.ts runs it under Wine. It imports nothing of the project, so that it needs no compiler there.
+ * Follows the steps of a user of Windows, with real processes. Run it in the root of a clone: `npx ts-node
+ * test/windows/smoke.ts`. smoke.wine.test.ts runs it under Wine. It imports nothing of the project, so that
+ * it needs no compiler there.
  */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';

@@ -6,7 +6,10 @@ const TURN_MS = 200;
 /** For loads whose calls take so long that a short turn would be little more than its start and end, ms. */
 const LONG_TURN_MS = 1000;
 
-/** A second client gets a busy key at the end of a turn at the latest, so a short turn would hide its wait, ms. */
+/**
+ * A second client gets a busy key at the end of a turn at the latest, so a short turn would hide its wait,
+ * ms.
+ */
 const SECOND_CLIENT_TURN_MS = 5000;
 
 /** More clients make only a few calls each in a short turn. */

@@ -1,6 +1,6 @@
 /**
- * A node in a program that uses the library: as src/cluster_node.ts, and it runs loads of its own `logApi` when the
- * bench requests one over IPC. Its stdin and stdout answer commands as those of any node.
+ * A node in a program that uses the library: as src/cluster_node.ts, and it runs loads of its own `logApi`
+ * when the bench requests one over IPC. Its stdin and stdout answer commands as those of any node.
  */
 import { askCommand } from '../../../src/prompt/askCommand';
 import { ConversionLog } from '../../../src/node/ConversionLog';

@@ -35,8 +35,8 @@ const PACKAGES = {
 };
 
 /**
- * The read model of docs/recipes.md on a backlog, beside loops over pages. Each side is a new process. Its time
- * begins when it has loaded its packages, and ends at the commit of a position after the last event.
+ * The read model of docs/recipes.md on a backlog, beside loops over pages. Each side is a new process. Its
+ * time begins when it has loaded its packages, and ends at the commit of a position after the last event.
  */
 export async function measureReadModel(run: Run): Promise<void> {
   const { options, life, progress } = run;
@@ -114,14 +114,19 @@ function compile({ life, directory }: Run, source: string): string {
   return outfile;
 }
 
-/** The recipe is a program, so it exports nothing. With a copy of its statement, the sides could come to differ. */
+/**
+ * The recipe is a program, so it exports nothing. With a copy of its statement, the sides could come to
+ * differ.
+ */
 function statementOfRecipe(): string {
   const [, statement] = /^const APPLY = `([^`]+)`/m.exec(readFileSync(RECIPE, 'utf8')) ?? [];
   if (statement === undefined) throw new Error(`${RECIPE} has no statement APPLY`);
   return statement;
 }
 
-/** New tables, with a trigger that reports a position after the last event. Polls would cost the sides time. */
+/**
+ * New tables, with a trigger that reports a position after the last event. Polls would cost the sides time.
+ */
 async function createTables(db: Client, events: number): Promise<void> {
   await db.query(`
     DROP SCHEMA public CASCADE;

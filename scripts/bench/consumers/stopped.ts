@@ -82,7 +82,9 @@ function isCounted({ consumers }: ConsumerList): boolean {
   return consumers.filter(({ waiting }) => waiting !== null).length === NAMES.length;
 }
 
-/** Scrapes each node until its list passes `isDone`. Gives each node's time, ms, or Infinity after `msMax`. */
+/**
+ * Scrapes each node until its list passes `isDone`. Gives each node's time, ms, or Infinity after `msMax`.
+ */
 function scrapeUntil(
   cluster: BenchCluster,
   msMax: number,

@@ -12,7 +12,9 @@ import { until } from '../until';
 /** The puts with a TTL may take this many times as long as the same puts without a TTL. */
 const FILL_FACTOR = 2;
 
-/** All pairs are due at one moment. One append at a time runs before it, and from then until they are gone. */
+/**
+ * All pairs are due at one moment. One append at a time runs before it, and from then until they are gone.
+ */
 export async function measureMassExpiry(run: Run): Promise<void> {
   const { kvPairs, rounds } = run.options;
   const served = await servedCluster(run);

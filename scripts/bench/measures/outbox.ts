@@ -15,7 +15,10 @@ const EXAMPLES = join(ROOT, 'scripts', 'examples');
 const KEYS = 1000;
 const SENT_WITHIN_MS = 3_600_000;
 
-/** Rows a second through the relay of docs/recipes.md: from the commit of all rows until the last one is marked as sent. */
+/**
+ * Rows a second through the relay of docs/recipes.md: from the commit of all rows until the last one is
+ * marked as sent.
+ */
 export async function measureOutbox(run: Run): Promise<void> {
   const { options, life, progress } = run;
   const server = serverPath('postgres', options.peersDirectory);

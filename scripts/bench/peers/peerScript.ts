@@ -28,7 +28,10 @@ const SCRIPT_PEERS: readonly Peer[] = [
 
 const failoverSchema = z.object({ peer: z.string(), ms: z.array(z.number()) });
 
-/** The peers that can be run: the bench's own, or those of a script that was named. Why others cannot is noted. */
+/**
+ * The peers that can be run: the bench's own, or those of a script that was named. Why others cannot is
+ * noted.
+ */
 export function availablePeers(run: Run): Peer[] {
   const { peersScript, peersDirectory } = run.options;
   if (peersScript !== undefined && !existsSync(peersScript)) {

@@ -15,8 +15,8 @@ import {
   TRANSFER_DEADLINE_MS,
   TRANSFER_FIRST_DEADLINE_MS,
 } from '../../limits';
-import { headOfJson, lastIndexOf, type BackupHead } from '../../storage/backup/BackupHead';
-import type { BackupSource, PageRequest } from '../../storage/backup/BackupSource';
+import { headOfJson, lastIndexOf, type BackupHead } from '../../backup/BackupHead';
+import type { BackupSource, PageRequest } from '../../backup/BackupSource';
 import { escapeControls } from '../../text/escapeControls';
 import { ShellRequests, type RemoteCluster } from '../remote/ShellRequests';
 

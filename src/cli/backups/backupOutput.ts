@@ -1,10 +1,10 @@
 /** How `backup`, `restore` and `verify` describe the Raft log that they have read. */
 import type { LogPoint } from '../../entry/LogPoint';
-import { lastLogOf, type BackupHead } from '../../storage/backup/BackupHead';
-import type { ExtendedSeries, SeriesReason } from '../../storage/backup/extendSeries';
-import type { PointRange } from '../../storage/backup/findPoint';
-import type { RestorePoint } from '../../storage/backup/RestorePoints';
-import type { UndoableTrim } from '../../storage/backup/verifyBackup';
+import { lastLogOf, type BackupHead } from '../../backup/BackupHead';
+import type { ExtendedSeries, SeriesReason } from '../../backup/extendSeries';
+import type { PointRange } from '../../backup/findPoint';
+import type { RestorePoint } from '../../backup/RestorePoints';
+import type { UndoableTrim } from '../../backup/verifyBackup';
 import type { CheckedPairs } from '../../storage/PairCheck';
 import { escapeControls } from '../../text/escapeControls';
 import type { Output } from '../shell/Program';

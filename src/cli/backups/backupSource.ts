@@ -1,6 +1,6 @@
 import { backupHeadSchema } from '../../http/contract/backupHeadJson';
-import { headOfJson } from '../../storage/backup/BackupHead';
-import type { BackupSource } from '../../storage/backup/BackupSource';
+import { headOfJson } from '../../backup/BackupHead';
+import type { BackupSource } from '../../backup/BackupSource';
 import { readExtent } from '../../entry/EntryExtent';
 import { decodeEntries } from '../../entry/entryFrames';
 import { collectReceipts, Receipts } from '../../entry/Receipts';

@@ -2,11 +2,11 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { FileError } from '../../shared/errors';
-import type { OnProgress } from '../../storage/backup/BackupSource';
-import { findPoint, rangeOf, type Until } from '../../storage/backup/findPoint';
-import type { RestoredBackup } from '../../storage/backup/restoreBackup';
-import { allSeries, hasSeriesName, Series, seriesNames } from '../../storage/backup/Series';
-import { pathOf, type Backup } from '../../storage/backup/SeriesReader';
+import type { OnProgress } from '../../backup/BackupSource';
+import { findPoint, rangeOf, type Until } from '../../backup/findPoint';
+import type { RestoredBackup } from '../../backup/restoreBackup';
+import { allSeries, hasSeriesName, Series, seriesNames } from '../../backup/Series';
+import { pathOf, type Backup } from '../../backup/SeriesReader';
 import { escapeControls } from '../../text/escapeControls';
 import { wholeNumber } from '../../prompt/commands/wholeNumber';
 import { indexOrTime } from '../shell/indexOrTime';

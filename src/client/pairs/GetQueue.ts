@@ -39,8 +39,8 @@ interface Batch {
 }
 
 /**
- * Sends the gets of one client. Once a node has announced its batches, concurrent gets share a request. No get
- * joins a batch whose request is already sent, so a quorum confirms each result after its call began.
+ * Sends the gets of one client. Once a node has announced its batches, concurrent gets share a request. No
+ * get joins a batch whose request is already sent, so a quorum confirms each result after its call began.
  *
  * A batch is not retried. If it fails, the next gets are sent alone, with the retries and errors of any read.
  * So they also pass a proxy that refuses batches.

@@ -1,6 +1,7 @@
 /**
- * The codecs of forwarded pushes and their answers. Each message ends with a list of the serials of its items,
- * and then with the rows of its transactions, if it has any. Released bytes never change (docs/developing.md).
+ * The codecs of forwarded pushes and their answers. Each message ends with a list of the serials of its
+ * items, and then with the rows of its transactions, if it has any. Released bytes never change
+ * (docs/developing.md).
  */
 
 import { z } from 'zod';

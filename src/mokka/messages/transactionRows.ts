@@ -1,6 +1,6 @@
 /**
- * Encodes the fields that only the pushes and answers of transactions have. Each transaction gets a row, which
- * begins with the position of its item in the message.
+ * Encodes the fields that only the pushes and answers of transactions have. Each transaction gets a row,
+ * which begins with the position of its item in the message.
  */
 
 import { z } from 'zod';

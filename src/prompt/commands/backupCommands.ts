@@ -14,7 +14,9 @@ export const PAGE = 'backup_page';
 export const LOCATE = 'backup_locate';
 export const RECEIPTS = 'backup_receipts';
 export const UNCONFIRMED = 'unconfirmed';
-/** For 0.8.0: its programs send these words with `backup_head`, and its nodes refuse a backup without them. */
+/**
+ * For 0.8.0: its programs send these words with `backup_head`, and its nodes refuse a backup without them.
+ */
 export const FEATURE_WORDS = ['pairs', 'transactions'] as const;
 /** The suffix of the backup commands that read the node's whole log, including uncommitted entries. */
 export const OF_ALL = '_all';

@@ -66,8 +66,7 @@ function passedNote({ passed }: Trimmed): string[] {
 async function runTrim(node: CommandNode, words: TrimWords): Promise<Trimmed> {
   const { index, force, yes } = words;
   if (yes) return force ? node.trim(index, { force }) : trimAfterSaves(node, index);
-  const { pairs } = node;
-  const passed = pairs === undefined ? null : await readPassedInTime({ pairs, turn: nextTurn }, index);
+  const passed = await readPassedInTime({ pairs: node.pairs, turn: nextTurn }, index);
   throw trimQuestion(words, passed);
 }
 
@@ -90,7 +89,7 @@ async function trimAfterSaves(node: CommandNode, index: number): Promise<Trimmed
 /** Puts control pairs again, which makes instances save. false: none runs, or a request has failed. */
 async function askForSaves({ pairs, logApi }: CommandNode, index: number): Promise<boolean> {
   try {
-    const controls = pairs === undefined ? [] : await runningControls(pairs, index);
+    const controls = await runningControls(pairs, index);
     for (const { key, value, index: ifIndex } of controls)
       await logApi.push(key, { value }, { kv: 'put', ifIndex }).catch((thrown: unknown) => {
         // Someone else's put has the same effect.

@@ -18,7 +18,9 @@ export function diskSpaceNow(directory: string): DiskSpace {
   return spaceOf(statfsSync(directory));
 }
 
-/** Blocks have `frsize` bytes. `bsize` is the best size of a transfer: 256 blocks in Docker Desktop's folders. */
+/**
+ * Blocks have `frsize` bytes. `bsize` is the best size of a transfer: 256 blocks in Docker Desktop's folders.
+ */
 function spaceOf({ frsize, bavail, blocks }: StatsFs): DiskSpace {
   return { freeBytes: bavail * frsize, sizeBytes: blocks * frsize };
 }

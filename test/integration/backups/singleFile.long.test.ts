@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BackupReader } from '../../../src/storage/backup/BackupReader';
+import { BackupReader } from '../../../src/backup/BackupReader';
 import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import { buildMember } from '../../../src/config/members/Member';
 import { entryPushId, toLogEntry, type LogEntry } from '../../../src/entry/Entry';
@@ -22,7 +22,10 @@ const MEMBERS = [0, 1, 2];
 const IN_FLIGHT = 30;
 const ADDED_BEFORE = 500;
 
-/** Of the cluster that is trimmed: logs of the largest values, more of them than a file of the store holds, then small ones. */
+/**
+ * Of the cluster that is trimmed: logs of the largest values, more of them than a file of the store holds,
+ * then small ones.
+ */
 const LARGE = 20;
 const SMALL = 20;
 /** The last log that it forgets, in the second file. */
@@ -121,7 +124,8 @@ test('a restored backup of a trimmed cluster keeps its floor, also on a member t
   try {
     for (const index of MEMBERS) trimmed.start(index);
     await trimmed.leader();
-    // More than a file of the store holds, so that the backup begins where the first one there is begins, or later.
+    // More than a file of the store holds, so that the backup begins where the first one there is begins, or
+    // later.
     const value = 'v'.repeat(VALUE_BYTES_MAX);
     for (let n = 0; n < LARGE; n++) await trimmed.node(n % 3).addLog('large', value);
     for (let n = 0; n < SMALL; n++) await trimmed.node(n % 3).addLog('small', String(n));

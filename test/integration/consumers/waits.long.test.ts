@@ -25,7 +25,10 @@ describe('with retention by logs', () => {
   });
   afterAll(() => nodes.end());
 
-  /** Waits until each running node shows these in its list and its metrics: no event waits, and no alert fires. */
+  /**
+   * Waits until each running node shows these in its list and its metrics: no event waits, and no alert
+   * fires.
+   */
   async function expectNothingLate(name: string): Promise<void> {
     await nodes.shows(name, { waiting: 0, oldest: null, holdsRetention: false, isPassedByTrim: false });
     const gauges = ['waiting_events', 'oldest_age_seconds', 'holds_retention'];
@@ -88,8 +91,10 @@ describe('without retention', () => {
   ])(
     '$call obeys the RetryLater of a second copy of the package at a 429, with no attempt and no onError',
     async ({ call, behaviour }) => {
-      const module = join(temporaryFolder(), 'client');
-      cpSync(join(REPOSITORY, 'dist', 'client'), module, { recursive: true });
+      const copy = temporaryFolder();
+      for (const folder of ['client', 'shared'])
+        cpSync(join(REPOSITORY, 'dist', folder), join(copy, folder), { recursive: true });
+      const module = join(copy, 'client');
       const mailers = new Mailers(http, call);
       const target = await BusyTarget.start(0);
       await mailers.append(3 * KEYS);

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { takeBackup } from '../../../src/storage/backup/takeBackup';
+import { takeBackup } from '../../../src/backup/takeBackup';
 import { clusterFingerprint } from '../../../src/config/members/clusterFingerprint';
 import { demoKeys } from '../../../src/config/members/demoCluster';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';

@@ -11,7 +11,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { takeBackup } from '../../../src/storage/backup/takeBackup';
+import { takeBackup } from '../../../src/backup/takeBackup';
 import { entryHash } from '../../../src/entry/Entry';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { sourceOf } from '../../support/storage/backupFixture';

@@ -57,8 +57,8 @@ async function started(own: LogStore): Promise<[TCPMokka, TCPMokka, TCPMokka]> {
 }
 
 async function transact(node: TCPMokka): Promise<number[] | undefined> {
-  const logs = await node.served.transactions?.transact(TRANSACTION, { deadline: SERVES_WITHIN_MS });
-  return logs?.map(({ index }) => index);
+  const logs = await node.served.transactions.transact(TRANSACTION, { deadline: SERVES_WITHIN_MS });
+  return logs.map(({ index }) => index);
 }
 
 test('without keepsRuns each node refuses a transaction, and stores a put', async () => {

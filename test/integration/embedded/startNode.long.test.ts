@@ -135,7 +135,7 @@ test('follow at a member that is removed fails at its deadline, and says so', as
   await removed.log.append('a', '');
   const followed = removed.log.follow({ from: 2, deadline: 5000 }).next().catch(String);
   const remove = () =>
-    node.mokka.served.memberApi?.changeMembers({ type: 'remove', node: 2 }).catch(() => undefined);
+    node.mokka.served.memberApi.changeMembers({ type: 'remove', node: 2 }).catch(() => undefined);
   await until(SERVES_WITHIN_MS, 'the removal is accepted', remove);
   expect(await followed).toContain('this node was removed');
 });

@@ -1,4 +1,7 @@
-/** The timing rules of the client that the simulator reaches rarely or never. Each test fails without its rule. */
+/**
+ * The timing rules of the client that the simulator reaches rarely or never. Each test fails without its
+ * rule.
+ */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { connect as connectTcp, createServer, type AddressInfo } from 'node:net';
@@ -40,7 +43,10 @@ async function frozenNode(): Promise<FakeNode> {
   return Object.assign(await fake(silent), { probeStatus: null });
 }
 
-/** After a second without an answer, the choice of a transport sends requests without the token. They are no tries. */
+/**
+ * After a second without an answer, the choice of a transport sends requests without the token. They are no
+ * tries.
+ */
 const triesAt = (node: FakeNode): number =>
   node.requests.filter(({ headers }) => 'authorization' in headers).length;
 

@@ -37,7 +37,9 @@ function variablesOfNode(): Set<string> {
   return seen;
 }
 
-/** `mokka-cluster` where it is a command, not a user or a directory, and the word after it and its options. */
+/**
+ * `mokka-cluster` where it is a command, not a user or a directory, and the word after it and its options.
+ */
 const CALL =
   /(?<![\w@./=-]|-[ugo] )(?:[\w./]*\/)?mokka-cluster(?: --node \d)? ([a-z][a-z_-]*[a-z])(?![\w.-])/g;
 

@@ -103,7 +103,8 @@ test('three terminals at once, after an install that was killed, install once an
     LOG_LEVEL: 'error',
     START_PORT: String(await freeStartPort()),
   };
-  // Each has its own session, as in a terminal. Linux shares the CPU by session, and in jest's npm would get too little.
+  // Each has its own session, as in a terminal. Linux shares the CPU by session, and in jest's npm would get
+  // too little.
   const nodes = ['node:0', 'run_2', 'node:2'].map(
     (script) =>
       new StartedProgram([NPM, 'run', '--silent', script], {

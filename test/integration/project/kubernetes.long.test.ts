@@ -12,7 +12,10 @@ import { ControlPlane, whyNoControlPlane } from './ControlPlane';
 import { CONTAINER, MANIFEST_PATH, POD_HOSTS } from './manifest';
 import { Pods, whyNoPods } from './Pods';
 
-/** kubernetes.yaml with the commands of docs/services.md: run as processes, and checked by Kubernetes' API server. */
+/**
+ * kubernetes.yaml with the commands of docs/services.md: run as processes, and checked by Kubernetes' API
+ * server.
+ */
 
 const WITHIN_MS = 120_000;
 
@@ -204,7 +207,8 @@ describe('with kube-apiserver and its controllers', () => {
       const loop = plane.shell(evictions);
       for (const pod of pods) {
         await until(WITHIN_MS, `only ${pod} ends`, async () => (await ending()) === pod || undefined);
-        // If the pod were replaced before the controller has seen it end, the budget would stay used for two minutes.
+        // If the pod were replaced before the controller has seen it end, the budget would stay used for two
+        // minutes.
         await plane.until(budget, '.status.disruptedPods', '');
         await plane.run(`kubectl delete pod ${pod} --force`);
         await plane.startPod(pod);

@@ -20,8 +20,8 @@ import { until } from '../../support/until';
 import { example, install, manifest, pack, PACKAGE } from './packedPackage';
 
 /**
- * These tests install the package, compile its examples with strict types, and run its nodes and its command. They need no
- * network, because the package's dependencies are copied from this clone.
+ * These tests install the package, compile its examples with strict types, and run its nodes and its command.
+ * They need no network, because the package's dependencies are copied from this clone.
  */
 jest.setTimeout(900_000);
 
@@ -44,7 +44,9 @@ afterAll(() => {
   for (const program of running) program.child.kill('SIGKILL');
 });
 
-/** A project of a user's with the package installed, and the programs of the library and client pages in it. */
+/**
+ * A project of a user's with the package installed, and the programs of the library and client pages in it.
+ */
 function project(type: 'module' | 'commonjs'): string {
   const directory = join(home, type);
   install(packed, directory, type);

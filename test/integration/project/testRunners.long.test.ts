@@ -7,7 +7,9 @@ import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 import { example, install, pack, PACKAGE } from './packedPackage';
 
-/** A user's tests with `startNode({ memory: true })` from the packed package, under each common test runner. */
+/**
+ * A user's tests with `startNode({ memory: true })` from the packed package, under each common test runner.
+ */
 
 /** As devDependencies they would slow the first `npm test`. */
 const TOOLS = ['vitest@5.1.2', 'vite@8.4.6', 'nock@15.0.7'];

@@ -64,7 +64,10 @@ async function accountLogs(): Promise<{ lines: string[]; last: number }> {
   return { lines, last };
 }
 
-/** Waits for relay and consumer. Each row is then in the log once, those of a key in order, and the read model is right. */
+/**
+ * Waits for relay and consumer. Each row is then in the log once, those of a key in order, and the read model
+ * is right.
+ */
 async function expectDelivered(): Promise<void> {
   const { postgres } = bank;
   const withErrors = (cause: unknown): never => {
@@ -90,7 +93,10 @@ function byKey(lines: readonly string[]): string[] {
   return lines.toSorted((one, other) => keyOf(one).localeCompare(keyOf(other)));
 }
 
-/** Writes rows. Meanwhile it kills a relay, a consumer, the leader and the database twice each, in a random order. */
+/**
+ * Writes rows. Meanwhile it kills a relay, a consumer, the leader and the database twice each, in a random
+ * order.
+ */
 async function writeUnderKills(part: string, relay: Supervised, consumer: Supervised): Promise<void> {
   const killLeader = async (): Promise<void> => {
     const leader = await http.cluster.leader();
@@ -133,7 +139,10 @@ function psqlEnvironment(database: string): NodeJS.ProcessEnv {
   return { ...environmentOf(http), ...bank.variablesOf(database) };
 }
 
-/** Runs a line in a shell with the page's variables, in which `log.ndjson` and `bank.sql` are files of this test. */
+/**
+ * Runs a line in a shell with the page's variables, in which `log.ndjson` and `bank.sql` are files of this
+ * test.
+ */
 async function runLine(line: string, database = 'postgres'): Promise<string> {
   const own = line.replaceAll(/log\.ndjson|bank\.sql/g, (name) => join(http.cluster.dataDirectory, name));
   const ending = await runToEnd(['sh', '-c', own], {

@@ -4,7 +4,7 @@ import { backupSourceOf, type BackupExtent } from '../../../src/cli/backups/back
 import { connectToChosen } from '../../../src/cli/local/runningNodes';
 import { connect, type LogClient } from '../../../src/client';
 import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../../src/limits';
-import { takeBackup } from '../../../src/storage/backup/takeBackup';
+import { takeBackup } from '../../../src/backup/takeBackup';
 import { verifyStore } from '../../../src/storage/durable/verifyStore';
 import { TRANSACTIONS_LEVEL } from '../../../src/storage/LogStore';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';

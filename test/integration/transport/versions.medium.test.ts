@@ -30,8 +30,8 @@ afterEach(async () => {
 });
 
 /**
- * A node whose peer was restarted with another release: the node has its link to the earlier process, and the later
- * process can connect to the node.
+ * A node whose peer was restarted with another release: the node has its link to the earlier process, and the
+ * later process can connect to the node.
  */
 async function startWithPeer(
   before: number,

@@ -41,7 +41,9 @@ interface Expected {
   readonly deadlineFrom?: () => number;
 }
 
-/** After the last call, the end of an open request may take this long, ms, and the time of one more answer. */
+/**
+ * After the last call, the end of an open request may take this long, ms, and the time of one more answer.
+ */
 const LINGER_MS = 200;
 
 /** Node.js warns of more listeners on one signal. */
@@ -50,11 +52,16 @@ const LISTENERS_MAX = 10;
 /** The codes of a call whose deadline has passed. */
 const LATE = ['NODE_UNREACHABLE', 'NO_LEADER', 'BUSY', 'UNKNOWN_OUTCOME'];
 
-/** The codes of an append while the stores are full, and how long a leader may still believe that they are, ms. */
+/**
+ * The codes of an append while the stores are full, and how long a leader may still believe that they are,
+ * ms.
+ */
 const FULL = ['STORE_FULL', 'UNKNOWN_OUTCOME'];
 const FULL_KNOWN_MS = 500;
 
-/** A program with the shipped client. It works in rounds. After each one, nothing of the client may be left. */
+/**
+ * A program with the shipped client. It works in rounds. After each one, nothing of the client may be left.
+ */
 export class Program {
   readonly process: ClientProcess;
   readonly network: ClientNetwork;
@@ -130,7 +137,10 @@ export class Program {
       : this.endingAfter(random.pick([3, 100, 500, 1500]));
   }
 
-  /** Repeats a call with a short time limit until it succeeds. The client must not return to a bad node each time. */
+  /**
+   * Repeats a call with a short time limit until it succeeds. The client must not return to a bad node each
+   * time.
+   */
   async insist(what: string, call: (options: RequestOptions) => Promise<boolean>): Promise<void> {
     const { faults, callWithin } = this.world.profile;
     const ms = faults === 'none' ? callWithin : this.random.pick([100, 250, 1000]);
@@ -146,7 +156,10 @@ export class Program {
     return { signal: soon.signal };
   }
 
-  /** Makes a call, and checks its time and its error. Returns false if its signal or its deadline has ended it. */
+  /**
+   * Makes a call, and checks its time and its error. Returns false if its signal or its deadline has ended
+   * it.
+   */
   async call(
     what: string,
     options: RequestOptions & { readonly wait?: number },

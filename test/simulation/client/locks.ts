@@ -22,7 +22,10 @@ export function simulateUptime(cluster: SimulatedCluster): Undo {
   return wrap(os, 'uptime', () => 1 + cluster.now / MS / 1000);
 }
 
-/** If this body is of a transaction that takes the shared lock, a plain log of its key reaches the leader first. */
+/**
+ * If this body is of a transaction that takes the shared lock, a plain log of its key reaches the leader
+ * first.
+ */
 export function appendBefore(body: string, cluster: SimulatedCluster): void {
   const key = `${PREFIX}shared`;
   if (body.includes(key) && body.includes('ifNoLogAfter')) appendAtLeader(cluster, key, 'plain');

@@ -26,24 +26,28 @@ import { wrap, type ClientPlant, type Undo } from './wrap';
 export type { ClientPlant };
 
 /**
- * The rules of the client, as a failure names them. Each has at least one planted bug. Times count from the last fault, and not
- * during a storm, a pause, answers of 429, or while all stores are full.
+ * The rules of the client, as a failure names them. Each has at least one planted bug. Times count from the
+ * last fault, and not during a storm, a pause, answers of 429, or while all stores are full.
  *
  * - Once: an append is stored at most once, at the index that its caller gets.
  * - Order: the appends of a client that succeed are in the order of their calls.
  * - Refusal: an append is never stored after a definite refusal.
  * - Every log: a reader gets each selected log once, in order.
- * - In time: a call ends within 2 s, and a waiting reader gets a log within 3 s. Behind the balancer, both have 5 s.
+ * - In time: a call ends within 2 s, and a waiting reader gets a log within 3 s. Behind the balancer, both
+ *   have 5 s.
  * - No end: no call fails, and no stream ends, without a reason.
  * - Slow is not dead: without faults, few bodies are sent twice, and none more often unless slow disks stall.
- * - Nothing left: soon after the last call, there is no listener, timer or open request; without `close`, a second later.
- * - Pairs: a read of pairs is never stale. A watch never goes back, and at each mark has the pairs of that index.
- * - Transactions: one attempt at most is stored, under its own name, and its reads are current then. Results and watches show only
- *   states that existed. A function that loops on another state is stopped. A first run waits for no turn. An error of the
- *   first three runs comes from no pair that was old at its get.
+ * - Nothing left: soon after the last call, there is no listener, timer or open request; without `close`, a
+ *   second later.
+ * - Pairs: a read of pairs is never stale. A watch never goes back, and at each mark has the pairs of that
+ *   index.
+ * - Transactions: one attempt at most is stored, under its own name, and its reads are current then. Results
+ *   and watches show only states that existed. A function that loops on another state is stopped. A first run
+ *   waits for no turn. An error of the first three runs comes from no pair that was old at its get.
  * - Holding: a write under a lock is stored only while the pair is that lock's, and its function runs once.
  * - One holder: no two signals of a lock are live at once, unless a program is paused.
- * - Lock is live: a pair exists while its signal is live, with the same exception. `hold` returns no aborted lock.
+ * - Lock is live: a pair exists while its signal is live, with the same exception. `hold` returns no aborted
+ *   lock.
  * - Lock's index: it rises from holder to holder.
  * - Lock is kept: a lock of 5 s outlasts the failure of one node.
  * - Waiter: a lock with a waiter soon has a holder.

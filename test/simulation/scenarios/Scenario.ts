@@ -48,8 +48,8 @@ export interface Pushed {
 }
 
 /**
- * A small language for stories about a cluster: each verb does one thing or waits for one, in simulated time. All of
- * Raft's safety is checked after every event anyhow, and the clients' history at the end.
+ * A small language for stories about a cluster: each verb does one thing or waits for one, in simulated time.
+ * All of Raft's safety is checked after every event anyhow, and the clients' history at the end.
  *
  * Plays a story with a cluster of so many members that are all started, unless the options say otherwise.
  */
@@ -173,18 +173,27 @@ export class Scenario {
     return this.begin({ value: value ?? `v${++this.count}`, named, nodes: [node] });
   }
 
-  /** Begins a push that is to be appended only behind the last log that a client knows, or one that is so many further on. */
+  /**
+   * Begins a push that is to be appended only behind the last log that a client knows, or one that is so many
+   * further on.
+   */
   beginPushBehind(node: number, behind: number): Pushed {
     return this.begin({ value: `v${++this.count}`, named: null, behind, nodes: [node] });
   }
 
-  /** Begins a push with the `since` of its first node; it is made on the next one when the last has not answered in so many ms. */
+  /**
+   * Begins a push with the `since` of its first node; it is made on the next one when the last has not
+   * answered in so many ms.
+   */
   beginRetriedPush(nodes: readonly number[], named: Named, patience: number): PushRecord {
     const plan = { value: `v${++this.count}`, named, bringsSince: true, nodes };
     return this.clients.push({ ...plan, deadline: patience, patience: patience * MS });
   }
 
-  /** As {@link beginPushBehind}, with this deadline in ms. After an error the push is repeated once, on the same node. */
+  /**
+   * As {@link beginPushBehind}, with this deadline in ms. After an error the push is repeated once, on the
+   * same node.
+   */
   beginRepeatedPushBehind(node: number, behind: number, deadline: number): PushRecord {
     const named = { session: '00c0ffee00c0ffee', nonce: ++this.count };
     const plan = { value: `v${this.count}`, named, behind, nodes: [node, node] };

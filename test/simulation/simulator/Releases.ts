@@ -22,11 +22,11 @@ interface RollingWorld {
 }
 
 /**
- * The release that each node runs. It may be another one after each restart, until the cluster has used a feature that the
- * earlier release does not know.
+ * The release that each node runs. It may be another one after each restart, until the cluster has used a
+ * feature that the earlier release does not know.
  *
- * An earlier release is today's code with a lower protocol version, so it counts as lacking the features of later levels.
- * Its messages are today's. That tests the rules of levels, which the next feature will need.
+ * An earlier release is today's code with a lower protocol version, so it counts as lacking the features of
+ * later levels. Its messages are today's. That tests the rules of levels, which the next feature will need.
  */
 export class Releases {
   /** The terms in which the feature was used. */
@@ -40,8 +40,8 @@ export class Releases {
   ) {}
 
   /**
-   * Returns the protocol version of the release that a node starts with. Once the feature is used, people start only
-   * today's.
+   * Returns the protocol version of the release that a node starts with. Once the feature is used, people
+   * start only today's.
    */
   atStart(): number {
     if (!this.world.settings.rolls || this.isUsed || this.isUpgrading) return PROTOCOL_VERSION;

@@ -82,7 +82,9 @@ export class ViolationError extends Error {
   override readonly name = 'ViolationError';
 }
 
-/** The simulated world: machines, the network between them, one queue of events, and the checks after each. */
+/**
+ * The simulated world: machines, the network between them, one queue of events, and the checks after each.
+ */
 export class SimulatedCluster implements ProcessSurroundings, NetworkSurroundings {
   now = 0;
   /** The process whose code runs now. */
@@ -305,7 +307,8 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     this.trace.add(this.now, 'wipe', node, 0, () => `node ${node} loses its disk`);
     machine.lostDisks.push(machine.disk.wipe());
     machine.lastMembership = 'none';
-    // A node of a cluster.json listens before it forms a cluster. At a first start that would only delay the schedule.
+    // A node of a cluster.json listens before it forms a cluster. At a first start that would only delay the
+    // schedule.
     if (this.settings.spares > 0) machine.disk.clusterFile = { members: [] };
     this.settings.plant?.onWipe?.(machine.disk);
     this.checks.diskLost(node);
@@ -316,15 +319,18 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     return `${placeOf(node)}/${this.machine(node).keys.publicKey}`;
   }
 
-  /** Gives a machine the cluster.json that the node with the newest register writes, if it is listed there. */
+  /**
+   * Gives a machine the cluster.json that the node with the newest register writes, if it is listed there.
+   */
   updateFile(node: number): void {
     const file = fileOf(this.firstFile, this.electorates.newest.register);
     if (lists(file, this.addressOf(node))) this.machine(node).file = file;
   }
 
   /**
-   * Whether the founders could form a second cluster if this one lost its disk: none of them would have data, and all may run with
-   * their first cluster.json. Only the call of a later member prevents that, and random faults may cut it off (docs/recovery.md).
+   * Whether the founders could form a second cluster if this one lost its disk: none of them would have data,
+   * and all may run with their first cluster.json. Only the call of a later member prevents that, and random
+   * faults may cut it off (docs/recovery.md).
    */
   wouldFoundAgain(victim: number): boolean {
     const { newest, founders } = this.electorates;
@@ -336,7 +342,10 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     return newest.register !== null && founders.voters.includes(victim) && founders.voters.every(isAsAtFirst);
   }
 
-  /** Whether a node knows none of the others that still are members: by its register, or else by the file that it runs with. */
+  /**
+   * Whether a node knows none of the others that still are members: by its register, or else by the file that
+   * it runs with.
+   */
   knowsNoneOf(node: number, others: readonly number[]): boolean {
     const { register } = this.electorates.by(this.machine(node).disk.kept.memberRegister);
     const keys = register?.members.map(keyOf) ?? this.processAt(node)?.mokka.nodes.keys();
@@ -345,7 +354,10 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     return present.length > 0 && known?.some((other) => present.includes(other)) === false;
   }
 
-  /** Whether without a node enough voters are left for a majority: then the cluster bears that it loses its disk. */
+  /**
+   * Whether without a node enough voters are left for a majority: then the cluster bears that it loses its
+   * disk.
+   */
   hasQuorumWithout(victim: number): boolean {
     const { electorates } = this;
     const { newest, active, overtaken } = electorates;
@@ -357,8 +369,9 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   }
 
   /**
-   * Whether no disk holds an entry, and with a member fewer than a majority have lost theirs as voters and are none again
-   * yet. The cluster then forms again; or it refuses to go on, when an entry on its way reaches one of its voters.
+   * Whether no disk holds an entry, and with a member fewer than a majority have lost theirs as voters and
+   * are none again yet. The cluster then forms again; or it refuses to go on, when an entry on its way
+   * reaches one of its voters.
    */
   isEmptyWithout(victim: number): boolean {
     const isLost = (node: number): boolean => {
@@ -429,7 +442,8 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   send(process: SimulatedProcess, { address, packet, version, at, asker }: Send): void {
     const to = this.nodeAt(address);
     const isVote = this.checks.sent(process, packet, to);
-    // The peer may have restarted with another release during a long event. A real packet went to its earlier process.
+    // The peer may have restarted with another release during a long event. A real packet went to its earlier
+    // process.
     if ((this.versionBetween(process, to) ?? version) === version)
       this.network.send(process, to, packet, at, asker?.node === to ? asker : null);
     const { afterVote } = this.machine(process.node);
@@ -459,7 +473,9 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     this.onStep(process);
   }
 
-  /** Does something to a process after what it does now, unless it has ended by then or the faults are over. */
+  /**
+   * Does something to a process after what it does now, unless it has ended by then or the faults are over.
+   */
   private soon(process: SimulatedProcess, run: () => void): void {
     this.at(this.now, () => {
       if (!this.heals && this.processAt(process.node) === process) run();

@@ -55,12 +55,12 @@ interface Unreported {
 }
 
 /**
- * The disk of a node: a MemoryLogStore that outlives processes, and a journal of the writes that a crash may undo.
- * A write counts as done when its call returns, and an append when it is reported. A crash in the middle of an event cuts
- * the journal.
+ * The disk of a node: a MemoryLogStore that outlives processes, and a journal of the writes that a crash may
+ * undo. A write counts as done when its call returns, and an append when it is reported. A crash in the
+ * middle of an event cuts the journal.
  *
- * With a {@link SimulatedStore} the process has the store that users run. The one in memory is then the model that it
- * must be like after each crash. That store reports its appends itself, when its syncs end.
+ * With a {@link SimulatedStore} the process has the store that users run. The one in memory is then the model
+ * that it must be like after each crash. That store reports its appends itself, when its syncs end.
  */
 export class SimulatedDisk implements LogStore {
   clusterFile: ClusterOfFile | null = null;
@@ -78,7 +78,9 @@ export class SimulatedDisk implements LogStore {
   private store = new MemoryLogStore();
   private base: StoreSnapshot | null = null;
   private journal: DiskWrite[] = [];
-  /** How many of them, from the first on, no crash undoes but one in the middle of the event that made them. */
+  /**
+   * How many of them, from the first on, no crash undoes but one in the middle of the event that made them.
+   */
   private certain = 0;
   /** The first write that threw since the last crash. */
   private failed: DiskWrite | null = null;
@@ -90,7 +92,9 @@ export class SimulatedDisk implements LogStore {
   private progress: Progress[] = [];
   /** Called before each write. */
   onWrite: (write: DiskWrite) => void = () => undefined;
-  /** Called after each write, with the µs that it took, and before a late report of the store that users run. */
+  /**
+   * Called after each write, with the µs that it took, and before a late report of the store that users run.
+   */
   onProgress: (takes: number) => void = () => undefined;
   /** Lets the process handle the disk’s report, `after` µs from the process's present time. */
   onReport: (after: number, report: () => void) => void = () => undefined;
@@ -247,8 +251,8 @@ export class SimulatedDisk implements LogStore {
   }
 
   /**
-   * Runs a check that reads entries through the node. A store refuses reads after a failed sync, and its node notices that
-   * only at its next call. The check then gets the entries of the model.
+   * Runs a check that reads entries through the node. A store refuses reads after a failed sync, and its node
+   * notices that only at its next call. The check then gets the entries of the model.
    */
   inspect(check: () => void): void {
     this.isInspected = true;
@@ -325,8 +329,8 @@ export class SimulatedDisk implements LogStore {
   }
 
   /**
-   * A crash before the last `undone` calls of {@link onProgress}. Of the write that it comes in, a part of the entries may be on
-   * disk. A write that threw is the last one: nobody knows what of it is on disk.
+   * A crash before the last `undone` calls of {@link onProgress}. Of the write that it comes in, a part of
+   * the entries may be on disk. A write that threw is the last one: nobody knows what of it is on disk.
    */
   crash(undone: number, partOfNext: (entries: number) => number): void {
     if (this.durable !== null) this.crashDurable(this.durable, this.progress.length - undone);
@@ -339,7 +343,9 @@ export class SimulatedDisk implements LogStore {
     this.restart();
   }
 
-  /** The process has ended by itself. The store that users run says itself which of its writes are in doubt. */
+  /**
+   * The process has ended by itself. The store that users run says itself which of its writes are in doubt.
+   */
   crashInLastWrite(partOfNext: (entries: number) => number): void {
     this.crash(this.durable === null ? Math.min(1, this.journal.length) : 0, partOfNext);
   }
@@ -392,7 +398,10 @@ export class SimulatedDisk implements LogStore {
     if (failure === null) this.acknowledged(append.write);
   }
 
-  /** The store says that a write is on disk, with all earlier ones. So only a later one may have a sync that runs. */
+  /**
+   * The store says that a write is on disk, with all earlier ones. So only a later one may have a sync that
+   * runs.
+   */
   private acknowledged(write: DiskWrite): void {
     if (write === this.journal.at(-1) && this.durable?.isSyncing === true)
       this.health.violated(`a store acknowledges its last write (${write.kind}) while its journal syncs`);
@@ -411,14 +420,19 @@ export class SimulatedDisk implements LogStore {
     return at < 0 ? Infinity : at;
   }
 
-  /** How many of the last of the first `kept` writes in the journal may be undone though their event is over. */
+  /**
+   * How many of the last of the first `kept` writes in the journal may be undone though their event is over.
+   */
   private uncertainOf(kept: number): number {
     const unreported = this.unreported.map(({ write }) => write);
     const written = this.journal.slice(0, kept);
     return written.length - 1 - written.findLastIndex((write) => !unreported.includes(write));
   }
 
-  /** A crash after the first `made` of {@link progress}. What it has left takes the model's place, if it may be that. */
+  /**
+   * A crash after the first `made` of {@link progress}. What it has left takes the model's place, if it may
+   * be that.
+   */
   private crashDurable(durable: SimulatedStore, made: number): void {
     const { journal } = this;
     const last = this.progress[made - 1] ?? { steps: 0, certain: 0 };

@@ -18,7 +18,10 @@ export interface SimulatedLinks {
   levelRaised(): void;
 }
 
-/** Retention looks at the log once a minute, and no schedule lasts that long. So its clock runs faster by this factor. */
+/**
+ * Retention looks at the log once a minute, and no schedule lasts that long. So its clock runs faster by this
+ * factor.
+ */
 export const RETENTION_PACE = 100;
 
 /** The pause of trims after a jump of the cluster's time, in simulated ms. */
@@ -27,7 +30,9 @@ export const PAUSE_MS = CLOCK_JUMP_REST_MS / RETENTION_PACE;
 /** A simulated earlier release has the messages of the oldest real one: see Releases. */
 const wireVersion = (version: number): number => Math.max(version, PROTOCOL_VERSION_LOWEST);
 
-/** The shipped node on simulated links; nothing else of it is changed. It can be looked into for the checks. */
+/**
+ * The shipped node on simulated links; nothing else of it is changed. It can be looked into for the checks.
+ */
 export class SimulatedMokka extends ReplicatedMokka {
   constructor(
     settings: ReplicatedMokkaSettings,

@@ -33,7 +33,10 @@ export interface ProcessSurroundings {
   at(time: number, run: () => void): void;
   /** Makes this process the one whose machine the globals are; null when it is done. */
   enter(process: SimulatedProcess | null): void;
-  /** @param asker the process whose request was being handled, if any: if it is who is sent to, this is its answer. */
+  /**
+   * @param asker the process whose request was being handled, if any: if it is who is sent to, this is its
+   * answer.
+   */
   send(process: SimulatedProcess, send: Send): void;
   /** An event of this process is over and all that it did is done. */
   stepped(process: SimulatedProcess): void;
@@ -43,10 +46,10 @@ export interface ProcessSurroundings {
 }
 
 /**
- * One life of a node: from its start to its crash. It handles one event after another. What an event does to the
- * outside is held back until the event is over on the process's own clock, which a slow disk moves on; a crash
- * before that leaves only a beginning of it, whichever the cut: so a process can die between any two sends or
- * writes, and in the middle of a write.
+ * One life of a node: from its start to its crash. It handles one event after another. What an event does to
+ * the outside is held back until the event is over on the process's own clock, which a slow disk moves on; a
+ * crash before that leaves only a beginning of it, whichever the cut: so a process can die between any two
+ * sends or writes, and in the middle of a write.
  */
 export class SimulatedProcess implements Host {
   alive = true;
@@ -97,7 +100,10 @@ export class SimulatedProcess implements Host {
     disk.durable.chooseSync = (end) => this.beginSync(end);
   }
 
-  /** The journal syncs appends. The process loses all of that time, none of it, or the rest of it when it waits. */
+  /**
+   * The journal syncs appends. The process loses all of that time, none of it, or the rest of it when it
+   * waits.
+   */
   private beginSync(end: () => void): ReturnType<SyncChoice> {
     const { takes, isLate } = this.disk.nextJournalSync();
     if (!isLate) {
@@ -110,8 +116,9 @@ export class SimulatedProcess implements Host {
   }
 
   /**
-   * A full disk takes logs of users only from a leader whose own has room; and without any room only those that this leader
-   * says are needed there, as far as they fit. A full leader may store deletes, as far as they fit.
+   * A full disk takes logs of users only from a leader whose own has room; and without any room only those
+   * that this leader says are needed there, as far as they fit. A full leader may store deletes, as far as
+   * they fit.
    */
   private checkRoom(write: DiskWrite): void {
     const { room, spaceOnDisk: space } = this.disk;
@@ -194,7 +201,10 @@ export class SimulatedProcess implements Host {
     else this.run(event);
   }
 
-  /** As {@link handle}, for what came as a request: what is sent to its sender in this very call is its answer. */
+  /**
+   * As {@link handle}, for what came as a request: what is sent to its sender in this very call is its
+   * answer.
+   */
   handleRequest(asker: SimulatedProcess, event: () => void): void {
     this.handle(() => {
       this.asker = asker;

@@ -118,7 +118,10 @@ const TRIMS_PER_MILLE = 300;
 /** Schedules in a thousand whose disks have room for a few logs only, and get it back only by trims. */
 const SMALL_DISKS_PER_MILLE = 80;
 
-/** Of the schedules in which clients do not trim the log, and the store is that of users, so many in a thousand have it trimmed by what the cluster retains. */
+/**
+ * Of the schedules in which clients do not trim the log, and the store is that of users, so many in a
+ * thousand have it trimmed by what the cluster retains.
+ */
 const RETAINS_PER_MILLE = 400;
 
 /** Of a store whose entries go to segments at once. */
@@ -145,10 +148,16 @@ const HEARTBEAT_ROUND_TRIPS = 1.25;
 /** How much longer members have for their changes, µs. */
 const CHANGES_TIME = 3000 * MS;
 
-/** In so many schedules in a thousand clients also ask for several logs at once. What a leader confirms for them may hide other faults. */
+/**
+ * In so many schedules in a thousand clients also ask for several logs at once. What a leader confirms for
+ * them may hide other faults.
+ */
 const LISTS_PER_MILLE = 500;
 
-/** Schedules with pushes in order, and with live readers. Lower seeds keep the schedules by which planted bugs are found. */
+/**
+ * Schedules with pushes in order, and with live readers. Lower seeds keep the schedules by which planted bugs
+ * are found.
+ */
 const SEQUENCES_PER_MILLE = 300;
 const SEQUENCES_FROM_SEED = 20_000;
 
@@ -164,10 +173,12 @@ const REAL_ARITHMETIC_EVERY = 100;
 /**
  * Makes the plan of a seed. `size` null: the seed chooses it, from 1 to 7.
  *
- * - In half of the schedules, the nodes use the store that users run. After each crash it is compared with one in memory.
- * - From seed 10,000 on, members may change. A fifth of these schedules aim their faults at the moments when a node saves another
- *   register, term or level. Some others have round trips of 100 to 400 ms.
- * - Later seeds also have pairs (pairs/pairPlan.ts), transactions (transactions/bankPlan.ts) and expiry (expiry/expiryPlan.ts).
+ * - In half of the schedules, the nodes use the store that users run. After each crash it is compared with
+ *   one in memory.
+ * - From seed 10,000 on, members may change. A fifth of these schedules aim their faults at the moments when
+ *   a node saves another register, term or level. Some others have round trips of 100 to 400 ms.
+ * - Later seeds also have pairs (pairs/pairPlan.ts), transactions (transactions/bankPlan.ts) and expiry
+ *   (expiry/expiryPlan.ts).
  */
 export function planOf(seed: number, size: number | null): SchedulePlan {
   const near = withPairSteps(nearPlanOf(seed, size));
@@ -191,7 +202,10 @@ function withPairSteps(plan: SchedulePlan): SchedulePlan {
   return { ...plan, clientSteps: [...plan.clientSteps, ...steps] };
 }
 
-/** The same plan for members with this round trip, ms. Small limits would let them catch up by one entry in a round trip. */
+/**
+ * The same plan for members with this round trip, ms. Small limits would let them catch up by one entry in a
+ * round trip.
+ */
 function spreadOut(plan: SchedulePlan, roundTrip: number): SchedulePlan {
   const heartbeat = HEARTBEAT_ROUND_TRIPS * roundTrip;
   const later = <Step extends { readonly at: number }>(step: Step): Step => ({
@@ -346,8 +360,8 @@ function forgetsPushes({ REMEMBERED_PUSHES_MAX: max }: Partial<LogLimits>): bool
 }
 
 /**
- * Returns the codes of errors that a push may get. STALE_NONCE is one of them only if nodes forget pushes, and
- * the log that would show them is trimmed.
+ * Returns the codes of errors that a push may get. STALE_NONCE is one of them only if nodes forget pushes,
+ * and the log that would show them is trimmed.
  */
 export function errorsOf({ limits, trims, rooms, settings }: SchedulePlan): string[] {
   const { retain, logBytesMax, pairs } = settings;
@@ -362,8 +376,8 @@ export function errorsOf({ limits, trims, rooms, settings }: SchedulePlan): stri
 }
 
 /**
- * Where pushes are forgotten, or refused for want of room, a forwarded push must not come twice: LogApi takes a refusal for
- * the answer to its only try. Links of src/transport never repeat a packet.
+ * Where pushes are forgotten, or refused for want of room, a forwarded push must not come twice: LogApi takes
+ * a refusal for the answer to its only try. Links of src/transport never repeat a packet.
  */
 function exactLinksFor(isRefused: boolean, network: NetworkSettings): NetworkSettings {
   return isRefused ? { ...network, duplicatesPerMille: 0 } : network;
@@ -403,7 +417,10 @@ function smallLimits(random: Random): Partial<LogLimits> {
   };
 }
 
-/** Sizes of stores that are like users', so small that a schedule goes through many files; null: stores in memory. */
+/**
+ * Sizes of stores that are like users', so small that a schedule goes through many files; null: stores in
+ * memory.
+ */
 function storeOf(random: Random): StoreLimits | null {
   if (!random.perMille(DURABLE_PER_MILLE)) return null;
   return {
@@ -418,7 +435,9 @@ function storeOf(random: Random): StoreLimits | null {
   };
 }
 
-/** As for users, a store keeps no more receipts than its node remembers pushes, and collects them in steps. */
+/**
+ * As for users, a store keeps no more receipts than its node remembers pushes, and collects them in steps.
+ */
 function withReceiptLimits(
   store: StoreLimits | null,
   seed: number,
@@ -438,7 +457,9 @@ function logBytesMaxOf(random: Random): number {
 
 type RetentionPlan = Pick<ClusterSettings, 'store' | 'retain' | 'wrongClock'>;
 
-/** Stores, and the logs that a cluster retains. Retention trims whole files, so there must be many small ones. */
+/**
+ * Stores, and the logs that a cluster retains. Retention trims whole files, so there must be many small ones.
+ */
 function retentionOf(seed: number, members: number, mayTrim: boolean): RetentionPlan {
   const store = storeOf(new Random(seed, 'store'));
   const retain = mayTrim && store !== null ? retainOf(seed, members) : null;
@@ -448,8 +469,9 @@ function retentionOf(seed: number, members: number, mayTrim: boolean): Retention
 }
 
 /**
- * What a cluster retains. A part of a second is a part of a day here, or an hour is, which no schedule lasts: then nothing
- * may go, whatever one clock shows. A lone node has no other clock that shows that its own is wrong.
+ * What a cluster retains. A part of a second is a part of a day here, or an hour is, which no schedule lasts:
+ * then nothing may go, whatever one clock shows. A lone node has no other clock that shows that its own is
+ * wrong.
  */
 function retainOf(seed: number, members: number): Retain | null {
   const random = new Random(seed, 'retain');

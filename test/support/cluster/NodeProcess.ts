@@ -39,8 +39,8 @@ const TEST_FILE = typeof expect === 'undefined' ? '' : (expect.getState().testPa
 const PRELOAD = TEST_FILE.endsWith('.long.test.ts') ? ['-r', QUICK_START] : [];
 
 /**
- * A node, or three by `npm start`, in a process group of its own. It starts as a user starts it: by its npm script, or by
- * its program.
+ * A node, or three by `npm start`, in a process group of its own. It starts as a user starts it: by its npm
+ * script, or by its program.
  */
 export class NodeProcess {
   readonly child: ChildProcess;
@@ -85,7 +85,8 @@ export class NodeProcess {
       this.lastLines.push(line);
       if (this.lastLines.length > KEPT_LINES) this.lastLines.shift();
     });
-    // A node that was killed takes no more lines; a caller that waits for an answer learns of it through `exited`.
+    // A node that was killed takes no more lines; a caller that waits for an answer learns of it through
+    // `exited`.
     this.child.stdin.on('error', () => undefined);
   }
 

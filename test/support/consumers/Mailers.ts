@@ -27,7 +27,9 @@ interface Behaviour {
   >;
   /** It uses `consumeBatches` with this `maxEvents`, and mails the events of a batch in turn. */
   readonly batchesOf?: number;
-  /** Each call first posts to this URL. At a 429 it throws the `RetryLater` of `module`; by default today's. */
+  /**
+   * Each call first posts to this URL. At a 429 it throws the `RetryLater` of `module`; by default today's.
+   */
   readonly target?: { readonly url: string; readonly module?: string };
   /** It has an `onError`, which prints to stderr. */
   readonly hasOnError?: boolean;
@@ -139,7 +141,9 @@ export class Mailers {
     return this.append(count);
   }
 
-  /** Only calls for lower values go on. The others wait, so that a backlog lasts as long as a test needs it. */
+  /**
+   * Only calls for lower values go on. The others wait, so that a backlog lasts as long as a test needs it.
+   */
   allow(below: number): void {
     writeFileSync(this.files.gate, String(below));
   }

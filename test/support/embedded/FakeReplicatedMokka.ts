@@ -32,7 +32,10 @@ export abstract class ReplicatedMokka extends Mokka {
     // There is no `info` to show it.
   }
 
-  /** As in a real node, an error without a listener is thrown. So a test whose port is taken fails with that cause. */
+  /**
+   * As in a real node, an error without a listener is thrown. So a test whose port is taken fails with that
+   * cause.
+   */
   protected emitFatal(error: Error): void {
     if (this.listenerCount('fatal') > 0) this.emit('fatal', error);
     else

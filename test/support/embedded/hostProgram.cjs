@@ -1,6 +1,6 @@
 /**
- * A program that lives on after its node: `node hostProgram.cjs LIBRARY FOLDER START_PORT STORY`. It prints the story's
- * result, and the timers and descriptors that are left, as JSON.
+ * A program that lives on after its node: `node hostProgram.cjs LIBRARY FOLDER START_PORT STORY`. It prints
+ * the story's result, and the timers and descriptors that are left, as JSON.
  */
 const { createHook } = require('node:async_hooks');
 const cluster = require('node:cluster');
@@ -15,7 +15,10 @@ const [library, folder, startPort, story] = process.argv.slice(2);
 const { TCPMokka, openCommandSocket, openHttp, openStore, readConfig } = require(library);
 const { makeNodeCertificate } = require(join(dirname(library), 'transport/tls/NodeCertificate'));
 
-/** Sockets and files close in the background. All these polls are shorter than the timeouts that would hide a leak. */
+/**
+ * Sockets and files close in the background. All these polls are shorter than the timeouts that would hide a
+ * leak.
+ */
 const POLLS = 300;
 const POLL_MS = 10;
 const HOUR_MS = 3_600_000;
@@ -149,7 +152,10 @@ const STORIES = {
       endSync(new Error('I/O error'));
       return (await fatal)[0].code;
     }),
-  /** Lets the first call to the file system fail, then the second one, and so on, for a new store and a used one. */
+  /**
+   * Lets the first call to the file system fail, then the second one, and so on, for a new store and a used
+   * one.
+   */
   async failedCalls() {
     let left = -1;
     let last;

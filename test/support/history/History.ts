@@ -17,7 +17,9 @@ export const DENIALS: readonly string[] = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABL
 /** How one attempt of a push ended; null: no answer came. */
 export type AttemptOutcome = { readonly entry: LogEntry } | { readonly error: Error } | null;
 
-/** A push as its client sees it. All attempts of one carry the same session and nonce, or there is only one. */
+/**
+ * A push as its client sees it. All attempts of one carry the same session and nonce, or there is only one.
+ */
 export interface PushRecord {
   readonly key: string;
   /** It tells the push from all others: see {@link nameOfLog}. */
@@ -72,23 +74,25 @@ export interface GetRecord {
 /**
  * What clients saw, and whether one append-only log can explain it (linearizability).
  *
- * Since the log itself gives out indexes, no search is needed. A history is explained by points in time a(1) < a(2)
- * < …, at which the log of each index was appended, such that
+ * Since the log itself gives out indexes, no search is needed. A history is explained by points in time a(1)
+ * < a(2) < …, at which the log of each index was appended, such that
  * - a push of index i lies around a(i): invoked <= a(i) <= completed;
  * - a get that returned log i ended after it: a(i) <= completed;
  * - a miss of index i began before it: invoked < a(i);
- * - a list that ends with log l, and was to have all that came later, began before the next one that belongs there;
- * - a push that failed since the log did not end with index c, but with l: a(l) <= completed; where l < c, it began before
- *   there was a log c: invoked < a(c).
- * So each a(i) has a lower bound (its push's invocation, the invocation of each miss of i) and an upper bound (its
- * push's completion, the completion of each get of i). Such increasing points exist exactly if no index has a lower
- * bound above the upper bound of an equal or a higher index: take for a(i) the highest lower bound up to i.
+ * - a list that ends with log l, and was to have all that came later, began before the next one that belongs
+ *   there;
+ * - a push that failed since the log did not end with index c, but with l: a(l) <= completed; where l < c, it
+ *   began before there was a log c: invoked < a(c). So each a(i) has a lower bound (its push's invocation,
+ *   the invocation of each miss of i) and an upper bound (its push's completion, the completion of each get
+ *   of i). Such increasing points exist exactly if no index has a lower bound above the upper bound of an
+ *   equal or a higher index: take for a(i) the highest lower bound up to i.
  */
 export class History {
   /**
    * @param mayFailWith codes of errors that a push may be answered with.
-   * @param repeatsPackets whether links deliver packets twice, which those of src/transport never do: the copy of a
-   *   forwarded push may be appended after its refusal, once the log has grown as long as the push wants it.
+   * @param repeatsPackets whether links deliver packets twice, which those of src/transport never do: the
+   * copy of a forwarded push may be appended after its refusal, once the log has grown as long as the push
+   * wants it.
    */
   constructor(
     private readonly mayFailWith: readonly string[] = [...DENIALS, 'UNKNOWN_OUTCOME', 'STALE_NONCE'],
@@ -204,7 +208,10 @@ export class History {
     return null;
   }
 
-  /** A push that the client reports as certainly refused is never stored, also not by an attempt at another node. */
+  /**
+   * A push that the client reports as certainly refused is never stored, also not by an attempt at another
+   * node.
+   */
   private refusalFault({ value, condition, attempts }: PushRecord, at: number | undefined): string | null {
     if (at === undefined || condition === null) return null;
     const isOnlyAttempt = attempts.length === 1 && !this.repeatsPackets;
@@ -269,8 +276,8 @@ function wantedOfAll(key: string, condition: Condition | null, logs: readonly Lo
 }
 
 /**
- * A push of a sequence is in the log only after all earlier ones. If the sequence skips conflicts, an earlier one may be missing:
- * a log before the later push must then have passed its condition.
+ * A push of a sequence is in the log only after all earlier ones. If the sequence skips conflicts, an earlier
+ * one may be missing: a log before the later push must then have passed its condition.
  */
 function sequenceFault(
   { pushes, skipsConflicts }: SequenceRecord,

@@ -3,7 +3,10 @@ import { passableIndex } from '../../../src/shared/isPassed';
 import type { LogEntry } from '../../../src/entry/Entry';
 import type { PairWrite } from '../../../src/entry/payload';
 
-/** The last committed logs when a call began and when it ended. Its answer must hold after one of the logs from one to the other. */
+/**
+ * The last committed logs when a call began and when it ended. Its answer must hold after one of the logs
+ * from one to the other.
+ */
 interface Span {
   readonly from: number;
   readonly to: number;

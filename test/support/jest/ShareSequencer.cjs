@@ -1,4 +1,7 @@
-/** Which files `jest --shard=2/8` runs, and the order of files in any run. jest's own shards count files, not their time. */
+/**
+ * Which files `jest --shard=2/8` runs, and the order of files in any run. jest's own shards count files, not
+ * their time.
+ */
 const { relative } = require('node:path');
 const { default: Sequencer } = require('@jest/test-sequencer');
 /** The seconds of the slow and long files. `node .ci/recordSeconds.js` writes them. */

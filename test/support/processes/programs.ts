@@ -1,7 +1,10 @@
 import { join } from 'node:path';
 import { REPOSITORY } from '../repository';
 
-/** What tests start, from the repository's folder: the compiled programs, scripts, and the tests' own programs. */
+/**
+ * What tests start, from the repository's folder: the compiled programs, scripts, and the tests' own
+ * programs.
+ */
 
 /** Node.js's arguments for one node, as `npm run node:0` runs it. */
 export const NODE = [join(REPOSITORY, 'dist', 'cluster_node.js')] as const;

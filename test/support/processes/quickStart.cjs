@@ -1,6 +1,7 @@
 /**
- * Preloaded into a node of any release: V8 optimises its code at the usual pace, and zod loads only English. The long tests
- * start a thousand nodes that live for seconds, and this saves over a third of the CPU time of each start.
+ * Preloaded into a node of any release: V8 optimises its code at the usual pace, and zod loads only English.
+ * The long tests start a thousand nodes that live for seconds, and this saves over a third of the CPU time of
+ * each start.
  */
 const Module = require('node:module');
 const v8 = require('node:v8');

@@ -12,8 +12,8 @@ import type { JournalOrder } from './JournalOrder';
 export type Draw = (limit: number) => number;
 
 /**
- * Decides about a sync that a store begins. For a sync in the call it returns null. Otherwise it calls `end` in a later turn, and
- * returns what happens when the store waits before that.
+ * Decides about a sync that a store begins. For a sync in the call it returns null. Otherwise it calls `end`
+ * in a later turn, and returns what happens when the store waits before that.
  */
 export type SyncChoice = (end: () => void) => { onWait(): void } | null;
 
@@ -39,9 +39,9 @@ interface NameChange {
 }
 
 /**
- * A disk in memory that can crash: what was not synced is kept sector by sector, by chance, and changes of names up to
- * some of them. It counts writes and syncs, before each of which a test may end the process. A crash may also come
- * before the last steps that were made: they count for certain from {@link settle} on.
+ * A disk in memory that can crash: what was not synced is kept sector by sector, by chance, and changes of
+ * names up to some of them. It counts writes and syncs, before each of which a test may end the process. A
+ * crash may also come before the last steps that were made: they count for certain from {@link settle} on.
  */
 export class CrashingDisk implements StoreDisk {
   readonly place = '/simulated';
@@ -66,7 +66,9 @@ export class CrashingDisk implements StoreDisk {
   isFull: () => boolean = () => false;
   /** The bytes that all files may take. */
   bytesMax: () => number = () => Infinity;
-  /** What was done since the last {@link settle}: each step does it to what is on disk, or on its way there. */
+  /**
+   * What was done since the last {@link settle}: each step does it to what is on disk, or on its way there.
+   */
   private steps: (() => void)[] = [];
   private lastNumber = 0;
   private durableNames = new Map<string, Content>();
@@ -131,7 +133,10 @@ export class CrashingDisk implements StoreDisk {
     this.onLater(() => this.end(done, () => this.syncFolder(folder, last)));
   }
 
-  /** Ends the syncs that were begun beside the thread, and those that they begin; or the first so many of them. */
+  /**
+   * Ends the syncs that were begun beside the thread, and those that they begin; or the first so many of
+   * them.
+   */
   endLater(count = Infinity): void {
     for (let left = count; left > 0 && this.later.length > 0; left--) this.later.shift()?.();
   }
@@ -165,7 +170,10 @@ export class CrashingDisk implements StoreDisk {
     return crashed;
   }
 
-  /** The process was killed after so many of the steps: what it wrote by then is to be read, and not all of it on disk. */
+  /**
+   * The process was killed after so many of the steps: what it wrote by then is to be read, and not all of it
+   * on disk.
+   */
   kill(steps?: number): this {
     this.settle(steps);
     this.currentNames = new Map(this.durableNames);
@@ -177,7 +185,10 @@ export class CrashingDisk implements StoreDisk {
     return this.restart();
   }
 
-  /** The same disk after the process was killed: what was written is still to be read, and not all of it on disk. */
+  /**
+   * The same disk after the process was killed: what was written is still to be read, and not all of it on
+   * disk.
+   */
   restart(): this {
     this.later = [];
     this.isSyncing = false;
@@ -257,7 +268,9 @@ export class CrashingDisk implements StoreDisk {
     done(null);
   }
 
-  /** A sync that ends at a wait, or else just before `done`. Until then a crash may keep any of its sectors. */
+  /**
+   * A sync that ends at a wait, or else just before `done`. Until then a crash may keep any of its sectors.
+   */
   private beginSync(sync: () => void, done: (error: Error | null) => void): RunningSync | null {
     if (this.isSyncing) throw new Error('a sync begins while another runs');
     let result: { readonly error: Error | null } | null = null;

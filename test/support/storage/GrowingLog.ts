@@ -5,9 +5,9 @@ import { GENESIS, GENESIS_HASH } from '../../../src/entry/LogPoint';
 import { Receipts } from '../../../src/entry/Receipts';
 import { encodeTrim } from '../../../src/entry/trim';
 import { TrimmedError } from '../../../src/shared/errors';
-import type { BackupHead } from '../../../src/storage/backup/BackupHead';
-import type { BackupSource } from '../../../src/storage/backup/BackupSource';
-import { extendSeries, type ExtendedSeries } from '../../../src/storage/backup/extendSeries';
+import type { BackupHead } from '../../../src/backup/BackupHead';
+import type { BackupSource } from '../../../src/backup/BackupSource';
+import { extendSeries, type ExtendedSeries } from '../../../src/backup/extendSeries';
 import { temporaryFolder } from '../temporaryFolder';
 import { CLUSTER_ID, headOf, IDENTITY, pointOf } from './backupFixture';
 import { buildLog, empty, type EntrySpec } from './logFixture';
@@ -15,7 +15,9 @@ import { buildLog, empty, type EntrySpec } from './logFixture';
 /** The time of the entry at an index, as `buildLog` dates it. */
 export const timeAt = (index: number): string => new Date(1_700_000_000_000 + index).toISOString();
 
-/** A cluster's log that a test extends and trims, and its folder of backups. It begins with an empty entry. */
+/**
+ * A cluster's log that a test extends and trims, and its folder of backups. It begins with an empty entry.
+ */
 export class GrowingLog implements BackupSource {
   readonly entries = buildLog([empty(1)]);
   floor = GENESIS;

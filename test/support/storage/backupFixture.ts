@@ -1,6 +1,6 @@
-import type { BackupHead } from '../../../src/storage/backup/BackupHead';
-import { BackupReader } from '../../../src/storage/backup/BackupReader';
-import type { BackupSource } from '../../../src/storage/backup/BackupSource';
+import type { BackupHead } from '../../../src/backup/BackupHead';
+import { BackupReader } from '../../../src/backup/BackupReader';
+import type { BackupSource } from '../../../src/backup/BackupSource';
 import { entryHash, type Entry } from '../../../src/entry/Entry';
 import { GENESIS, type LogPoint } from '../../../src/entry/LogPoint';
 
@@ -25,8 +25,8 @@ export function headOf(entries: readonly Entry[], floor: LogPoint = GENESIS): Ba
 }
 
 /**
- * A node that holds these entries, which follow on the floor, of which it named the first `committed`, and gives them
- * `pageSize` at a time.
+ * A node that holds these entries, which follow on the floor, of which it named the first `committed`, and
+ * gives them `pageSize` at a time.
  */
 export function sourceOf(
   entries: readonly Entry[],

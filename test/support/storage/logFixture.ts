@@ -6,7 +6,10 @@ import type { LogPoint } from '../../../src/entry/LogPoint';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
 import type { LogStore } from '../../../src/storage/LogStore';
 
-/** Describes one entry of a test's log: an empty one, or a log with a key ('key' by default) and the size of its value. */
+/**
+ * Describes one entry of a test's log: an empty one, or a log with a key ('key' by default) and the size of
+ * its value.
+ */
 export interface EntrySpec {
   readonly term: number;
   readonly empty?: boolean;

@@ -94,7 +94,9 @@ export class Nodes {
     await this.healthy();
   }
 
-  /** Waits until all are voters without a problem that have committed this log. Returns the leader's state. */
+  /**
+   * Waits until all are voters without a problem that have committed this log. Returns the leader's state.
+   */
   async healthy(index = 0): Promise<NodeInfo> {
     let infos: NodeInfo[] = [];
     const isWell = (info: NodeInfo): boolean =>

@@ -110,7 +110,10 @@ export class Schedule {
     return (performance.now() - this.startedAt) / 1000;
   }
 
-  /** The part of the log that may be trimmed by now. A run that is late keeps the history for its remaining steps. */
+  /**
+   * The part of the log that may be trimmed by now. A run that is late keeps the history for its remaining
+   * steps.
+   */
   private get trimmedPart(): number {
     const reached = Math.min(this.seconds / this.options.seconds, this.nextStepAt);
     return (reached - HISTORY_TRIMS_AT) / (OUTAGE_AT - HISTORY_TRIMS_AT);
@@ -188,7 +191,10 @@ export class Schedule {
     this.count(`roll a program to ${version}`);
   }
 
-  /** Lets retention take the rest of the history. Then segments become small, so that it trims every few seconds. */
+  /**
+   * Lets retention take the rest of the history. Then segments become small, so that it trims every few
+   * seconds.
+   */
   private async endHistory(): Promise<void> {
     const { application } = this;
     const { history, nodes, supervisor, log } = application;
@@ -266,7 +272,10 @@ export class Schedule {
     }
   }
 
-  /** Waits until all works again. So outages do not add up, and a wipe never meets a member that still rejoins. */
+  /**
+   * Waits until all works again. So outages do not add up, and a wipe never meets a member that still
+   * rejoins.
+   */
   private async recover(): Promise<void> {
     const { application } = this;
     await application.working();

@@ -9,7 +9,10 @@ import { MEASURED, type Supervisor } from './Supervisor';
 /** A program in the folder `programs`. */
 export type ProgramName = 'shop' | 'mailer' | 'sales' | 'billing' | 'clerk' | 'reminder' | 'audit';
 
-/** Both shops and both clerks work. Of the other programs, one instance works, and the second waits to take over. */
+/**
+ * Both shops and both clerks work. Of the other programs, one instance works, and the second waits to take
+ * over.
+ */
 export const INSTANCES = [0, 1];
 
 /** The instances of one program. */

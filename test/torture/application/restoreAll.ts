@@ -1,9 +1,11 @@
-/** The end of a run: a last backup, and a restore of each series to a scratch node, as docs/backup.md has it. */
+/**
+ * The end of a run: a last backup, and a restore of each series to a scratch node, as docs/backup.md has it.
+ */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { connect, type LogClient } from '../../../src/client';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
-import { seriesNames } from '../../../src/storage/backup/Series';
+import { seriesNames } from '../../../src/backup/Series';
 import { Cluster } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import type { Application } from './Application';

@@ -26,8 +26,9 @@ export const ENDPOINTS = ['http://0.test', 'http://1.test', 'http://2.test'];
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /**
- * Three nodes behind a `fetch`, which promise no more than docs/http.md. A request goes on after its client has given it up, and
- * after UNKNOWN_OUTCOME. So its logs may be stored long after later requests. Use it with fake timers.
+ * Three nodes behind a `fetch`, which promise no more than docs/http.md. A request goes on after its client
+ * has given it up, and after UNKNOWN_OUTCOME. So its logs may be stored long after later requests. Use it
+ * with fake timers.
  */
 export class ModelCluster {
   readonly log: string[] = [];

@@ -12,7 +12,10 @@ const problem = (code: string) => JSON.stringify({ code, detail: 'no' });
 beforeEach(() => jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] }));
 afterEach(() => jest.useRealTimers());
 
-/** A client whose node gives these answers in turn, each after 10 ms, and then none. Each answer has a new since. */
+/**
+ * A client whose node gives these answers in turn, each after 10 ms, and then none. Each answer has a new
+ * since.
+ */
 function setUp(...answers: (readonly [status: number, text: string])[]) {
   const requests: { since: string | null; body: string }[] = [];
   let marks = 0;
@@ -164,7 +167,10 @@ describe('a failed appendMany', () => {
 });
 
 describe('the length of batches', () => {
-  /** Appends logs of 1 kB over a link with this rate for each request. Returns the lengths of the requests, in kB. */
+  /**
+   * Appends logs of 1 kB over a link with this rate for each request. Returns the lengths of the requests, in
+   * kB.
+   */
   async function lengthsAt(
     bytesPerMs: (request: number) => number,
     count: number,

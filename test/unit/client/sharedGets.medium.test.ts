@@ -13,7 +13,10 @@ interface Sent {
   readonly answer: (response?: Response) => void;
 }
 
-/** Nodes in which each key has a pair, with the key as its value. A test may hold their answers back, or replace them. */
+/**
+ * Nodes in which each key has a pair, with the key as its value. A test may hold their answers back, or
+ * replace them.
+ */
 class Nodes {
   readonly sent: Sent[] = [];
   readonly offering = new Set([A, B]);

@@ -7,7 +7,10 @@ import { entry, respond } from '../../support/fakes/FakeNode';
 afterEach(stopFakes);
 afterEach(() => jest.restoreAllMocks());
 
-/** Replaces the resolver: names that begin with `hangs` get no answer, and others are this machine. Returns the asked names. */
+/**
+ * Replaces the resolver: names that begin with `hangs` get no answer, and others are this machine. Returns
+ * the asked names.
+ */
 function replaceLookup(): string[] {
   const asked: string[] = [];
   const { lookup } = dns;

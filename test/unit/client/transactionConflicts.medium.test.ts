@@ -32,7 +32,9 @@ async function get(tx: Transaction, key: string): Promise<string> {
   return (await tx.kv().get(key))?.value ?? '';
 }
 
-/** In the first run, `a` and `b` swap their places after `a` was read. So each seems to be the other's parent. */
+/**
+ * In the first run, `a` and `b` swap their places after `a` was read. So each seems to be the other's parent.
+ */
 async function afterSwap<Result>(work: (tx: Transaction, run: number) => Promise<Result>, options = {}) {
   const { result } = await log.transaction(async (tx) => {
     await get(tx, 'a');
@@ -201,7 +203,9 @@ describe('the second attempt', () => {
 describe('a function whose key is written by its own client', () => {
   const charge = () => log.transaction(async (tx) => tx.kv().put('a', `${await get(tx, 'a')}-`));
 
-  /** Makes this many attempts with a conflict. Then it moves the clock to this time of the deadline of 60 s. */
+  /**
+   * Makes this many attempts with a conflict. Then it moves the clock to this time of the deadline of 60 s.
+   */
   async function afterConflicts(count: number, write: () => Promise<unknown>, laterMs = 59_000) {
     const [warn, run, disable] = [
       jest.spyOn(console, 'warn').mockReturnValue(),

@@ -20,7 +20,9 @@ type Work = (tx: Transaction, run: number) => unknown;
 
 let store: TransactionStore;
 let client: Transactions;
-/** Whether a first run waits for its turn, as that of a consumer's handler does. Most tests here need that. */
+/**
+ * Whether a first run waits for its turn, as that of a consumer's handler does. Most tests here need that.
+ */
 let isKnownWriter: boolean;
 beforeEach(async () => {
   jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });

@@ -25,9 +25,9 @@ const own = { key: 'own/a', value: '' };
 
 test.each<[string, (node: ServedNode) => unknown]>([
   ['a push', (node) => node.logApi.push('other', { value: '' })],
-  ['an ordered push', (node) => node.orderedApi?.sequence(false).push('other', { value: '' })],
-  ['a transaction', (node) => node.transactions?.transact({ logs: [own, other, own], conditions: [] })],
-  ['a get of a pair', (node) => node.pairs?.get('other')],
+  ['an ordered push', (node) => node.orderedApi.sequence(false).push('other', { value: '' })],
+  ['a transaction', (node) => node.transactions.transact({ logs: [own, other, own], conditions: [] })],
+  ['a get of a pair', (node) => node.pairs.get('other')],
 ])('%s with a key beyond the prefix throws at once', (_, call) => {
   expect(() => call(confined.node)).toThrow(expect.objectContaining(FORBIDDEN) as Error);
 });
@@ -48,8 +48,8 @@ test('the since, the role and the option of a sequence are those of the node at 
   const [logApi, orderedApi] = [{ since: 'early' }, { leads: false, sequence: jest.fn() }];
   const { node } = confinedContext({ node: { logApi, orderedApi } } as unknown as RouteContext, ['own/']);
   [logApi.since, orderedApi.leads] = ['late', true];
-  node.orderedApi?.sequence(true);
-  expect([node.logApi.since, node.orderedApi?.leads, orderedApi.sequence.mock.calls]).toEqual([
+  node.orderedApi.sequence(true);
+  expect([node.logApi.since, node.orderedApi.leads, orderedApi.sequence.mock.calls]).toEqual([
     'late',
     true,
     [[true]],

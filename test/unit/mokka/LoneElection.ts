@@ -8,7 +8,10 @@ const keys = [0, 1, 2].map(() => generateKeyPair());
 const [own, peer] = keys.map(({ publicKey }) => publicKey) as [string, string];
 const silent = (): void => undefined;
 
-/** Timers and the monotonic clock go on when the test says so alone. jest fakes its sandbox's clock, not Node's own. */
+/**
+ * Timers and the monotonic clock go on when the test says so alone. jest fakes its sandbox's clock, not
+ * Node's own.
+ */
 export function useFakeTime(): void {
   jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] });
   jest.spyOn(performance, 'now').mockImplementation(() => jest.now());

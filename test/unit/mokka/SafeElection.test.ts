@@ -10,7 +10,10 @@ import { LoneElection, useFakeTime, useRealTime, type SentPacket } from './LoneE
 beforeEach(useFakeTime);
 afterEach(useRealTime);
 
-/** How long after its start a member with a log asks for pre-votes, ms, when one with `lastPosition` asks it before. */
+/**
+ * How long after its start a member with a log asks for pre-votes, ms, when one with `lastPosition` asks it
+ * before.
+ */
 async function asksAfter(lastIndex: number): Promise<number> {
   const store = new MemoryLogStore();
   store.setMembership('voter');

@@ -6,8 +6,9 @@ import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { LoneElection, useFakeTime, useRealTime } from './LoneElection';
 
 /**
- * What a member that lies can do to an honest one's election: stop it, never crash it. Few runs, since each proof that
- * is checked and each election takes milliseconds of Mokka's arithmetic (docs/consensus.md, mokka 11).
+ * What a member that lies can do to an honest one's election: stop it, never crash it. Few runs, since each
+ * proof that is checked and each election takes milliseconds of Mokka's arithmetic (docs/consensus.md, mokka
+ * 11).
  */
 
 let node: LoneElection;

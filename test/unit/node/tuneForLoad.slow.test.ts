@@ -14,7 +14,10 @@ const COUNT_CALLS = `
   console.log(String(calls));
 `;
 
-/** Collects the whole heap, 40 MB, twice; V8 says after each how far the heap may grow: some MB beside its factor. */
+/**
+ * Collects the whole heap, 40 MB, twice; V8 says after each how far the heap may grow: some MB beside its
+ * factor.
+ */
 const COLLECT = `
   globalThis.kept = Array.from({ length: 500 }, () => new Array(10_000).fill({}));
   const { tuneForLoad } = require('./dist/node/tuneForLoad.js');
@@ -107,7 +110,10 @@ test('objects begin in the young generation, however long earlier ones have live
   expect(output(flags, KEEP_OBJECTS, 'tuned')).toBe('young\n');
 });
 
-/** Commits each number of logs in a window of its own. Prints the last flag for the young generation after each. */
+/**
+ * Commits each number of logs in a window of its own. Prints the last flag for the young generation after
+ * each.
+ */
 const WINDOWS = `
   let flag = 'none', endWindow;
   require('v8').setFlagsFromString = (each) => (flag = /growth-factor=(.)/.exec(each)?.[1] ?? flag);

@@ -1,6 +1,6 @@
 /**
- * A process with DurableLogStores, for tests. Arguments: what to do, directories, and for `calls` a file of JSON calls.
- * For each directory it prints one line of JSON: {"opened":true}, or the error that it met.
+ * A process with DurableLogStores, for tests. Arguments: what to do, directories, and for `calls` a file of
+ * JSON calls. For each directory it prints one line of JSON: {"opened":true}, or the error that it met.
  */
 import { readFileSync, writeSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -28,7 +28,10 @@ async function run(directory: string): Promise<void> {
   if (task !== 'hold') store.close();
 }
 
-/** Appends and commits, and says after each call how far the log and what is committed are, until the process is killed. */
+/**
+ * Appends and commits, and says after each call how far the log and what is committed are, until the process
+ * is killed.
+ */
 async function appendForEver(store: DurableLogStore): Promise<never> {
   for (let round = 1; ; round += 1) {
     const term = store.hardState.term + 1;
@@ -44,8 +47,8 @@ async function appendForEver(store: DurableLogStore): Promise<never> {
 }
 
 /**
- * Appends, and commits the earlier entries, until the disk is full. Then reports whether the store keeps refusing with
- * the same error.
+ * Appends, and commits the earlier entries, until the disk is full. Then reports whether the store keeps
+ * refusing with the same error.
  */
 function fill(store: DurableLogStore): void {
   const failures = new Set<unknown>();

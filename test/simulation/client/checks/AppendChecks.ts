@@ -6,19 +6,25 @@ import { TAGS, type CommittedLogs } from './CommittedLogs';
 /** After these errors an append may be stored. */
 export const DOUBTS: readonly string[] = ['UNKNOWN_OUTCOME', 'STALE_NONCE'];
 
-/** Without faults a log is sent at most this often. A client may take a slow node for a dead one, but only once. */
+/**
+ * Without faults a log is sent at most this often. A client may take a slow node for a dead one, but only
+ * once.
+ */
 export const SENDS_MAX = 2;
 
 /** The clients of a schedule have learnt how slow it is after this many repeated bodies. */
 const REPEATS_MAX = 10;
 
 /**
- * A cluster with slow disks is stalled after so many ms without a commit. A client cannot tell a stall from lost connections. So
- * it may send a body once more.
+ * A cluster with slow disks is stalled after so many ms without a commit. A client cannot tell a stall from
+ * lost connections. So it may send a body once more.
  */
 const STALL_MS = 3000;
 
-/** Each append is stored at most once, in its client's order, and never after a refusal. CommittedLogs finds a second copy. */
+/**
+ * Each append is stored at most once, in its client's order, and never after a refusal. CommittedLogs finds a
+ * second copy.
+ */
 export class AppendChecks {
   private tags = 0;
   private repeats = 0;

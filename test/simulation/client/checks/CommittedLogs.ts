@@ -54,7 +54,10 @@ export class CommittedLogs {
     return this.all.findLast((log) => log.key === key && log.index <= upTo)?.index ?? 0;
   }
 
-  /** Whether the log has had a state that passes a test, after the log with this index or a later one, and outside a transaction. */
+  /**
+   * Whether the log has had a state that passes a test, after the log with this index or a later one, and
+   * outside a transaction.
+   */
   hasHad(from: number, holds: (index: number) => boolean): boolean {
     for (let index = from; index <= this.last; index++)
       if ((this.logs[index - 1]?.runEnd ?? 0) === index && holds(index)) return true;

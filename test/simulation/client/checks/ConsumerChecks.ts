@@ -8,7 +8,10 @@ import type { CommittedLog } from './CommittedLogs';
 import { Generation, isDone, type Event } from './Generation';
 import type { InstanceChecks } from './InstanceChecks';
 
-/** One event in a call of the handler. It succeeds when it returns in time and, with `tx`, its writes are committed. */
+/**
+ * One event in a call of the handler. It succeeds when it returns in time and, with `tx`, its writes are
+ * committed.
+ */
 export interface Run {
   readonly event: Event;
   readonly instance: InstanceChecks;

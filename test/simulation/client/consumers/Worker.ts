@@ -112,7 +112,9 @@ export class Worker {
     };
   }
 
-  /** Replaces the results of some commits by errors. Such a commit is stored, refused, or still on its way. */
+  /**
+   * Replaces the results of some commits by errors. Such a commit is stored, refused, or still on its way.
+   */
   private doubtCommits(): void {
     const { client, process, random } = this.program;
     const commit = client.calls.commit.bind(client.calls);

@@ -20,7 +20,10 @@ const HOST = '0.0.0.0';
 
 const servers = new WeakMap<SimulatedProcess, SimulatedServer>();
 
-/** The shipped HTTP server of a simulated node. It never listens: it gets its connections and requests as events. */
+/**
+ * The shipped HTTP server of a simulated node. It never listens: it gets its connections and requests as
+ * events.
+ */
 export class SimulatedServer {
   private readonly server: HttpServer;
   private readonly events: EventEmitter;
@@ -75,8 +78,8 @@ export class SimulatedServer {
 }
 
 /**
- * Ends each answer in the event that makes it. HttpExchange keeps one list of due answers for a whole process. Simulated nodes
- * share that list, so a frozen one would hold back the answers of all.
+ * Ends each answer in the event that makes it. HttpExchange keeps one list of due answers for a whole
+ * process. Simulated nodes share that list, so a frozen one would hold back the answers of all.
  */
 export function endAnswersAtOnce(): Undo {
   return wrap(HttpExchange.prototype, 'answer', (answer, _, content) => {

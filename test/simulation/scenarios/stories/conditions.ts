@@ -3,8 +3,8 @@ import { Overthrow } from './overthrow';
 import type { Pushed, Scenario } from '../Scenario';
 
 /**
- * A leader that is cut off has appended what nobody else will ever hold. By where its log ends now, it must refuse no push:
- * the cluster's log does not end there.
+ * A leader that is cut off has appended what nobody else will ever hold. By where its log ends now, it must
+ * refuse no push: the cluster's log does not end there.
  */
 export function judgedByALostTail(scenario: Scenario): boolean {
   const leader = scenario.leader();
@@ -24,7 +24,10 @@ export function judgedByALostTail(scenario: Scenario): boolean {
   return leads;
 }
 
-/** A push behind a log that another leader has committed: the old one, whose log is shorter, must not say that it ends before. */
+/**
+ * A push behind a log that another leader has committed: the old one, whose log is shorter, must not say that
+ * it ends before.
+ */
 export function judgedByAnOldLeader(scenario: Scenario): boolean {
   scenario.push(0);
   scenario.expectEqualLogs();
@@ -47,7 +50,10 @@ export function judgedByAnOldLeader(scenario: Scenario): boolean {
 /** How many other pushes come between a push and its retry: more than are remembered. */
 const PUSHES_BETWEEN = 12;
 
-/** A push is committed and its answer lost. It is tried again elsewhere with the same `since`, when no leader remembers it. */
+/**
+ * A push is committed and its answer lost. It is tried again elsewhere with the same `since`, when no leader
+ * remembers it.
+ */
 export function retryWithSince(scenario: Scenario): boolean {
   const retry = lateRetry(scenario, () => undefined);
   return retry !== null && 'entry' in retry && retry.entry.index === 2;
@@ -59,8 +65,8 @@ export function retryAfterTrim(scenario: Scenario): boolean {
 }
 
 /**
- * A push is committed, trimmed and forgotten while its node is cut off. The node sends it again, and cannot know its outcome.
- * The caller repeats it at the same node, which knows that this call stores nothing.
+ * A push is committed, trimmed and forgotten while its node is cut off. The node sends it again, and cannot
+ * know its outcome. The caller repeats it at the same node, which knows that this call stores nothing.
  */
 export function resentAfterTrim(scenario: Scenario): boolean {
   const leader = scenario.leader();
@@ -77,7 +83,10 @@ export function resentAfterTrim(scenario: Scenario): boolean {
   return record.attempts.map(codeOf).join() === 'UNKNOWN_OUTCOME,STALE_NONCE';
 }
 
-/** A trimmed push is repeated at a leader that had lost its disk. That leader can find the first try only in its receipts. */
+/**
+ * A trimmed push is repeated at a leader that had lost its disk. That leader can find the first try only in
+ * its receipts.
+ */
 export function retryAtWipedLeader(scenario: Scenario): boolean {
   const named = { session: '00000000000000aa', nonce: 1 };
   const [leader, followers] = [scenario.leader(), scenario.followers()];
@@ -112,7 +121,10 @@ function lateRetry(scenario: Scenario, meanwhile: (leader: number) => void): Att
   return isCommitted ? (record.attempts[1] ?? null) : null;
 }
 
-/** Begins the log's second push at the first of these nodes, which gets nothing from the leader. It is retried at the others. */
+/**
+ * Begins the log's second push at the first of these nodes, which gets nothing from the leader. It is retried
+ * at the others.
+ */
 function beginUnansweredPush(scenario: Scenario, leader: number, nodes: readonly number[]): PushRecord {
   scenario.push(leader);
   scenario.expectEqualLogs();
@@ -125,7 +137,10 @@ function beginUnansweredPush(scenario: Scenario, leader: number, nodes: readonly
 /** More pushes than a node reads back, one a tick, from its start until it leads. */
 const PUSHES_TO_READ_BACK = 200;
 
-/** All nodes start again, and a push is tried again before the next leader has read back that it made an entry. */
+/**
+ * All nodes start again, and a push is tried again before the next leader has read back that it made an
+ * entry.
+ */
 export function retryAfterStart(scenario: Scenario): boolean {
   const leader = scenario.leader();
   scenario.push(leader);
@@ -142,7 +157,10 @@ export function retryAfterStart(scenario: Scenario): boolean {
   return remembersAll === false;
 }
 
-/** A conditional push ends without an answer, and is repeated when its condition holds. Then the first try's refusal arrives. */
+/**
+ * A conditional push ends without an answer, and is repeated when its condition holds. Then the first try's
+ * refusal arrives.
+ */
 export function lateRefusal(scenario: Scenario): boolean {
   const leader = scenario.leader();
   const [pusher = 0] = scenario.followers();
@@ -175,7 +193,10 @@ export function lateTry(scenario: Scenario): boolean {
   return scenario.logs.includes(record.value);
 }
 
-/** A follower finds a repeated push in its own log. The leader's answer arrives when another value with that name waits there. */
+/**
+ * A follower finds a repeated push in its own log. The leader's answer arrives when another value with that
+ * name waits there.
+ */
 export function lateAnswerAfterOwnLog(scenario: Scenario): boolean {
   const leader = scenario.leader();
   const [pusher = 0] = scenario.followers();
@@ -249,7 +270,10 @@ function expectRefused(scenario: Scenario, pushed: Pushed): void {
   expect(pushed).toMatchObject({ index: null, error: { code: 'NONCE_REUSED' } });
 }
 
-/** A push waits at a follower that has not carried out a trim. The leader refuses its retry as TRIMMED. Then that follower leads. */
+/**
+ * A push waits at a follower that has not carried out a trim. The leader refuses its retry as TRIMMED. Then
+ * that follower leads.
+ */
 export function refusedAsTrimmed(scenario: Scenario): boolean {
   return refusedBeforeLateLeader(scenario, () => undefined);
 }

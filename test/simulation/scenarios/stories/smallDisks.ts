@@ -32,8 +32,8 @@ export const SMALL_DISKS: ScenarioOptions = {
 };
 
 /**
- * Users fill disks of different sizes with pairs and logs, and then with deletes. The rule: every trim works, deletes work after
- * each, and the cluster gets out by these two alone. No node ends for a full disk.
+ * Users fill disks of different sizes with pairs and logs, and then with deletes. The rule: every trim works,
+ * deletes work after each, and the cluster gets out by these two alone. No node ends for a full disk.
  */
 export function getsOutOfFullDisks(scenario: Scenario): boolean {
   const users = new Users(scenario);
@@ -55,7 +55,10 @@ export function getsOutOfFullDisks(scenario: Scenario): boolean {
   return true;
 }
 
-/** Other files leave too little space for the copies of a file. The trim fails and stays cancelled, until pairs are deleted. */
+/**
+ * Other files leave too little space for the copies of a file. The trim fails and stays cancelled, until
+ * pairs are deleted.
+ */
 export function otherFilesFillDisks(scenario: Scenario): boolean {
   const users = new Users(scenario);
   for (const store of users.stores) store.sizeBytes = DISK_BYTES;
@@ -75,7 +78,10 @@ export function otherFilesFillDisks(scenario: Scenario): boolean {
   return true;
 }
 
-/** The disks are so small that all pairs are in the file that still grows. A delete of one is longer than its value. */
+/**
+ * The disks are so small that all pairs are in the file that still grows. A delete of one is longer than its
+ * value.
+ */
 export function oneGrowingFile(scenario: Scenario): boolean {
   const users = new Users(scenario);
   for (const store of users.stores)
@@ -120,7 +126,10 @@ class Users {
     checkDisks();
   }
 
-  /** Writes in bursts until STORE_FULL, and returns how many were stored. Deletes name no pair, so they free nothing. */
+  /**
+   * Writes in bursts until STORE_FULL, and returns how many were stored. Deletes name no pair, so they free
+   * nothing.
+   */
   write(countMax: number, kind: 'log' | 'put' | 'short put' | 'delete'): number {
     const { scenario, random } = this;
     const begin = (node: number): Pushed => {
@@ -183,7 +192,10 @@ class Users {
     scenario.wait(SETTLED_AFTER);
   }
 
-  /** Two members begin again at a floor inside a file, so that their files end elsewhere than those of the third. */
+  /**
+   * Two members begin again at a floor inside a file, so that their files end elsewhere than those of the
+   * third.
+   */
   shiftFiles(): void {
     const { scenario } = this;
     scenario.trim(scenario.leader(), this.random.between(3, 20));

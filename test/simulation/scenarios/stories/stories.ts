@@ -85,7 +85,10 @@ interface NamedStory extends ScenarioOptions {
   readonly play: (scenario: Scenario) => boolean;
 }
 
-/** Links that are made at once, so that who comes back with an empty disk is met while the old leader still leads. */
+/**
+ * Links that are made at once, so that who comes back with an empty disk is met while the old leader still
+ * leads.
+ */
 const QUICK_LINKS: NetworkSettings = { ...QUIET_NETWORK, connectMax: 10_000, reorders: true };
 
 const stories = {

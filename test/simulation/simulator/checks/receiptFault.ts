@@ -3,8 +3,8 @@ import { toError } from '../../../../src/shared/errors';
 import type { SimulatedProcess } from '../SimulatedProcess';
 
 /**
- * After a trim, the receipts are those of the committed entries up to the floor, without a gap. Each remembered
- * push has an entry or a receipt.
+ * After a trim, the receipts are those of the committed entries up to the floor, without a gap. Each
+ * remembered push has an entry or a receipt.
  */
 export function receiptFault(
   { node, mokka, disk }: SimulatedProcess,

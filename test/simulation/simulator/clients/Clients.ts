@@ -16,7 +16,10 @@ export interface PushPlan {
   readonly named: { readonly session: string; readonly nonce?: number } | null;
   /** Whether a named push brings what `logApi.since` was on its first node. */
   readonly bringsSince?: boolean;
-  /** It is to be appended only behind the last log that clients know, or one that is so many further on; null, or left out: anywhere. */
+  /**
+   * It is to be appended only behind the last log that clients know, or one that is so many further on; null,
+   * or left out: anywhere.
+   */
   readonly behind?: number | null;
   /** Whether that is the last log of its key, and not of all. */
   readonly behindKey?: boolean;
@@ -40,8 +43,8 @@ export interface SequencePlan extends Pick<PushPlan, 'nodes' | 'deadline' | 'pat
 }
 
 /**
- * A push in flight, with what its first node gave for its `since`, and since when each process has tried it: a second try
- * at the same one joins the first, and gets its answer.
+ * A push in flight, with what its first node gave for its `since`, and since when each process has tried it:
+ * a second try at the same one joins the first, and gets its answer.
  */
 type BegunPush = PushPlan & { since: string | null; readonly triedSince: Map<SimulatedProcess, Invoked> };
 
@@ -124,7 +127,10 @@ export class Clients {
     return record;
   }
 
-  /** A client that does not know any more that one of its pushes was acknowledged makes it again, however long after that. */
+  /**
+   * A client that does not know any more that one of its pushes was acknowledged makes it again, however long
+   * after that.
+   */
   repeat(node: number, draw: number): void {
     const repeated = this.named[draw % this.named.length];
     if (repeated === undefined) return;

@@ -43,7 +43,10 @@ export class ListClients {
     });
   }
 
-  /** Asks for the logs of a key from an index on. No key of a schedule begins with another, so it may be given as a prefix. */
+  /**
+   * Asks for the logs of a key from an index on. No key of a schedule begins with another, so it may be given
+   * as a prefix.
+   */
   first(node: number, key: string, limit: number, from: number, asPrefix: boolean): void {
     const what = `${limit} logs of ${key}${asPrefix ? '…' : ''} from ${from} on`;
     this.ask(node, { what, key, before: null }, async (mokka) => {

@@ -54,7 +54,7 @@ export class Holders {
       else cluster.violated(`${what} fails: ${message}`);
     };
     trace('begins');
-    process.handle(() => void process.mokka.served.renewals?.renew({ pairs: [held] }).then(answered, failed));
+    process.handle(() => void process.mokka.served.renewals.renew({ pairs: [held] }).then(answered, failed));
   }
 
   /** Whether no committed log has replaced or deleted it. */

@@ -48,7 +48,7 @@ export class Operators {
     this.asked.push(process);
     const answered = (): void => void this.asked.splice(this.asked.indexOf(process), 1);
     process.handle(() => {
-      void process.mokka.served.memberApi?.changeMembers(change).then(
+      void process.mokka.served.memberApi.changeMembers(change).then(
         () =>
           process.answer((at) => {
             answered();
@@ -68,7 +68,9 @@ export class Operators {
     });
   }
 
-  /** The change that somebody wishes for, given the members that the cluster has; null: it is not possible. */
+  /**
+   * The change that somebody wishes for, given the members that the cluster has; null: it is not possible.
+   */
   changeOf({ type, draw }: Wish): MemberChange | null {
     const { cluster } = this;
     const members = this.members;

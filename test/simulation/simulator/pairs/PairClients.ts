@@ -1,4 +1,4 @@
-import type { CommittedRange, PairPageOptions, PairReader } from '../../../../src/api';
+import type { CommittedRange, PairPageOptions } from '../../../../src/api';
 import type { Entry } from '../../../../src/entry/Entry';
 import { RequestError, toError, TrimmedError } from '../../../../src/shared/errors';
 import type { History } from '../../../support/history/History';
@@ -30,14 +30,14 @@ export class PairClients {
 
   get(node: number, key: string): BegunRead {
     return this.ask(node, `a get of ${key}`, async (mokka) => {
-      const pair = await pairsOf(mokka).get(key);
+      const pair = await mokka.served.pairs.get(key);
       return { selection: { key }, pairs: pair === null ? [] : [pair] };
     });
   }
 
   page(node: number, selection: PairPageOptions = {}): BegunRead {
     return this.ask(node, `a page of pairs ${JSON.stringify(selection)}`, async (mokka) => {
-      const { pairs, next, index } = await pairsOf(mokka).page(selection);
+      const { pairs, next, index } = await mokka.served.pairs.page(selection);
       if (next !== null && next !== pairs.at(-1)?.key) throw new Error(`it goes on after ${next}`);
       return { selection, pairs, index, hasMore: next !== null };
     });
@@ -89,11 +89,6 @@ export class PairClients {
     process.handle(() => void read(process.mokka).then(answered, failed));
     return begun;
   }
-}
-
-function pairsOf({ served: { pairs } }: SimulatedMokka): PairReader {
-  if (pairs === undefined) throw new Error('the node has no pairs');
-  return pairs;
 }
 
 /** Null if the log is empty, or a trim overtakes the backup. */

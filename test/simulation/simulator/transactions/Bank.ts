@@ -42,7 +42,9 @@ interface Sent {
   readonly onRefused: () => void;
 }
 
-/** Clients that move money between accounts, each move with an event. All accounts together never have any. */
+/**
+ * Clients that move money between accounts, each move with an event. All accounts together never have any.
+ */
 export class Bank implements BankHistory {
   readonly moves: MoveRecord[] = [];
   readonly audits: AuditRecord[] = [];
@@ -193,7 +195,6 @@ export class Bank implements BankHistory {
     if (process?.knowsTransactions !== true) return;
     const { mokka } = process;
     const { pairs, transactions } = mokka.served;
-    if (pairs === undefined || transactions === undefined) throw new Error('the node has no transactions');
     const trace = (words: () => string): void =>
       cluster.trace.add(cluster.now, 'list', node, 0, () => `${what} on node ${node} ${words()}`);
     const answered = (result: Result): void =>

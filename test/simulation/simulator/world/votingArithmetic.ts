@@ -5,9 +5,10 @@ import * as cryptoUtils from 'mokka/dist/consensus/utils/cryptoUtils';
 const ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
 /**
- * Puts cheap arithmetic in the place of Mokka's: a point of the curve is written as its own discrete logarithm, so
- * that sums and products are those of numbers. The algebra, and so which votes and proofs hold, stays the same; an
- * election takes 0.1 ms instead of 15 to 180 (docs/consensus.md, mokka 11). A share of the schedules runs with Mokka's own.
+ * Puts cheap arithmetic in the place of Mokka's: a point of the curve is written as its own discrete
+ * logarithm, so that sums and products are those of numbers. The algebra, and so which votes and proofs hold,
+ * stays the same; an election takes 0.1 ms instead of 15 to 180 (docs/consensus.md, mokka 11). A share of the
+ * schedules runs with Mokka's own.
  *
  * @param votingKeys the private voting key of each public key.
  * @returns what puts Mokka's own back.

@@ -13,8 +13,8 @@ export class Recorder {
   slowestAnswerMs = 0;
 
   /**
-   * @param padding added to each value on its way to a node and taken off what the node shows, so that a history of
-   * large values stays small. What a node shows without it is recorded as it is, and so found.
+   * @param padding added to each value on its way to a node and taken off what the node shows, so that a
+   * history of large values stays small. What a node shows without it is recorded as it is, and so found.
    */
   constructor(private readonly padding = '') {}
 

@@ -128,7 +128,9 @@ class TestedInstance<Value> {
   }
 }
 
-/** A real node in memory for each test of the file. Time is fake and pauses are seeded, so each run is alike. */
+/**
+ * A real node in memory for each test of the file. Time is fake and pauses are seeded, so each run is alike.
+ */
 export class TestedNode {
   /** The lines of `console.warn`. */
   warnings: string[] = [];

@@ -34,7 +34,9 @@ export function partsWith(unfinished: number[], options: Partial<Settings> = {})
   };
 }
 
-/** Gives each test of the file a fake clock that begins at 0. `Math.random` returns 0, so no pause is spread. */
+/**
+ * Gives each test of the file a fake clock that begins at 0. `Math.random` returns 0, so no pause is spread.
+ */
 export function useFakeTime(): void {
   beforeEach(() => {
     jest.useFakeTimers();

@@ -25,7 +25,10 @@ interface CurvePoint {
 
 const PROPERTY_SEED = 20_240_607;
 
-/** Of all seeds 0, 1, 2, …: the first whose voting point has an X, or whose voting key has a value, of 31 bytes. */
+/**
+ * Of all seeds 0, 1, 2, …: the first whose voting point has an X, or whose voting key has a value, of 31
+ * bytes.
+ */
 const SEED_WITH_SHORT_X = 212;
 const SEED_WITH_SHORT_VOTING_KEY = 14;
 

@@ -28,7 +28,9 @@ function stage(log: LocalLog, value = 'value'): Entry {
   return log.stage(1, 0, { id, payload: encodePayload({ id, key: 'key', value }) });
 }
 
-/** A leader's log with an empty entry and logs behind it, saved up to `count`, of which some are committed. */
+/**
+ * A leader's log with an empty entry and logs behind it, saved up to `count`, of which some are committed.
+ */
 function filled(count: number, committed: number, store = votingStore()): LocalLog {
   const log = open(store);
   log.stage(1, 0, null);
@@ -96,7 +98,10 @@ function trimBehind(previous: Entry, floor: LogPoint): Entry {
   return buildEntry(header, encodeTrim({ floor, identity: IDENTITY }), previous, undefined, EntryKind.Trim);
 }
 
-/** A log of which nothing is left up to 5: 6 to 9 are logs, the rest of another cluster's log, and no identity is known. */
+/**
+ * A log of which nothing is left up to 5: 6 to 9 are logs, the rest of another cluster's log, and no identity
+ * is known.
+ */
 const other = buildLog(logs(9));
 function begun(): MemoryLogStore {
   const store = votingStore();

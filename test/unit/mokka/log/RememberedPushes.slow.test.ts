@@ -79,7 +79,8 @@ describe.each([8, 19])('a window of %i', (WINDOW) => {
         const naive = new NaivePushes(WINDOW);
         for (const each of steps) {
           if ('cut' in each) {
-            // A window that was full and cut does not reach back again: only its end is cut here, and filled again.
+            // A window that was full and cut does not reach back again: only its end is cut here, and filled
+            // again.
             const kept = Math.max(0, naive.entries.length - each.cut);
             const refilled = naive.entries.slice(kept).map(() => null);
             pushes.truncateFrom(kept + 1);

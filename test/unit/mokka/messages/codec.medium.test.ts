@@ -223,7 +223,9 @@ const ID = '00000000000000aa';
 const emptyEntry = (index: number, term: number): Buffer =>
   encodeEntries([buildEntry({ index, term, logNumber: 0, createdAt: 0 }, null, null)]);
 
-/** The bytes of one forwarded push, with its `since`, the length of its payload and its conditions as given. */
+/**
+ * The bytes of one forwarded push, with its `since`, the length of its payload and its conditions as given.
+ */
 const pushBytes = (
   since: number,
   length: number,

@@ -33,7 +33,10 @@ function setSpace(bus: PairBus, names: string, space: Partial<Space>, room: Room
   }
 }
 
-/** Trims all, until a trim that waits for space has failed. Returns the bytes that its repeat reports as missing. */
+/**
+ * Trims all, until a trim that waits for space has failed. Returns the bytes that its repeat reports as
+ * missing.
+ */
 function missingOfTrim(bus: PairBus, floorIndex = 26) {
   bus.leader('a').proposeTrim(floorIndex);
   bus.run();

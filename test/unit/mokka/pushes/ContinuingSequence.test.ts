@@ -13,7 +13,10 @@ import { ContinuingSequence } from '../../../../src/mokka/pushes/ContinuingSeque
 const CONFLICT = new ConditionFailedError(5, 'no');
 const BUSY = new RequestError('BUSY', 'no');
 
-/** Pushes that end when the test says so. A try is named by its value, and the number of its sequence or `alone`. */
+/**
+ * Pushes that end when the test says so. A try is named by its value, and the number of its sequence or
+ * `alone`.
+ */
 function begun() {
   const tries = new Map<string, (error: Error | null) => void>();
   const apiOf = (name: string): PushApi & TransactionApi => ({

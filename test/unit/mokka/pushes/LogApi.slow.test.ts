@@ -74,9 +74,9 @@ test('a push with a session and no nonce is the node’s own, and its answer has
   });
 });
 
-// Simulator, seed 600025387: a leader that could not commit refused a push again and again, since it had forgotten
-// too much; each time `since` rose by one, above what was committed. The next leader appended the push below it, and
-// the one after that, which had forgotten this too, appended it again.
+// Simulator, seed 600025387: a leader that could not commit refused a push again and again, since it had
+// forgotten too much; each time `since` rose by one, above what was committed. The next leader appended the
+// push below it, and the one after that, which had forgotten this too, appended it again.
 test('a push that is refused as stale raises its since only to the leader’s commitIndex', () => {
   const { api, sent, pass } = follower();
   void api.push('key', { value: 'value', nonce: 7 }).catch(() => undefined);

@@ -21,7 +21,9 @@ function pushOf(nonce: number, valueBytes = 1): ForwardedPush {
   };
 }
 
-/** An intake, the own pushes that wait, and the names of what it has proposed in the room that the log has. */
+/**
+ * An intake, the own pushes that wait, and the names of what it has proposed in the room that the log has.
+ */
 function intakeWith(own: number[] = []): {
   intake: PushIntake;
   proposed: string[];

@@ -6,8 +6,8 @@ import { runs } from '../../../support/runs';
 import { votersOf } from './votersOf';
 
 /**
- * Two histories: a, b and c share some entries, then a commits with b what c does not hold. b goes back to what it shared
- * with c, as when an old copy of its directory is put back, and c leads it in a later term.
+ * Two histories: a, b and c share some entries, then a commits with b what c does not hold. b goes back to
+ * what it shared with c, as when an old copy of its directory is put back, and c leads it in a later term.
  */
 function twoHistories(shared: number, lost: number, later: number, sameTerm = false): LogBus {
   const bus = new LogBus(['a', 'b', 'c']);

@@ -33,7 +33,10 @@ class LateStore extends MemoryLogStore {
   }
 }
 
-/** Three nodes, of which a leads term 1, has committed an entry, and some have disks that are late from then on. */
+/**
+ * Three nodes, of which a leads term 1, has committed an entry, and some have disks that are late from then
+ * on.
+ */
 function clusterOf(...late: readonly string[]): { bus: LogBus; stores: Map<string, LateStore> } {
   const bus = new LogBus(['a', 'b', 'c']);
   const stores = new Map(bus.names.map((name) => [name, new LateStore()]));

@@ -11,14 +11,19 @@ import { LogBus, run, SESSION } from './LogBus';
 import { runs } from '../../../support/runs';
 import { votersOf } from './votersOf';
 
-/** What a member that lies, or whose key was stolen, can do to an honest one: never break its own invariants. */
+/**
+ * What a member that lies, or whose key was stolen, can do to an honest one: never break its own invariants.
+ */
 
 /** A message as it arrives: what breaks its format never does. */
 function arrived<Message extends LogMessage>(message: Message): Message {
   return decodeLogMessage(encodeLogMessage(message, PROTOCOL_VERSION), PROTOCOL_VERSION) as Message;
 }
 
-/** Runs what a peer's message leads to; returns whether the peer was blamed. Anything else is the node's own fault. */
+/**
+ * Runs what a peer's message leads to; returns whether the peer was blamed. Anything else is the node's own
+ * fault.
+ */
 function blames(work: () => void): boolean {
   try {
     work();

@@ -70,7 +70,10 @@ describe('a follower whose readers all have filters', () => {
 });
 
 describe('a leader with the filters of a follower', () => {
-  /** Whether the follower counts as one with readers, when logs of these keys are staged this long after its report. */
+  /**
+   * Whether the follower counts as one with readers, when logs of these keys are staged this long after its
+   * report.
+   */
   function hasReaders(keys: readonly string[], afterMs = 0): boolean {
     const bus = new LogBus(['a', 'b', 'c']);
     bus.elect('a', 1);

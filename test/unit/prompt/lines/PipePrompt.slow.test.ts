@@ -71,7 +71,9 @@ class Pipe {
   }
 }
 
-/** Enough turns of the event loop for everything that can happen to have happened: nothing here uses timers. */
+/**
+ * Enough turns of the event loop for everything that can happen to have happened: nothing here uses timers.
+ */
 async function settle(): Promise<void> {
   for (let count = 0; count < 50; count++) await turn();
 }

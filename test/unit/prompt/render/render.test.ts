@@ -187,7 +187,10 @@ test.each([
   expect(widthOf(text)).toBe(columns);
 });
 
-/** readline uses ICU, which has Unicode's own table. The cursor's column after a text is the width of that text. */
+/**
+ * readline uses ICU, which has Unicode's own table. The cursor's column after a text is the width of that
+ * text.
+ */
 function columnsOfIcu(): { columns: (text: string) => number; close: () => void } {
   const output = Object.assign(new PassThrough(), { columns: 1000 });
   const readline = createInterface({ input: new PassThrough(), output, terminal: true, prompt: '' });

@@ -1,6 +1,8 @@
 import { PassThrough } from 'node:stream';
 
-/** A terminal's output, and what a person then sees: as far as node:readline and this project use terminals. */
+/**
+ * A terminal's output, and what a person then sees: as far as node:readline and this project use terminals.
+ */
 export class Screen extends PassThrough {
   /** All that was written. */
   written = '';

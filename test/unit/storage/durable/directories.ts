@@ -55,8 +55,9 @@ export function openSmall(disk: SteppedDisk, limits = SMALL): DurableLogStore {
 }
 
 /**
- * A voter's directory with small files and 100 entries, of which 99 are committed: two closed segments and an open one,
- * and what follows on them in the journal's files, of which the latest and the one before it are needed.
+ * A voter's directory with small files and 100 entries, of which 99 are committed: two closed segments and an
+ * open one, and what follows on them in the journal's files, of which the latest and the one before it are
+ * needed.
  */
 export function smallDirectory(): string {
   const base = join(home, 'small');

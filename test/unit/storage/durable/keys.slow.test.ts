@@ -18,7 +18,10 @@ const LIMITS = {
 };
 const COUNT = 5000;
 
-/** A directory with a log of each of so many keys, which all are committed: closed segments, an open one, a tail. */
+/**
+ * A directory with a log of each of so many keys, which all are committed: closed segments, an open one, a
+ * tail.
+ */
 function filled(count: number): string {
   const directory = newDirectory();
   mkdirSync(directory);

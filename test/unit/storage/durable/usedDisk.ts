@@ -14,7 +14,9 @@ export const LIMITS = {
   ...SMALL_STEPS,
 };
 
-/** All that the store on this disk answers; null if its data is refused as damaged, with the name of a file. */
+/**
+ * All that the store on this disk answers; null if its data is refused as damaged, with the name of a file.
+ */
 export function answersOf(disk: CrashingDisk): string | null {
   try {
     return answersOn(disk, LIMITS);
@@ -26,8 +28,9 @@ export function answersOf(disk: CrashingDisk): string | null {
 }
 
 /**
- * The disk of a voter's store that was closed after many calls, and after `lastCall`. It has closed segments, an open one,
- * and journals in use and used up. Some entries were trimmed, some were replaced, and some are not committed.
+ * The disk of a voter's store that was closed after many calls, and after `lastCall`. It has closed segments,
+ * an open one, and journals in use and used up. Some entries were trimmed, some were replaced, and some are
+ * not committed.
  *
  * @param moments takes a copy of the disk after each call
  */

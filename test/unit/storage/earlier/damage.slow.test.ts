@@ -42,7 +42,8 @@ test.each([
     const whole = headOf(disk);
     const journal = disk.bytesOf('journal');
     const lastAt = lastRecordAt(journal);
-    // Damage to the last record looks as if a crash had torn it. These formats cannot distinguish the two, and leave it out.
+    // Damage to the last record looks as if a crash had torn it. These formats cannot distinguish the two,
+    // and leave it out.
     const torn = disk.copy();
     torn.bytesOf('journal').fill(0, lastAt);
     const withoutLast = headOf(torn);

@@ -1,7 +1,7 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { FileError, StartError } from '../../../../src/shared/errors';
-import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
+import { restoreBackup } from '../../../../src/backup/restoreBackup';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { verifyStore } from '../../../../src/storage/durable/verifyStore';
 import { convertEarlier } from '../../../../src/storage/earlier/convertEarlier';

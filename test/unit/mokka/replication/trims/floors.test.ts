@@ -48,7 +48,9 @@ class Follower {
     this.log.follow(3, 'leader');
   }
 
-  /** The leader's entries `from` to `to`; where its floor is right before them it says so. Returns the answer. */
+  /**
+   * The leader's entries `from` to `to`; where its floor is right before them it says so. Returns the answer.
+   */
   append(entries: readonly Entry[], from: number, to: number, isFloor = false): Partial<LogMessage> {
     const previous = point(entries, from - 1);
     const message = {

@@ -11,8 +11,8 @@ import { openOn, SMALL_STEPS } from '../../../../support/storage/openOn';
 import { CrashingDisk, type Draw } from '../../../../support/storage/CrashingDisk';
 
 /**
- * Crashes of the machine at every write and during syncs beside the thread, with any of the sectors that were not synced (Raft,
- * figure 2: what is durable).
+ * Crashes of the machine at every write and during syncs beside the thread, with any of the sectors that were
+ * not synced (Raft, figure 2: what is durable).
  */
 
 /** So small that a run goes through many generations and segments. */
@@ -127,7 +127,10 @@ class Seen {
   trims = 0;
 }
 
-/** A store that goes through steps. It throws where acknowledged data are lost, or the order of writes or reports is wrong. */
+/**
+ * A store that goes through steps. It throws where acknowledged data are lost, or the order of writes or
+ * reports is wrong.
+ */
 class Run {
   private store: DurableLogStore;
   private model: Model;

@@ -22,7 +22,9 @@ function systemError(code: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`${code}: simulated`), { code });
 }
 
-/** Refuses what `mayDo` refuses: it is called for each write, sync and change of names, with the bytes needed. */
+/**
+ * Refuses what `mayDo` refuses: it is called for each write, sync and change of names, with the bytes needed.
+ */
 class FailingDisk implements StoreDisk {
   private later: (() => void)[] = [];
 
@@ -150,7 +152,9 @@ function endInTime(disk: FailingDisk, store: DurableLogStore): void {
   store.close();
 }
 
-/** Runs a store, with restarts. Reports the acknowledged state after each call, and returns the thrown error. */
+/**
+ * Runs a store, with restarts. Reports the acknowledged state after each call, and returns the thrown error.
+ */
 function live(disk: FailingDisk, acknowledged: Acknowledged): unknown {
   let store: DurableLogStore | null = null;
   try {
@@ -185,7 +189,10 @@ function live(disk: FailingDisk, acknowledged: Acknowledged): unknown {
   }
 }
 
-/** A life on a disk of which this fails, and then a start on the disk when it works again: all that was acknowledged is there. */
+/**
+ * A life on a disk of which this fails, and then a start on the disk when it works again: all that was
+ * acknowledged is there.
+ */
 function expectAll(mayDo: (bytes: number) => NodeJS.ErrnoException | null): unknown {
   const disk = new CrashingDisk();
   const acknowledged: Acknowledged = { membership: 'none', term: 0, log: [], committed: 0 };
@@ -214,7 +221,10 @@ function expectAll(mayDo: (bytes: number) => NodeJS.ErrnoException | null): unkn
   return thrown;
 }
 
-/** A write that fails after the store is open is STORE_FAILED by the store; one before is made so by who opens it. */
+/**
+ * A write that fails after the store is open is STORE_FAILED by the store; one before is made so by who opens
+ * it.
+ */
 function isReported(thrown: unknown, code: string): boolean {
   if (thrown instanceof StartError) return thrown.code === 'STORE_FAILED' && thrown.message.includes(code);
   return (thrown as NodeJS.ErrnoException).code === code;

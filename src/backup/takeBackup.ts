@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { InvariantError, MalformedEntryError, RequestError } from '../../shared/errors';
-import { entryHashHex, EntryKind, entryTrim, type Entry } from '../../entry/Entry';
-import type { LogPoint } from '../../entry/LogPoint';
-import { BACKUP_TRIES_MAX } from '../../limits';
-import { PairCheck, type CheckedPairs } from '../PairCheck';
-import { chainFault } from '../storeRules';
+import { InvariantError, MalformedEntryError, RequestError } from '../shared/errors';
+import { entryHashHex, EntryKind, entryTrim, type Entry } from '../entry/Entry';
+import type { LogPoint } from '../entry/LogPoint';
+import { BACKUP_TRIES_MAX } from '../limits';
+import { PairCheck, type CheckedPairs } from '../storage/PairCheck';
+import { chainFault } from '../storage/storeRules';
 import { lastIndexOf, lastLogOf, type BackupHead } from './BackupHead';
 import type { BackupSource, OnProgress, PageRequest } from './BackupSource';
 import { BackupWriter } from './BackupWriter';

@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { BACKUP_LEFTOVER_MS } from '../../limits';
-import { errorOf } from '../../system/systemErrors';
-import { DIRECTORY_MODE } from '../directory/durableFile';
+import { BACKUP_LEFTOVER_MS } from '../limits';
+import { errorOf } from '../system/systemErrors';
+import { DIRECTORY_MODE } from '../storage/directory/durableFile';
 
 const PARTIAL_NAME = /^partial-[0-9a-f]{16}$/;
 

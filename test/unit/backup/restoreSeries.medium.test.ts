@@ -12,23 +12,23 @@ import fs, {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { readConfig } from '../../../../src/config/ClusterConfig';
-import { buildEntry, entryHashHex } from '../../../../src/entry/Entry';
-import { GENESIS_HASH } from '../../../../src/entry/LogPoint';
-import { encodePayload } from '../../../../src/entry/payload';
-import { Receipts } from '../../../../src/entry/Receipts';
-import { VALUE_BYTES_MAX } from '../../../../src/limits';
-import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
-import { allSeries } from '../../../../src/storage/backup/Series';
-import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { openStore } from '../../../../src/storage/durable/openStore';
-import { SEGMENT_BYTES } from '../../../../src/storage/StoreLimits';
-import { runInProcess } from '../../../support/processes/runInProcess';
-import { pointOf } from '../../../support/storage/backupFixture';
-import { GrowingLog, timeAt } from '../../../support/storage/GrowingLog';
-import { empty, logs, runSpecs } from '../../../support/storage/logFixture';
-import { OWNER } from '../../../support/storage/owner';
-import { temporaryFolder } from '../../../support/temporaryFolder';
+import { readConfig } from '../../../src/config/ClusterConfig';
+import { buildEntry, entryHashHex } from '../../../src/entry/Entry';
+import { GENESIS_HASH } from '../../../src/entry/LogPoint';
+import { encodePayload } from '../../../src/entry/payload';
+import { Receipts } from '../../../src/entry/Receipts';
+import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { restoreBackup } from '../../../src/backup/restoreBackup';
+import { allSeries } from '../../../src/backup/Series';
+import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
+import { openStore } from '../../../src/storage/durable/openStore';
+import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
+import { runInProcess } from '../../support/processes/runInProcess';
+import { pointOf } from '../../support/storage/backupFixture';
+import { GrowingLog, timeAt } from '../../support/storage/GrowingLog';
+import { empty, logs, runSpecs } from '../../support/storage/logFixture';
+import { OWNER } from '../../support/storage/owner';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** `restore` and `verify` of series. `end` and `floor` are Raft's indexes. */
 

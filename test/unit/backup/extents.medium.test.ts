@@ -1,13 +1,13 @@
 import { readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import { readExtent, type EntryExtent } from '../../../../src/entry/EntryExtent';
-import { decodeEntries, encodeEntries } from '../../../../src/entry/entryFrames';
-import { BuildingDisk } from '../../../../src/storage/backup/BuildingDisk';
-import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { STORE_LIMITS } from '../../../../src/storage/StoreLimits';
-import { buildLog, logs } from '../../../support/storage/logFixture';
-import { openOn } from '../../../support/storage/openOn';
-import { temporaryFolder } from '../../../support/temporaryFolder';
+import { readExtent, type EntryExtent } from '../../../src/entry/EntryExtent';
+import { decodeEntries, encodeEntries } from '../../../src/entry/entryFrames';
+import { BuildingDisk } from '../../../src/backup/BuildingDisk';
+import type { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
+import { STORE_LIMITS } from '../../../src/storage/StoreLimits';
+import { buildLog, logs } from '../../support/storage/logFixture';
+import { openOn } from '../../support/storage/openOn';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** A backup falls back to slower reads if an extent is wrong, so its result would not show such a fault. */
 

@@ -10,14 +10,14 @@ import {
   rmSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { FileError, invariant, toError } from '../../shared/errors';
-import { BACKUP_ROOM_BYTES_MIN, BACKUP_SYNC_BYTES } from '../../limits';
-import { FILE_MODE, writeWhole } from '../directory/durableFile';
-import { syncDirectory } from '../../system/files';
-import { entryHash, type Entry } from '../../entry/Entry';
-import { endsRun } from '../../entry/run';
+import { FileError, invariant, toError } from '../shared/errors';
+import { BACKUP_ROOM_BYTES_MIN, BACKUP_SYNC_BYTES } from '../limits';
+import { FILE_MODE, writeWhole } from '../storage/directory/durableFile';
+import { syncDirectory } from '../system/files';
+import { entryHash, type Entry } from '../entry/Entry';
+import { endsRun } from '../entry/run';
 import { encodeHead, lastIndexOf, type BackupHead } from './BackupHead';
-import { encodeEntries } from '../../entry/entryFrames';
+import { encodeEntries } from '../entry/entryFrames';
 
 /**
  * Writes a backup file. Its name is OUT.partial until it is complete and on disk, then OUT. It overwrites

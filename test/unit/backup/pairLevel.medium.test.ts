@@ -1,19 +1,19 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { backupOutput } from '../../../../src/cli/backups/backupOutput';
-import { buildEntry, EntryKind, type Entry } from '../../../../src/entry/Entry';
-import { encodePayload } from '../../../../src/entry/payload';
-import { encodeTrim } from '../../../../src/entry/trim';
-import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
-import { takeBackup } from '../../../../src/storage/backup/takeBackup';
-import { DirectoryDisk } from '../../../../src/storage/directory/DirectoryDisk';
-import { MarkerFile } from '../../../../src/storage/directory/MarkerFile';
-import { PAIRS_LEVEL } from '../../../../src/storage/LogStore';
-import { headOf, IDENTITY, pointOf, sourceOf } from '../../../support/storage/backupFixture';
-import { buildLog, empty, logs } from '../../../support/storage/logFixture';
-import { OWNER } from '../../../support/storage/owner';
-import { temporaryFolder } from '../../../support/temporaryFolder';
-import { runInProcess } from '../../../support/processes/runInProcess';
+import { backupOutput } from '../../../src/cli/backups/backupOutput';
+import { buildEntry, EntryKind, type Entry } from '../../../src/entry/Entry';
+import { encodePayload } from '../../../src/entry/payload';
+import { encodeTrim } from '../../../src/entry/trim';
+import { restoreBackup } from '../../../src/backup/restoreBackup';
+import { takeBackup } from '../../../src/backup/takeBackup';
+import { DirectoryDisk } from '../../../src/storage/directory/DirectoryDisk';
+import { MarkerFile } from '../../../src/storage/directory/MarkerFile';
+import { PAIRS_LEVEL } from '../../../src/storage/LogStore';
+import { headOf, IDENTITY, pointOf, sourceOf } from '../../support/storage/backupFixture';
+import { buildLog, empty, logs } from '../../support/storage/logFixture';
+import { OWNER } from '../../support/storage/owner';
+import { temporaryFolder } from '../../support/temporaryFolder';
+import { runInProcess } from '../../support/processes/runInProcess';
 
 /** The level and the warnings of a backup whose trim may have removed puts. */
 

@@ -2,35 +2,23 @@ import * as fc from 'fast-check';
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import {
-  BACKUP_FORMAT,
-  CHECKSUM_BYTES,
-  HEAD_BYTES,
-  encodeHead,
-} from '../../../../src/storage/backup/BackupHead';
-import { encodeEntries, LENGTH_BYTES } from '../../../../src/entry/entryFrames';
-import { takeBackup } from '../../../../src/storage/backup/takeBackup';
-import { FileError, TrimmedError } from '../../../../src/shared/errors';
+import { BACKUP_FORMAT, CHECKSUM_BYTES, HEAD_BYTES, encodeHead } from '../../../src/backup/BackupHead';
+import { encodeEntries, LENGTH_BYTES } from '../../../src/entry/entryFrames';
+import { takeBackup } from '../../../src/backup/takeBackup';
+import { FileError, TrimmedError } from '../../../src/shared/errors';
 import {
   buildEntry,
   ENTRY_BYTES_MAX,
   ENTRY_BYTES_MIN,
   EntryKind,
   type Entry,
-} from '../../../../src/entry/Entry';
-import { encodeTrim } from '../../../../src/entry/trim';
-import { encodePoint, GENESIS, IDENTITY_BYTES, POINT_BYTES } from '../../../../src/entry/LogPoint';
-import { buildLog, empty, logs } from '../../../support/storage/logFixture';
-import {
-  headOf,
-  IDENTITY,
-  pointOf,
-  readAll,
-  sourceOf,
-  thrownBy,
-} from '../../../support/storage/backupFixture';
-import { runs } from '../../../support/runs';
-import { temporaryFolder } from '../../../support/temporaryFolder';
+} from '../../../src/entry/Entry';
+import { encodeTrim } from '../../../src/entry/trim';
+import { encodePoint, GENESIS, IDENTITY_BYTES, POINT_BYTES } from '../../../src/entry/LogPoint';
+import { buildLog, empty, logs } from '../../support/storage/logFixture';
+import { headOf, IDENTITY, pointOf, readAll, sourceOf, thrownBy } from '../../support/storage/backupFixture';
+import { runs } from '../../support/runs';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 const entries = buildLog([empty(1), ...logs(4), empty(3), ...logs(3, 3, 200)]);
 /** Larger than the pieces in which a file is read, an entry of the largest kind among others. */

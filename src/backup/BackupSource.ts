@@ -1,4 +1,4 @@
-import type { Entry } from '../../entry/Entry';
+import type { Entry } from '../entry/Entry';
 import type { BackupHead } from './BackupHead';
 
 /** The node or cluster from which a backup is taken. */

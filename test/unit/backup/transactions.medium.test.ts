@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Entry } from '../../../../src/entry/Entry';
-import { encodeEntries } from '../../../../src/entry/entryFrames';
-import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';
-import { RESTORE_STEP_BYTES } from '../../../../src/limits';
-import { encodeHead } from '../../../../src/storage/backup/BackupHead';
-import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
-import { takeBackup } from '../../../../src/storage/backup/takeBackup';
-import { verifyBackup } from '../../../../src/storage/backup/verifyBackup';
-import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { TRANSACTIONS_LEVEL } from '../../../../src/storage/LogStore';
-import { headOf, pointOf, readAll, sourceOf } from '../../../support/storage/backupFixture';
-import { buildLog, empty, logs, runSpecs } from '../../../support/storage/logFixture';
-import { OWNER } from '../../../support/storage/owner';
-import { temporaryFolder } from '../../../support/temporaryFolder';
+import type { Entry } from '../../../src/entry/Entry';
+import { encodeEntries } from '../../../src/entry/entryFrames';
+import { GENESIS, type LogPoint } from '../../../src/entry/LogPoint';
+import { RESTORE_STEP_BYTES } from '../../../src/limits';
+import { encodeHead } from '../../../src/backup/BackupHead';
+import { restoreBackup } from '../../../src/backup/restoreBackup';
+import { takeBackup } from '../../../src/backup/takeBackup';
+import { verifyBackup } from '../../../src/backup/verifyBackup';
+import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
+import { TRANSACTIONS_LEVEL } from '../../../src/storage/LogStore';
+import { headOf, pointOf, readAll, sourceOf } from '../../support/storage/backupFixture';
+import { buildLog, empty, logs, runSpecs } from '../../support/storage/logFixture';
+import { OWNER } from '../../support/storage/owner';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 const FEATURES = { hasPairs: true, hasTransactions: true } as const;
 /** The runs are the entries 2 to 4, and 5 to 8. */

@@ -1,19 +1,19 @@
 import fs, { mkdirSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { BuildingDisk } from '../../../../src/storage/backup/BuildingDisk';
-import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
-import { takeBackup } from '../../../../src/storage/backup/takeBackup';
-import type { BackupHead } from '../../../../src/storage/backup/BackupHead';
-import { GENESIS_HASH } from '../../../../src/entry/LogPoint';
-import { collectReceipts, Receipts } from '../../../../src/entry/Receipts';
-import { RESTORE_STEP_BYTES, VALUE_BYTES_MAX } from '../../../../src/limits';
-import { DirectoryLock } from '../../../../src/storage/directory/DirectoryLock';
-import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { SEGMENT_SYNC_BYTES } from '../../../../src/storage/StoreLimits';
-import { buildLog, empty, logs } from '../../../support/storage/logFixture';
-import { OWNER } from '../../../support/storage/owner';
-import { CLUSTER_ID, headOf, pointOf, sourceOf } from '../../../support/storage/backupFixture';
-import { temporaryFolder } from '../../../support/temporaryFolder';
+import { BuildingDisk } from '../../../src/backup/BuildingDisk';
+import { restoreBackup } from '../../../src/backup/restoreBackup';
+import { takeBackup } from '../../../src/backup/takeBackup';
+import type { BackupHead } from '../../../src/backup/BackupHead';
+import { GENESIS_HASH } from '../../../src/entry/LogPoint';
+import { collectReceipts, Receipts } from '../../../src/entry/Receipts';
+import { RESTORE_STEP_BYTES, VALUE_BYTES_MAX } from '../../../src/limits';
+import { DirectoryLock } from '../../../src/storage/directory/DirectoryLock';
+import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
+import { SEGMENT_SYNC_BYTES } from '../../../src/storage/StoreLimits';
+import { buildLog, empty, logs } from '../../support/storage/logFixture';
+import { OWNER } from '../../support/storage/owner';
+import { CLUSTER_ID, headOf, pointOf, sourceOf } from '../../support/storage/backupFixture';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 const entries = buildLog([empty(2), ...logs(50, 2, 100), empty(7), ...logs(50, 7)]);
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
-import { FileError, toError } from '../../shared/errors';
-import { readWhole } from '../directory/durableFile';
+import { FileError, toError } from '../shared/errors';
+import { readWhole } from '../storage/directory/durableFile';
 import { CHECKSUM_BYTES, damagedBackup } from './BackupHead';
 
 /** Bytes that are read from the file at once. */

@@ -10,22 +10,22 @@ import fs, {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { Entry } from '../../../../src/entry/Entry';
-import { MalformedEntryError } from '../../../../src/shared/errors';
+import type { Entry } from '../../../src/entry/Entry';
+import { MalformedEntryError } from '../../../src/shared/errors';
 import {
   BACKUP_LEFTOVER_MS,
   BACKUP_SYNC_BYTES,
   BACKUP_TRIES_MAX,
   VALUE_BYTES_MAX,
-} from '../../../../src/limits';
-import type { BackupSource } from '../../../../src/storage/backup/BackupSource';
-import { extendSeries } from '../../../../src/storage/backup/extendSeries';
-import { allSeries } from '../../../../src/storage/backup/Series';
-import { takeBackup } from '../../../../src/storage/backup/takeBackup';
-import { verifyBackup } from '../../../../src/storage/backup/verifyBackup';
-import { headOf, readAll } from '../../../support/storage/backupFixture';
-import { GrowingLog } from '../../../support/storage/GrowingLog';
-import { buildLog, logs } from '../../../support/storage/logFixture';
+} from '../../../src/limits';
+import type { BackupSource } from '../../../src/backup/BackupSource';
+import { extendSeries } from '../../../src/backup/extendSeries';
+import { allSeries } from '../../../src/backup/Series';
+import { takeBackup } from '../../../src/backup/takeBackup';
+import { verifyBackup } from '../../../src/backup/verifyBackup';
+import { headOf, readAll } from '../../support/storage/backupFixture';
+import { GrowingLog } from '../../support/storage/GrowingLog';
+import { buildLog, logs } from '../../support/storage/logFixture';
 
 let log: GrowingLog;
 /** The series has the entries 1 to 4, and 5 to 7. */

@@ -13,8 +13,8 @@
  */
 import { lstatSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { FileError, toError } from '../../shared/errors';
-import { indexName } from '../indexName';
+import { FileError, toError } from '../shared/errors';
+import { indexName } from '../storage/indexName';
 import { damagedBackup, lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
 

@@ -1,6 +1,6 @@
-import { EntryKind, entryTrim } from '../../entry/Entry';
-import type { LogPoint } from '../../entry/LogPoint';
-import type { CheckedPairs } from '../PairCheck';
+import { EntryKind, entryTrim } from '../entry/Entry';
+import type { LogPoint } from '../entry/LogPoint';
+import type { CheckedPairs } from '../storage/PairCheck';
 import { headOfRange, type BackupHead } from './BackupHead';
 import type { OnProgress } from './BackupSource';
 import type { PointRange } from './findPoint';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { syncFileLater } from '../../system/files';
-import { DirectoryDisk } from '../directory/DirectoryDisk';
-import { JOURNAL_NAME } from '../journal/Journal';
-import type { StoreFile } from '../StoreDisk';
+import { syncFileLater } from '../system/files';
+import { DirectoryDisk } from '../storage/directory/DirectoryDisk';
+import { JOURNAL_NAME } from '../storage/journal/Journal';
+import type { StoreFile } from '../storage/StoreDisk';
 
 type Done = (error: Error | null) => void;
 

@@ -1,5 +1,5 @@
-import { EntryKind, entryTrim, type Entry } from '../../entry/Entry';
-import { endsRun } from '../../entry/run';
+import { EntryKind, entryTrim, type Entry } from '../entry/Entry';
+import { endsRun } from '../entry/run';
 import { lastIndexOf, type BackupHead } from './BackupHead';
 
 /** An entry with which a restore may end. */

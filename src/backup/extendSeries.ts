@@ -4,12 +4,12 @@
  */
 import { existsSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { followsHash, type Entry } from '../../entry/Entry';
-import type { LogPoint } from '../../entry/LogPoint';
-import { FileError, RequestError } from '../../shared/errors';
-import { syncDirectory } from '../../system/files';
-import { makeDirectory } from '../directory/durableFile';
-import { chainFault } from '../storeRules';
+import { followsHash, type Entry } from '../entry/Entry';
+import type { LogPoint } from '../entry/LogPoint';
+import { FileError, RequestError } from '../shared/errors';
+import { syncDirectory } from '../system/files';
+import { makeDirectory } from '../storage/directory/durableFile';
+import { chainFault } from '../storage/storeRules';
 import { incrementAfter, lastIndexOf, type BackupHead } from './BackupHead';
 import type { BackupSource, OnProgress } from './BackupSource';
 import { BackupWriter } from './BackupWriter';

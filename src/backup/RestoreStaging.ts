@@ -14,15 +14,15 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { FileError, StartError, toError } from '../../shared/errors';
-import { syncDirectory } from '../../system/files';
-import { DirectoryLock } from '../directory/DirectoryLock';
-import { FILE_MODE, makeDirectory, writeWhole } from '../directory/durableFile';
-import { MARKER_NAME } from '../directory/MarkerFile';
-import { JOURNAL_NAME } from '../journal/Journal';
-import { RESERVE_NAME } from '../room/DiskSpaceMonitor';
-import { RECEIPTS_FOLDER } from '../receipts/ReceiptFiles';
-import { SEGMENTS_FOLDER } from '../segments/Segments';
+import { FileError, StartError, toError } from '../shared/errors';
+import { syncDirectory } from '../system/files';
+import { DirectoryLock } from '../storage/directory/DirectoryLock';
+import { FILE_MODE, makeDirectory, writeWhole } from '../storage/directory/durableFile';
+import { MARKER_NAME } from '../storage/directory/MarkerFile';
+import { JOURNAL_NAME } from '../storage/journal/Journal';
+import { RESERVE_NAME } from '../storage/room/DiskSpaceMonitor';
+import { RECEIPTS_FOLDER } from '../storage/receipts/ReceiptFiles';
+import { SEGMENTS_FOLDER } from '../storage/segments/Segments';
 
 /** The file in a staging folder that shows that a restore made the folder. */
 const MARK_NAME = 'restore.mark';

@@ -1,17 +1,17 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CommittedLog } from '../../../../src/api';
-import { backupCommands } from '../../../../src/prompt/commands/backupCommands';
-import { COMMANDS } from '../../../../src/prompt/commands/CommandTable';
-import { CommandSocket } from '../../../../src/prompt/socket/CommandSocket';
-import type { Entry } from '../../../../src/entry/Entry';
-import { MOKKA_CLUSTER } from '../../../support/processes/programs';
-import { runToEnd } from '../../../support/processes/StartedProgram';
-import { CALM_INFO } from '../../../support/fakes/calmInfo';
-import { FakeNode } from '../../prompt/FakeNode';
-import { buildLog, empty, logs } from '../../../support/storage/logFixture';
-import { CLUSTER_ID, IDENTITY, pointOf } from '../../../support/storage/backupFixture';
-import { temporaryFolder } from '../../../support/temporaryFolder';
+import type { CommittedLog } from '../../../src/api';
+import { backupCommands } from '../../../src/prompt/commands/backupCommands';
+import { COMMANDS } from '../../../src/prompt/commands/CommandTable';
+import { CommandSocket } from '../../../src/prompt/socket/CommandSocket';
+import type { Entry } from '../../../src/entry/Entry';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { CALM_INFO } from '../../support/fakes/calmInfo';
+import { FakeNode } from '../prompt/FakeNode';
+import { buildLog, empty, logs } from '../../support/storage/logFixture';
+import { CLUSTER_ID, IDENTITY, pointOf } from '../../support/storage/backupFixture';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** `mokka-cluster backup` at a node that has the logs 3 to 5, and no leader. */
 

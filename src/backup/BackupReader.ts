@@ -1,10 +1,10 @@
-import { entryHash, parseEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
-import { HASH_BYTES, type LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError, FileError } from '../../shared/errors';
-import { LENGTH_BYTES, readEntryLength } from '../../entry/entryFrames';
-import { continuesRun, endsRun } from '../../entry/run';
-import { PairCheck } from '../PairCheck';
-import { chainFault } from '../storeRules';
+import { entryHash, parseEntry, isRunOrTtl, type Entry } from '../entry/Entry';
+import { HASH_BYTES, type LogPoint } from '../entry/LogPoint';
+import { MalformedEntryError, FileError } from '../shared/errors';
+import { LENGTH_BYTES, readEntryLength } from '../entry/entryFrames';
+import { continuesRun, endsRun } from '../entry/run';
+import { PairCheck } from '../storage/PairCheck';
+import { chainFault } from '../storage/storeRules';
 import {
   CHECKSUM_BYTES,
   damagedBackup,

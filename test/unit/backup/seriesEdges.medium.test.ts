@@ -1,29 +1,29 @@
 import fs, { copyFileSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import { seriesOutput } from '../../../../src/cli/backups/backupOutput';
-import { laterEndWarnings } from '../../../../src/cli/backups/restoreChoice';
-import { readConfig } from '../../../../src/config/ClusterConfig';
-import { foundersOf } from '../../../../src/config/members/clusterFingerprint';
-import { buildEntry } from '../../../../src/entry/Entry';
+import { seriesOutput } from '../../../src/cli/backups/backupOutput';
+import { laterEndWarnings } from '../../../src/cli/backups/restoreChoice';
+import { readConfig } from '../../../src/config/ClusterConfig';
+import { foundersOf } from '../../../src/config/members/clusterFingerprint';
+import { buildEntry } from '../../../src/entry/Entry';
 import {
   BACKUP_LEFTOVER_MS,
   BACKUP_SYNC_BYTES,
   RESTORE_STEP_BYTES,
   VALUE_BYTES_MAX,
-} from '../../../../src/limits';
-import { findPoint, rangeOf } from '../../../../src/storage/backup/findPoint';
-import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
-import { allSeries, Series } from '../../../../src/storage/backup/Series';
-import { takeBackup } from '../../../../src/storage/backup/takeBackup';
-import { verifyBackup } from '../../../../src/storage/backup/verifyBackup';
-import { MARKER_NAME } from '../../../../src/storage/directory/MarkerFile';
-import { indexName } from '../../../../src/storage/indexName';
-import { runInProcess } from '../../../support/processes/runInProcess';
-import { pointOf } from '../../../support/storage/backupFixture';
-import { GrowingLog, timeAt } from '../../../support/storage/GrowingLog';
-import { empty, logs } from '../../../support/storage/logFixture';
-import { OWNER } from '../../../support/storage/owner';
-import { temporaryFolder } from '../../../support/temporaryFolder';
+} from '../../../src/limits';
+import { findPoint, rangeOf } from '../../../src/backup/findPoint';
+import { restoreBackup } from '../../../src/backup/restoreBackup';
+import { allSeries, Series } from '../../../src/backup/Series';
+import { takeBackup } from '../../../src/backup/takeBackup';
+import { verifyBackup } from '../../../src/backup/verifyBackup';
+import { MARKER_NAME } from '../../../src/storage/directory/MarkerFile';
+import { indexName } from '../../../src/storage/indexName';
+import { runInProcess } from '../../support/processes/runInProcess';
+import { pointOf } from '../../support/storage/backupFixture';
+import { GrowingLog, timeAt } from '../../support/storage/GrowingLog';
+import { empty, logs } from '../../support/storage/logFixture';
+import { OWNER } from '../../support/storage/owner';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 let log: GrowingLog;
 beforeEach(() => (log = new GrowingLog()));

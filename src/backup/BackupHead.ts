@@ -1,6 +1,12 @@
-import { FileError, MalformedEntryError } from '../../shared/errors';
-import { PAIRS_RELEASE, RELEASE_BYTES, releaseIn, TRANSACTIONS_RELEASE, writtenLater } from '../laterVersion';
-import { RECEIPTS_MAX } from '../StoreLimits';
+import { FileError, MalformedEntryError } from '../shared/errors';
+import {
+  PAIRS_RELEASE,
+  RELEASE_BYTES,
+  releaseIn,
+  TRANSACTIONS_RELEASE,
+  writtenLater,
+} from '../storage/laterVersion';
+import { RECEIPTS_MAX } from '../storage/StoreLimits';
 import {
   decodePoint,
   encodePoint,
@@ -10,11 +16,11 @@ import {
   NUMBER_BYTES,
   POINT_BYTES,
   type LogPoint,
-} from '../../entry/LogPoint';
-import { entryHashHex } from '../../entry/Entry';
-import type { BackupHeadJson } from '../../http/contract/backupHeadJson';
-import { LENGTH_BYTES } from '../../entry/entryFrames';
-import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
+} from '../entry/LogPoint';
+import { entryHashHex } from '../entry/Entry';
+import type { BackupHeadJson } from '../http/contract/backupHeadJson';
+import { LENGTH_BYTES } from '../entry/entryFrames';
+import { RECEIPT_BYTES, Receipts } from '../entry/Receipts';
 
 /**
  * The beginning of a backup file. Layout of the file:
