@@ -14,7 +14,7 @@ import type { Entry, LogEntry } from './entry/Entry';
 import type { PairWrite } from './entry/payload';
 import type { EntryExtent } from './entry/EntryExtent';
 import type { LogPoint } from './entry/LogPoint';
-import type { RequestError, TrimmedError } from './shared/errors';
+import type { RequestError, TrimmedError } from './shared/requestErrors';
 
 export type {
   KeyOptions,

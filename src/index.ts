@@ -22,15 +22,13 @@ export { clusterFingerprint } from './config/members/clusterFingerprint';
 export { readKeyFile } from './config/members/keyFile';
 export { generateKeyPair, keyPairFromSecret, type NodeKeys } from './config/members/keyPair';
 export type { Member } from './config/members/Member';
+export { InvariantError, StartError, type StartErrorCode } from './shared/errors';
 export {
   ConditionFailedError,
-  InvariantError,
   RequestError,
-  StartError,
   TrimmedError,
   type RequestErrorCode,
-  type StartErrorCode,
-} from './shared/errors';
+} from './shared/requestErrors';
 export type {
   Db,
   FollowOptions,

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { keyOf } from '../config/members/Member';
-import { FileError, invariant, RequestError } from '../shared/errors';
+import { FileError, invariant } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import { entryHashHex, EntryKind, entryTrim, isPairEntry, isRunOrTtl, type Entry } from '../entry/Entry';
 import { restoredEnd } from '../entry/RestoredEnd';
 import { DurableLogStore } from '../storage/durable/DurableLogStore';

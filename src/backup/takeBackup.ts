@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { InvariantError, MalformedEntryError, RequestError } from '../shared/errors';
+import { InvariantError, MalformedEntryError } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import { entryHashHex, EntryKind, entryTrim, type Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
 import { BACKUP_TRIES_MAX } from '../limits';

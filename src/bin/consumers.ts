@@ -9,7 +9,7 @@ import { requireOneCluster } from '../cli/shell/urlVariable';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { withEnding } from '../cli/transfer/transferErrors';
 import { listConsumers, type LogClient } from '../client';
-import { RequestError } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../limits';
 
 const USAGE = `${['consumers [NAME]', ...CHANGE_USAGES.values()].map((each) => `npx mokka-cluster ${each}`).join('\n')}

@@ -1,7 +1,7 @@
 /** `mokka-cluster export`: writes logs or pairs to stdout as NDJSON. See docs/import.md. */
 import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
 import { checkPrefix } from '../cli/shell/checkPrefix';
-import { badArgument } from '../cli/shell/parseOptions';
+import { badArgument } from '../shared/requestErrors';
 import { withPrefixAdvice } from '../cli/shell/prefixAdvice';
 import { defineProgram, type Shell } from '../cli/shell/Program';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';

@@ -4,7 +4,8 @@ import { limitHeap } from '../cli/process/limitHeap';
 import { grouped } from '../system/ProgressLine';
 import { REMOTE_OPTIONS, requireOwnStdin, type RemoteValues } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
-import { badArgument, oneFile } from '../cli/shell/parseOptions';
+import { oneFile } from '../cli/shell/parseOptions';
+import { badArgument, RequestError } from '../shared/requestErrors';
 import { defineProgram, JSON_OPTION, type Shell } from '../cli/shell/Program';
 import { CheckedFile } from '../cli/transfer/CheckedFile';
 import { checkPrefixes } from '../cli/transfer/checkPrefixes';
@@ -15,7 +16,6 @@ import { importStream } from '../cli/transfer/importStream';
 import { PROGRESS_ENDING, ProgressFile } from '../cli/transfer/ProgressFile';
 import { withEnding } from '../cli/transfer/transferErrors';
 import { commandFor } from '../shared/consumers/consumerWords';
-import { RequestError } from '../shared/errors';
 import { TRANSFER_DEADLINE_MS } from '../limits';
 import { escapeControls } from '../text/escapeControls';
 

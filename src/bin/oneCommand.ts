@@ -11,7 +11,7 @@ import { withPrefixAdvice } from '../cli/shell/prefixAdvice';
 import type { Program, Shell } from '../cli/shell/Program';
 import { shellHelp } from '../cli/shell/shellHelp';
 import { COMMAND_OPTIONS, oneShotOf, type Call } from '../cli/shell/shellWords';
-import { RequestError } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import { PROGRAMS } from './programs';
 
 export function commandProgram({ name, leading, args }: Call, shell: Shell): Program<typeof COMMAND_OPTIONS> {

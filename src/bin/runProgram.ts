@@ -4,7 +4,8 @@
 import { stdoutJson } from '../cli/process/stdoutJson';
 import { paint, renderError } from '../prompt/render/render';
 import { whyNpmTookOptions } from '../cli/shell/npmOptions';
-import { badArgument, hasOption, optionWords, parseOptions } from '../cli/shell/parseOptions';
+import { hasOption, optionWords, parseOptions } from '../cli/shell/parseOptions';
+import { badArgument } from '../shared/requestErrors';
 import type { Output, Program, Shell } from '../cli/shell/Program';
 import { splitCall, type Call } from '../cli/shell/shellWords';
 import { escapeControls } from '../text/escapeControls';

@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { fingerprintOf, nodesIn, resultOf } from '../cli/local/localNodes';
 import { changeText } from '../system/changeText';
 import { writing } from '../system/Replacement';
-import { badArgument } from '../cli/shell/parseOptions';
+import { badArgument } from '../shared/requestErrors';
 import { defineProgram } from '../cli/shell/Program';
 import { HTTP_ADDRESS, httpAddressSchema } from '../prompt/socket/httpAddressCommand';
 import { readConfig } from '../config/ClusterConfig';

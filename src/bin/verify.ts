@@ -4,7 +4,7 @@
  * 2: wrong usage. `mokka-cluster verify BACKUP` checks a backup, with the exit statuses of `restore`.
  */
 import { readdirSync, statSync } from 'node:fs';
-import { badArgument } from '../cli/shell/parseOptions';
+import { badArgument } from '../shared/requestErrors';
 import { defineProgram, type Output } from '../cli/shell/Program';
 import { programFailure, type ProgramFailure } from '../cli/shell/programFailure';
 import { FileError } from '../shared/errors';

@@ -18,7 +18,7 @@ import { namedSession, randomSession } from './arguments/sessions';
 import { atCaller } from './atCaller';
 import { ClientCalls } from './calls/ClientCalls';
 import { TrimmedReads, type ClientMaker } from './calls/TrimmedReads';
-import { badArgument } from '../shared/clientErrors';
+import { badArgument } from '../shared/requestErrors';
 import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX } from './clientLimits';
 import type {
   Appended,

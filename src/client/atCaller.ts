@@ -1,6 +1,6 @@
-import { ForbiddenKeyError, RequestError } from '../shared/clientErrors';
+import { ForbiddenKeyError, RequestError } from '../shared/requestErrors';
 import { CLIENT_SHOWN_KEY_LENGTH_MAX } from './clientLimits';
-import { joinParts, partsOf, withParts } from './errorParts';
+import { joinParts } from '../shared/errorParts';
 
 /**
  * Returns a copy of a call's error that names the key, and whose stack has the functions that await the call.
@@ -12,11 +12,8 @@ import { joinParts, partsOf, withParts } from './errorParts';
 export function atCaller(thrown: unknown, signal: AbortSignal | undefined, key?: unknown): unknown {
   if (!(thrown instanceof RequestError) || thrown === signal?.reason || thrown.code === 'LOCK_LOST')
     return thrown;
-  const parts = typeof key === 'string' ? { ...partsOf(thrown), key } : partsOf(thrown);
-  const copy = withParts(
-    parts,
-    () => new Error(typeof key === 'string' ? withKey(thrown, key) : thrown.message),
-  );
+  const copy = new Error(typeof key === 'string' ? withKey(thrown, key) : thrown.message);
+  if (typeof key === 'string') Object.defineProperty(copy, 'parts', { value: { ...thrown.parts, key } });
   Object.setPrototypeOf(copy, Object.getPrototypeOf(thrown) as object);
   for (const [name, field] of Object.entries(Object.getOwnPropertyDescriptors(thrown)))
     if (!Object.hasOwn(copy, name)) Object.defineProperty(copy, name, field);
@@ -26,7 +23,7 @@ export function atCaller(thrown: unknown, signal: AbortSignal | undefined, key?:
 
 /** Rethrows an error without the key that {@link atCaller} has added. */
 export function throwWithoutKey(thrown: unknown): never {
-  if (thrown instanceof RequestError) thrown.message = joinParts(partsOf(thrown));
+  if (thrown instanceof RequestError) thrown.message = joinParts(thrown.parts);
   throw thrown;
 }
 

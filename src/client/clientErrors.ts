@@ -1,5 +1,5 @@
 /** The errors that only a client makes. */
-import { RequestError, type RequestErrorCode } from '../shared/clientErrors';
+import { RequestError, type RequestErrorCode } from '../shared/requestErrors';
 import type { LogEntry } from '../shared/contract';
 import type { NewLog } from './contract';
 
@@ -63,4 +63,10 @@ export class Fault extends Error {
   ) {
     super(error.message);
   }
+}
+
+/** The words for a request of which a try may have taken effect. */
+export interface Doubt {
+  readonly outcome: string;
+  readonly advice: string;
 }

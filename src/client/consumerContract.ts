@@ -1,5 +1,5 @@
 /** The types of `consume` and `consumeBatches`, which docs/consumers.md describes. */
-import type { RequestError } from '../shared/clientErrors';
+import type { RequestError } from '../shared/requestErrors';
 import type { LogStart, RequestOptions } from './contract';
 import type { LogEntry } from '../shared/contract';
 import type { Codec } from './pairContract';

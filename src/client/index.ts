@@ -1,5 +1,5 @@
 /** `mokka-cluster/client`: the log of a cluster over HTTP, for any program. It contains no code of a node. */
-import { badArgument } from '../shared/clientErrors';
+import { badArgument } from '../shared/requestErrors';
 import type { ConnectArguments } from './contract';
 import { LogClient } from './LogClient';
 
@@ -9,7 +9,7 @@ export {
   RequestError,
   TrimmedError,
   type RequestErrorCode,
-} from '../shared/clientErrors';
+} from '../shared/requestErrors';
 export { AppendManyError } from './clientErrors';
 export type {
   BatchContext,

@@ -1,5 +1,5 @@
 /** The types of `log.kv`, which docs/pairs.md describes. */
-import type { RequestError } from '../shared/clientErrors';
+import type { RequestError } from '../shared/requestErrors';
 import type { AppendOptions, RequestOptions } from './contract';
 import type { LogEntry } from '../shared/contract';
 

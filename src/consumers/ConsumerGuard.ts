@@ -1,7 +1,7 @@
 import type { PassedConsumers } from '../api';
 import { theConsumer } from '../shared/consumers/consumerWords';
 import { CONSUMERS_PREFIX } from '../shared/consumers/records';
-import { RequestError } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import { NEEDED_AGE_MS_MAX } from '../limits/consumers';
 import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
 import { noSuchLog } from '../mokka/requests/TrimRequests';
@@ -48,10 +48,11 @@ export class ConsumerGuard implements TrimGuard {
     if (logNumber > committedLogNumber) throw noSuchLog(logNumber);
     const [name = ''] = passed.names;
     const all = passed.count === 1 ? '' : `, which passes ${nameConsumers(passed)}`;
-    throw new RequestError(
-      'CHANGE_REFUSED',
-      `${theConsumer({ name })} still needs log ${safe + 1}, so nothing was trimmed; the highest safe index is ${safe}: let the consumer catch up, remove it, or trim with force${all}`,
-    );
+    throw new RequestError('CHANGE_REFUSED', {
+      cause: `${theConsumer({ name })} still needs log ${safe + 1}`,
+      outcome: 'nothing was trimmed',
+      advice: `the highest safe index is ${safe}: let the consumer catch up, remove it, or trim with force${all}`,
+    });
   }
 
   passedBy(logNumber: number): Promise<PassedConsumers | null> {

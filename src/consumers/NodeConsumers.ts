@@ -5,7 +5,7 @@ import { CONSUMERS_PREFIX, isName, recordPrefixOf, type RecordFault } from '../s
 import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
 import type { ConsumerList, ConsumerStatus, FailingEvent } from '../shared/consumers/consumerStatus';
 import { logParts } from '../entry/Entry';
-import { RequestError } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import {
   CONSUMER_LISTS_MAX,
   COUNT_WAIT_MS,

@@ -2,7 +2,7 @@
 import type { PassedConsumers } from '../api';
 import { theConsumer } from '../shared/consumers/consumerWords';
 import { CONSUMERS_PREFIX } from '../shared/consumers/records';
-import { RequestError } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import { NAMED_CONSUMERS_MAX, PASSED_WAIT_MS } from '../limits/consumers';
 import { waitAtMost } from '../system/waitAtMost';
 import { readConsumers, type Reads } from './readConsumers';

@@ -1,4 +1,4 @@
-import { RequestError } from '../shared/clientErrors';
+import { RequestError } from '../shared/requestErrors';
 import { LogClient } from '../client/LogClient';
 import type { TCPMokka } from '../TCPMokka';
 import type { Input } from '../node/leave';

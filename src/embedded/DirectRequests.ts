@@ -1,6 +1,5 @@
-import type { RequestError } from '../shared/clientErrors';
+import { RequestError } from '../shared/requestErrors';
 import { CLIENT_IDLE_MS } from '../client/clientLimits';
-import { partsOf, requestError } from '../client/errorParts';
 import { Endpoints } from '../client/nodes/Endpoints';
 import type { Work } from '../client/nodes/Failover';
 import { NodeRequests } from '../client/nodes/NodeRequests';
@@ -44,9 +43,9 @@ class OwnEndpoint extends Endpoints {
   override explain(error: RequestError): RequestError {
     const { code, cause } = error;
     if (!OF_WAITING.includes(code)) return error;
-    return requestError(
+    return new RequestError(
       code,
-      { ...partsOf(error), address: undefined, problem: this.problem ?? undefined },
+      { ...error.parts, address: undefined, problem: this.problem ?? undefined },
       { cause },
     );
   }

@@ -1,4 +1,5 @@
-import { RequestError, StartError, toError } from '../shared/errors';
+import { StartError, toError } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import { runtimeAdvice } from '../system/runtime';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 

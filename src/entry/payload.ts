@@ -4,7 +4,8 @@
  */
 import type { PairWrite } from '../shared/contract';
 import { KEY_BYTES_MAX } from '../shared/limits';
-import { RequestError, MalformedEntryError } from '../shared/errors';
+import { MalformedEntryError } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import { VALUE_BYTES_MAX } from '../limits/log';
 import { checkTtl, TTL_BYTES } from './copy';
 import { readHalf, readNumber, writeNumber, writeUint32 } from './numbers';

@@ -9,7 +9,7 @@ import {
 import type { AddressInfo, Socket } from 'node:net';
 import { createServer as createHttpsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
-import { RequestError } from '../shared/errors';
+import { RequestError } from '../shared/requestErrors';
 import { notBound } from '../system/systemErrors';
 import {
   HTTP_BACKLOG,
@@ -260,10 +260,11 @@ export class HttpServer {
       throw new RequestError('NODE_UNREACHABLE', 'this node is stopping: try another node');
     }
     if (active.isFull)
-      throw new RequestError(
-        'BUSY',
-        `${active.size} requests are in flight at this node; nothing was done: try again when some have finished`,
-      );
+      throw new RequestError('BUSY', {
+        cause: `${active.size} requests are in flight at this node`,
+        outcome: 'nothing was done',
+        advice: 'try again when some have finished',
+      });
     const slot = active.add(request);
     outgoing.once('close', () => {
       active.remove(slot);

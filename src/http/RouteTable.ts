@@ -1,4 +1,4 @@
-import { RequestError } from '../shared/errors';
+import { badArgument, RequestError } from '../shared/requestErrors';
 import { StatusError } from './answers/problemAnswer';
 import type { Route } from './contract/Route';
 import type { Allowed } from './access/Origins';
@@ -43,9 +43,7 @@ const NAMED = /^([^{}]*\/)\{(\w+)\}(\/[^{}]*)?$/;
 /** The origin before the path. Clients send it when they use a proxy, and the proxy may pass it on. */
 const ORIGIN = /^https?:\/\/[^/?]*/i;
 
-const NO_TEXT = refusing(
-  () => new RequestError('BAD_ARGUMENT', 'the path is not valid percent-encoded UTF-8: write a % as %25'),
-);
+const NO_TEXT = refusing(() => badArgument('the path is not valid percent-encoded UTF-8: write a % as %25'));
 
 const NO_SUCH_PATH = refusing(
   () =>

@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
-import type { RequestErrorCode } from '../shared/errors';
+import type { RequestErrorCode } from '../shared/requestErrors';
 import type { MemberStatus, ServedNode } from '../api';
 import type { AddCounts } from '../mokka/pushes/AddCounts';
 import type { NodeVitals } from '../mokka/status/NodeView';

@@ -16,7 +16,8 @@ import type {
 } from '../api';
 import type { LogEntry } from '../entry/Entry';
 import { IDENTITY_BYTES } from '../entry/LogPoint';
-import type { RequestError, StartError } from '../shared/errors';
+import type { StartError } from '../shared/errors';
+import type { RequestError } from '../shared/requestErrors';
 import { ArchiveLog } from '../storage/watch/ArchiveLog';
 import { indexersOf } from '../storage/watch/Indexer';
 import { PROTOCOL_VERSION } from '../transport/hello';

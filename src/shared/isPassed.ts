@@ -1,4 +1,9 @@
-import { ConditionFailedError, TrimmedError, type RequestError } from './clientErrors';
+import {
+  ConditionFailedError,
+  TransactionRefusedError,
+  TrimmedError,
+  type RequestError,
+} from './requestErrors';
 
 /**
  * Whether a refusal shows that the last log, the pair or the floor is past the index that the append
@@ -22,4 +27,13 @@ type Conditions = Readonly<Partial<Record<'ifLast' | 'ifKeyLast' | 'ifIndex', nu
  */
 export function passableIndex({ ifLast, ifKeyLast, ifIndex }: Conditions): number | undefined {
   return ifLast ?? ifKeyLast ?? (ifIndex === 0 ? undefined : ifIndex);
+}
+
+/**
+ * Whether a push failed because a committed log has a higher index than the push's condition requires. No try
+ * of the push is ever stored then.
+ */
+export function isConflict(failure: unknown, wanted: number | undefined): boolean {
+  if (failure instanceof TransactionRefusedError) return failure.final;
+  return wanted !== undefined && failure instanceof ConditionFailedError && failure.lastIndex > wanted;
 }

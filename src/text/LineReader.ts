@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { RequestError } from '../shared/errors';
+import { badArgument, RequestError } from '../shared/requestErrors';
 import { LINE_BYTES_MAX } from '../limits/prompt';
 
 const LINE_FEED = 0x0a;
@@ -121,10 +121,7 @@ export class LineReader {
     if (line.includes('\uFFFD') && !isUtf8(bytes.subarray(start, end)))
       return new RefusedLine(
         line.slice(0, HEAD_BYTES),
-        new RequestError(
-          'BAD_ARGUMENT',
-          'the line is not UTF-8: send text in UTF-8, binary data as hex or base64',
-        ),
+        badArgument('the line is not UTF-8: send text in UTF-8, binary data as hex or base64'),
       );
     return line;
   }

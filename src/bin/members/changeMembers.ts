@@ -1,7 +1,7 @@
 /** `mokka-cluster add_member|remove_member|replace_member`: changes the members of a running cluster. */
 import { checkChange } from '../../prompt/commands/memberCommands';
 import { renderMembers } from '../../prompt/render/renderTables';
-import { badArgument } from '../../cli/shell/parseOptions';
+import { badArgument } from '../../shared/requestErrors';
 import { defineProgram, type Program } from '../../cli/shell/Program';
 import { MEMBER_OPTIONS, requestMembers } from './requestMembers';
 

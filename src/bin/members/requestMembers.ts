@@ -7,7 +7,7 @@ import { REMOTE_OPTIONS, type RemoteCluster } from '../../cli/remote/remoteClust
 import { NODE_OPTION, type NodeChoice } from '../../cli/shell/chosenNode';
 import { JSON_OPTION } from '../../cli/shell/Program';
 import { checkedNode } from '../../cli/shell/urlVariable';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 
 /** The options of all programs that show or change the members. */
 export const MEMBER_OPTIONS = { ...NODE_OPTION, ...REMOTE_OPTIONS, ...JSON_OPTION };

@@ -1,7 +1,7 @@
 /** `mokka-cluster members`: shows the members of the cluster, as a running node knows them. */
 import type { ClusterMembers } from '../../api';
 import { renderMembers } from '../../prompt/render/renderTables';
-import { badArgument } from '../../cli/shell/parseOptions';
+import { badArgument } from '../../shared/requestErrors';
 import { defineProgram } from '../../cli/shell/Program';
 import { escapeControls } from '../../text/escapeControls';
 import { MEMBER_OPTIONS, requestMembers } from './requestMembers';

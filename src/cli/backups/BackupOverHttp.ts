@@ -1,6 +1,6 @@
 import { answerOf, noAnswer, refusalOf, unreachable, type NodeAnswer } from '../../client/answers/answers';
 import { parse } from '../../shared/shapes';
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import { Fault } from '../../client/clientErrors';
 import { Deadline } from '../../client/nodes/Deadline';
 import type { HttpRequest } from '../../client/transports/HttpRequest';

@@ -10,7 +10,7 @@ import { pathOf, type Backup } from '../../backup/SeriesReader';
 import { escapeControls } from '../../text/escapeControls';
 import { wholeNumber } from '../../prompt/commands/wholeNumber';
 import { indexOrTime } from '../shell/indexOrTime';
-import { badArgument } from '../shell/parseOptions';
+import { badArgument } from '../../shared/requestErrors';
 import { rangeInWords } from './backupOutput';
 
 /** Begins an --until that names any entry, such as a trim, by Raft's index. */

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { NODE_START_MS_MAX } from '../../limits';
 import type { NodeInfo } from '../../api';
 import type { WatchedNode } from './ClusterWatch';
@@ -56,7 +56,7 @@ export class SocketNode implements WatchedNode {
    * answer; BAD_ARGUMENT for a line with LF, which the node would run as two commands.
    */
   async send(line: string, effect: Effect): Promise<unknown> {
-    if (line.includes('\n')) throw new RequestError('BAD_ARGUMENT', 'a command must be one line');
+    if (line.includes('\n')) throw badArgument('a command must be one line');
     // The node drops one CR at the end of a line. Without this extra CR, it would drop a CR that ends the
     // value.
     const sent = `${line}\r`;

@@ -1,10 +1,10 @@
 import type { NodeInfo } from '../../api';
-import { RequestError } from '../../shared/errors';
 import { isPromptCommand, type Command, type PromptCommand } from '../../prompt/commands/Command';
 import type { CommandTarget } from '../../prompt/commands/CommandTarget';
 import { COMMANDS } from '../../prompt/commands/CommandTable';
 import { wrap } from '../../prompt/render/render';
 import type { LogList } from '../../prompt/render/renderTables';
+import { badArgument } from '../../shared/requestErrors';
 import type { SocketNode } from './SocketNode';
 
 /** The operations of a prompt that controls several nodes of this machine. */
@@ -43,12 +43,12 @@ export function clusterCommands(control: ClusterControl): readonly Command[] {
       return `commands go to node ${node}${control.isRunning(node) ? '' : `, which is not running: start ${node}`}`;
     }),
     row('kill', 'kill -9 node N, to watch a failover', async (node) => {
-      if (!control.isRunning(node)) throw new RequestError('BAD_ARGUMENT', `node ${node} is not running`);
+      if (!control.isRunning(node)) throw badArgument(`node ${node} is not running`);
       await control.kill(node);
       return `killed node ${node}${lostMajority(control)}`;
     }),
     row('start', 'start node N again', (node) => {
-      if (control.isRunning(node)) throw new RequestError('BAD_ARGUMENT', `node ${node} is already running`);
+      if (control.isRunning(node)) throw badArgument(`node ${node} is already running`);
       control.start(node);
       return `starting node ${node}`;
     }),
@@ -98,5 +98,5 @@ function lostMajority(control: ClusterControl): string {
 function parseNode(text: string, size: number): number {
   const digit = /^ *(\d) *$/.exec(text)?.[1];
   if (digit !== undefined && Number(digit) < size) return Number(digit);
-  throw new RequestError('BAD_ARGUMENT', `this command needs the number of a node, 0 to ${size - 1}`);
+  throw badArgument(`this command needs the number of a node, 0 to ${size - 1}`);
 }

@@ -12,11 +12,10 @@ import { findStart, readConsumer, unusable } from '../../client/consumers/operat
 import type { SavedConsumer } from '../../shared/consumers/SavedConsumer';
 import { checkName } from '../../client/consumers/settings';
 import type { FailingEvent } from '../../shared/consumers/consumerStatus';
-import { RequestError } from '../../shared/errors';
+import { RequestError, badArgument } from '../../shared/requestErrors';
 import { escapeControls } from '../../text/escapeControls';
 import { renderEntry } from '../../prompt/render/render';
 import { renderFailing } from '../../prompt/render/renderConsumers';
-import { badArgument } from '../shell/parseOptions';
 import { isYes, type Output, type Shell } from '../shell/Program';
 import type { Change } from './consumerWords';
 import { countEvents, inWords, type EventCount } from './countEvents';

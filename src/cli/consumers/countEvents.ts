@@ -1,6 +1,6 @@
 import type { LogClient } from '../../client';
 import { isEvent } from '../../shared/consumers/records';
-import { ForbiddenKeyError, TrimmedError } from '../../shared/errors';
+import { ForbiddenKeyError, TrimmedError } from '../../shared/requestErrors';
 import { CONSUMER_QUESTION_EVENTS_MAX, CONSUMER_QUESTION_MS_MAX } from '../../limits';
 import { grouped } from '../../system/ProgressLine';
 

@@ -4,7 +4,7 @@ import { keyBytes } from '../../entry/payload';
 import { HOLD_TTL_MS_DEFAULT } from '../../limits/hold';
 import { DURATION_FORMS, durationMs } from '../../text/duration';
 import { parseTtl } from '../../prompt/commands/pairWords';
-import { badArgument } from '../shell/parseOptions';
+import { badArgument } from '../../shared/requestErrors';
 
 export const HOLD_USAGE = 'npx mokka-cluster hold [--ttl TIME] [--wait TIME] KEY -- COMMAND…';
 

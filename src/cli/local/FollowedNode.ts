@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { NodeInfo } from '../../api';
 import { indexAt, type GetLog } from '../../client/reads/findIndex';
 import type { LogEntry } from '../../entry/Entry';
-import { RequestError, TrimmedError } from '../../shared/errors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { FOLLOW_RETRY_MS } from '../../limits';
 import { escapeControls } from '../../text/escapeControls';
 import type { TailedLog } from '../../prompt/commands/logLists';

@@ -1,14 +1,13 @@
 import type { Socket } from 'node:net';
 import { z } from 'zod';
+import { StartError, toError } from '../../shared/errors';
 import {
   ConditionFailedError,
   RequestError,
-  StartError,
-  toError,
   TransactionRefusedError,
   TrimmedError,
   UnknownFieldsError,
-} from '../../shared/errors';
+} from '../../shared/requestErrors';
 import {
   CLIENT_ANSWER_MS_MAX,
   CLIENT_PROBE_STEPS,
@@ -150,7 +149,7 @@ export class NodeClient {
       throw new TransactionRefusedError({ condition, key, final }, lastIndex, message);
     if (code === 'CONDITION_FAILED' && lastIndex !== undefined)
       throw new ConditionFailedError(lastIndex, message);
-    throw new RequestError(code as RequestError['code'], message);
+    throw new RequestError(code as RequestError['code'], { cause: message, isWhole: true });
   }
 
   close(): void {

@@ -8,7 +8,7 @@ import {
   type NodeAnswer,
   type AnswerHead,
 } from '../../client/answers/answers';
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import { Fault } from '../../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../../client/clientLimits';
 import { Endpoints } from '../../client/nodes/Endpoints';

@@ -2,11 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { Conditions, Transaction, TransactionOptions } from '../../api';
 import { contentOf, refusalOf, sinceIn, type NodeAnswer } from '../../client/answers/answers';
-import * as client from '../../shared/clientErrors';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
 import type { LogEntry } from '../../entry/Entry';
 import { SESSION_BYTES } from '../../entry/payload';
-import { TransactionRefusedError } from '../../shared/errors';
+import { TransactionRefusedError } from '../../shared/requestErrors';
 import { JSON_TYPE, NDJSON_TYPE } from '../../http/answers/jsonAnswer';
 import { entrySchema } from '../../http/contract/schemas';
 import { checkedSchema } from '../../http/contract/transactionSchemas';
@@ -50,10 +49,12 @@ export class TransactionsOverHttp {
     const body = JSON.stringify(transaction);
     const content = { path: '/v1/transaction', method: 'POST', headers, body, doubt: IN_DOUBT } as const;
     const result = await this.request(content, (answer) => {
-      const refusal = refusalIn(answer);
+      const refusal = answer.status === 412 ? refusalOf(answer) : null;
       // A final refusal holds for all tries. It is returned, because an error thrown here would become
       // UNKNOWN_OUTCOME after a lost answer.
-      return refusal?.final === true ? refusal : resultIn(answer, logsSchema);
+      return refusal instanceof TransactionRefusedError && refusal.final
+        ? refusal
+        : resultIn(answer, logsSchema);
     });
     if (result instanceof TransactionRefusedError) throw result;
     return result.logs as LogEntry[];
@@ -79,18 +80,5 @@ export class TransactionsOverHttp {
  * the result.
  */
 function resultIn<Result>(answer: NodeAnswer, schema: z.ZodType<Result>): Result {
-  const refusal = refusalIn(answer);
-  if (refusal !== null) throw refusal;
   return contentOf(answer, (content): content is Result => schema.safeParse(content).success);
-}
-
-/**
- * The refusal in a response, if any. It gets the node's error class, because --json prints the condition only
- * for that class.
- */
-function refusalIn(answer: NodeAnswer): TransactionRefusedError | null {
-  const refusal = answer.status === 412 ? refusalOf(answer) : null;
-  return refusal instanceof client.TransactionRefusedError
-    ? new TransactionRefusedError(refusal, refusal.lastIndex, refusal.message)
-    : null;
 }

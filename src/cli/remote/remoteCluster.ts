@@ -2,7 +2,8 @@
 import { X509Certificate } from 'node:crypto';
 import { fstatSync, statSync } from 'node:fs';
 import { readTextFileOrPipe } from '../../config/input/textFile';
-import { RequestError, StartError, toError } from '../../shared/errors';
+import { StartError, toError } from '../../shared/errors';
+import { badArgument } from '../../shared/requestErrors';
 import type { RemoteCluster } from './ShellRequests';
 
 export type { RemoteCluster };
@@ -69,9 +70,11 @@ export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string
 export function requireOwnStdin(values: RemoteValues): void {
   const option = (['token-file', 'ca'] as const).find((name) => isPipeOfStdin(values[name]));
   if (option !== undefined)
-    throw badArgument(
-      `--${option} and - cannot both read stdin; nothing was stored: give --${option} a file`,
-    );
+    throw badArgument({
+      cause: `--${option} and - cannot both read stdin`,
+      outcome: 'nothing was stored',
+      advice: `give --${option} a file`,
+    });
 }
 
 function isPipeOfStdin(path = ''): boolean {
@@ -132,8 +135,4 @@ function textIn(path: string, source: string): string {
     const advice = /\/fd\/1\d$/.test(path) ? '; with npx or npm in zsh, write =(…) instead of <(…)' : '';
     throw badArgument(toError(thrown).message + advice);
   }
-}
-
-function badArgument(message: string): RequestError {
-  return new RequestError('BAD_ARGUMENT', message);
 }

@@ -1,5 +1,5 @@
 import { keyBytes } from '../../entry/payload';
-import { badArgument } from './parseOptions';
+import { badArgument } from '../../shared/requestErrors';
 
 /**
  * Checks the value of --prefix. An empty one is mostly a variable that is not set, and would select every

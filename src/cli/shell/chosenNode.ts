@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
-import { RequestError } from '../../shared/errors';
 import { MEMBER_NUMBER_MAX } from '../../limits';
+import { badArgument } from '../../shared/requestErrors';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
 
 export const NODE_OPTION = {
@@ -23,16 +23,14 @@ export type ChosenNode = { readonly directory: string } | { readonly cluster: Re
  */
 export function chosenNode(choice: NodeChoice, env: NodeJS.ProcessEnv): ChosenNode {
   if (choice.node !== undefined && choice.url !== undefined)
-    throw new RequestError(
-      'BAD_ARGUMENT',
+    throw badArgument(
       '--node chooses a node of this machine, so it cannot be combined with --url: give one of the two',
     );
   const cluster = choice.node === undefined ? remoteClusterOf(choice, env) : null;
   if (cluster !== null) return { cluster };
   const unused = (['token-file', 'ca'] as const).find((name) => choice[name] !== undefined);
   if (unused !== undefined)
-    throw new RequestError(
-      'BAD_ARGUMENT',
+    throw badArgument(
       `--${unused} only works with --url or MOKKA_URL: leave it out for a node on this machine`,
     );
   return { directory: localDirectory(choice, env) };
@@ -52,5 +50,5 @@ export function localDirectory(choice: NodeChoice, env: NodeJS.ProcessEnv): stri
  */
 export function nodeNumber(text: string): number {
   if (/^(0|[1-9]\d*)$/.test(text.trim()) && Number(text) <= MEMBER_NUMBER_MAX) return Number(text);
-  throw new RequestError('BAD_ARGUMENT', '--node (or INDEX) must be a node number: 0, 1, …');
+  throw badArgument('--node (or INDEX) must be a node number: 0, 1, …');
 }

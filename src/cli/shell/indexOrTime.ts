@@ -1,4 +1,4 @@
-import { RequestError } from '../../shared/errors';
+import { badArgument } from '../../shared/requestErrors';
 import { durationMs } from '../../text/duration';
 import { wholeNumber } from '../../prompt/commands/wholeNumber';
 
@@ -19,7 +19,7 @@ export function indexOrTime(option: string, text: string, words: readonly string
   const fault = TIME.test(text)
     ? `${text}: there is no such date or time; the order is year-month-day hour:minute`
     : `must be ${[...words, 'an index (1, 2, …)'].join(', ')} or a time such as ${TIME_FORMS}`;
-  throw new RequestError('BAD_ARGUMENT', `${option} ${fault}`);
+  throw badArgument(`${option} ${fault}`);
 }
 
 /**

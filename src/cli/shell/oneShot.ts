@@ -1,7 +1,7 @@
 import type { Pair } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { encodePayload } from '../../entry/payload';
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { TRIM_QUESTION_MS_MAX } from '../../limits/consumers';
 import { waitAtMost } from '../../system/waitAtMost';
 import {
@@ -183,10 +183,7 @@ function parseCommand({ words, key }: Pick<OneShot, 'words' | 'key'>): ParsedCom
       'exit only works at a node’s prompt: to stop a node from a shell, send it SIGTERM',
     );
   if (line.includes('\n'))
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      'an argument contains a line break: only keys and values may have one',
-    );
+    throw badArgument('an argument contains a line break: only keys and values may have one');
   return { command, line, given: parseArguments(command, split.text) };
 }
 
@@ -212,8 +209,7 @@ async function parseAdd(
   const condition = isConditionalAdd(name) ? parseCondition(name, words.shift() ?? '') : {};
   const [key, ...rest] = words;
   if (key === undefined || rest.length === 0)
-    throw new RequestError(
-      'BAD_ARGUMENT',
+    throw badArgument(
       `${name} needs a key and a value: ${command.usage}; - reads the value from stdin, "" is an empty one`,
     );
   // Storing the word --url was harmless before it became an option, so it is not refused. It gets a note,

@@ -1,7 +1,8 @@
 /** Parses and checks the arguments of a program. */
 import { parseArgs } from 'node:util';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
-import { RequestError, toError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { badArgument } from '../../shared/requestErrors';
 
 /** Options by their names. --help shows each as `--name VALUE  help`. */
 export type Options = Readonly<Record<string, Option>>;
@@ -70,8 +71,4 @@ export function oneFile([file = '', ...others]: readonly string[], usage: string
     throw badArgument(`expected one file name: npx mokka-cluster ${usage}`);
   if (file !== '-') requireWorkingDirectory(file);
   return file;
-}
-
-export function badArgument(message: string): RequestError {
-  return new RequestError('BAD_ARGUMENT', message);
 }

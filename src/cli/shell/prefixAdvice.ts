@@ -1,5 +1,5 @@
 /** Advice by command, for when a token that is limited to key prefixes is refused a read of all keys. */
-import { ForbiddenKeyError } from '../../shared/errors';
+import { ForbiddenKeyError } from '../../shared/requestErrors';
 
 const WITH_PREFIX: Readonly<Partial<Record<string, string>>> = {
   list: 'use export --prefix P --from INDEX, history KEY or get_log INDEX',

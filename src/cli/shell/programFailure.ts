@@ -1,11 +1,5 @@
-import {
-  errorFields,
-  FileError,
-  InvariantError,
-  RequestError,
-  StartError,
-  toError,
-} from '../../shared/errors';
+import { FileError, InvariantError, StartError, toError } from '../../shared/errors';
+import { errorFields, RequestError } from '../../shared/requestErrors';
 import { isDiskFull } from '../../storage/storeErrors';
 import { closedFolderOf } from '../../system/closedFolder';
 import { NodeUnreachableError } from '../local/NodeClient';

@@ -1,7 +1,8 @@
 /** `transaction` at a shell: its JSON may come from a file, or from stdin. */
 import { createReadStream } from 'node:fs';
 import { decodeText, parseJson } from '../../config/input/textFile';
-import { FileError, RequestError, toError } from '../../shared/errors';
+import { FileError, toError } from '../../shared/errors';
+import { RequestError, badArgument } from '../../shared/requestErrors';
 import { hasTooManyParts } from '../../http/requests/requestBody';
 import { HTTP_TRANSACTION_BYTES_MAX, JSON_PARTS_MAX } from '../../limits/http';
 import { transaction } from '../../prompt/commands/transactionCommand';
@@ -13,7 +14,7 @@ import {
 } from '../../prompt/commands/transactionWords';
 import { requireOwnStdin } from '../remote/remoteCluster';
 import type { ParsedCommand } from './CommandRunner';
-import { badArgument, oneFile } from './parseOptions';
+import { oneFile } from './parseOptions';
 import type { OneShot } from './shellWords';
 
 /** @throws RequestError BAD_ARGUMENT, TOO_LARGE; FileError FILE_FAILED */

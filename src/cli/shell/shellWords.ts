@@ -13,7 +13,8 @@ import { REMOTE_OPTIONS } from '../remote/remoteCluster';
 import { checkPrefix } from './checkPrefix';
 import { NODE_OPTION, type NodeChoice } from './chosenNode';
 import { indexOrTime } from './indexOrTime';
-import { badArgument, type Values } from './parseOptions';
+import { type Values } from './parseOptions';
+import { badArgument } from '../../shared/requestErrors';
 import { JSON_OPTION } from './Program';
 
 /** A command with its checked options. */

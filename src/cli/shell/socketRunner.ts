@@ -1,5 +1,5 @@
 import type { NodeInfo } from '../../api';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { FollowedNode } from '../local/FollowedNode';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
 import { SharedConnection } from '../local/SharedConnection';
@@ -19,10 +19,11 @@ export function socketRunner(directory: string): CommandRunner {
         return await shared.request(line);
       } catch (thrown) {
         if (command.effect === 'write' && thrown instanceof NodeUnreachableError && thrown.sent)
-          throw new RequestError(
-            'UNKNOWN_OUTCOME',
-            `${thrown.message}; it may or may not be committed: look for it before you try again`,
-          );
+          throw new RequestError('UNKNOWN_OUTCOME', {
+            cause: thrown.message,
+            outcome: 'it may or may not be committed',
+            advice: 'look for it before you try again',
+          });
         throw thrown;
       }
     },

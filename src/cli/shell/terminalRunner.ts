@@ -5,7 +5,7 @@ import { RecordFilter, withoutRecords } from '../../prompt/commands/hiddenRecord
 import { recordWarning } from '../../prompt/commands/recordWarning';
 import type { LogList } from '../../prompt/render/renderTables';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
-import { badArgument } from './parseOptions';
+import { badArgument } from '../../shared/requestErrors';
 import type { Shell } from './Program';
 
 /** A runner for a person: its lists hide the records of consumers. */

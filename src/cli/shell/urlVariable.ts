@@ -1,6 +1,6 @@
 /** MOKKA_URL wins over DATA_DIR and INDEX. But an irreversible command must not go to the wrong cluster. */
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { identityOf, membersOf } from '../local/localNodes';
 import { numberOfNode, runningNodesIn } from '../local/runningNodes';
 import { nonEmpty, type RemoteCluster } from '../remote/remoteCluster';

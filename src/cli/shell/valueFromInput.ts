@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { fstatSync } from 'node:fs';
 import type { Readable } from 'node:stream';
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { VALUE_BYTES_MAX } from '../../limits';
 
 /**
@@ -15,10 +15,7 @@ export async function valueFromInput(
   signal: AbortSignal,
 ): Promise<string> {
   if (input.fd !== undefined && !isStream(input.fd))
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      'cannot read the value: stdin is a directory or a device; use a file or a pipe',
-    );
+    throw badArgument('cannot read the value: stdin is a directory or a device; use a file or a pipe');
   const chunks: Buffer[] = [];
   let length = 0;
   const stop = (): void => void input.destroy();
@@ -38,14 +35,10 @@ export async function valueFromInput(
   } finally {
     signal.removeEventListener('abort', stop);
   }
-  if (signal.aborted)
-    throw new RequestError('BAD_ARGUMENT', 'interrupted before the value was read; nothing was stored');
+  if (signal.aborted) throw badArgument('interrupted before the value was read; nothing was stored');
   const bytes = Buffer.concat(chunks);
   if (isUtf8(bytes)) return bytes.toString();
-  throw new RequestError(
-    'BAD_ARGUMENT',
-    'the value from stdin is not UTF-8: send text in UTF-8, binary data as hex or base64',
-  );
+  throw badArgument('the value from stdin is not UTF-8: send text in UTF-8, binary data as hex or base64');
 }
 
 /** Whether stdin can be read as a stream. If it cannot, as for a directory, Node.js treats it as empty. */

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { realpathSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
-import { FileError, RequestError, toError } from '../../shared/errors';
+import { FileError, toError } from '../../shared/errors';
 import { IMPORT_BLOCK_BYTES } from '../../limits';
+import { badArgument } from '../../shared/requestErrors';
 import { isMissing } from '../../system/systemErrors';
 import { ConsumerRecords } from './ConsumerRecords';
 import { countTtls, type InputLog } from './logOfLine';
@@ -50,11 +51,9 @@ export class CheckedFile {
   static async check(given: string, onProgress: (done: number, total: number) => void): Promise<CheckedFile> {
     const name = JSON.stringify(given);
     const stats = await reading(name, () => statSync(given));
-    if (stats.isDirectory())
-      throw new RequestError('BAD_ARGUMENT', `${name} is a directory: name a file of NDJSON`);
+    if (stats.isDirectory()) throw badArgument(`${name} is a directory: name a file of NDJSON`);
     if (!stats.isFile())
-      throw new RequestError(
-        'BAD_ARGUMENT',
+      throw badArgument(
         `${name} is a pipe or a device, which cannot be checked first: save it to a file, or pipe it into  import -`,
       );
     const file = await reading(
@@ -107,8 +106,7 @@ export class CheckedFile {
     for (const [number, hash] of this.hashes.entries()) {
       const block = await this.block(number);
       if (hashOf(block) !== hash)
-        throw new RequestError(
-          'BAD_ARGUMENT',
+        throw badArgument(
           `${this.name} has changed during the import: put back the ${this.bytes} bytes that it had`,
         );
       yield block;

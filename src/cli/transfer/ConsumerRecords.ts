@@ -11,7 +11,7 @@ import {
   parseRecordKey,
   type RecordKeys,
 } from '../../shared/consumers/records';
-import { ConditionFailedError, ForbiddenKeyError } from '../../shared/errors';
+import { ConditionFailedError, ForbiddenKeyError } from '../../shared/requestErrors';
 import type { InputLog } from './logOfLine';
 
 const SHAPES: Record<keyof RecordKeys, Shape<unknown>> = {

@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { AppendManyError, type Appended, type AppendManyOptions, type LogClient } from '../../client';
-import { FileError, ForbiddenKeyError, isFromClient, RequestError } from '../../shared/errors';
+import { isTemporary } from '../../client/answers/answers';
+import { FileError } from '../../shared/errors';
+import { badArgument, ForbiddenKeyError, RequestError } from '../../shared/requestErrors';
 import {
   IMPORT_PART_LENGTH_MAX,
   IMPORT_PART_LOGS_MAX,
@@ -122,8 +124,7 @@ export class FileImport {
     const anew = `remove ${this.progressFile.name}`;
     const isChanged = earlier.fingerprint !== file.fingerprint;
     if (isChanged && !earlier.isComplete)
-      throw new RequestError(
-        'BAD_ARGUMENT',
+      throw badArgument(
         `${file.name} has changed since its import began, which stored its lines up to ${earlier.storedTo}, and perhaps up to ${earlier.sentTo}: put back the ${earlier.bytes} bytes that it had, or ${anew} to import all its lines, which stores the old lines a second time`,
       );
     if (earlier.firstLog !== file.firstLog) {
@@ -133,8 +134,7 @@ export class FileImport {
       return;
     }
     if (identityIn(earlier.since) === identity)
-      throw new RequestError(
-        'BAD_ARGUMENT',
+      throw badArgument(
         `${file.name} has changed since its lines up to ${earlier.storedTo} were imported, and begins with the same log: import the new lines from another file, or ${anew} to import all its lines, which stores the old lines a second time`,
       );
     if (earlier.isComplete && (await isEmpty(client, this.parts.signal))) return;
@@ -242,7 +242,8 @@ export class FileImport {
       );
     if (cause instanceof ForbiddenKeyError)
       return withEnding(cause, `${state}, and the same command continues with a token for the other keys`);
-    const canContinue = isFromClient(cause) || this.parts.signal.aborted;
+    const canContinue =
+      isOfAppend || (cause instanceof RequestError && isTemporary(cause)) || this.parts.signal.aborted;
     return withEnding(cause, canContinue ? `${state}, and the same command continues the import` : state);
   }
 }

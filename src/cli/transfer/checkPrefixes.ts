@@ -1,5 +1,5 @@
 import type { LogClient } from '../../client';
-import { ForbiddenKeyError, RequestError } from '../../shared/errors';
+import { ForbiddenKeyError, RequestError } from '../../shared/requestErrors';
 import { ConfinedKeys, describePrefixes } from '../../http/access/ConfinedKeys';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import type { CheckedFile } from './CheckedFile';

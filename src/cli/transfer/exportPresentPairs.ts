@@ -1,7 +1,7 @@
 /** `export --pairs`: each present pair once, sorted, and all as of one index. */
 import type { Pair, PairPage } from '../../api';
 import type { LogEntry, LogPage } from '../../client';
-import { RequestError, TrimmedError } from '../../shared/errors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { EXPORT_PAIRS_TRIES_MAX, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../limits';
 import { grouped } from '../../system/ProgressLine';
 import { putOf, type ExportedLog } from './exportPairs';

@@ -2,7 +2,8 @@
 import type { NewLog } from '../../client';
 import { isTtl, KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
 import type { PairWrite } from '../../entry/payload';
-import { RequestError, toError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { RequestError, badArgument } from '../../shared/requestErrors';
 import { HTTP_BODY_BYTES_MAX } from '../../limits/http';
 import { VALUE_BYTES_MAX } from '../../limits/log';
 import { IMPORT_REQUEST_BYTES_OWN } from '../../limits/transfer';
@@ -58,11 +59,11 @@ export const FORMAT_ADVICE =
  */
 export function logOfLine(text: string, line: number): InputLog {
   const { key, value, kv, ttlMs } = usualLog(text) ?? anyLog(text);
-  if (key === '') throw bad('the key is empty: give one of at least one character');
+  if (key === '') throw badArgument('the key is empty: give one of at least one character');
   checkText('key', key, KEY_BYTES_MAX);
   checkText('value', value, VALUE_BYTES_MAX);
   checkRequest(key, value, ttlMs);
-  if (kv === 'delete' && value !== '') throw bad('a delete stores no value: make "value" empty');
+  if (kv === 'delete' && value !== '') throw badArgument('a delete stores no value: make "value" empty');
   return kv === undefined ? { key, value, line } : { key, value, kv, ttlMs, line };
 }
 
@@ -94,7 +95,7 @@ function anyLog(text: string): Content {
   try {
     JSON.parse(text);
   } catch (thrown) {
-    throw bad(`it is not JSON (${toError(thrown).message}): ${FORMAT_ADVICE}`);
+    throw badArgument(`it is not JSON (${toError(thrown).message}): ${FORMAT_ADVICE}`);
   }
   const all = fieldsOf(text, 'it');
   const fields = all.filter(({ name }) => !OF_PAIR.includes(name));
@@ -103,14 +104,14 @@ function anyLog(text: string): Content {
   // Only a leader makes an expiry, so an imported expiry becomes a plain delete.
   const expired = optionalSourceOf(all, 'expired');
   if (expired !== undefined && (expired !== 'true' || kv !== 'delete'))
-    throw bad(
+    throw badArgument(
       'the field "expired" can only be true, in a delete: move other data into "value", or remove it',
     );
   const isEntry = fields.some(({ name }) => name === 'log') && fields.every(({ name }) => name !== 'key');
   if (kv === 'delete' && !isEntry && fields.every(({ name }) => name !== 'value'))
     fields.push({ name: 'value', source: '""' });
   const [key, value] = isEntry ? sourcesOfEntry(fields) : sourcesOfLog(fields);
-  if (!key.startsWith('"')) throw bad('the key is not a string: put it in double quotes');
+  if (!key.startsWith('"')) throw badArgument('the key is not a string: put it in double quotes');
   return { key: stringOf(key), value: value.startsWith('"') ? stringOf(value) : value, kv, ttlMs };
 }
 
@@ -121,11 +122,12 @@ export function countTtls(logs: readonly InputLog[]): number {
 
 function ttlOf(source: string | undefined, kv: PairWrite | undefined): number | undefined {
   if (source === undefined) return undefined;
-  if (kv !== 'put') throw bad('only a put takes "ttlMs": write "kv":"put", or remove it');
+  if (kv !== 'put') throw badArgument('only a put takes "ttlMs": write "kv":"put", or remove it');
   const ms = Number(source);
   if (isTtl(ms)) return ms;
-  if (/^"\d+"$/.test(source)) throw bad('"ttlMs" must be a number, not a string: leave out its quotes');
-  throw bad(
+  if (/^"\d+"$/.test(source))
+    throw badArgument('"ttlMs" must be a number, not a string: leave out its quotes');
+  throw badArgument(
     `"ttlMs" must be a whole number of ms, from ${TTL_MS_MIN} to ${TTL_MS_MAX} (ten years): correct it, or remove it`,
   );
 }
@@ -134,11 +136,12 @@ function pairWriteOf(source: string | undefined): PairWrite | undefined {
   if (source === undefined) return undefined;
   const kv: unknown = JSON.parse(source);
   if (kv === 'put' || kv === 'delete') return kv;
-  throw bad('the field "kv" must be "put" or "delete": move other data into "value", or remove it');
+  throw badArgument('the field "kv" must be "put" or "delete": move other data into "value", or remove it');
 }
 
 function fieldsOf(source: string, subject: string): JsonField[] {
-  if (!source.startsWith('{')) throw bad(`${subject} is not a JSON object: write {"key":…,"value":…}`);
+  if (!source.startsWith('{'))
+    throw badArgument(`${subject} is not a JSON object: write {"key":…,"value":…}`);
   return jsonFields(source);
 }
 
@@ -152,7 +155,7 @@ function sourcesOfEntry(fields: readonly JsonField[]): [key: string, value: stri
   refuseOthers(fields, OF_ENTRY);
   const [key, withNonce] = sourcesOfLog(fieldsOf(sourceOf(fields, 'log'), '"log"'));
   if (!withNonce.startsWith('{'))
-    throw bad(
+    throw badArgument(
       'in an export, "value" of "log" is {"value":…}: write that, or {"key":…,"value":…} as the line',
     );
   const inner = jsonFields(withNonce);
@@ -162,7 +165,7 @@ function sourcesOfEntry(fields: readonly JsonField[]): [key: string, value: stri
 
 function sourceOf(fields: readonly JsonField[], wanted: string): string {
   const found = optionalSourceOf(fields, wanted);
-  if (found === undefined) throw bad(`it has no "${wanted}": write {"key":…,"value":…}`);
+  if (found === undefined) throw badArgument(`it has no "${wanted}": write {"key":…,"value":…}`);
   return found;
 }
 
@@ -170,7 +173,7 @@ function optionalSourceOf(fields: readonly JsonField[], wanted: string): string 
   let found: string | undefined;
   for (const { name, source } of fields) {
     if (name !== wanted) continue;
-    if (found !== undefined) throw bad(`it has "${wanted}" twice: remove one of them`);
+    if (found !== undefined) throw badArgument(`it has "${wanted}" twice: remove one of them`);
     found = source;
   }
   return found;
@@ -183,7 +186,7 @@ function optionalSourceOf(fields: readonly JsonField[], wanted: string): string 
 function refuseOthers(fields: readonly JsonField[], known: readonly string[]): void {
   for (const { name } of fields) {
     if (known.includes(name)) continue;
-    throw bad(
+    throw badArgument(
       OF_APPEND.includes(name)
         ? `import does not apply "${name}": remove it, or send these lines by the client or over HTTP`
         : `the field ${JSON.stringify(name.slice(0, NAME_LENGTH_SHOWN))} would not be stored: move it into "value", or remove it`,
@@ -193,7 +196,7 @@ function refuseOthers(fields: readonly JsonField[], known: readonly string[]): v
 
 function checkText(name: string, text: string, bytesMax: number): void {
   if (!text.isWellFormed())
-    throw bad(`the ${name} has half a surrogate pair, which UTF-8 cannot encode: remove it`);
+    throw badArgument(`the ${name} has half a surrogate pair, which UTF-8 cannot encode: remove it`);
   if (UTF8_BYTES_A_CHARACTER * text.length <= bytesMax) return;
   const bytes = Buffer.byteLength(text);
   if (bytes > bytesMax)
@@ -217,8 +220,4 @@ function checkRequest(key: string, value: string, ttlMs: number | undefined): vo
       'TOO_LARGE',
       `escaped as JSON, the key and the value have ${bytes} bytes, and at most ${bytesMax} can be sent over HTTP`,
     );
-}
-
-function bad(message: string): RequestError {
-  return new RequestError('BAD_ARGUMENT', message);
 }

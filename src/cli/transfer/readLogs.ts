@@ -1,4 +1,4 @@
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { IMPORT_LINE_BYTES_MAX } from '../../limits';
 import { LineReader, RefusedLine } from '../../text/LineReader';
 import { FORMAT_ADVICE, logOfLine, type InputLog } from './logOfLine';
@@ -59,8 +59,5 @@ function tooLong(): RequestError {
 }
 
 function notUtf8(): RequestError {
-  return new RequestError(
-    'BAD_ARGUMENT',
-    `it is not UTF-8: ${FORMAT_ADVICE}, and binary data as hex or base64`,
-  );
+  return badArgument(`it is not UTF-8: ${FORMAT_ADVICE}, and binary data as hex or base64`);
 }

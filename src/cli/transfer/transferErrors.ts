@@ -1,9 +1,10 @@
 import { describeOneOfMany } from '../../client/answers/answers';
-import { FileError, ForbiddenKeyError, RequestError, toError, TrimmedError } from '../../shared/errors';
+import { FileError, toError } from '../../shared/errors';
+import { ForbiddenKeyError, RequestError, TrimmedError } from '../../shared/requestErrors';
 
 /**
  * Copies a RequestError or FileError, and ends its message with `ending`, which says how much of the work was
- * done. An error of the client gets the class from `src/shared/errors`. Other errors are returned unchanged.
+ * done. Other errors are returned unchanged.
  */
 export function withEnding(thrown: unknown, ending: string): Error {
   const error = toError(thrown);

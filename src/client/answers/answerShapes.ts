@@ -10,6 +10,7 @@ import type {
   PeerInfo,
   Trimmed,
 } from '../../shared/contract';
+import type { ErrorParts } from '../../shared/errorParts';
 import {
   either,
   flag,
@@ -103,6 +104,12 @@ const isPeer = objectOf<PeerInfo>({
   reason: optional(text),
   matchIndex: optional(whole),
   version: optional(nullable(text)),
+});
+
+export const isErrorParts = objectOf<Pick<ErrorParts, 'cause' | 'outcome' | 'advice'>>({
+  cause: text,
+  outcome: text,
+  advice: optional(text),
 });
 
 export const isPrefixes = listOf(text);

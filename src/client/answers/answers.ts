@@ -1,4 +1,5 @@
 import {
+  badArgument,
   ConditionFailedError,
   ForbiddenKeyError,
   isCode,
@@ -6,11 +7,11 @@ import {
   TransactionRefusedError,
   TrimmedError,
   UnknownFieldsError,
-} from '../../shared/clientErrors';
+} from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
 import { CLIENT_RETRY_AFTER_MS_MAX } from '../clientLimits';
-import { joinParts, partsOf, requestError } from '../errorParts';
-import { isPrefixes } from './answerShapes';
+import { joinParts, withoutOutcome, type ErrorParts, type Wording } from '../../shared/errorParts';
+import { isErrorParts, isPrefixes } from './answerShapes';
 import { whole, type Shape, parse } from '../../shared/shapes';
 
 /** Statuses after which a retry may succeed. */
@@ -114,7 +115,7 @@ export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): Req
   // here that nothing was done.
   if (status >= SERVER_FAULT || status === TOO_SLOW)
     return new Fault(unreachable(answer.url, `it answered ${status}`), true);
-  return new RequestError('BAD_ARGUMENT', `${answer.url} is not a mokka-cluster node: it answered ${status}`);
+  return badArgument(`${answer.url} is not a mokka-cluster node: it answered ${status}`);
 }
 
 /** The error that a node sent, with its code and message; null: the content is no such error. */
@@ -123,8 +124,9 @@ export function reportedError(
   messageField: 'detail' | 'message',
 ): RequestError | null {
   const fields = (content ?? {}) as Record<string, unknown>;
-  const { code, lastIndex, floor, condition, key, final, unknownFields, [messageField]: message } = fields;
-  if (!isCode(code) || typeof message !== 'string') return null;
+  const { code, lastIndex, floor, condition, key, final, unknownFields, [messageField]: sentence } = fields;
+  if (!isCode(code) || typeof sentence !== 'string') return null;
+  const message = partsIn(fields, sentence);
   if (code === 'CONDITION_FAILED' && whole(lastIndex))
     return whole(condition) && typeof key === 'string'
       ? new TransactionRefusedError({ condition, key, final: final === true }, lastIndex, message)
@@ -138,8 +140,17 @@ export function reportedError(
   return code === 'FORBIDDEN' ? forbiddenOf(fields, message) : new RequestError(code, message);
 }
 
+/** The parts of a node's error. A node of 0.8.0 sends neither them nor `outcome`. */
+function partsIn({ outcome, parts }: Record<string, unknown>, message: string): ErrorParts {
+  if (!isErrorParts(parts)) return { cause: message, isWhole: outcome === undefined };
+  return { cause: parts.cause, outcome: parts.outcome, advice: parts.advice };
+}
+
 /** Makes the error for FORBIDDEN. A response without `prefixes` means that the token lacks a scope. */
-function forbiddenOf({ prefixes, index, createdAt }: Record<string, unknown>, message: string): RequestError {
+function forbiddenOf(
+  { prefixes, index, createdAt }: Record<string, unknown>,
+  message: Wording,
+): RequestError {
   if (!isPrefixes(prefixes)) return new RequestError('FORBIDDEN', message);
   const log = whole(index) && whole(createdAt) ? { index, createdAt } : undefined;
   return new ForbiddenKeyError(prefixes, message, log);
@@ -155,11 +166,11 @@ export function isTemporary({ code }: RequestError): boolean {
  * of a temporary error is left out too: to "try again" could repeat the requests that have succeeded.
  */
 export function describeOneOfMany(error: Error): string {
-  const parts = partsOf(error);
-  const advisesRetry = error instanceof RequestError && isTemporary(error);
-  const advice = advisesRetry ? undefined : parts.advice;
+  if (!(error instanceof RequestError)) return error.message;
+  const parts = withoutOutcome(error.parts);
+  const advice = isTemporary(error) ? undefined : parts.advice;
   // The message goes on after a problem's last sentence.
-  return joinParts({ ...parts, outcome: undefined, advice, problem: parts.problem?.replace(/\.$/, '') });
+  return joinParts({ ...parts, advice, problem: parts.problem?.replace(/\.$/, '') });
 }
 
 /**
@@ -173,7 +184,7 @@ export function staysInDoubt(content: object | null): boolean {
 
 /** The error for a node that did not answer, or whose answer is not one of a node. */
 export function unreachable(url: string, reason: string, cause?: unknown): RequestError {
-  return requestError('NODE_UNREACHABLE', { address: url, cause: reason }, { cause });
+  return new RequestError('NODE_UNREACHABLE', { address: url, cause: reason }, { cause });
 }
 
 /**
@@ -195,7 +206,12 @@ export function sinceIn(answer: NodeAnswer): string {
 export function notJoined(address: string, outcome?: string): Fault {
   const cause = 'this node has not joined its cluster yet';
   return new Fault(
-    requestError('NO_LEADER', { address, cause, outcome, advice: 'try again when the cluster has a leader' }),
+    new RequestError('NO_LEADER', {
+      address,
+      cause,
+      outcome,
+      advice: 'try again when the cluster has a leader',
+    }),
     false,
   );
 }

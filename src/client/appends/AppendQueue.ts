@@ -1,8 +1,7 @@
 import { unreachable } from '../answers/answers';
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
-import { requestError } from '../errorParts';
 import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { Endpoints } from '../nodes/Endpoints';
 import { WaitingCalls } from '../WaitingCalls';
@@ -204,7 +203,7 @@ export class AppendQueue {
     const error =
       lastError ?? (current && this.isCurrent(append) ? unreachable(current.node, 'no answer came') : null);
     if (error === null && !append.isInDoubt)
-      return requestError('BUSY', {
+      return new RequestError('BUSY', {
         cause: `earlier appends did not end within ${deadline} ms`,
         outcome: 'nothing was sent',
       });

@@ -1,6 +1,6 @@
 import { describeOneOfMany } from '../answers/answers';
 import { atCaller } from '../atCaller';
-import { RequestError, type RequestErrorCode } from '../../shared/clientErrors';
+import { RequestError, type RequestErrorCode } from '../../shared/requestErrors';
 import { AppendManyError } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from '../clientLimits';
 import type { Appended, NewLog } from '../contract';

@@ -9,7 +9,7 @@ import {
 import { parse } from '../../shared/shapes';
 import { isAppendResult, isTransactionResult, type AppendResult } from '../answers/answerShapes';
 import { isAscii, sessionOfKey } from '../arguments/sessions';
-import { TransactionRefusedError, type RequestError } from '../../shared/clientErrors';
+import { TransactionRefusedError, type RequestError } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
 import type { LogEntry } from '../../shared/contract';
 import type { RequestContent } from '../nodes/NodeRequests';

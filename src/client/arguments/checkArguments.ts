@@ -1,4 +1,4 @@
-import { badArgument, type RequestError } from '../../shared/clientErrors';
+import { badArgument, type RequestError } from '../../shared/requestErrors';
 import {
   isTtl,
   IDEMPOTENCY_KEY_BYTES_MAX,

@@ -2,7 +2,7 @@
  * Checks the names in an object of options. The object may have other fields too, which are the program's
  * own.
  */
-import { badArgument } from '../../shared/clientErrors';
+import { badArgument } from '../../shared/requestErrors';
 import { isNumber, msOf, wrongType } from './checkArguments';
 import { showsLock } from './misplacedLocks';
 import {

@@ -1,4 +1,4 @@
-import { badArgument } from '../../shared/clientErrors';
+import { badArgument } from '../../shared/requestErrors';
 
 /** The length of a session, which is written as hex digits. */
 const SESSION_BYTES = 8;

@@ -17,11 +17,10 @@ import {
 import { checkOptions, checkSession } from '../arguments/checkOptions';
 import { identityOf } from '../arguments/laterOptions';
 import { randomSession } from '../arguments/sessions';
-import { badArgument, RequestError, TrimmedError } from '../../shared/clientErrors';
+import { badArgument, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';
 import type { AppendOptions, RequestOptions } from '../contract';
 import type { LogEntry } from '../../shared/contract';
-import { requestError } from '../errorParts';
 import { Deadline } from '../nodes/Deadline';
 import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
 import type { PutOptions } from '../pairContract';
@@ -430,7 +429,7 @@ function latestIn(answer: NodeAnswer, trimmed: TrimmedReads): LogEntry | null {
 }
 
 function endNotFound(ms: number): RequestError {
-  return requestError('BUSY', {
+  return new RequestError('BUSY', {
     cause: `this write has waited ${Math.round(ms)} ms for a reader or consumer with from: 'end' to find the end of the log`,
     outcome: 'nothing was sent',
     advice: 'check the endpoints, and that a majority of the nodes runs',
@@ -438,7 +437,7 @@ function endNotFound(ms: number): RequestError {
 }
 
 function closedError(outcome: string): RequestError {
-  return requestError('BAD_COMMAND', {
+  return new RequestError('BAD_COMMAND', {
     cause: 'the client is closed',
     outcome,
     advice: 'connect makes a new one',

@@ -1,6 +1,5 @@
-import type { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import { CLIENT_WAITING_MAX } from '../clientLimits';
-import { requestError } from '../errorParts';
 import { onAbort, onTimeout } from '../waits';
 
 /** Limits the number of requests in flight. The others wait: first come, first served. */
@@ -71,7 +70,7 @@ export class RequestSlots {
 
 /** The error of a call whose deadline has passed while all slots were taken. */
 export function noTurnWithin(ms: number): RequestError {
-  return requestError('BUSY', {
+  return new RequestError('BUSY', {
     cause: `no request in flight finished within ${Math.round(ms)} ms`,
     outcome: 'nothing was sent',
   });
@@ -79,7 +78,7 @@ export function noTurnWithin(ms: number): RequestError {
 
 /** The error of a call beyond CLIENT_WAITING_MAX. */
 export function tooManyWait(): RequestError {
-  return requestError('BUSY', {
+  return new RequestError('BUSY', {
     cause: `${CLIENT_WAITING_MAX} calls are already queued`,
     outcome: 'nothing was sent',
     advice: 'await earlier calls first, or use appendMany',

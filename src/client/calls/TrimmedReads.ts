@@ -1,4 +1,4 @@
-import { TrimmedError } from '../../shared/clientErrors';
+import { TrimmedError } from '../../shared/requestErrors';
 import { CLIENT_START_TRIES_MAX } from '../clientLimits';
 
 /** The function that has made a client. null: a command has, and its user cannot give options. */

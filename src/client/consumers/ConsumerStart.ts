@@ -1,4 +1,4 @@
-import { badArgument } from '../../shared/clientErrors';
+import { badArgument } from '../../shared/requestErrors';
 import type { LogStart } from '../contract';
 import type { HeldLock } from '../locks/HeldLock';
 import { firstIndex } from '../reads/readers';

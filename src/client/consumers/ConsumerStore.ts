@@ -1,6 +1,6 @@
 import type { Shape } from '../../shared/shapes';
 import { randomSession } from '../arguments/sessions';
-import { badArgument, ConditionFailedError, TrimmedError } from '../../shared/clientErrors';
+import { badArgument, ConditionFailedError, TrimmedError } from '../../shared/requestErrors';
 import type { HeldLock } from '../locks/HeldLock';
 import type { Lock, Pair } from '../pairContract';
 import { WRITER_PLAN } from '../transactions/ReadPlan';

@@ -1,4 +1,4 @@
-import { TrimmedError } from '../../shared/clientErrors';
+import { TrimmedError } from '../../shared/requestErrors';
 import type { HeldLock } from '../locks/HeldLock';
 import { ENDED, onAbort, onTimeout, wait, waitAtMost, type Cancel } from '../waits';
 import { Backlog } from './Backlog';

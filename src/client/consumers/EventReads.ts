@@ -1,4 +1,4 @@
-import { ForbiddenKeyError, TrimmedError } from '../../shared/clientErrors';
+import { ForbiddenKeyError, TrimmedError } from '../../shared/requestErrors';
 import type { KeyOptions, LogEntry, LogPage } from '../../shared/contract';
 import { Deadline } from '../nodes/Deadline';
 import { KeyFilter } from '../reads/KeyFilter';

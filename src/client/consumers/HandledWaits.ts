@@ -1,5 +1,5 @@
 import { msOf, wholeNumber } from '../arguments/checkArguments';
-import { RequestError, TrimmedError } from '../../shared/clientErrors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import type { RequestOptions } from '../contract';
 import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
 import { ENDED, NOTHING, waitAtMost } from '../waits';

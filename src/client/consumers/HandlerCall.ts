@@ -1,4 +1,5 @@
 import type { LogEntry } from '../../shared/contract';
+import { RequestError } from '../../shared/requestErrors';
 import type { HeldLock } from '../locks/HeldLock';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import type { Backlog } from './Backlog';
@@ -90,7 +91,7 @@ export class HandlerCall {
       // Only a new lock makes sure that a commit with an unknown outcome can no longer be stored.
       if (thrown instanceof GenerationEnded || this.mayBeStored(thrown)) fail(thrown);
       this.abort(thrown);
-      const isTooLarge = thrown instanceof Error && thrown === this.run?.transaction?.size.exceeded;
+      const isTooLarge = thrown instanceof RequestError && thrown === this.run?.transaction?.size.exceeded;
       throw isTooLarge ? explainTooLarge(thrown) : thrown;
     }
   }

@@ -1,5 +1,5 @@
+import { RequestError } from '../../shared/requestErrors';
 import type { HandlerContext } from '../consumerContract';
-import { requestError } from '../errorParts';
 import { checkedOnUse, type HeldLock } from '../locks/HeldLock';
 import type { Transaction } from '../transactionContract';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
@@ -96,7 +96,7 @@ export class HandlerRun {
   tx(): Transaction {
     if (this.transaction === null && !this.hasEnded) this.beginTransaction();
     if (this.transaction !== null && !this.hasEnded) return txOf(this.transaction);
-    throw requestError('BAD_COMMAND', {
+    throw new RequestError('BAD_COMMAND', {
       cause: 'this tx is used after its handler has ended or was aborted',
       outcome: 'nothing was read or added',
       advice: 'await all its work inside the handler',

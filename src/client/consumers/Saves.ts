@@ -1,5 +1,5 @@
 import type { LogContent } from '../appends/appendRequests';
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import { NOTHING, onAbort, wait } from '../waits';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';

@@ -1,4 +1,4 @@
-import { RequestError, TrimmedError } from '../../shared/clientErrors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import type { LogEntry } from '../../shared/contract';
 import { NOTHING, onAbort, waitAtMost } from '../waits';
 import type { Batches } from './Batches';

@@ -1,4 +1,4 @@
-import { TrimmedError } from '../../shared/clientErrors';
+import { TrimmedError } from '../../shared/requestErrors';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
 import type { ConsumerStore } from './ConsumerStore';

@@ -6,8 +6,7 @@ import {
   RequestError,
   TransactionRefusedError,
   TrimmedError,
-} from '../../shared/clientErrors';
-import { partsOf, requestError } from '../errorParts';
+} from '../../shared/requestErrors';
 import { CONSUMERS_PREFIX, type Control, type RecordFault } from '../../shared/consumers/records';
 import type { Settings } from './settings';
 import { theConsumer, commandFor, faultAdvice } from '../../shared/consumers/consumerWords';
@@ -88,7 +87,7 @@ export function explainForbidden(settings: Settings, thrown: unknown): unknown {
   if (!(thrown instanceof ForbiddenKeyError)) return thrown;
   const { prefixes, message } = thrown;
   const mayReadEvents = prefixes.some((prefix) => settings.keyPrefix.startsWith(prefix));
-  const isOfRecord = mayReadEvents || partsOf(thrown).key?.startsWith(CONSUMERS_PREFIX) === true;
+  const isOfRecord = mayReadEvents || thrown.parts.key?.startsWith(CONSUMERS_PREFIX) === true;
   if (isOfRecord && prefixes.some((prefix) => settings.name.startsWith(prefix))) return thrown;
   const advice = isOfRecord
     ? 'begin its name with one of those prefixes'
@@ -99,8 +98,8 @@ export function explainForbidden(settings: Settings, thrown: unknown): unknown {
 /** Replaces the advice of a lost lock, since an instance needs none. Returns other errors as they are. */
 export function explainLoss(settings: Settings, cause: unknown): unknown {
   if (!(cause instanceof RequestError && cause.code === 'LOCK_LOST')) return cause;
-  return requestError('LOCK_LOST', {
-    ...partsOf(cause),
+  return new RequestError('LOCK_LOST', {
+    ...cause.parts,
     advice: `the next instance of ${theConsumer(settings)} that gets the lock repeats the events since the last save`,
   });
 }
@@ -128,16 +127,16 @@ export function lastSaveLate(settings: Settings): RequestError {
 
 /** The reason with which the call of a skipped event ends. */
 export function skipped(index: number): RequestError {
-  return requestError('CONDITION_FAILED', {
+  return new RequestError('CONDITION_FAILED', {
     cause: `the event ${index} was skipped`,
     outcome: 'nothing was stored through tx',
   });
 }
 
 /** Replaces the advice for a transaction beyond its limits, since a handler cannot split its `tx`. */
-export function explainTooLarge(cause: Error): RequestError {
-  return requestError('TOO_LARGE', {
-    ...partsOf(cause),
+export function explainTooLarge(cause: RequestError): RequestError {
+  return new RequestError('TOO_LARGE', {
+    ...cause.parts,
     advice:
       'the consumer itself needs one write and two reads of these; append events for the rest of the work',
   });

@@ -11,7 +11,7 @@ import {
   ForbiddenKeyError,
   RequestError,
   TrimmedError,
-} from '../../shared/clientErrors';
+} from '../../shared/requestErrors';
 import type { LogStart, RequestOptions } from '../contract';
 import type { LogEntry } from '../../shared/contract';
 import type { LogClient } from '../LogClient';
@@ -209,7 +209,10 @@ function requestOf(
   log.calls.check(call, options);
   // A list of indexes in the place of `{ only }` must not skip all events.
   if (Symbol.iterator in options)
-    throw badArgument(`${call} takes an object of options, not a list; nothing was changed`);
+    throw badArgument({
+      cause: `${call} takes an object of options, not a list`,
+      outcome: 'nothing was changed',
+    });
   const { deadline = log.calls.deadline, signal } = options;
   return { deadline, ...(signal && { signal }) };
 }

@@ -1,4 +1,4 @@
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import type { FailedEvent } from '../consumerContract';
 import { fieldsOf } from '../transports/Transport';
 import { WARNINGS_INTERVAL_MS, WARNINGS_MAX } from './consumerLimits';

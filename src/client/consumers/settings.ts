@@ -3,7 +3,7 @@ import { checkKey, isDate, wholeNumberIn, wrongType } from '../arguments/checkAr
 import { checkConsumeOptions } from '../arguments/checkOptions';
 import { warnOnce } from '../arguments/warnOnce';
 import { callerContext, type InContext } from '../calls/callerContext';
-import { badArgument } from '../../shared/clientErrors';
+import { badArgument } from '../../shared/requestErrors';
 import { TIMER_MS_MAX } from '../clientLimits';
 import type { BatchHandler, EventHandler, HandlingOptions } from '../consumerContract';
 import type { LogStart } from '../contract';

@@ -1,5 +1,5 @@
 /** Turns logs into the events that a handler gets. */
-import { badArgument, RequestError } from '../../shared/clientErrors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import type {
   BatchContext,
   BatchHandler,

@@ -1,10 +1,9 @@
 import { describeOneOfMany } from '../answers/answers';
 import { wrongType } from '../arguments/checkArguments';
 import { markLock } from '../arguments/misplacedLocks';
-import type { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import { CLIENT_LOCK_CHECK_MS, CLIENT_LOCK_LIVE_SHARE } from '../clientLimits';
 import { DISPOSE } from '../dispose';
-import { requestError } from '../errorParts';
 import type { Lock } from '../pairContract';
 import { NOTHING } from '../waits';
 import type { Moment } from './Moment';
@@ -157,7 +156,7 @@ export function lockLost(
   cause: Error | null,
   advice = 'end its work, or hold it anew to go on',
 ): RequestError {
-  return requestError(
+  return new RequestError(
     'LOCK_LOST',
     { cause: `the lock ${JSON.stringify(key)} ${what}`, advice },
     cause === null ? undefined : { cause },

@@ -1,7 +1,7 @@
 import { isTemporary, unreachable } from '../answers/answers';
 import { msOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { ConditionFailedError, RequestError, TransactionRefusedError } from '../../shared/clientErrors';
+import { ConditionFailedError, RequestError, TransactionRefusedError } from '../../shared/requestErrors';
 import {
   CLIENT_ABANDONED_PUT_MS,
   CLIENT_LOCK_LAST_TRY_MS,
@@ -11,7 +11,6 @@ import {
   CLIENT_LOST_MS,
   CLIENT_STREAM_LOG_GROWTH_MAX,
 } from '../clientLimits';
-import { requestError } from '../errorParts';
 import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { HoldOptions } from '../pairContract';
 import type { GetQueue } from '../pairs/GetQueue';
@@ -139,7 +138,7 @@ export class Hold {
     const { found, asOf } = await new TransactionReads(calls, gets, this.limit).pair(this.put.key);
     const { identity, index, since } = asOf;
     if (identity === null)
-      throw requestError('NO_LEADER', {
+      throw new RequestError('NO_LEADER', {
         cause: 'the node has not named its cluster yet',
         outcome: 'nothing was stored',
       });

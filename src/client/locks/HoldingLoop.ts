@@ -1,5 +1,5 @@
 import { callerContext } from '../calls/callerContext';
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
 import type { KeepHoldingOptions } from '../pairContract';
 import { describeCause, fieldsOf } from '../transports/Transport';

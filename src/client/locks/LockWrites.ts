@@ -5,7 +5,7 @@ import { AppendSender } from '../appends/AppendSender';
 import { msOf } from '../arguments/checkArguments';
 import { randomSession } from '../arguments/sessions';
 import type { ClientCalls } from '../calls/ClientCalls';
-import type { RequestError } from '../../shared/clientErrors';
+import type { RequestError } from '../../shared/requestErrors';
 import { CLIENT_LOCK_RETRY_SHARE } from '../clientLimits';
 import type { Condition } from '../transactions/Read';
 import type { TimeLimit } from '../WaitingCalls';

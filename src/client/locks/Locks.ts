@@ -1,6 +1,6 @@
 import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { TransactionRefusedError } from '../../shared/clientErrors';
+import { TransactionRefusedError } from '../../shared/requestErrors';
 import { CLIENT_LOCK_TURNS_MAX, CLIENT_LOST_LOCKS_MAX } from '../clientLimits';
 import type { HoldOptions, KeepHoldingOptions } from '../pairContract';
 import type { GetQueue } from '../pairs/GetQueue';

@@ -1,6 +1,6 @@
 import { contentOf, noAnswer } from '../answers/answers';
 import { isRenewed } from '../answers/answerShapes';
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
 import {
   CLIENT_LOCK_RENEW_SHARE,

@@ -1,5 +1,5 @@
 import { wrongType } from '../arguments/checkArguments';
-import { badArgument } from '../../shared/clientErrors';
+import { badArgument } from '../../shared/requestErrors';
 import type { KeepHoldingOptions, Lock, Pairs } from '../pairContract';
 import { KEEP_HOLDING, type PairClient } from '../pairs/PairClient';
 

@@ -1,6 +1,5 @@
 /** The messages about a lock whose key has a pair. */
-import { ConditionFailedError } from '../../shared/clientErrors';
-import { withParts } from '../errorParts';
+import { ConditionFailedError } from '../../shared/requestErrors';
 
 /** The pair that makes a `hold` wait. */
 export interface BlockingPair {
@@ -15,14 +14,11 @@ const OWN_KEYS = 'give locks other keys than your data, as under "locks/", or de
 export function notFree(key: string, { index, ttlMs }: BlockingPair, waitMs: number): ConditionFailedError {
   const [why, advice] =
     ttlMs === undefined ? [`: ${NO_TTL}`, OWN_KEYS] : ['', 'wait longer, or try again later'];
-  return withParts(
-    {
-      cause: `the lock ${JSON.stringify(key)} was not free within ${waitMs} ms${why}`,
-      outcome: 'nothing was stored',
-      advice,
-    },
-    (message) => new ConditionFailedError(index, message),
-  );
+  return new ConditionFailedError(index, {
+    cause: `the lock ${JSON.stringify(key)} was not free within ${waitMs} ms${why}`,
+    outcome: 'nothing was stored',
+    advice,
+  });
 }
 
 /** Warns that a `hold` waits for a pair without a TTL. */

@@ -1,9 +1,9 @@
+import { withoutOutcome } from '../../shared/errorParts';
 import { msOf } from '../arguments/checkArguments';
 import { atCaller } from '../atCaller';
-import { RequestError } from '../../shared/clientErrors';
-import { Fault } from '../clientErrors';
+import { RequestError } from '../../shared/requestErrors';
+import { Fault, type Doubt } from '../clientErrors';
 import { CLIENT_PAUSE_MS, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
-import { partsOf, requestError, type Doubt } from '../errorParts';
 import { timeToWake, wait } from '../waits';
 
 /** The time that one call has left, and the pauses between its tries. */
@@ -92,11 +92,9 @@ export function pauseAfter(faults: number, msMax = CLIENT_PAUSE_MS_MAX): number 
  */
 export function finalError(error: RequestError, doubt: Doubt | undefined, triedMs?: number): RequestError {
   if (doubt === undefined && triedMs === undefined) return error;
-  const parts = partsOf(error);
-  const cause = triedMs === undefined ? parts.cause : `${parts.cause} (tried for ${triedMs} ms)`;
   // The outcome and advice of the last try do not hold for the call, if an earlier try is in doubt.
   const isKnown = doubt === undefined || error.code === 'UNKNOWN_OUTCOME';
-  return isKnown
-    ? requestError(error.code, { ...parts, cause }, { cause: error })
-    : requestError('UNKNOWN_OUTCOME', { ...parts, cause, ...doubt }, { cause: error });
+  const parts = isKnown ? error.parts : { ...withoutOutcome(error.parts), ...doubt };
+  const cause = triedMs === undefined ? parts.cause : `${parts.cause} (tried for ${triedMs} ms)`;
+  return new RequestError(isKnown ? error.code : 'UNKNOWN_OUTCOME', { ...parts, cause }, { cause: error });
 }

@@ -1,8 +1,7 @@
 import { wrongType } from '../arguments/checkArguments';
-import { badArgument, RequestError } from '../../shared/clientErrors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { type Fault } from '../clientErrors';
 import { CLIENT_NO_LEADER_MS, CLIENT_SINCE_MS } from '../clientLimits';
-import { partsOf, requestError } from '../errorParts';
 
 /** The state of one address, as the client last saw it. */
 interface NodeState {
@@ -123,7 +122,7 @@ export class Endpoints {
     const problem = this.mayNeedFetch
       ? 'No endpoint has ever answered. If only the global fetch reaches them, as through its proxy or mock, pass fetch to connect'
       : `A node reached no leader ${Math.ceil(agoMs / 1000)} s ago: check that a majority of the members runs`;
-    return requestError(code, { ...partsOf(error), problem }, { cause });
+    return new RequestError(code, { ...error.parts, problem }, { cause });
   }
 
   /** This node is used from now on. */

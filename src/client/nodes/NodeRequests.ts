@@ -1,7 +1,7 @@
 import { answerOf, keepOpenMsOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
-import { RequestError, type RequestErrorCode } from '../../shared/clientErrors';
+import { outcomeOf, RequestError, type RequestErrorCode } from '../../shared/requestErrors';
 import { CLIENT_LOST_MS, CLIENT_PROBE_MS } from '../clientLimits';
-import { partsOf, type Doubt } from '../errorParts';
+import { type Doubt } from '../clientErrors';
 import { HttpRequest } from '../transports/HttpRequest';
 import type { OutgoingRequest, Transport } from '../transports/Transport';
 import { AnswerTimes } from './AnswerTimes';
@@ -90,7 +90,7 @@ export class NodeRequests {
         });
       } catch (thrown) {
         const hasFinalCode = thrown instanceof RequestError && thrown.code === content.finalCode;
-        if (hasFinalCode && partsOf(thrown).outcome === undefined) throw thrown;
+        if (hasFinalCode && outcomeOf(thrown) === 'unknown') throw thrown;
         await deadline.pause(thrown, this.endpoints.retryAfter(), content.doubt).catch((last: unknown) => {
           throw last instanceof RequestError && signal?.aborted !== true
             ? this.endpoints.explain(last)

@@ -2,7 +2,7 @@ import { unreachable, type NodeAnswer } from '../answers/answers';
 import { checkKey, msOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { noTurnWithin, tooManyWait } from '../calls/RequestSlots';
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import {
   CLIENT_GET_KEYS_LENGTH_MAX,
   CLIENT_GET_REQUESTS_MAX,

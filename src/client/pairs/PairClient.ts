@@ -2,7 +2,7 @@ import { checkKey, lockMsOf, wrongType } from '../arguments/checkArguments';
 import { limitOf, onInvalidOf } from '../arguments/laterOptions';
 import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import type { RequestOptions } from '../contract';
 import type { LogEntry } from '../../shared/contract';
 import type { HeldLock, LockPut, LoopWork } from '../locks/HeldLock';

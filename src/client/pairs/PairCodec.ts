@@ -1,5 +1,5 @@
 import { textOf, wrongType } from '../arguments/checkArguments';
-import { badArgument, RequestError } from '../../shared/clientErrors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import type { Codec, Pair } from '../pairContract';
 import { describeCause } from '../transports/Transport';
 

@@ -1,5 +1,5 @@
 import type { ClientCalls } from '../calls/ClientCalls';
-import { RequestError, TrimmedError } from '../../shared/clientErrors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import type { RequestOptions } from '../contract';
 import type { KeyOptions, LogEntry } from '../../shared/contract';
 import { pauseAfter } from '../nodes/Deadline';

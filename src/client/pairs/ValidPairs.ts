@@ -1,4 +1,4 @@
-import { RequestError } from '../../shared/clientErrors';
+import { RequestError } from '../../shared/requestErrors';
 import type { ListOptions, Pair, PairChange } from '../pairContract';
 import { NOTHING, waitAtMost } from '../waits';
 import type { PairCodec } from './PairCodec';

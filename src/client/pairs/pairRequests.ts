@@ -1,7 +1,7 @@
 /** The requests that get pairs by their keys, and their answers. */
 import { contentOf, identityIn, noAnswer, reportedError, type NodeAnswer } from '../answers/answers';
 import { isPairPage, isPairResults } from '../answers/answerShapes';
-import type { RequestError } from '../../shared/clientErrors';
+import type { RequestError } from '../../shared/requestErrors';
 import type { NodePair } from '../../shared/contract';
 import type { RequestContent } from '../nodes/NodeRequests';
 import { PAGE_LOGS_MAX } from '../../shared/limits';

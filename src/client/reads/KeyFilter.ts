@@ -1,5 +1,5 @@
 import { askedKeyOf, checkKey } from '../arguments/checkArguments';
-import { badArgument } from '../../shared/clientErrors';
+import { badArgument } from '../../shared/requestErrors';
 import type { KeyOptions, LogEntry } from '../../shared/contract';
 
 /** The `key` or `keyPrefix` of a read. Nodes apply it. A proxy may drop it, so readers check each log too. */

@@ -3,7 +3,7 @@ import { isHistory, isPage, type PageAnswer } from '../answers/answerShapes';
 import { checkIdentity } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { TrimmedReads } from '../calls/TrimmedReads';
-import { RequestError, TrimmedError } from '../../shared/clientErrors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import type { RequestOptions, FollowOptions } from '../contract';
 import type { LogHistory, LogPage } from '../../shared/contract';
 import type { RequestContent } from '../nodes/NodeRequests';

@@ -11,7 +11,7 @@ import {
 import { parse } from '../../shared/shapes';
 import { isEntry } from '../answers/answerShapes';
 import type { TrimmedReads } from '../calls/TrimmedReads';
-import { ForbiddenKeyError, RequestError, TrimmedError } from '../../shared/clientErrors';
+import { ForbiddenKeyError, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
 import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from '../clientLimits';
 import type { LogEntry } from '../../shared/contract';

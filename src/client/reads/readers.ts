@@ -4,7 +4,7 @@ import { isInfo } from '../answers/answerShapes';
 import { checkIdentity, isDate, wholeNumber, wrongType } from '../arguments/checkArguments';
 import { toOf } from '../arguments/laterOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { badArgument } from '../../shared/clientErrors';
+import { badArgument } from '../../shared/requestErrors';
 import type { EntriesOptions, RequestOptions, ScanOptions, FollowOptions } from '../contract';
 import type { LogEntry, LogPage } from '../../shared/contract';
 import { Deadline } from '../nodes/Deadline';

@@ -5,9 +5,8 @@ import {
   RequestError,
   TransactionRefusedError,
   TrimmedError,
-} from '../../shared/clientErrors';
+} from '../../shared/requestErrors';
 import type { LogEntry } from '../../shared/contract';
-import { requestError } from '../errorParts';
 import type { HeldLock } from '../locks/HeldLock';
 import type { Pair } from '../pairContract';
 import type { TimeLimit, WaitingCall } from '../WaitingCalls';
@@ -140,7 +139,7 @@ export class TransactionAttempt implements WaitingCall {
    */
   checkOpen(): void {
     if (this.hasEnded && !this.repeats.isStoppedLoop)
-      throw requestError('BAD_COMMAND', {
+      throw new RequestError('BAD_COMMAND', {
         cause: 'this tx is used after its function has ended',
         outcome: 'nothing was read or added',
         advice: 'await all its work inside the function',
@@ -222,7 +221,7 @@ export class TransactionAttempt implements WaitingCall {
     if (this.repeats.openCalls > 0 && turn !== null)
       this.conflict = unsentConflict(turn.key, 'a read was open');
     else if (this.repeats.openCalls > 0)
-      throw requestError('BAD_COMMAND', {
+      throw new RequestError('BAD_COMMAND', {
         cause: 'the function of the transaction has ended while a read was open',
         outcome: 'nothing was stored',
         advice: 'await each get and latest',
@@ -284,7 +283,7 @@ export class TransactionAttempt implements WaitingCall {
 
   private checkIdentity(identity: string | null): void {
     if (identity === null || identity === (this.identity ??= identity)) return;
-    throw requestError('POSITION_FOREIGN', {
+    throw new RequestError('POSITION_FOREIGN', {
       cause: `the earlier reads of the transaction came from the cluster ${this.identity}, and this one from ${identity}: its data were restored from a backup, or removed`,
       outcome: 'nothing was stored',
     });
@@ -292,7 +291,7 @@ export class TransactionAttempt implements WaitingCall {
 
   private lateError(): RequestError {
     const cause = `the function of the transaction did not end within ${this.deadline} ms`;
-    return new RequestError('BUSY', this.nested?.explain(cause) ?? `${cause}; nothing was stored`);
+    return new RequestError('BUSY', this.nested?.explain(cause) ?? { cause, outcome: 'nothing was stored' });
   }
 }
 

@@ -3,7 +3,7 @@ import { isCheckResult, isEntry } from '../answers/answerShapes';
 import { keyPathOf, wholeNumberIn } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { TrimmedReads } from '../calls/TrimmedReads';
-import { RequestError, TrimmedError } from '../../shared/clientErrors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { CLIENT_DISCARD_SHARE_OF_DEADLINE } from '../clientLimits';
 import type { LogEntry } from '../../shared/contract';
 import type { GetQueue } from '../pairs/GetQueue';

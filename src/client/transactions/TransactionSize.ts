@@ -1,7 +1,6 @@
 import type { LogContent } from '../appends/appendRequests';
 import { checkKey } from '../arguments/checkArguments';
-import { badArgument, RequestError } from '../../shared/clientErrors';
-import { requestError } from '../errorParts';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import {
   KEY_BYTES_MAX,
   TRANSACTION_BYTES_MAX,
@@ -53,7 +52,7 @@ export class TransactionSize {
   }
 
   private exceed(allowed: string): never {
-    throw (this.exceeded ??= requestError('TOO_LARGE', {
+    throw (this.exceeded ??= new RequestError('TOO_LARGE', {
       cause: `a transaction may ${allowed} at most`,
       outcome: 'nothing was stored',
       advice: 'split it into several',

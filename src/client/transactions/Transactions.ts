@@ -1,7 +1,7 @@
 import { msOf, wrongType } from '../arguments/checkArguments';
 import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { ConditionFailedError, RequestError, TransactionRefusedError } from '../../shared/clientErrors';
+import { ConditionFailedError, RequestError, TransactionRefusedError } from '../../shared/requestErrors';
 import {
   CLIENT_CONFLICT_PAUSE_MS_MAX,
   CLIENT_CONFLICT_PAUSE_ATTEMPTS,
@@ -258,7 +258,10 @@ function keptChanging(
   const cause = `what the transaction had read was changed in each of its runs, last the key ${JSON.stringify(key)} (runs: ${attempts}, within ${deadline} ms)`;
   return new ConditionFailedError(
     lastIndex,
-    nested.explain(cause) ??
-      `${cause}; nothing was stored through tx: if many transactions wait for that key, raise the deadline, or spread the work over more keys; if the function writes it through a client, use tx instead`,
+    nested.explain(cause) ?? {
+      cause,
+      outcome: 'nothing was stored through tx',
+      advice: `if many transactions wait for that key, raise the deadline, or spread the work over more keys; if the function writes it through a client, use tx instead`,
+    },
   );
 }

@@ -1,5 +1,5 @@
 import { askedKeyOf, textOf, ttlMsOf, wrongType } from '../arguments/checkArguments';
-import { badArgument } from '../../shared/clientErrors';
+import { badArgument } from '../../shared/requestErrors';
 import type { LogEntry } from '../../shared/contract';
 import type { Codec, Pair } from '../pairContract';
 import { PairCodec } from '../pairs/PairCodec';

@@ -2,7 +2,7 @@ import type { KeyOptions } from '../../api';
 import { recordPrefixesOf } from '../../shared/consumers/records';
 import { quote } from '../../config/input/faults';
 import { logParts, type Entry } from '../../entry/Entry';
-import { ForbiddenKeyError } from '../../shared/errors';
+import { ForbiddenKeyError } from '../../shared/requestErrors';
 
 /** The keys that a token with prefixes may read and write. Each check throws a ForbiddenKeyError. */
 export class ConfinedKeys {

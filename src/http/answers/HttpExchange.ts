@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { PushMarks } from '../../api';
-import { toError, type RequestError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { type RequestError } from '../../shared/requestErrors';
 import { HTTP_BYTES_OWN, HTTP_LINGER_MS } from '../../limits/http';
 import { problemAnswer, type HttpAnswer } from './problemAnswer';
 import type { Release, MemoryBudget } from './MemoryBudget';

@@ -1,5 +1,5 @@
 import type { ServedNode, StoredLogs } from '../../api';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import {
   FOLLOW_COMMENT_MS,
   KEEP_ALIVE_MS_MIN,

@@ -1,4 +1,4 @@
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { HTTP_BYTES_MAX, HTTP_BYTES_OWN, HTTP_MEMORY_WAIT_MS_MAX } from '../../limits/http';
 
 /** Releases reserved memory. A second call does nothing. */
@@ -60,10 +60,11 @@ export class MemoryBudget {
       const timer = setTimeout(() => {
         this.waiting.delete(waiting);
         reject(
-          new RequestError(
-            'BUSY',
-            'other requests are using all of this node’s memory budget for HTTP; nothing was done: try again',
-          ),
+          new RequestError('BUSY', {
+            cause: 'other requests are using all of this node’s memory budget for HTTP',
+            outcome: 'nothing was done',
+            advice: 'try again',
+          }),
         );
         this.serveWaiting();
       }, HTTP_MEMORY_WAIT_MS_MAX);

@@ -1,10 +1,13 @@
+import type { ErrorParts, Wording } from '../../shared/errorParts';
+import { toError } from '../../shared/errors';
 import {
   errorFields,
+  outcomeOf,
   RequestError,
-  toError,
-  type RequestErrorCode,
   type ErrorFields,
-} from '../../shared/errors';
+  type Outcome,
+  type RequestErrorCode,
+} from '../../shared/requestErrors';
 import { HTTP_DETAIL_LENGTH_MAX, RETRY_AFTER_S } from '../../limits/http';
 import type { JsonText } from './JsonText';
 
@@ -82,7 +85,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
 };
 
 /** A body of application/problem+json (RFC 9457). */
-export interface Problem extends ErrorFields {
+export interface Problem extends ErrorFields, OutcomeFields {
   /** A stable URN that contains the code. It is not an address. */
   readonly type: string;
   readonly title: string;
@@ -119,7 +122,20 @@ export function problemOf(thrown: unknown): Problem {
     code: error.code,
     advice,
     ...errorFields(error),
+    ...outcomeFields(error),
   };
+}
+
+/** What became of the request. With the parts, a client can say that of a call with many requests instead. */
+interface OutcomeFields {
+  readonly outcome: Outcome;
+  readonly parts?: ErrorParts;
+}
+
+function outcomeFields(error: RequestError): OutcomeFields {
+  const { parts } = error;
+  const hasParts = parts.outcome !== undefined && error.message.length <= HTTP_DETAIL_LENGTH_MAX;
+  return { outcome: outcomeOf(error), ...(hasParts && { parts }) };
 }
 
 function shortened(message: string): string {
@@ -132,7 +148,7 @@ export class StatusError extends RequestError {
   constructor(
     readonly status: number,
     code: RequestErrorCode,
-    message: string,
+    message: Wording,
     /** Additional headers of the error's response. */
     readonly headers: Readonly<Record<string, string>> = {},
   ) {

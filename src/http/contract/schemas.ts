@@ -27,6 +27,18 @@ const unknownFields = z
   .optional()
   .describe('with BAD_ARGUMENT: the first fields, parameters or headers that the node does not know');
 
+/** Both are optional, because a node of 0.8.0 sends neither. */
+const OUTCOME = {
+  outcome: z
+    .enum(['none', 'unknown'])
+    .optional()
+    .describe('none: nothing of this request was done; unknown: it may have been done, whole or in part'),
+  parts: z
+    .object({ cause: z.string(), outcome: z.string(), advice: z.string().optional() })
+    .optional()
+    .describe('if the message states an outcome: its parts, for a program that words its own message'),
+};
+
 const pairWrite = z.enum(['put', 'delete'], 'must be put or delete').optional();
 
 const TTL_RANGE = `must be a whole number of ms, from ${TTL_MS_MIN} to ${TTL_MS_MAX} (ten years): leave it out for a pair that stays`;
@@ -267,6 +279,7 @@ export function lineSchemaOf(command: 'add_log' | 'transaction', result: z.ZodTy
           prefixes: prefixes.describe('with FORBIDDEN'),
           refused,
           unknownFields,
+          ...OUTCOME,
           ...(command === 'transaction' && UNMET_CONDITION),
         }),
       }),
@@ -391,6 +404,7 @@ export const problemSchema = z
     createdAt: z.int().optional().describe('with FORBIDDEN for such a log: its time, ms since 1970'),
     refused,
     unknownFields,
+    ...OUTCOME,
     ...UNMET_CONDITION,
   })
   .describe('An error (RFC 9457).');

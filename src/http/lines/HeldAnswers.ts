@@ -1,7 +1,7 @@
 import type { StoredLogs } from '../../api';
 import { Deque } from '../../collections/Deque';
 import { toLogEntry, type LogEntry } from '../../entry/Entry';
-import { TrimmedError } from '../../shared/errors';
+import { TrimmedError } from '../../shared/requestErrors';
 import { PAGE_LOGS_MAX } from '../../limits';
 import { HELD_PART_BYTES, HELD_TEXT_LENGTH_MAX } from '../../limits/earlyAnswers';
 import { HTTP_BYTES_OWN } from '../../limits/http';

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import type { PushApi, TransactionApi } from '../../api';
-import { passableIndex } from '../../shared/isPassed';
+import { passableIndex, isConflict } from '../../shared/isPassed';
 import { TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import { Deque } from '../../collections/Deque';
-import { isConflict, RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
 import {
   HTTP_BYTES_OWN,
@@ -60,10 +60,11 @@ interface Slot {
 const lineSchema = z.compile(appendLineSchema);
 const transactionSchema = z.compile(transactionLineSchema);
 
-const SKIPPED = new RequestError(
-  'BUSY',
-  'an earlier line of this request failed; this one was not stored: send it again',
-);
+const SKIPPED = new RequestError('BUSY', {
+  cause: 'an earlier line of this request failed',
+  outcome: 'this one was not stored',
+  advice: 'send it again',
+});
 
 const UNREAD = new RequestError(
   'BUSY',

@@ -1,4 +1,4 @@
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { HTTP_BYTES_OWN } from '../../limits/http';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import type { HttpExchange } from '../answers/HttpExchange';

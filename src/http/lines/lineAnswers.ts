@@ -1,7 +1,8 @@
 /** The answer to one line of NDJSON. */
 import type { PushMarks } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { errorFields, toError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { errorFields } from '../../shared/requestErrors';
 import { problemOf } from '../answers/problemAnswer';
 
 /** The kind of an NDJSON line. A line that could not be parsed counts as `add_log`. */
@@ -73,7 +74,7 @@ function transactionText(logs: readonly string[], tail: string): string {
 
 export function failed(command: LineCommand, thrown: unknown): LineAnswer {
   const error = toError(thrown);
-  const { code, detail: message } = problemOf(error);
-  const text = `${JSON.stringify({ command, ok: false, error: { code, message, ...errorFields(error) } })}\n`;
+  const { code, detail: message, outcome, parts } = problemOf(error);
+  const text = `${JSON.stringify({ command, ok: false, error: { code, message, ...errorFields(error), outcome, parts } })}\n`;
   return { text, index: null, size: null, isNamed: false };
 }

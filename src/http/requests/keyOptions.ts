@@ -1,5 +1,5 @@
 import type { KeyOptions } from '../../api';
-import { RequestError } from '../../shared/errors';
+import { badArgument } from '../../shared/requestErrors';
 import type { HttpExchange } from '../answers/HttpExchange';
 
 /**
@@ -14,10 +14,7 @@ export function keyOptionsIn({ query: { key, keyPrefix }, incoming }: HttpExchan
   const { url = '' } = incoming;
   const query = url.slice(url.indexOf('?') + 1);
   if (new Set(new URLSearchParams(query).getAll(key === undefined ? 'keyPrefix' : 'key')).size > 1)
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      'give only one key or one keyPrefix: send a separate request for each',
-    );
+    throw badArgument('give only one key or one keyPrefix: send a separate request for each');
   requireEncoded(query);
   return { key, keyPrefix };
 }
@@ -25,10 +22,7 @@ export function keyOptionsIn({ query: { key, keyPrefix }, incoming }: HttpExchan
 /** Checks a part of a URL that has a key. @throws RequestError BAD_ARGUMENT */
 export function requireEncoded(part = ''): void {
   if (!isEncoded(part))
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      'write the key as percent-encoded UTF-8: a % is %25, and é is %C3%A9',
-    );
+    throw badArgument('write the key as percent-encoded UTF-8: a % is %25, and é is %C3%A9');
 }
 
 function isEncoded(query: string): boolean {

@@ -1,4 +1,4 @@
-import { ForbiddenKeyError, RequestError } from '../../shared/errors';
+import { ForbiddenKeyError, RequestError } from '../../shared/requestErrors';
 import type { ServedNode } from '../../api';
 
 /**

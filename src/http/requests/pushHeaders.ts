@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../shared/limits';
 import { SESSION } from '../../entry/payload';
 import { sha256OfText } from '../../entry/sha256';
-import { RequestError, UnknownFieldsError } from '../../shared/errors';
+import { badArgument, UnknownFieldsError } from '../../shared/requestErrors';
 import type { Conditions, PushOptions, TransactionLog } from '../../api';
 import { identitySchema, isWholeNumber } from '../contract/schemas';
 import type { Incoming } from '../answers/messages';
@@ -82,10 +82,11 @@ export function refuseIgnored({ headers }: Incoming, query: Readonly<Record<stri
   const name = header ?? ignoredParameter(query);
   if (name === undefined) return;
   const kind = header === undefined ? 'query parameter' : 'header';
-  throw new UnknownFieldsError(
-    [name],
-    `the ${kind} ${name} is not supported, and nothing was stored: use ${PUSH_HEADERS.join(', ')}`,
-  );
+  throw new UnknownFieldsError([name], {
+    cause: `the ${kind} ${name} is not supported`,
+    outcome: 'nothing was stored',
+    advice: `use ${PUSH_HEADERS.join(', ')}`,
+  });
 }
 
 /**
@@ -147,16 +148,24 @@ export function markedAs(
   options: PushOptions,
 ): PushOptions {
   if (ttlMs !== undefined && kv !== 'put')
-    throw badArgument('ttlMs is only for a put, and nothing was stored: send "kv":"put", or leave it out');
+    throw badArgument({
+      cause: 'ttlMs is only for a put',
+      outcome: 'nothing was stored',
+      advice: 'send "kv":"put", or leave it out',
+    });
   if (kv === undefined) {
     if ((identity ?? options.identity) !== undefined)
-      throw badArgument(
-        'identity (the header mokka-if-identity) is only for a put or a delete, and nothing was stored: leave it out',
-      );
+      throw badArgument({
+        cause: 'identity (the header mokka-if-identity) is only for a put or a delete',
+        outcome: 'nothing was stored',
+        advice: 'leave it out',
+      });
     if (options.ifIndex === undefined) return options;
-    throw badArgument(
-      'ifIndex (the header mokka-if-index) is only for a put or a delete, and nothing was stored: use mokka-if-last or mokka-if-key-last',
-    );
+    throw badArgument({
+      cause: 'ifIndex (the header mokka-if-index) is only for a put or a delete',
+      outcome: 'nothing was stored',
+      advice: 'use mokka-if-last or mokka-if-key-last',
+    });
   }
   if (identity !== undefined) Object.assign(options, { identity });
   return Object.assign(options, ttlMs === undefined ? { kv } : { kv, ttlMs });
@@ -217,10 +226,6 @@ function numberOf(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (!isWholeNumber(text)) throw badArgument(`${name} must be a whole number from 0 to 2^53 - 1`);
   return Number(text);
-}
-
-function badArgument(message: string): RequestError {
-  return new RequestError('BAD_ARGUMENT', message);
 }
 
 /**

@@ -2,7 +2,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
 import { TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../shared/limits';
-import { RequestError, toError, UnknownFieldsError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { badArgument, RequestError, UnknownFieldsError } from '../../shared/requestErrors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, JSON_PARTS_MAX } from '../../limits/http';
 import type { MemoryBudget } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';
@@ -81,17 +82,14 @@ export async function readBody(
     incoming.once('end', resolve);
     // An error means that the client is gone, or that it sent malformed HTTP.
     const cutShort = (): void => {
-      if (!incoming.readableEnded) reject(new RequestError('BAD_ARGUMENT', 'the body was cut short'));
+      if (!incoming.readableEnded) reject(badArgument('the body was cut short'));
     };
     incoming.once('close', cutShort).once('error', cutShort);
   });
   exchange.throwIfRefused();
   const body = Buffer.concat(chunks, length);
   if (!isUtf8(body))
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      'the body is not UTF-8: send text in UTF-8, binary data as hex or base64',
-    );
+    throw badArgument('the body is not UTF-8: send text in UTF-8, binary data as hex or base64');
   return body.toString();
 }
 
@@ -130,15 +128,12 @@ export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
   const isLong = 3 * text.length > HTTP_BODY_BYTES_MAX && Buffer.byteLength(text) > HTTP_BODY_BYTES_MAX;
   if (isLong && text.search(FIELD_OF_TRANSACTION) < 0) throw tooLarge(HTTP_BODY_BYTES_MAX);
   if (hasTooManyParts(text))
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      `this has more than ${JSON_PARTS_MAX} fields, items or brackets: ${advice}`,
-    );
+    throw badArgument(`this has more than ${JSON_PARTS_MAX} fields, items or brackets: ${advice}`);
   let content: unknown;
   try {
     content = JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
   } catch (thrown) {
-    throw new RequestError('BAD_ARGUMENT', `this is not JSON in UTF-8: ${toError(thrown).message}`);
+    throw badArgument(`this is not JSON in UTF-8: ${toError(thrown).message}`);
   }
   if (isTransaction(content)) refuseRepeatedList(text);
   return content;
@@ -151,8 +146,7 @@ export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
 function refuseRepeatedList(text: string): void {
   const names = text.match(FIELD_OF_TRANSACTION)?.map((field) => field.slice(0, field.lastIndexOf('"') + 1));
   const repeated = names?.find((name, at) => names.indexOf(name) < at);
-  if (repeated !== undefined)
-    throw new RequestError('BAD_ARGUMENT', `this JSON has the field ${repeated} twice: send one list`);
+  if (repeated !== undefined) throw badArgument(`this JSON has the field ${repeated} twice: send one list`);
 }
 
 /** Whether JSON has more than JSON_PARTS_MAX commas and opening brackets outside strings. */
@@ -190,9 +184,7 @@ export function checked<Schema extends z.ZodType>(content: unknown, schema: Sche
   const unknown = issues.flatMap((issue) =>
     issue.code === 'unrecognized_keys' ? issue.keys.map((key) => [...issue.path, key].join('.')) : [],
   );
-  throw unknown.length > 0
-    ? new UnknownFieldsError(unknown, message)
-    : new RequestError('BAD_ARGUMENT', message);
+  throw unknown.length > 0 ? new UnknownFieldsError(unknown, message) : badArgument(message);
 }
 
 /** The message for an invalid field. A number in quotes gets its own, since its value may be in range. */
@@ -203,7 +195,10 @@ function faultOf(issue: z.core.$ZodIssue, content: unknown): string {
 }
 
 function tooLarge(max: number): RequestError {
-  return new RequestError('TOO_LARGE', `the body or line is longer than ${max} bytes; nothing was stored`);
+  return new RequestError('TOO_LARGE', {
+    cause: `the body or line is longer than ${max} bytes`,
+    outcome: 'nothing was stored',
+  });
 }
 
 /** Codings of compressed bodies. Other values, such as utf-8, are sent by mistake, with a plain body. */
@@ -222,7 +217,11 @@ export function refuseUnsupported({ method, headers }: Incoming): void {
     throw new StatusError(
       415,
       'BAD_ARGUMENT',
-      `Content-Encoding: ${coding} is not supported, and nothing was stored: send the body uncompressed`,
+      {
+        cause: `Content-Encoding: ${coding} is not supported`,
+        outcome: 'nothing was stored',
+        advice: 'send the body uncompressed',
+      },
       { 'accept-encoding': 'identity' },
     );
   // `If-Match: *` only requires that the log exists. For the put of a pair, the route checks that header
@@ -233,9 +232,9 @@ export function refuseUnsupported({ method, headers }: Incoming): void {
       ? 'If-None-Match'
       : null;
   if (condition !== null)
-    throw new StatusError(
-      412,
-      'BAD_ARGUMENT',
-      `${condition} is not supported, and nothing was stored: use Mokka-If-Last or Mokka-If-Key-Last, or Mokka-If-Index for a pair`,
-    );
+    throw new StatusError(412, 'BAD_ARGUMENT', {
+      cause: `${condition} is not supported`,
+      outcome: 'nothing was stored',
+      advice: 'use Mokka-If-Last or Mokka-If-Key-Last, or Mokka-If-Index for a pair',
+    });
 }

@@ -1,7 +1,7 @@
 /** Reads a transaction, or the check of its conditions, from parsed JSON. */
 import { z } from 'zod';
 import type { Condition, Conditions, Transaction, TransactionOptions } from '../../api';
-import { RequestError } from '../../shared/errors';
+import { badArgument } from '../../shared/requestErrors';
 import {
   checkSchema,
   transactionSchema,
@@ -46,8 +46,9 @@ function conditionOf(fields: z.output<typeof checkSchema>['conditions'][number])
 export function transactionOptions({ nonce, options }: PushName): TransactionOptions {
   if ((options.ifLast ?? options.ifKeyLast ?? options.ifIndex ?? options.identity) === undefined)
     return { nonce, ...options };
-  throw new RequestError(
-    'BAD_ARGUMENT',
-    'a transaction takes no Mokka-If header, and nothing was stored: send its conditions in the body',
-  );
+  throw badArgument({
+    cause: 'a transaction takes no Mokka-If header',
+    outcome: 'nothing was stored',
+    advice: 'send its conditions in the body',
+  });
 }

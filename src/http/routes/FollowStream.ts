@@ -1,7 +1,7 @@
 import type { KeyOptions, StoredPages } from '../../api';
 import { RecentValues } from '../../collections/RecentValues';
 import { entryTransaction, type Entry } from '../../entry/Entry';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import {
   FOLLOW_COMMENT_MS,
   FOLLOW_CHECKS_WITHOUT_LEADER_MAX,

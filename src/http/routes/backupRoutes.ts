@@ -10,7 +10,7 @@ import { ENTRY_BYTES_MAX, ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { readExtent } from '../../entry/EntryExtent';
 import { encodeEntries } from '../../entry/entryFrames';
 import { collectReceipts } from '../../entry/Receipts';
-import { RequestError, TrimmedError } from '../../shared/errors';
+import { badArgument, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { BACKUP_MEMORY_BYTES_MAX, BACKUP_EXTENT_BYTES, BACKUP_RESPONSE_BYTES_MAX } from '../../limits';
 import { jsonAnswer, JSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { MemoryBudget } from '../answers/MemoryBudget';
@@ -74,7 +74,7 @@ function entriesRoute(memory: MemoryBudget): Route {
     serve: async (exchange, { node }) => {
       const { log } = node.backedUpLog();
       const query = checked(exchange.query, entriesQuerySchema);
-      if (query.from > query.to) throw new RequestError('BAD_ARGUMENT', 'from must not be above to');
+      if (query.from > query.to) throw badArgument('from must not be above to');
       await checkIdentity(node, query.identity);
       await waitForEntry(log, query.to);
       exchange.holdUntilClosed(await memory.take(BACKUP_EXTENT_BYTES + ENTRY_BYTES_MAX));

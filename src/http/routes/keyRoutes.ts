@@ -1,6 +1,6 @@
 import type { LatestLog } from '../../api';
 import { PAGE_LOGS_DEFAULT } from '../../shared/limits';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { respondWithinBudget } from '../answers/HttpExchange';
 import { NOT_STORED, JSON_TYPE } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';

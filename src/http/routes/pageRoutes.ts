@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { RequestError, toError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { lacksDescriptors } from '../../system/systemErrors';
 import { NOT_STORED } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';

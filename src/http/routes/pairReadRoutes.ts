@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { NodePairs, PairPage } from '../../api';
 import { PAGE_LOGS_DEFAULT, TRANSACTION_CONDITIONS_MAX } from '../../shared/limits';
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { PAGE_LOGS_MAX } from '../../limits';
 import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
@@ -56,7 +56,7 @@ const listRoute: Route = {
     requireEncoded(exchange.incoming.url);
     const { key, keyPrefix } = keyOptionsIn(exchange);
     if (key !== undefined && (keyPrefix ?? after) !== undefined)
-      throw new RequestError('BAD_ARGUMENT', 'key cannot be combined with keyPrefix or after');
+      throw badArgument('key cannot be combined with keyPrefix or after');
     return respond(exchange, context, (pairs) =>
       key === undefined ? pairs.page({ keyPrefix, after, limit }) : pageOfKey(pairs, key),
     );
@@ -165,8 +165,7 @@ async function check(exchange: HttpExchange, { node }: RouteContext, content: un
 function readLines(exchange: HttpExchange, { node, readBytes }: RouteContext): Promise<void> {
   const { pairs } = node;
   if (exchange.incoming.headers['content-length'] !== undefined)
-    throw new RequestError(
-      'BAD_ARGUMENT',
+    throw badArgument(
       `lines are for a request that stays open, without Content-Length: send all keys in one object, as ${JSON_TYPE}`,
     );
   const reads = new NdjsonReads(exchange, readBytes, (line) => resultsOf(pairs, keysIn(line)));

@@ -1,4 +1,4 @@
-import { RequestError } from '../../shared/errors';
+import { badArgument } from '../../shared/requestErrors';
 import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
 import type { Route } from '../contract/Route';
 import { putSchema } from '../contract/schemas';
@@ -48,10 +48,11 @@ const deleteRoute: Route = {
     refuseIgnored(exchange.incoming, exchange.query);
     return appendOne(exchange, context, (body) => {
       if (['', '{}'].includes(body.trim())) return { key, value: '', kv: 'delete' };
-      throw new RequestError(
-        'BAD_ARGUMENT',
-        'a delete takes no body, and nothing was stored: send a condition as the header Mokka-If-Index',
-      );
+      throw badArgument({
+        cause: 'a delete takes no body',
+        outcome: 'nothing was stored',
+        advice: 'send a condition as the header Mokka-If-Index',
+      });
     });
   },
 };

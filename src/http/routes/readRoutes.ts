@@ -1,7 +1,7 @@
 import type { KeyOptions } from '../../api';
 import { PAGE_LOGS_DEFAULT } from '../../shared/limits';
 import { entryHashHex, type Entry } from '../../entry/Entry';
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { HTTP_IDLE_MS } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
 import { NOT_STORED, revalidated, JSON_TYPE, STREAMED } from '../answers/jsonAnswer';
@@ -95,7 +95,7 @@ export const logRoute: Route = {
   serve: async (exchange, context) => {
     const { from = 1, limit, wait, follow, identity } = checked(exchange.query, readQuerySchema);
     if (follow !== undefined && (limit !== undefined || wait !== undefined))
-      throw new RequestError('BAD_ARGUMENT', 'follow cannot be combined with limit or wait');
+      throw badArgument('follow cannot be combined with limit or wait');
     const resumed = follow === undefined ? null : seenIn(exchange);
     const keys = keyOptionsIn(exchange);
     if (identity !== undefined) await checkIdentity(context.node, identity);
@@ -234,6 +234,6 @@ function seenIn({ incoming: { headers } }: HttpExchange): number | null {
   const seen = headers['last-event-id'];
   if (seen === undefined || seen === '') return null;
   if (typeof seen !== 'string' || !isWholeNumber(seen))
-    throw new RequestError('BAD_ARGUMENT', 'Last-Event-ID must be the index of a log');
+    throw badArgument('Last-Event-ID must be the index of a log');
   return Number(seen);
 }

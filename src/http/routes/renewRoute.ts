@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { RENEWED_PAIRS_MAX } from '../../shared/limits';
-import { RequestError } from '../../shared/errors';
 import { HTTP_RENEWAL_BYTES_MAX } from '../../limits/http';
+import { badArgument } from '../../shared/requestErrors';
 import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import { MemoryBudget } from '../answers/MemoryBudget';
 import { RENEWAL_EXAMPLE, renewalSchema, renewedSchema } from '../contract/renewalSchemas';
@@ -39,10 +39,11 @@ export function renewRoute(): Route {
     isUrgent: true,
     serve: async (exchange, { node }) => {
       if (Object.keys(exchange.query).length > 0)
-        throw new RequestError(
-          'BAD_ARGUMENT',
-          'a renewal takes no query, and nothing was renewed: send identity in the body, and put a pair again to change its TTL',
-        );
+        throw badArgument({
+          cause: 'a renewal takes no query',
+          outcome: 'nothing was renewed',
+          advice: 'send identity in the body, and put a pair again to change its TTL',
+        });
       requireJson(exchange, RENEWAL_EXAMPLE);
       const renewal = checked(parseJson(await readBody(exchange, bytes), FEWER_PARTS), bodySchema);
       exchange.answer(jsonAnswer(200, { results: await node.renewals.renew(renewal) }, roleHeader(node)));

@@ -2,6 +2,7 @@ import type { z } from 'zod';
 import type { PushOptions } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
+import type { Wording } from '../../shared/errorParts';
 import { etagOf, jsonAnswer, JSON_TYPE, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { StatusError } from '../answers/problemAnswer';
@@ -200,10 +201,11 @@ async function transact(
   const preferences = preferencesOf(exchange.incoming.headers, false);
   const transaction = transactionIn(content);
   const options = transactionOptions(name);
-  refuseQuery(
-    exchange.query,
-    'a transaction takes no query, and nothing was stored: send its conditions in the body',
-  );
+  refuseQuery(exchange.query, {
+    cause: 'a transaction takes no query',
+    outcome: 'nothing was stored',
+    advice: 'send its conditions in the body',
+  });
   const stored = await node.transactions.transact(transaction, options);
   const logs = preferences.minimal ? stored.map(minimalEntry) : stored;
   exchange.answer(jsonAnswer(201, { logs }, headersOf(exchange, node, preferences)));
@@ -234,10 +236,12 @@ async function store(
   const preferences = preferencesOf(exchange.incoming.headers, false);
   const { key, value, kv } = log;
   if (kv !== undefined)
-    refuseQuery(
-      exchange.query,
-      'a put or a delete takes no query, and nothing was stored: send a condition as the header Mokka-If-Index, send ttlMs in the body, and write a ? in a key as %3F',
-    );
+    refuseQuery(exchange.query, {
+      cause: 'a put or a delete takes no query',
+      outcome: 'nothing was stored',
+      advice:
+        'send a condition as the header Mokka-If-Index, send ttlMs in the body, and write a ? in a key as %3F',
+    });
   const marked = markedAs(log, options);
   const entry = await node.logApi.push(
     key,
@@ -255,11 +259,11 @@ async function store(
 /** The options of a put with `If-Match: *`, which is stored only if the pair exists (RFC 9110, 13.1.1). */
 function ifPresent(options: PushOptions): PushOptions {
   if (options.ifIndex === 0)
-    throw new StatusError(
-      412,
-      'BAD_ARGUMENT',
-      'If-Match: * requires a pair, and Mokka-If-Index: 0 requires none; nothing was stored: send only one of them',
-    );
+    throw new StatusError(412, 'BAD_ARGUMENT', {
+      cause: 'If-Match: * requires a pair, and Mokka-If-Index: 0 requires none',
+      outcome: 'nothing was stored',
+      advice: 'send only one of them',
+    });
   return options.ifIndex === undefined ? { ...options, ifPresent: true } : options;
 }
 
@@ -271,7 +275,7 @@ function minimalEntry({ index, term, hash, createdAt }: LogEntry): object {
  * Refuses any query. A parameter such as `ifIndex` would be ignored, or the query is really the rest of a key
  * with a question mark.
  */
-function refuseQuery(query: HttpExchange['query'], message: string): void {
+function refuseQuery(query: HttpExchange['query'], message: Wording): void {
   if (Object.keys(query).length > 0) throw new StatusError(400, 'BAD_ARGUMENT', message);
 }
 

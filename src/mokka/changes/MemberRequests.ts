@@ -8,7 +8,7 @@ import type {
   MemberStatus,
 } from '../../api';
 import { WaitList } from '../../collections/WaitList';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import {
   LAGS_DEADLINE_MS,
   MEMBER_ANSWERS_MAX,
@@ -213,10 +213,11 @@ export class MemberRequests implements MemberApi {
 }
 
 function neverSent(): RequestError {
-  return new RequestError(
-    'NO_LEADER',
-    'there was no leader to change the members; nothing was changed: info says what is missing',
-  );
+  return new RequestError('NO_LEADER', {
+    cause: 'there was no leader to change the members',
+    outcome: 'nothing was changed',
+    advice: 'info says what is missing',
+  });
 }
 
 function notAnswered(): RequestError {

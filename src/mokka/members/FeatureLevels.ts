@@ -1,4 +1,4 @@
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import type { LogStore } from '../../storage/LogStore';
 import { storeLevel, type ClusterLevel, type StoredFeature } from './ClusterLevel';
 
@@ -47,9 +47,10 @@ export class FeatureLevels {
 
   private refusal({ name }: StoredFeature, members: readonly string[], advice: string): RequestError {
     const names = members.map((member) => `node ${this.parts.joined.numberOf(member)}`).sort();
-    return new RequestError(
-      'CHANGE_REFUSED',
-      `${names.join(' and ')} cannot keep ${name}; nothing was stored: ${advice}`,
-    );
+    return new RequestError('CHANGE_REFUSED', {
+      cause: `${names.join(' and ')} cannot keep ${name}`,
+      outcome: 'nothing was stored',
+      advice,
+    });
   }
 }

@@ -1,4 +1,4 @@
-import { RequestError, type RequestErrorCode } from '../../shared/errors';
+import { RequestError, type RequestErrorCode } from '../../shared/requestErrors';
 import { DurationCounts } from '../../collections/DurationCounts';
 
 /**

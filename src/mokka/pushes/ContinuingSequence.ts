@@ -6,10 +6,10 @@ import type {
   TransactionApi,
   TransactionOptions,
 } from '../../api';
-import { passableIndex } from '../../shared/isPassed';
+import { passableIndex, isConflict } from '../../shared/isPassed';
 import { Deque } from '../../collections/Deque';
 import type { LogEntry } from '../../entry/Entry';
-import { isConflict, toError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
 import { PUSHES_AFTER_CONFLICT } from '../../limits/pushes';
 import { earlierFailed } from './pushErrors';
 

@@ -1,4 +1,5 @@
-import { ConditionFailedError, type RequestError, toError, TrimmedError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { ConditionFailedError, type RequestError, TrimmedError } from '../../shared/requestErrors';
 import {
   PUSH_CHECK_MS,
   PUSH_DEFERRED_RETRY_MS,

@@ -1,6 +1,6 @@
 import type { PushOptions, Transaction, TransactionOptions } from '../../api';
 import { payloadBytes, payloadKey, type PushId } from '../../entry/payload';
-import type { RequestError } from '../../shared/errors';
+import type { RequestError } from '../../shared/requestErrors';
 import type { Clock } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
 import type { PushCondition } from '../messages/pushCondition';

@@ -1,4 +1,4 @@
-import type { RequestError } from '../../shared/errors';
+import type { RequestError } from '../../shared/requestErrors';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type { AnswersMessage, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
 import type { OutgoingPushes } from './OutgoingPushes';

@@ -1,4 +1,4 @@
-import type { RequestError } from '../../shared/errors';
+import type { RequestError } from '../../shared/requestErrors';
 import { PUSH_BYTES_OWN } from '../../limits/pushes';
 import { tooManyWait } from './pushErrors';
 

@@ -3,7 +3,7 @@ import { conversionAdvice } from '../../shared/conversionAdvice';
 import { isTtl, TTL_MS_MIN } from '../../shared/limits';
 import { SESSION } from '../../entry/payload';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { isEntryNumber } from '../messages/LogMessage';
 
 /**
@@ -13,12 +13,12 @@ import { isEntryNumber } from '../messages/LogMessage';
  * @throws RequestError BAD_ARGUMENT
  */
 export function checkPush(key: unknown, value: unknown, options: unknown): void {
-  if (typeof key !== 'string') throw badArgument('a key must be a string', key);
+  if (typeof key !== 'string') throw wrongArgument('a key must be a string', key);
   if (!isObject(value) || typeof value['value'] !== 'string') throw badValue(value);
   if (value['nonce'] !== undefined && typeof value['nonce'] !== 'number')
-    throw badArgument('a nonce must be a whole number from 0 to 2^53 - 1', value['nonce']);
+    throw wrongArgument('a nonce must be a whole number from 0 to 2^53 - 1', value['nonce']);
   if (!isObject(options))
-    throw badArgument(
+    throw wrongArgument(
       'the options of push are { session?, deadline?, since?, ifLast?, ifKeyLast? }',
       options,
     );
@@ -26,50 +26,47 @@ export function checkPush(key: unknown, value: unknown, options: unknown): void 
   if (options['kv'] !== undefined) checkPairWrite(value['value'], options);
   const { session, deadline, since } = options;
   if (session !== undefined && !(typeof session === 'string' && SESSION.test(session)))
-    throw badArgument('a session must be a string of 16 hex digits (0-9, a-f)', session);
+    throw wrongArgument('a session must be a string of 16 hex digits (0-9, a-f)', session);
   if (deadline !== undefined && (typeof deadline !== 'number' || !(deadline >= 0)))
-    throw badArgument('a deadline must be a number of ms from 0, or Infinity', deadline);
+    throw wrongArgument('a deadline must be a number of ms from 0, or Infinity', deadline);
   if (since !== undefined && typeof since !== 'string')
-    throw badArgument('since must be a string from logApi.since', since);
-  if (since !== undefined && session === undefined) throw badArgument('since needs a session', session);
+    throw wrongArgument('since must be a string from logApi.since', since);
+  if (since !== undefined && session === undefined) throw wrongArgument('since needs a session', session);
 }
 
 function badValue(given: unknown): RequestError {
   const rule = 'push takes its value as { value: string, nonce?: number }';
-  if (!isObject(given)) return badArgument(rule, given);
+  if (!isObject(given)) return wrongArgument(rule, given);
   const value = 'value' in given ? given['value'] : given;
   const advice = conversionAdvice(value);
   const inner = `${rule}; value must be a string`;
-  return advice === null
-    ? badArgument(inner, value)
-    : new RequestError('BAD_ARGUMENT', `${inner}, ${advice}`);
+  return advice === null ? wrongArgument(inner, value) : badArgument(`${inner}, ${advice}`);
 }
 
 function checkCondition(options: Record<string, unknown>): void {
   const { ifLast, ifKeyLast } = options;
   if (ifLast !== undefined && !isEntryNumber(ifLast))
-    throw badArgument('ifLast must be the index of a log, 0 for none', ifLast);
+    throw wrongArgument('ifLast must be the index of a log, 0 for none', ifLast);
   if (ifKeyLast !== undefined && !isEntryNumber(ifKeyLast))
-    throw badArgument('ifKeyLast must be the index of a log, 0 for none', ifKeyLast);
+    throw wrongArgument('ifKeyLast must be the index of a log, 0 for none', ifKeyLast);
   if (ifLast !== undefined && ifKeyLast !== undefined)
-    throw new RequestError('BAD_ARGUMENT', 'give ifLast or ifKeyLast, not both');
+    throw badArgument('give ifLast or ifKeyLast, not both');
 }
 
 function checkPairWrite(
   value: string,
   { kv, ifIndex, ifLast, ifKeyLast, ttlMs }: Record<string, unknown>,
 ): void {
-  if (kv !== 'put' && kv !== 'delete') throw new RequestError('BAD_ARGUMENT', 'kv must be "put" or "delete"');
-  if (kv === 'delete' && value !== '')
-    throw new RequestError('BAD_ARGUMENT', 'a delete has no value: leave it empty');
+  if (kv !== 'put' && kv !== 'delete') throw badArgument('kv must be "put" or "delete"');
+  if (kv === 'delete' && value !== '') throw badArgument('a delete has no value: leave it empty');
   if (ifLast !== undefined || ifKeyLast !== undefined)
-    throw new RequestError('BAD_ARGUMENT', `a ${kv} takes ifIndex, and no other condition`);
+    throw badArgument(`a ${kv} takes ifIndex, and no other condition`);
   if (ifIndex !== undefined && !isEntryNumber(ifIndex))
-    throw badArgument('ifIndex must be the index of a pair, 0 for none', ifIndex);
+    throw wrongArgument('ifIndex must be the index of a pair, 0 for none', ifIndex);
   if (ttlMs === undefined) return;
-  if (kv === 'delete') throw new RequestError('BAD_ARGUMENT', 'a delete takes no ttlMs: leave it out');
+  if (kv === 'delete') throw badArgument('a delete takes no ttlMs: leave it out');
   if (!isTtl(ttlMs))
-    throw badArgument(`ttlMs must be a whole number of ms from ${TTL_MS_MIN} to ten years`, ttlMs);
+    throw wrongArgument(`ttlMs must be a whole number of ms from ${TTL_MS_MIN} to ten years`, ttlMs);
 }
 
 export function isObject(value: unknown): value is Record<string, unknown> {
@@ -80,10 +77,10 @@ export function isObject(value: unknown): value is Record<string, unknown> {
  * Makes a BAD_ARGUMENT error. Its message contains the wrong value only if that is a number. Otherwise it
  * names the type, since the value may be large or confidential.
  */
-export function badArgument(rule: string, given: unknown): RequestError {
+export function wrongArgument(rule: string, given: unknown): RequestError {
   const type = given === null ? 'null' : typeof given === 'object' ? 'an object' : typeof given;
   const what = typeof given === 'number' ? String(given) : type;
-  return new RequestError('BAD_ARGUMENT', `${rule}, not ${what}`);
+  return badArgument(`${rule}, not ${what}`);
 }
 
 /** An index in the log of one cluster. All entries up to it are committed. */
@@ -109,8 +106,7 @@ export function parseSince(text: string): Since {
   const [, identity, digits] = SINCE.exec(text) ?? [];
   const index = Number(digits);
   if (identity === undefined || !isEntryNumber(index))
-    throw new RequestError(
-      'BAD_ARGUMENT',
+    throw badArgument(
       'since is malformed: pass the exact text from await log.since(), the header Mokka-Since, or logApi.since',
     );
   last = { text, since: { identity, index } };

@@ -1,4 +1,9 @@
-import { ConditionFailedError, RefusedInDoubtError, RequestError, TrimmedError } from '../../shared/errors';
+import {
+  ConditionFailedError,
+  RefusedInDoubtError,
+  RequestError,
+  TrimmedError,
+} from '../../shared/requestErrors';
 import { MiB } from '../../limits/bytes';
 import { PAIR_BYTES_MAX, PAIRS_MAX } from '../../limits/pairs';
 import type { RefusedAnswer } from '../messages/LogMessage';
@@ -8,46 +13,59 @@ import { conditionUnmet } from './transactions';
 
 /** The pushes that wait on this node are too many or too large. */
 export function tooManyWait(): RequestError {
-  return new RequestError(
-    'BUSY',
-    'too many adds are in flight on this node; nothing was stored: try again when some have finished',
-  );
+  return new RequestError('BUSY', {
+    cause: 'too many adds are in flight on this node',
+    outcome: 'nothing was stored',
+    advice: 'try again when some have finished',
+  });
 }
 
 /** The node was not connected before the push's deadline. */
 export function neverConnected(): RequestError {
-  return new RequestError(
-    'NODE_UNREACHABLE',
-    'this node was not connected in time; nothing was stored: call connect(), and push again',
-  );
+  return new RequestError('NODE_UNREACHABLE', {
+    cause: 'this node was not connected in time',
+    outcome: 'nothing was stored',
+    advice: 'call connect(), and push again',
+  });
 }
 
 /** The push did not leave this node before its deadline. */
 export function neverSent(hasLeader: boolean): RequestError {
   if (hasLeader)
-    return new RequestError(
-      'BUSY',
-      'the leader could not process this add in time; nothing was stored: try again, with fewer at once',
-    );
-  return new RequestError('NO_LEADER', 'no leader could be reached in time; nothing was stored: try again');
+    return new RequestError('BUSY', {
+      cause: 'the leader could not process this add in time',
+      outcome: 'nothing was stored',
+      advice: 'try again, with fewer at once',
+    });
+  return new RequestError('NO_LEADER', {
+    cause: 'no leader could be reached in time',
+    outcome: 'nothing was stored',
+    advice: 'try again',
+  });
 }
 
 /** The push was sent, but not answered before its deadline. */
 export function neverAnswered(): RequestError {
-  return new RequestError(
-    'UNKNOWN_OUTCOME',
-    'no answer came in time; it may or may not be committed: check with get_log before you try again',
-  );
+  return new RequestError('UNKNOWN_OUTCOME', {
+    cause: 'no answer came in time',
+    outcome: 'it may or may not be committed',
+    advice: 'check with get_log before you try again',
+  });
 }
 
 /** The node stopped before the push was answered. */
 export function stoppedBefore(sent: boolean): RequestError {
   if (sent)
-    return new RequestError(
-      'UNKNOWN_OUTCOME',
-      'this node stopped before the answer; it may or may not be committed: check with get_log before you try again',
-    );
-  return new RequestError('NODE_UNREACHABLE', 'this node has stopped; nothing was stored: try another node');
+    return new RequestError('UNKNOWN_OUTCOME', {
+      cause: 'this node stopped before the answer',
+      outcome: 'it may or may not be committed',
+      advice: 'check with get_log before you try again',
+    });
+  return new RequestError('NODE_UNREACHABLE', {
+    cause: 'this node has stopped',
+    outcome: 'nothing was stored',
+    advice: 'try another node',
+  });
 }
 
 /** The leader refused the push. */
@@ -57,52 +75,57 @@ export function refusalError(refusal: 'STALE_NONCE' | 'NONCE_REUSED'): RequestEr
       'NONCE_REUSED',
       'another log has this idempotency key, or this session and nonce: a retry must send the same key and value as the first try; only a new log needs a new idempotency key or nonce; all programs share these names, so begin yours with your program’s',
     );
-  return new RequestError(
-    'STALE_NONCE',
-    'this nonce is older than those that the cluster remembers for its session, so the log may already be stored: check for it, and use a higher nonce for a new log',
-  );
+  return new RequestError('STALE_NONCE', {
+    cause: 'this nonce is older than those that the cluster remembers for its session',
+    outcome: 'the log may already be stored',
+    advice: 'check for it, and use a higher nonce for a new log',
+  });
 }
 
 /** Entries after the push's `since` are trimmed, and the others do not have the push. */
 export function staleSince(): RequestError {
-  return new RequestError(
-    'STALE_NONCE',
-    'the log is trimmed past this `since`, and the append may be among the trimmed logs: look for it in a backup or archive before you send it again, with a later `since`',
-  );
+  return new RequestError('STALE_NONCE', {
+    cause: 'the log is trimmed past this `since`',
+    outcome: 'the append may be among the trimmed logs',
+    advice: 'look for it in a backup or archive before you send it again, with a later `since`',
+  });
 }
 
 /** The push's deadline passed while the log was searched for it. */
 export function stillSearched(): RequestError {
-  return new RequestError(
-    'BUSY',
-    'the node is still searching the log for an earlier try of this append; this try stored nothing: repeat it to continue the search',
-  );
+  return new RequestError('BUSY', {
+    cause: 'the node is still searching the log for an earlier try of this append',
+    outcome: 'this try stored nothing',
+    advice: 'repeat it to continue the search',
+  });
 }
 
 /** An earlier push of the sequence has failed. `mayBeStored`: both may still be stored, in their order. */
 export function earlierFailed(mayBeStored: boolean): RequestError {
   return mayBeStored
     ? neverAnswered()
-    : new RequestError(
-        'BUSY',
-        'an earlier log of this request failed; this one was not stored: send it again',
-      );
+    : new RequestError('BUSY', {
+        cause: 'an earlier log of this request failed',
+        outcome: 'this one was not stored',
+        advice: 'send it again',
+      });
 }
 
 /** The push's `since` is from another cluster, or from data that were replaced. */
 export function foreignSince(): RequestError {
-  return new RequestError(
-    'STALE_NONCE',
-    'this `since` belongs to another cluster, or to data that were replaced; the append is not in this log, but may have been stored there',
-  );
+  return new RequestError('STALE_NONCE', {
+    cause: 'this `since` belongs to another cluster, or to data that were replaced',
+    outcome: 'the append is not in this log, but may have been stored there',
+  });
 }
 
 /** The node does not know its cluster's identity yet. */
 export function clusterUnknown(): RequestError {
-  return new RequestError(
-    'NO_LEADER',
-    'this node has not joined its cluster yet; nothing was stored: try again, here or at another node',
-  );
+  return new RequestError('NO_LEADER', {
+    cause: 'this node has not joined its cluster yet',
+    outcome: 'nothing was stored',
+    advice: 'try again, here or at another node',
+  });
 }
 
 /**
@@ -146,15 +169,17 @@ interface Unfulfilled {
 /** The last log, either overall or of the push's key, is not the required one. */
 function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   if (lastLogNumber === 0)
-    return new ConditionFailedError(
-      0,
-      `${ofKey ? 'this key has no log' : 'the log is empty'}, but the condition expects log ${wanted}; nothing was stored: to store the first log, give 0 as the index`,
-    );
+    return new ConditionFailedError(0, {
+      cause: `${ofKey ? 'this key has no log' : 'the log is empty'}, but the condition expects log ${wanted}`,
+      outcome: 'nothing was stored',
+      advice: 'to store the first log, give 0 as the index',
+    });
   const expected = wanted === 0 ? 'but the condition expects none' : `not ${wanted}`;
-  return new ConditionFailedError(
-    lastLogNumber,
-    `the last log${ofKey ? ' of this key' : ''} is ${lastLogNumber}, ${expected}; nothing was stored: read the newer logs, then try again with the new index`,
-  );
+  return new ConditionFailedError(lastLogNumber, {
+    cause: `the last log${ofKey ? ' of this key' : ''} is ${lastLogNumber}, ${expected}`,
+    outcome: 'nothing was stored',
+    advice: 'read the newer logs, then try again with the new index',
+  });
 }
 
 /**
@@ -163,9 +188,11 @@ function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): Request
 function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   const log = ofKey ? 'log of this key' : 'log';
   const found = lastLogNumber === 0 ? `there was no ${log}` : `the last ${log} was ${lastLogNumber}`;
-  return new RefusedInDoubtError(
-    `${found} when a try was refused, but another try may still be stored after log ${wanted}: check with get_log before you try again`,
-  );
+  return new RefusedInDoubtError({
+    cause: `${found} when a try was refused`,
+    outcome: `another try may still be stored after log ${wanted}`,
+    advice: 'check with get_log before you try again',
+  });
 }
 
 /**
@@ -185,18 +212,23 @@ function pairDiffers(condition: PairCondition, present: number, hasOtherTry: boo
   const isFinal = wanted !== null && wanted > 0 && present > wanted;
   return hasOtherTry && !isFinal
     ? new RefusedInDoubtError(
-        `${what}; an earlier try may still be stored if that changes: get the pair before you try again`,
+        {
+          cause: what,
+          outcome: 'an earlier try may still be stored if that changes',
+          advice: 'get the pair before you try again',
+        },
         present,
       )
-    : new ConditionFailedError(present, `${what}; nothing was stored: ${advice}`);
+    : new ConditionFailedError(present, { cause: what, outcome: 'nothing was stored', advice });
 }
 
 /** The call waited for an earlier call of the same push, whose condition was another one and has failed. */
 export function otherConditionFailed(): RequestError {
-  return new RequestError(
-    'BUSY',
-    'an earlier try of this append had a different condition, and was refused; this try stored nothing: repeat it',
-  );
+  return new RequestError('BUSY', {
+    cause: 'an earlier try of this append had a different condition, and was refused',
+    outcome: 'this try stored nothing',
+    advice: 'repeat it',
+  });
 }
 
 /**
@@ -206,13 +238,16 @@ export function otherConditionFailed(): RequestError {
 function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
   const what = `the condition cannot be checked: the log was trimmed up to ${floor}, and this key has no later log`;
   return mayBeStored
-    ? new RefusedInDoubtError(
-        `${what}; an earlier try may still be in flight: check the log before you try again`,
-      )
-    : new TrimmedError(
-        floor,
-        `${what}; nothing was stored: to store it anyway, give ${floor} as the index in the condition`,
-      );
+    ? new RefusedInDoubtError({
+        cause: what,
+        outcome: 'an earlier try may still be in flight',
+        advice: 'check the log before you try again',
+      })
+    : new TrimmedError(floor, {
+        cause: what,
+        outcome: 'nothing was stored',
+        advice: `to store it anyway, give ${floor} as the index in the condition`,
+      });
 }
 
 /**
@@ -225,18 +260,25 @@ export function storeFull(mayBeStored: boolean, atPairLimit = false): RequestErr
     : 'the disks of the cluster have no space for more logs (info says how to make room)';
   const advice = atPairLimit ? 'delete pairs' : 'make room';
   return mayBeStored
-    ? new RefusedInDoubtError(
-        `${what}; an earlier try may still be in flight: check the log before you try again`,
-      )
-    : new RequestError('STORE_FULL', `${what}; nothing was stored: ${advice}, and try again`);
+    ? new RefusedInDoubtError({
+        cause: what,
+        outcome: 'an earlier try may still be in flight',
+        advice: 'check the log before you try again',
+      })
+    : new RequestError('STORE_FULL', {
+        cause: what,
+        outcome: 'nothing was stored',
+        advice: `${advice}, and try again`,
+      });
 }
 
 /** Neither the leader nor the log can show whether an earlier try of this push was stored. */
 export function forgottenPush(): RequestError {
-  return new RequestError(
-    'UNKNOWN_OUTCOME',
-    'too many logs were added since this append was first sent, so its outcome is unknown: check the log before you try again',
-  );
+  return new RequestError('UNKNOWN_OUTCOME', {
+    cause: 'too many logs were added since this append was first sent',
+    outcome: 'its outcome is unknown',
+    advice: 'check the log before you try again',
+  });
 }
 
 /**

@@ -2,7 +2,12 @@
 import type { Condition, Transaction, TransactionLog } from '../../api';
 import { TRANSACTION_BYTES_MAX, TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import { encodePayload, keyBytes, payloadPairBytes, type PushId } from '../../entry/payload';
-import { RefusedInDoubtError, RequestError, TransactionRefusedError } from '../../shared/errors';
+import {
+  badArgument,
+  RefusedInDoubtError,
+  RequestError,
+  TransactionRefusedError,
+} from '../../shared/requestErrors';
 import type { UnmetAt } from '../log/ConditionSearch';
 import {
   isEntryNumber,
@@ -10,7 +15,7 @@ import {
   type KeyCondition,
   type PushedTransaction,
 } from '../messages/LogMessage';
-import { badArgument, checkPush } from './checkPush';
+import { wrongArgument, checkPush } from './checkPush';
 
 /** A transaction at the node of its caller. */
 export interface OwnTransaction extends PushedTransaction {
@@ -39,14 +44,14 @@ export function encodeTransaction(id: PushId, { logs, conditions }: Transaction)
   const [payload, ...later] = logs.map(({ key, value, kv, ttlMs }, position) => {
     checkPush(key, { value }, { kv, ttlMs });
     if (kv === undefined && ttlMs !== undefined)
-      throw new RequestError('BAD_ARGUMENT', 'only a put takes ttlMs: add kv: "put", or leave it out');
+      throw badArgument('only a put takes ttlMs: add kv: "put", or leave it out');
     const run = { position, count: logs.length };
     const encoded = encodePayload({ id, key, value, kv, run, ttlMs });
     bytes += payloadPairBytes(encoded);
     return encoded;
   });
   checkSize(bytes, TRANSACTION_BYTES_MAX, 'bytes of keys and values');
-  if (payload === undefined) throw new RequestError('BAD_ARGUMENT', 'a transaction needs at least one log');
+  if (payload === undefined) throw badArgument('a transaction needs at least one log');
   return { logs, payload, later, conditions: keyConditions };
 }
 
@@ -57,21 +62,21 @@ export function encodeConditions(conditions: readonly Condition[]): KeyCondition
     const ofPair = 'ifIndex' in condition;
     const logNumber = ofPair ? condition.ifIndex : condition.ifNoLogAfter;
     if (ofPair && logNumber === 0)
-      throw new RequestError(
-        'BAD_ARGUMENT',
+      throw badArgument(
         'a transaction takes no ifIndex of 0: for a missing pair, give ifNoLogAfter with the index as of which it was read',
       );
-    if (!isEntryNumber(logNumber)) throw badArgument('a condition needs the index of a log', logNumber);
+    if (!isEntryNumber(logNumber)) throw wrongArgument('a condition needs the index of a log', logNumber);
     return { key: keyBytes(condition.key), ofPair, logNumber };
   });
 }
 
 function checkSize(size: number, max: number, unit: string): void {
   if (size > max)
-    throw new RequestError(
-      'TOO_LARGE',
-      `the transaction has ${size} ${unit}, and at most ${max} are allowed; nothing was stored: split it`,
-    );
+    throw new RequestError('TOO_LARGE', {
+      cause: `the transaction has ${size} ${unit}, and at most ${max} are allowed`,
+      outcome: 'nothing was stored',
+      advice: 'split it',
+    });
 }
 
 /**
@@ -98,9 +103,15 @@ export function conditionUnmet(
   // This error names no key, since it also reaches a call with the same push id, whose token may have other
   // prefixes.
   if (!final && hasOtherTry)
-    return new RefusedInDoubtError(
-      `condition ${position} failed: ${found}; an earlier try may still be stored when the log has grown: check the log before you try again`,
-    );
-  const message = `condition ${position} (key ${JSON.stringify(key)}) failed: ${found}; nothing was stored: read again, and send a new transaction`;
+    return new RefusedInDoubtError({
+      cause: `condition ${position} failed: ${found}`,
+      outcome: 'an earlier try may still be stored when the log has grown',
+      advice: 'check the log before you try again',
+    });
+  const message = {
+    cause: `condition ${position} (key ${JSON.stringify(key)}) failed: ${found}`,
+    outcome: 'nothing was stored',
+    advice: 'read again, and send a new transaction',
+  };
   return new TransactionRefusedError({ condition: position, key, final }, lastLogNumber, message);
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { RequestError, TrimmedError } from '../../shared/errors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { READ_CONFIRM_RETRY_MS, READS_WAITING_MAX } from '../../limits';
 import type { NodeContext } from '../context';
 import type { Entry } from '../../entry/Entry';

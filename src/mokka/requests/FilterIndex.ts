@@ -2,7 +2,7 @@ import { keyTextOf } from '../../entry/payload';
 import { Deque } from '../../collections/Deque';
 import { PrefixMap } from '../../collections/PrefixMap';
 import { entryTransaction, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { LOOKUP_STEP_BYTES_MAX, LOOKUP_STEP_ENTRIES_MAX, MATCHED_RANGES_MAX } from '../../limits';
 import type { FollowedLogs } from './FollowedPages';
 import type { KeyFilter } from './keyFilter';

@@ -1,4 +1,4 @@
-import { RequestError, TrimmedError } from '../../shared/errors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import {
   FILTERED_PAGE_MS_MAX,
   KEY_PAGES_MAX,

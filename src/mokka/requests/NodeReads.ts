@@ -1,4 +1,5 @@
-import { RequestError, StartError, toError, TrimmedError } from '../../shared/errors';
+import { StartError, toError } from '../../shared/errors';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import {
   BACKUP_EXTENT_BYTES,
   BACKUP_PAGE_BYTES_MAX,

@@ -2,7 +2,8 @@ import type { NodePairs, Pair, PairPage, PairPageOptions, PairsOfKeys } from '..
 import { RecentMap } from '../../collections/RecentMap';
 import { entryPairs, type Entry } from '../../entry/Entry';
 import { keyTextOf, keyBytes } from '../../entry/payload';
-import { invariant, RequestError } from '../../shared/errors';
+import { invariant } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import {
   CACHED_PAIR_BYTES_MAX,
   CACHED_PAIR_BYTES_OWN,

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Renewal, RenewalApi, RenewalResult } from '../../api';
 import { keyBytes } from '../../entry/payload';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { READ_CONFIRM_RETRY_MS, RENEWED_PAIRS_MAX, RENEWED_PAIRS_WAITING_MAX } from '../../limits';
 import type { NodeContext } from '../context';
 import type { Asker, Election } from '../election/Election';
@@ -13,7 +13,7 @@ import {
   type RenewedPair,
   type RenewMessage,
 } from '../messages/LogMessage';
-import { badArgument } from '../pushes/checkPush';
+import { wrongArgument } from '../pushes/checkPush';
 import type { Gate } from '../pushes/NewPushes';
 import { requireIdentity } from '../pushes/pushErrors';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
@@ -113,7 +113,7 @@ export class RenewalRequests implements RenewalApi {
         `the renewal has ${pairs.length} pairs, and at most ${RENEWED_PAIRS_MAX} are allowed; none was renewed: split it`,
       );
     const renewed = pairs.map(({ key, index }) => {
-      if (!isEntryNumber(index)) throw badArgument('a renewal needs the index of each pair', index);
+      if (!isEntryNumber(index)) throw wrongArgument('a renewal needs the index of each pair', index);
       return { key: keyBytes(key), logNumber: index };
     });
     const refusal = gate.refusal() ?? features.obstacleTo(EXPIRY);

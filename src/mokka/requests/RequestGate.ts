@@ -1,4 +1,4 @@
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import type { Members } from '../members/Members';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { Gate } from '../pushes/NewPushes';
@@ -44,7 +44,11 @@ export class RequestGate implements Gate {
     return new RequestError(
       'NODE_UNREACHABLE',
       this.state === 'closed'
-        ? 'this node has stopped; nothing was done: use another node, or restart this one'
+        ? {
+            cause: 'this node has stopped',
+            outcome: 'nothing was done',
+            advice: 'use another node, or restart this one',
+          }
         : 'this node is not connected yet: call connect() first',
     );
   }
@@ -67,8 +71,9 @@ export class RequestGate implements Gate {
 }
 
 function removed(): RequestError {
-  return new RequestError(
-    'NODE_UNREACHABLE',
-    'this node was removed from the cluster; nothing was done: use another node, and stop this one',
-  );
+  return new RequestError('NODE_UNREACHABLE', {
+    cause: 'this node was removed from the cluster',
+    outcome: 'nothing was done',
+    advice: 'use another node, and stop this one',
+  });
 }

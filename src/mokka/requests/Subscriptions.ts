@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { RequestError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { READERS_MAX, LOOKUPS_A_POSITION } from '../../limits';
 import type { FollowOptions, PageFollowOptions, StoredPages } from '../../api';
 import { DecodedEntries } from '../../entry/DecodedEntries';
 import type { Entry, LogEntry } from '../../entry/Entry';
-import { badArgument } from '../pushes/checkPush';
+import { wrongArgument } from '../pushes/checkPush';
 import { checkIndex, checkObject } from './checkRead';
 import { FilterIndex, type FollowedFilters, type Matches } from './FilterIndex';
 import { FollowedPages, type FollowedLogs } from './FollowedPages';
@@ -285,5 +285,5 @@ function interruptible<T>(
 
 function checkSignal(signal: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal))
-    throw badArgument('signal must be an AbortSignal', signal);
+    throw wrongArgument('signal must be an AbortSignal', signal);
 }

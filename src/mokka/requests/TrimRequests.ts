@@ -1,5 +1,6 @@
 import { WaitList } from '../../collections/WaitList';
-import { RequestError, toError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { READ_CONFIRM_RETRY_MS, TRIM_CHECK_WAIT_MS, TRIMS_WAITING_MAX } from '../../limits';
 import type { TrimApi, Trimmed } from '../../api';
 import type { NodeContext } from '../context';
@@ -49,7 +50,7 @@ export class TrimRequests implements TrimApi {
     const { clock, limits, flushes } = this.context;
     return new Promise((resolve, reject) => {
       if (!Number.isSafeInteger(index) || index < 1)
-        throw new RequestError('BAD_ARGUMENT', `a trim needs the index of a log, not ${String(index)}`);
+        throw badArgument(`a trim needs the index of a log, not ${String(index)}`);
       const refusal = this.gate.refusal();
       if (refusal !== null) throw refusal;
       if (this.waiting.length >= TRIMS_WAITING_MAX)
@@ -182,10 +183,11 @@ export class TrimRequests implements TrimApi {
 }
 
 export function noSuchLog(logNumber: number): RequestError {
-  return new RequestError(
-    'NOT_FOUND',
-    `there is no log ${logNumber} yet, and nothing was trimmed: info shows the last index`,
-  );
+  return new RequestError('NOT_FOUND', {
+    cause: `there is no log ${logNumber} yet`,
+    outcome: 'nothing was trimmed',
+    advice: 'info shows the last index',
+  });
 }
 
 function noSpace(
@@ -200,25 +202,35 @@ function noSpace(
 }
 
 function neverSent(): RequestError {
-  return new RequestError('NO_LEADER', 'there was no leader to trim the log; nothing was trimmed: try again');
+  return new RequestError('NO_LEADER', {
+    cause: 'there was no leader to trim the log',
+    outcome: 'nothing was trimmed',
+    advice: 'try again',
+  });
 }
 
 function notChecked(): RequestError {
-  return new RequestError(
-    'NO_LEADER',
-    'this node could not confirm in time which logs are still needed; nothing was trimmed: try again, here or at another node',
-  );
+  return new RequestError('NO_LEADER', {
+    cause: 'this node could not confirm in time which logs are still needed',
+    outcome: 'nothing was trimmed',
+    advice: 'try again, here or at another node',
+  });
 }
 
 function cannotCheck(): RequestError {
-  return new RequestError(
-    'STORE_FULL',
-    'this node’s disk is full, so it cannot learn which logs are still needed; nothing was trimmed: trim at another node, or with force',
-  );
+  return new RequestError('STORE_FULL', {
+    cause: 'this node’s disk is full, so it cannot learn which logs are still needed',
+    outcome: 'nothing was trimmed',
+    advice: 'trim at another node, or with force',
+  });
 }
 
 function stopped(): RequestError {
-  return new RequestError('NODE_UNREACHABLE', 'this node has stopped; nothing was trimmed: try another node');
+  return new RequestError('NODE_UNREACHABLE', {
+    cause: 'this node has stopped',
+    outcome: 'nothing was trimmed',
+    advice: 'try another node',
+  });
 }
 
 function notSeen(): RequestError {

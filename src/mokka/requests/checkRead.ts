@@ -1,25 +1,25 @@
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { PAGE_LOGS_MAX } from '../../limits';
-import { badArgument, isObject } from '../pushes/checkPush';
+import { wrongArgument, isObject } from '../pushes/checkPush';
 
 /** @throws RequestError BAD_ARGUMENT */
 export function checkObject(options: unknown): void {
-  if (!isObject(options)) throw badArgument('options must be an object', options);
+  if (!isObject(options)) throw wrongArgument('options must be an object', options);
 }
 
 /** Checks a log number, which users call an index. @throws RequestError BAD_ARGUMENT */
 export function checkIndex(name: 'from' | 'before', logNumber: unknown): void {
   if (typeof logNumber !== 'number' || !Number.isSafeInteger(logNumber) || logNumber < 1)
-    throw badArgument(`${name} must be an index, 1 or more`, logNumber);
+    throw wrongArgument(`${name} must be an index, 1 or more`, logNumber);
 }
 
 /** The user's `index` is not a number. (A number that no log can have is NOT_FOUND instead.) */
 export function noNumber(logNumber: unknown): RequestError {
-  return new RequestError('BAD_ARGUMENT', `an index must be a number, not ${typeof logNumber}`);
+  return badArgument(`an index must be a number, not ${typeof logNumber}`);
 }
 
 /** @throws RequestError BAD_ARGUMENT */
 export function checkLimit(limit: number): void {
   if (!Number.isInteger(limit) || limit < 1 || limit > PAGE_LOGS_MAX)
-    throw new RequestError('BAD_ARGUMENT', `limit must be 1 to ${PAGE_LOGS_MAX}, not ${String(limit)}`);
+    throw badArgument(`limit must be 1 to ${PAGE_LOGS_MAX}, not ${String(limit)}`);
 }

@@ -2,11 +2,11 @@
 import type { KeyOptions } from '../../api';
 import { hasKeyPrefix, type Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
-import { RequestError } from '../../shared/errors';
 import { CANDIDATES_MAX, KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits';
+import { badArgument } from '../../shared/requestErrors';
 import type { Candidates } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
-import { badArgument } from '../pushes/checkPush';
+import { wrongArgument } from '../pushes/checkPush';
 
 /** Checked {@link KeyOptions}. */
 export interface KeyFilter {
@@ -25,11 +25,10 @@ export interface Selected {
 
 /** Returns null if all logs are selected. @throws RequestError BAD_ARGUMENT, TOO_LARGE */
 export function keyFilterOf({ key, keyPrefix }: KeyOptions): KeyFilter | null {
-  if (key !== undefined && keyPrefix !== undefined)
-    throw new RequestError('BAD_ARGUMENT', 'give a key or a keyPrefix, not both');
+  if (key !== undefined && keyPrefix !== undefined) throw badArgument('give a key or a keyPrefix, not both');
   if (key !== undefined) return { bytes: keyBytes(key), isPrefix: false };
   if (keyPrefix === undefined || keyPrefix === '') return null;
-  if (typeof keyPrefix !== 'string') throw badArgument('keyPrefix must be a string', keyPrefix);
+  if (typeof keyPrefix !== 'string') throw wrongArgument('keyPrefix must be a string', keyPrefix);
   return { bytes: keyBytes(keyPrefix), isPrefix: true };
 }
 

@@ -4,7 +4,7 @@ import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import { HASH_BYTES } from '../../entry/LogPoint';
 import type { LogStore } from '../../storage/LogStore';
 import { CATCH_UP_SHOWN_ENTRIES, MEMBER_REPORT_MS } from '../../limits';
-import type { RequestErrorCode } from '../../shared/errors';
+import type { RequestErrorCode } from '../../shared/requestErrors';
 import type { AddCounts } from '../pushes/AddCounts';
 import type { Clock } from '../context';
 import type { Strangers } from '../election/Joining';

@@ -1,5 +1,6 @@
 /** The commands of a node, and the functions that find one for a line and parse its arguments. */
-import { RequestError, toError, UnknownFieldsError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { badArgument, RequestError, UnknownFieldsError } from '../../shared/requestErrors';
 import { consumerProblem } from '../../text/consumerProblem';
 import { escapeControls } from '../../text/escapeControls';
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
@@ -188,10 +189,7 @@ export function helpOf(word: string, commands: readonly Command[] = COMMANDS): H
       commands: one.map(({ name, usage, summary, details = '' }) => ({ name, usage, summary, details })),
     };
   if (isProgram(word))
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      `${word} is a program: run npx mokka-cluster ${word} --help at a shell`,
-    );
+    throw badArgument(`${word} is a program: run npx mokka-cluster ${word} --help at a shell`);
   const shown = shownCommands(commands);
   const errors = parseErrorHelp(
     word,
@@ -378,14 +376,13 @@ function parseIndex(text: string, need: string, usage: string): number {
   if (index !== null) return index;
   const limit = /^ *\d{16,} *$/.test(text) ? ' to 2^53 - 1' : '';
   const form = isBlankText(text) ? '' : `, as one whole number from 1${limit}`;
-  throw new RequestError('BAD_ARGUMENT', `${need}${form}: ${usage}`);
+  throw badArgument(`${need}${form}: ${usage}`);
 }
 
 function parseFromAndCount(text: string): { from: number; count: number } {
   const [first = '', second, ...others] = text.split(' ').filter((word) => word !== '');
   const from = parseIndex(first, 'list needs the index of the first log to show', list.usage);
-  if (others.length > 0)
-    throw new RequestError('BAD_ARGUMENT', `list takes at most two arguments: ${list.usage}`);
+  if (others.length > 0) throw badArgument(`list takes at most two arguments: ${list.usage}`);
   return { from, count: second === undefined ? LIST_ENTRIES_DEFAULT : parseCount(second, 'list') };
 }
 
@@ -394,6 +391,5 @@ function isBlankText(text: string): boolean {
 }
 
 function parseNothing(text: string): undefined {
-  if (!isBlankText(text))
-    throw new RequestError('BAD_ARGUMENT', 'this command takes no arguments: type its name alone');
+  if (!isBlankText(text)) throw badArgument('this command takes no arguments: type its name alone');
 }

@@ -1,4 +1,5 @@
-import { RequestError, toError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import type { NodeInfo } from '../../api';
 import { ADD_WAIT_NOTICE_MS } from '../../limits';
 

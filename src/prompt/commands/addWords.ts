@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { PushOptions } from '../../api';
-import { RequestError } from '../../shared/errors';
+import { badArgument } from '../../shared/requestErrors';
 
 /** The condition of an add. Without one the log is always stored. */
 export type AddCondition = Pick<PushOptions, 'ifLast' | 'ifKeyLast'>;
@@ -46,13 +46,12 @@ const QUOTE = '"';
 export function parseAddLine(text: string, name: 'add_log' | ConditionalAdd = 'add_log'): AddWords {
   const start = name === 'add_log' ? name : `${name} INDEX`;
   if (keyStart(text) === text.length)
-    throw new RequestError('BAD_ARGUMENT', `${name} needs a key and a value: ${start} KEY VALUE…`);
+    throw badArgument(`${name} needs a key and a value: ${start} KEY VALUE…`);
   const { key, end } = readKey(text, `${start} "KEY" VALUE…`);
   if (end < text.length && text[end] !== ' ')
-    throw new RequestError('BAD_ARGUMENT', 'put a space between the key’s closing " and the value');
+    throw badArgument('put a space between the key’s closing " and the value');
   if (end >= text.length - 1)
-    throw new RequestError(
-      'BAD_ARGUMENT',
+    throw badArgument(
       `${name} needs a value after the key: ${start} KEY VALUE…; to store an empty value, run at a shell: npx mokka-cluster ${start} KEY ""`,
     );
   return { key, value: text.slice(end + 1), condition: {} };
@@ -74,8 +73,7 @@ export function parseCondition(name: ConditionalAdd, word: string): AddCondition
   const index = /^(?:0|[1-9]\d{0,15})$/.test(word) ? Number(word) : NaN;
   const ofKey = name === 'add_log_if_key';
   if (Number.isSafeInteger(index)) return ofKey ? { ifKeyLast: index } : { ifLast: index };
-  throw new RequestError(
-    'BAD_ARGUMENT',
+  throw badArgument(
     `${name} needs the index of the ${ofKey ? 'key’s ' : ''}last log, 0 for none, before the key: ${name} INDEX KEY VALUE…`,
   );
 }
@@ -99,8 +97,7 @@ export function parseExactAdd(text: string): AddWords {
   const ofKey = last[0] === OF_KEY;
   const [index, ...others] = ofKey ? last.slice(1) : last;
   if (key === null || value === null || others.length > 0 || (ofKey && index === undefined))
-    throw new RequestError(
-      'BAD_ARGUMENT',
+    throw badArgument(
       'add_base64 needs a key and a value, each UTF-8 in base64, separated by one space: add_base64 KEY VALUE [[key] INDEX]',
     );
   if (index === undefined) return { key, value, condition: {} };
@@ -137,12 +134,9 @@ function quotedKey(text: string, start: number, usage: string): { key: string; e
     if (character === '\\') at++;
     const taken = text[at] ?? '';
     if (character === '\\' && taken !== QUOTE && taken !== '\\')
-      throw new RequestError('BAD_ARGUMENT', 'in a quoted key, a backslash may only come before " or \\');
+      throw badArgument('in a quoted key, a backslash may only come before " or \\');
   }
-  throw new RequestError(
-    'BAD_ARGUMENT',
-    `the key has no closing ": write ${usage}, with \\" for a quote inside the key`,
-  );
+  throw badArgument(`the key has no closing ": write ${usage}, with \\" for a quote inside the key`);
 }
 
 /** Encodes a text as UTF-8 in base64. */

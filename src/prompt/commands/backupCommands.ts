@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { encodeEntries } from '../../entry/entryFrames';
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import type { CommittedLog } from '../../api';
 import { backupHeadJson, type BackupHeadJson } from '../../http/contract/backupHeadJson';
 import type { Command } from './Command';
@@ -89,11 +89,11 @@ function internal(usage: string): Pick<Command, 'usage' | 'summary' | 'effect' |
 function parseHead(text: string): { confirmed: boolean } {
   const words = text === '' ? [] : text.split(' ');
   if (words.every((word) => HEAD_WORDS.includes(word))) return { confirmed: !words.includes(UNCONFIRMED) };
-  throw new RequestError('BAD_ARGUMENT', `${HEAD} takes no argument except ${HEAD_WORDS.join(', ')}`);
+  throw badArgument(`${HEAD} takes no argument except ${HEAD_WORDS.join(', ')}`);
 }
 
 function parsePosition(name: string, text: string): number {
   const position = /^[1-9]\d{0,14}$/.test(text) ? Number(text) : NaN;
   if (Number.isSafeInteger(position)) return position;
-  throw new RequestError('BAD_ARGUMENT', `${name} needs a position, a plain whole number from 1`);
+  throw badArgument(`${name} needs a position, a plain whole number from 1`);
 }

@@ -1,9 +1,5 @@
-import {
-  RequestError,
-  type FileErrorCode,
-  type RequestErrorCode,
-  type StartErrorCode,
-} from '../../shared/errors';
+import { type FileErrorCode, type StartErrorCode } from '../../shared/errors';
+import { badArgument, type RequestErrorCode } from '../../shared/requestErrors';
 import type { ErrorHelp } from '../render/render';
 import { nearestName } from './suggestions';
 
@@ -195,5 +191,5 @@ export function parseErrorHelp(text: string, names: readonly string[] = []): rea
   const nearest = word.length <= CODE_LENGTH_MAX ? nearestName(word, [...names, ...codes]) : null;
   const meant = nearest !== null && codes.includes(nearest) ? nearest.toUpperCase() : nearest;
   const advice = meant === null ? `help ${ALL} lists the codes` : `did you mean ${meant}?`;
-  throw new RequestError('BAD_ARGUMENT', `help takes the name of a command or an error code: ${advice}`);
+  throw badArgument(`help takes the name of a command or an error code: ${advice}`);
 }

@@ -1,7 +1,7 @@
 /** The commands that read by key, `get` and `history`, and the syntax of their lines. */
 import type { LogHistory } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
 import { renderEntry } from '../render/render';
 import { renderLogs } from '../render/renderTables';
@@ -81,11 +81,7 @@ export interface HistoryWords {
 /** Parses the text after `get`: a key, which may be in double quotes. @throws RequestError BAD_ARGUMENT */
 function parseGet(text: string): string {
   const { key, rest } = keyAndRest(text, 'get KEY');
-  if (rest !== '')
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      'get needs one key: get KEY; put a key with spaces in double quotes',
-    );
+  if (rest !== '') throw badArgument('get needs one key: get KEY; put a key with spaces in double quotes');
   return key;
 }
 
@@ -98,7 +94,7 @@ function parseHistory(text: string): HistoryWords {
   const { key, rest } = keyAndRest(text, HISTORY_USAGE);
   const [, count, before] = /^(?:(\d+) *)?(?:--before[ =]+(\d+))?$/.exec(rest) ?? [];
   if (rest !== '' && count === undefined && before === undefined)
-    throw new RequestError('BAD_ARGUMENT', `history takes a key and an optional count: ${HISTORY_USAGE}`);
+    throw badArgument(`history takes a key and an optional count: ${HISTORY_USAGE}`);
   return {
     key,
     count: count === undefined ? LIST_ENTRIES_DEFAULT : numberIn(count, PAGE_LOGS_MAX, 'the count'),
@@ -121,10 +117,9 @@ function parseExactHistory(text: string): HistoryWords {
 
 function keyAndRest(text: string, usage: string): { key: string; rest: string } {
   const { key, end } = readKey(text, usage);
-  if (key === '' || /^ *--before(?: |=|$)/.test(text))
-    throw new RequestError('BAD_ARGUMENT', `a key is missing: ${usage}`);
+  if (key === '' || /^ *--before(?: |=|$)/.test(text)) throw badArgument(`a key is missing: ${usage}`);
   if (end < text.length && text[end] !== ' ')
-    throw new RequestError('BAD_ARGUMENT', `put a space after the key’s closing ": ${usage}`);
+    throw badArgument(`put a space after the key’s closing ": ${usage}`);
   return { key, rest: text.slice(end).trim() };
 }
 
@@ -132,12 +127,12 @@ function numberIn(digits: string, max: number, what: string): number {
   const number = wholeNumber(digits);
   if (number !== null && number <= max) return number;
   const most = max === Number.MAX_SAFE_INTEGER ? '2^53 - 1' : String(max);
-  throw new RequestError('BAD_ARGUMENT', `${what} of history must be a whole number from 1 to ${most}`);
+  throw badArgument(`${what} of history must be a whole number from 1 to ${most}`);
 }
 
 /** @throws RequestError BAD_ARGUMENT */
 export function decodedKey(base64: string): string {
   const key = fromBase64(base64);
   if (key !== null) return key;
-  throw new RequestError('BAD_ARGUMENT', 'the key must be UTF-8 in base64');
+  throw badArgument('the key must be UTF-8 in base64');
 }

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { FOLLOW_POLL_MS, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../limits';
-import { RequestError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import type { LogEntry } from '../../entry/Entry';
 import type { ClusterNode } from '../../api';
 import type { LogList } from '../render/renderTables';
@@ -58,10 +58,7 @@ export async function tailLogs(node: ClusterNode, count: number, source = oneByO
 export function parseCount(text: string, command: string): number {
   const count = wholeNumber(text);
   if (count !== null && count <= PAGE_LOGS_MAX) return count;
-  throw new RequestError(
-    'BAD_ARGUMENT',
-    `the count of ${command} must be a whole number from 1 to ${PAGE_LOGS_MAX}`,
-  );
+  throw badArgument(`the count of ${command} must be a whole number from 1 to ${PAGE_LOGS_MAX}`);
 }
 
 /** The bytes of a log that count towards LIST_BYTES_MAX. */

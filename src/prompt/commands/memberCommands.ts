@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import type { ClusterMembers, MemberApi, MemberChange } from '../../api';
 import { memberAddressSchema } from '../../config/members/memberAddress';
-import { RequestError, toError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { MEMBER_NUMBER_MAX } from '../../limits';
 import type { Command } from './Command';
 
@@ -57,13 +58,13 @@ function internal(usage: string): Pick<Command, 'usage' | 'summary' | 'internal'
 }
 
 function parseNothing(text: string): undefined {
-  if (text.trim() !== '') throw new RequestError('BAD_ARGUMENT', `${SHOW} takes no arguments`);
+  if (text.trim() !== '') throw badArgument(`${SHOW} takes no arguments`);
 }
 
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (thrown) {
-    throw new RequestError('BAD_ARGUMENT', `${CHANGE} needs a change as JSON: ${toError(thrown).message}`);
+    throw badArgument(`${CHANGE} needs a change as JSON: ${toError(thrown).message}`);
   }
 }

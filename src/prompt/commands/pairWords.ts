@@ -1,6 +1,6 @@
 /** The syntax of the `kv` commands, in a line at the prompt and as command-line arguments. */
 import { IDENTITY } from '../../shared/contract';
-import { RequestError, UnknownFieldsError } from '../../shared/errors';
+import { badArgument, UnknownFieldsError } from '../../shared/requestErrors';
 import { isTtl, PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
 import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
 import { fromBase64, readKey, toBase64 } from './addWords';
@@ -75,7 +75,7 @@ export function checkPairOptions(name: string | undefined, given: PairOptions): 
       options.includes(option) ? each : [],
     );
     if (!names.includes(name ?? ''))
-      throw bad(`--${option} only works with ${names.join(', ')}: leave it out`);
+      throw badArgument(`--${option} only works with ${names.join(', ')}: leave it out`);
   }
 }
 
@@ -105,11 +105,11 @@ export function parsePairLine(name: PairCommandName, text: string): PairWords {
     }
   }
   if (options.raw === true)
-    throw bad('--raw only works with kv get at a shell: npx mokka-cluster kv get --raw KEY');
+    throw badArgument('--raw only works with kv get at a shell: npx mokka-cluster kv get --raw KEY');
   // If a misplaced --if-index became part of the value, the put could overwrite another writer's value
   // unnoticed.
   if (takesOptions && /(?:^| )--(?:if-index|empty|base64)(?![^ =])/.test(words[1] ?? ''))
-    throw bad(
+    throw badArgument(
       `put options before the key: ${usageOf(name)}; to store an option as text, put -- before the key`,
     );
   const given = pairWords(name, words, options);
@@ -132,10 +132,10 @@ export function pairWords(name: PairCommandName, words: readonly string[], optio
   checkPairOptions(name, options);
   const decode = (word: string): string => (options.base64 === true ? decoded(word) : word);
   const [key = '', value] = words.map(decode);
-  if (key === '' && name !== 'kv list') throw bad(`a key is missing: ${usageOf(name)}`);
+  if (key === '' && name !== 'kv list') throw badArgument(`a key is missing: ${usageOf(name)}`);
   if (name === 'kv put') checkValue(value, options.empty === true);
   else if (value !== undefined)
-    throw bad(`there are too many words: ${usageOf(name)}; put a key with spaces in double quotes`);
+    throw badArgument(`there are too many words: ${usageOf(name)}; put a key with spaces in double quotes`);
   const { 'if-index': index, identity, ttl, after, limit } = options;
   return {
     key,
@@ -169,19 +169,19 @@ export function exactPairLine(
  */
 function readOption(name: PairCommandName, option: string, text: string, options: PairOptions): string {
   if (option === 'prefix' && name === 'kv delete')
-    throw bad('--prefix only works at a shell: npx mokka-cluster kv delete --prefix PREFIX');
+    throw badArgument('--prefix only works at a shell: npx mokka-cluster kv delete --prefix PREFIX');
   if (!isOption(option))
     throw new UnknownFieldsError(
       [`--${option}`],
       `there is no such option: ${usageOf(name)}; put a key that begins with -- in double quotes`,
     );
-  if (option in options) throw bad(`--${option} is given twice: give it once`);
+  if (option in options) throw badArgument(`--${option} is given twice: give it once`);
   if (PAIR_OPTIONS[option].type === 'boolean') {
-    if (text.startsWith('=')) throw bad(`--${option} does not take a value`);
+    if (text.startsWith('=')) throw badArgument(`--${option} does not take a value`);
     options[option] = true;
     return text;
   }
-  if (/^(?:=? *$|= | +--)/.test(text)) throw bad(`--${option} needs a value: ${usageOf(name)}`);
+  if (/^(?:=? *$|= | +--)/.test(text)) throw badArgument(`--${option} needs a value: ${usageOf(name)}`);
   const { word, rest } = nextWord(name, text.slice(1));
   options[option] = word;
   return rest;
@@ -190,33 +190,33 @@ function readOption(name: PairCommandName, option: string, text: string, options
 function nextWord(name: PairCommandName, text: string): { word: string; rest: string } {
   const { key, end } = readKey(text, `${name} "KEY"`);
   if (end < text.length && text[end] !== ' ')
-    throw bad(`put a space after the key’s closing ": ${usageOf(name)}`);
+    throw badArgument(`put a space after the key’s closing ": ${usageOf(name)}`);
   return { word: key, rest: text.slice(end) };
 }
 
 function checkValue(value: string | undefined, isEmpty: boolean): void {
-  if (isEmpty && value !== undefined) throw bad('give either --empty or a value');
+  if (isEmpty && value !== undefined) throw badArgument('give either --empty or a value');
   if (!isEmpty && value === undefined)
-    throw bad(`a value is missing: ${usageOf('kv put')}; kv put --empty KEY stores an empty one`);
+    throw badArgument(`a value is missing: ${usageOf('kv put')}; kv put --empty KEY stores an empty one`);
 }
 
 function parseIndex(word: string): number {
   const index = word === '0' ? 0 : wholeNumber(word);
   if (index !== null) return index;
-  throw bad('--if-index needs the index of the pair, which kv get shows, or 0 for none');
+  throw badArgument('--if-index needs the index of the pair, which kv get shows, or 0 for none');
 }
 
 /** The value of --identity. @throws RequestError BAD_ARGUMENT */
 export function parseIdentity(word: string): string {
   if (IDENTITY.test(word)) return word;
-  throw bad('--identity must be 32 hex digits: copy it from the output of info');
+  throw badArgument('--identity must be 32 hex digits: copy it from the output of info');
 }
 
 /** The value of --ttl, ms. @throws RequestError BAD_ARGUMENT */
 export function parseTtl(word: string, max = TTL_MS_MAX): number {
   const ms = durationMs(word);
   if (isTtl(ms, max)) return ms;
-  throw bad(
+  throw badArgument(
     Number.isNaN(ms)
       ? `--ttl needs a whole number with a unit, such as ${DURATION_FORMS}`
       : `--ttl must be from ${durationText(TTL_MS_MIN)} to ${durationText(max)}`,
@@ -226,14 +226,14 @@ export function parseTtl(word: string, max = TTL_MS_MAX): number {
 function parseLimit(word: string): number {
   const limit = wholeNumber(word);
   if (limit !== null && limit <= PAGE_LOGS_MAX) return limit;
-  throw bad(`--limit must be a whole number from 1 to ${PAGE_LOGS_MAX}`);
+  throw badArgument(`--limit must be a whole number from 1 to ${PAGE_LOGS_MAX}`);
 }
 
 /** Decodes a key or value that was given with --base64. @throws RequestError BAD_ARGUMENT */
 export function decoded(base64: string): string {
   const text = fromBase64(base64);
   if (text !== null) return text;
-  throw bad('with --base64, each key and value must be UTF-8 in base64');
+  throw badArgument('with --base64, each key and value must be UTF-8 in base64');
 }
 
 function isOption(word: string): word is OptionName {
@@ -242,8 +242,4 @@ function isOption(word: string): word is OptionName {
 
 function usageOf(name: PairCommandName): string {
   return `${name} ${SYNTAX[name].usage}`;
-}
-
-function bad(message: string): RequestError {
-  return new RequestError('BAD_ARGUMENT', message);
 }

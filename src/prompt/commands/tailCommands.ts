@@ -1,7 +1,7 @@
 /** The command `tail`, for all logs or for those of one key. */
 import type { ClusterNode, LogHistory } from '../../api';
-import { RequestError } from '../../shared/errors';
 import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
+import { badArgument } from '../../shared/requestErrors';
 import type { Style } from '../render/render';
 import { hiddenNote, NO_OTHER_LOGS, renderLogs, type LogList } from '../render/renderTables';
 import { readKey, toBase64 } from './addWords';
@@ -72,13 +72,10 @@ function parseTail(text: string): TailWords {
   if (option === null) return { count: countIn(text), key: null };
   const rest = text.slice(option.index + option[0].length);
   const { key, end } = readKey(rest, KEY_USAGE);
-  if (key === '') throw new RequestError('BAD_ARGUMENT', `a key is missing: ${KEY_USAGE}`);
+  if (key === '') throw badArgument(`a key is missing: ${KEY_USAGE}`);
   const after = rest.slice(end);
   if (!/^( +\d+)? *$/.test(after))
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      `${KEY_USAGE} takes one key; put a key with spaces in double quotes`,
-    );
+    throw badArgument(`${KEY_USAGE} takes one key; put a key with spaces in double quotes`);
   return { count: countIn(text.slice(0, option.index) + after), key };
 }
 

@@ -3,12 +3,12 @@
  * have no logs.
  */
 import type { Transaction, TransactionOptions } from '../../api';
-import { RequestError } from '../../shared/errors';
 import { commandTransactionSchema } from '../../http/contract/transactionSchemas';
 import { lineNameOf } from '../../http/requests/pushHeaders';
 import { checked, parseJson } from '../../http/requests/requestBody';
 import { transactionOf, transactionOptions } from '../../http/requests/transactionBody';
 import { encodeConditions, encodeTransaction } from '../../mokka/pushes/transactions';
+import { badArgument } from '../../shared/requestErrors';
 import { fromBase64, NO_PUSH, toBase64 } from './addWords';
 
 export const TRANSACTION = 'transaction';
@@ -43,8 +43,7 @@ export function parseTransactionLine(text: string): TransactionWords {
     return { transaction: withTexts(transaction, decoded), options };
   }
   if (isJsonObject(text)) return transactionWords(parseJson(text));
-  throw new RequestError(
-    'BAD_ARGUMENT',
+  throw badArgument(
     `${TRANSACTION} needs {"logs":[…],"conditions":[…]}, without quotes around it: ${TRANSACTION} JSON; for a file, run at a shell: npx mokka-cluster ${TRANSACTION} FILE`,
   );
 }
@@ -82,5 +81,5 @@ function withTexts(
 function decoded(base64: string): string {
   const text = fromBase64(base64);
   if (text !== null) return text;
-  throw new RequestError('BAD_ARGUMENT', 'with --base64, each key and value must be UTF-8 in base64');
+  throw badArgument('with --base64, each key and value must be UTF-8 in base64');
 }

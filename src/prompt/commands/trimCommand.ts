@@ -4,7 +4,7 @@ import type { Pair, PairReader, PassedConsumers, Trimmed } from '../../api';
 import { CONSUMERS_PREFIX, recordKeysOf } from '../../shared/consumers/records';
 import { nameConsumers, readPassedInTime } from '../../consumers/passedConsumers';
 import { readConsumers } from '../../consumers/readConsumers';
-import { ConditionFailedError, RequestError } from '../../shared/errors';
+import { badArgument, ConditionFailedError, RequestError } from '../../shared/requestErrors';
 import { TRIM_SAVES_MS_MAX, TRIM_SAVES_PAUSE_MS } from '../../limits';
 import { escapeControls } from '../../text/escapeControls';
 import type { Command, CommandNode } from './Command';
@@ -36,14 +36,13 @@ function parseTrim(text: string): TrimWords {
   const yes = options.includes('--yes');
   const force = options.includes('--force');
   if (index === null || options.length > Number(yes) + Number(force))
-    throw new RequestError('BAD_ARGUMENT', `trim needs the index of a log: ${trim.usage}`);
+    throw badArgument(`trim needs the index of a log: ${trim.usage}`);
   return { index, force, yes };
 }
 
 /** The refusal of a trim without --yes. `passed` is null if the consumers could not be read. */
 export function trimQuestion({ index, force }: TrimWords, passed: PassedConsumers | null): RequestError {
-  return new RequestError(
-    'BAD_ARGUMENT',
+  return badArgument(
     `this would permanently remove all logs up to ${index}, on every node${passingClause(passed)}; nothing was done: to confirm, run trim ${index} --yes${force ? ' --force' : ''}`,
   );
 }

@@ -1,4 +1,5 @@
-import { RequestError, toError } from '../../shared/errors';
+import { toError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
 import { COMMANDS_IN_FLIGHT_MAX, READ_BYTES_RESERVED } from '../../limits/prompt';
 import type { InputLine } from '../../text/LineReader';
 import { Deque } from '../../collections/Deque';

@@ -1,5 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
-import { RequestError, errorFields } from '../../shared/errors';
+import { badArgument, errorFields } from '../../shared/requestErrors';
 import { waitAtMost } from '../../system/waitAtMost';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import { ANSWER_PIECE_LENGTH } from '../../limits/prompt';
@@ -161,7 +161,7 @@ function onlyLine(line: InputLine): InputLine {
   const text = typeof line === 'string' ? line : line.head;
   if (!JOINED.followCr(text)) return line;
   const first = text.trimStart().split('\r', 1).join();
-  return new RefusedLine(first, new RequestError('BAD_ARGUMENT', `${ONLY_CR}; nothing was done`));
+  return new RefusedLine(first, badArgument(`${ONLY_CR}; nothing was done`));
 }
 
 /** The line of JSON that answers a line when stdin is not a terminal. It includes the LF. */

@@ -1,5 +1,5 @@
 import type { LogReader } from '../../api';
-import { RequestError } from '../../shared/errors';
+import { badArgument } from '../../shared/requestErrors';
 import { toBase64 } from '../commands/addWords';
 import type { Command } from '../commands/Command';
 import { listJson } from '../commands/entryJson';
@@ -31,8 +31,7 @@ export function keyPageCommand(
     parse: (text) => {
       const [index = '', key = '', ...rest] = text.split(' ');
       const from = wholeNumber(index);
-      if (from === null || rest.length > 0)
-        throw new RequestError('BAD_ARGUMENT', `write ${USAGE}, with the key in base64`);
+      if (from === null || rest.length > 0) throw badArgument(`write ${USAGE}, with the key in base64`);
       return { from, key: decodedKey(key) };
     },
     run: (_, options) => log.entries(options),

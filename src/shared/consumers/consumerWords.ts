@@ -1,5 +1,5 @@
 /** Words about a consumer, for the messages of both its instances and the nodes. */
-import { RequestError } from '../errors';
+import { RequestError } from '../requestErrors';
 import type { RecordFault } from './records';
 
 /** For messages: `the consumer "mailer"`. */

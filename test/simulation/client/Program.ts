@@ -1,5 +1,5 @@
 import { getEventListeners } from 'node:events';
-import { RequestError } from '../../../src/shared/clientErrors';
+import { RequestError } from '../../../src/shared/requestErrors';
 import { CLIENT_SINCE_MS, CLIENT_IDLE_MS, CLIENT_WAKE_MS_MAX } from '../../../src/client/clientLimits';
 import type { RequestOptions } from '../../../src/client/contract';
 import { LogClient } from '../../../src/client/LogClient';

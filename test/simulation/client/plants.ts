@@ -3,7 +3,7 @@ import { AppendQueue } from '../../../src/client/appends/AppendQueue';
 import { AppendSender } from '../../../src/client/appends/AppendSender';
 import { randomSession } from '../../../src/client/arguments/sessions';
 import { ClientCalls } from '../../../src/client/calls/ClientCalls';
-import { RequestError, TransactionRefusedError } from '../../../src/shared/clientErrors';
+import { RequestError, TransactionRefusedError } from '../../../src/shared/requestErrors';
 import { BusyNodes } from '../../../src/client/nodes/BusyNodes';
 import { NodeRequests } from '../../../src/client/nodes/NodeRequests';
 import { NodeSearch } from '../../../src/client/nodes/NodeSearch';

@@ -1,5 +1,5 @@
 /** The activities that read the log. */
-import { RequestError } from '../../../src/shared/clientErrors';
+import { RequestError } from '../../../src/shared/requestErrors';
 import type { KeyOptions } from '../../../src/shared/contract';
 import { ReaderChecks } from './checks/ReaderChecks';
 import type { Activity, Program } from './Program';

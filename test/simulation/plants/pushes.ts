@@ -1,4 +1,4 @@
-import { ConditionFailedError } from '../../../src/shared/errors';
+import { ConditionFailedError } from '../../../src/shared/requestErrors';
 import { ContinuingSequence } from '../../../src/mokka/pushes/ContinuingSequence';
 import type { Plant } from '../simulator/Plant';
 import type { SimulatedMokka } from '../simulator/SimulatedMokka';

@@ -33,7 +33,7 @@ import {
   RequestError,
   TrimmedError,
   type RequestErrorCode,
-} from '../../../src/shared/errors';
+} from '../../../src/shared/requestErrors';
 import { type Scope, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { HttpNode } from '../../../src/http/contract/Route';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';

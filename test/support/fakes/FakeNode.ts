@@ -74,7 +74,7 @@ export function entry(index: number): object {
 /** Answers with an error of a node's. */
 export function refuse(answer: ServerResponse, status: number, code: string, more: object = {}): void {
   answer.writeHead(status, { 'content-type': 'application/problem+json' });
-  answer.end(JSON.stringify({ code, detail: `${code} it is`, status, ...more }));
+  answer.end(JSON.stringify({ code, detail: `${code} it is`, status, outcome: 'none', ...more }));
 }
 
 /** Answers with a result. */

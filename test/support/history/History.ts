@@ -1,7 +1,7 @@
 import { reportedError } from '../../../src/client/answers/answers';
 import { isPassed } from '../../../src/shared/isPassed';
 import { toLogEntry, type Entry, type LogEntry } from '../../../src/entry/Entry';
-import { RequestError } from '../../../src/shared/errors';
+import { RequestError } from '../../../src/shared/requestErrors';
 import { listFault, missedBy, type ListRecord } from './lists';
 import { nameOfLog, pairReadFault, pairWriteFault, type PairReadRecord, type PairWriteRecord } from './pairs';
 

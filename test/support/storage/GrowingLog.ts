@@ -4,7 +4,7 @@ import { buildEntry, EntryKind, isPairEntry, isRunOrTtl, type Entry } from '../.
 import { GENESIS, GENESIS_HASH } from '../../../src/entry/LogPoint';
 import { Receipts } from '../../../src/entry/Receipts';
 import { encodeTrim } from '../../../src/entry/trim';
-import { TrimmedError } from '../../../src/shared/errors';
+import { TrimmedError } from '../../../src/shared/requestErrors';
 import type { BackupHead } from '../../../src/backup/BackupHead';
 import type { BackupSource } from '../../../src/backup/BackupSource';
 import { extendSeries, type ExtendedSeries } from '../../../src/backup/extendSeries';

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { BACKUP_FORMAT, CHECKSUM_BYTES, HEAD_BYTES, encodeHead } from '../../../src/backup/BackupHead';
 import { encodeEntries, LENGTH_BYTES } from '../../../src/entry/entryFrames';
 import { takeBackup } from '../../../src/backup/takeBackup';
-import { FileError, TrimmedError } from '../../../src/shared/errors';
+import { FileError } from '../../../src/shared/errors';
+import { TrimmedError } from '../../../src/shared/requestErrors';
 import {
   buildEntry,
   ENTRY_BYTES_MAX,

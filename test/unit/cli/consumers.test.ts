@@ -3,7 +3,7 @@ import { trim } from '../../../src/prompt/commands/trimCommand';
 import { changeOf } from '../../../src/cli/consumers/consumerWords';
 import { renderConsumers } from '../../../src/prompt/render/renderConsumers';
 import type { ConsumerStatus } from '../../../src/shared/consumers/consumerStatus';
-import { ConditionFailedError, RequestError } from '../../../src/shared/errors';
+import { ConditionFailedError, RequestError } from '../../../src/shared/requestErrors';
 import { runInProcess } from '../../support/processes/runInProcess';
 import { ConsumerRecords } from '../../../src/cli/transfer/ConsumerRecords';
 import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';

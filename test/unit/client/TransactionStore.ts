@@ -2,7 +2,7 @@ import type { LogEntry } from '../../../src/client';
 import type { LogContent } from '../../../src/client/appends/appendRequests';
 import type { ClientCalls } from '../../../src/client/calls/ClientCalls';
 import { OwnWrites } from '../../../src/client/calls/OwnWrites';
-import { TransactionRefusedError } from '../../../src/shared/clientErrors';
+import { TransactionRefusedError } from '../../../src/shared/requestErrors';
 import type { NodePair } from '../../../src/shared/contract';
 import type { GetQueue } from '../../../src/client/pairs/GetQueue';
 import type { Conditions } from '../../../src/client/transactions/Read';

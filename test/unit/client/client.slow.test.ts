@@ -13,7 +13,7 @@ import {
 } from '../../../src/client';
 import { sinceIn } from '../../../src/client/answers/answers';
 import type { LogEntry as CoreEntry } from '../../../src/entry/Entry';
-import type { RequestErrorCode as CoreCode } from '../../../src/shared/errors';
+import type { RequestErrorCode as CoreCode } from '../../../src/shared/requestErrors';
 import { CALM_INFO } from '../../support/fakes/calmInfo';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, FakeNode, refuse, respond } from '../../support/fakes/FakeNode';

@@ -2,7 +2,7 @@ import { getEventListeners, once } from 'node:events';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { CLIENT_LOST_MS } from '../../../src/client/clientLimits';
 import { DirectClient } from '../../../src/embedded/DirectClient';
-import { RequestError } from '../../../src/shared/errors';
+import { RequestError } from '../../../src/shared/requestErrors';
 import { nodesOfEachTest, outcomeOf } from '../../support/embedded/startedNodes';
 
 /** A wait that no test sits out, ms. */

@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { entryHashHex, type LogEntry } from '../../../src/entry/Entry';
-import { RequestError } from '../../../src/shared/errors';
+import { RequestError } from '../../../src/shared/requestErrors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { TransactionRefusedError } from '../../../src/shared/errors';
+import { TransactionRefusedError } from '../../../src/shared/requestErrors';
 import { storedAt } from '../../../src/http/lines/lineAnswers';
 import { allRoutes } from '../../../src/http/routes/allRoutes';
 import { TestServer } from '../../support/fakes/FakeHttpNode';

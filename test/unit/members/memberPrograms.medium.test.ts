@@ -19,7 +19,7 @@ import { readClusterFile } from '../../../src/config/clusterFile';
 import { demoKeys } from '../../../src/config/members/demoCluster';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { updatedClusterFile } from '../../../src/config/updatedClusterFile';
-import { RequestError } from '../../../src/shared/errors';
+import { RequestError } from '../../../src/shared/requestErrors';
 import { FakeNode } from '../prompt/FakeNode';
 import { temporaryFolder } from '../../support/temporaryFolder';
 import { runInProcess, type Printed } from '../../support/processes/runInProcess';

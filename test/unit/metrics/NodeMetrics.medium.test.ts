@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { startNode } from '../../../src';
 import { AddCounts } from '../../../src/mokka/pushes/AddCounts';
 import { DURATION_BOUNDS_MS, DurationCounts } from '../../../src/collections/DurationCounts';
-import { RequestError } from '../../../src/shared/errors';
+import { RequestError } from '../../../src/shared/requestErrors';
 import type { MemberStatus } from '../../../src/api';
 import type { ConsumerList, ConsumerStatus } from '../../../src/shared/consumers/consumerStatus';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';

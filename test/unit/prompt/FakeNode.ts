@@ -1,5 +1,5 @@
 import type { CommandNode } from '../../../src/prompt/commands/Command';
-import { RequestError } from '../../../src/shared/errors';
+import { RequestError } from '../../../src/shared/requestErrors';
 import type { ClusterNode, MemberStatus, NodeInfo, PushOptions, Trimmed } from '../../../src/api';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { CALM_INFO } from '../../support/fakes/calmInfo';

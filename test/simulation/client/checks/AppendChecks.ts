@@ -1,4 +1,4 @@
-import { RequestError } from '../../../../src/shared/clientErrors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
 import { MS } from '../ClientProcess';
 import { TAGS, type CommittedLogs } from './CommittedLogs';

@@ -1,4 +1,4 @@
-import { TrimmedError } from '../../../../src/shared/clientErrors';
+import { TrimmedError } from '../../../../src/shared/requestErrors';
 import type { KeyOptions, LogEntry } from '../../../../src/shared/contract';
 import type { Program } from '../Program';
 

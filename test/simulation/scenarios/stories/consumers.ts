@@ -1,7 +1,7 @@
 /** Trims at nodes that protect consumers. The stories write the consumers' pairs themselves. */
 import type { Retain } from '../../../../src/api';
 import { formatRecord, recordKeysOf, type Progress } from '../../../../src/shared/consumers/records';
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { TRIM_EFFECT_WAIT_MS } from '../../../../src/limits';
 import type { Room } from '../../../../src/storage/LogStore';
 import { Random } from '../../../support/Random';

@@ -1,4 +1,5 @@
-import { ConditionFailedError, toError, TrimmedError } from '../../../../src/shared/errors';
+import { toError } from '../../../../src/shared/errors';
+import { ConditionFailedError, TrimmedError } from '../../../../src/shared/requestErrors';
 import type { PushApi, PushOptions } from '../../../../src/api';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import type { PairWrite } from '../../../../src/entry/payload';

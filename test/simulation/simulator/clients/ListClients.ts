@@ -1,4 +1,5 @@
-import { RequestError, toError, TrimmedError } from '../../../../src/shared/errors';
+import { toError } from '../../../../src/shared/errors';
+import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import type { History } from '../../../support/history/History';
 import type { ListRecord } from '../../../support/history/lists';
 import type { SimulatedCluster } from '../SimulatedCluster';

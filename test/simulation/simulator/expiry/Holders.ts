@@ -1,5 +1,6 @@
 import type { Pair, RenewalResult } from '../../../../src/api';
-import { RequestError, toError } from '../../../../src/shared/errors';
+import { toError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { RENEWABLE_MS_MAX } from '../../../../src/limits';
 import type { Clients } from '../clients/Clients';
 import { MAY_FAIL_WITH } from '../clients/ListClients';

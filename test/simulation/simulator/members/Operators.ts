@@ -1,5 +1,6 @@
 import type { MemberChange } from '../../../../src/api';
-import { RequestError, toError } from '../../../../src/shared/errors';
+import { toError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import type { RegisteredMember } from '../../../../src/storage/MemberRegister';
 import type { SimulatedCluster } from '../SimulatedCluster';
 import type { SimulatedProcess } from '../SimulatedProcess';

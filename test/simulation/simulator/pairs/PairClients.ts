@@ -1,6 +1,7 @@
 import type { CommittedRange, PairPageOptions } from '../../../../src/api';
 import type { Entry } from '../../../../src/entry/Entry';
-import { RequestError, toError, TrimmedError } from '../../../../src/shared/errors';
+import { toError } from '../../../../src/shared/errors';
+import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import type { History } from '../../../support/history/History';
 import { describePairs, sortedPairs, type PairReadRecord } from '../../../support/history/pairs';
 import { MAY_FAIL_WITH } from '../clients/ListClients';

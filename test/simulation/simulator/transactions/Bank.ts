@@ -1,6 +1,7 @@
 import type { Condition, NodePairs, NodeTransactions, TransactionLog } from '../../../../src/api';
 import { toLogEntry, type LogEntry } from '../../../../src/entry/Entry';
-import { RequestError, toError, TransactionRefusedError, TrimmedError } from '../../../../src/shared/errors';
+import { toError } from '../../../../src/shared/errors';
+import { RequestError, TransactionRefusedError, TrimmedError } from '../../../../src/shared/requestErrors';
 import type { History, TimedLog } from '../../../support/history/History';
 import { nameOfEmpty } from '../../../support/history/pairs';
 import { MAY_FAIL_WITH } from '../clients/ListClients';

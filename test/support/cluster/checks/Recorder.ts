@@ -1,5 +1,5 @@
 import { AwakeTime } from '../../AwakeTime';
-import { RequestError, type RequestErrorCode } from '../../../../src/shared/errors';
+import { RequestError, type RequestErrorCode } from '../../../../src/shared/requestErrors';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { History, type PushRecord } from '../../history/History';
 import type { Answer, NodeProcess } from '../NodeProcess';

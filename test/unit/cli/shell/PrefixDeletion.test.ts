@@ -5,7 +5,7 @@ import { ProgressLine } from '../../../../src/system/ProgressLine';
 import type { CommandRunner } from '../../../../src/cli/shell/CommandRunner';
 import { PrefixDeletion } from '../../../../src/cli/shell/PrefixDeletion';
 import { programFailure } from '../../../../src/cli/shell/programFailure';
-import { ConditionFailedError, RequestError } from '../../../../src/shared/errors';
+import { ConditionFailedError, RequestError } from '../../../../src/shared/requestErrors';
 import { runInProcess } from '../../../support/processes/runInProcess';
 
 const PAGE = 2;

@@ -6,7 +6,8 @@ import { PROGRAMS } from '../../../../src/bin/programs';
 import { NodeUnreachableError } from '../../../../src/cli/local/NodeClient';
 import type { Program } from '../../../../src/cli/shell/Program';
 import { GENESIS } from '../../../../src/entry/LogPoint';
-import { FileError, InvariantError, RequestError, StartError } from '../../../../src/shared/errors';
+import { FileError, InvariantError, StartError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { runInProcess as run } from '../../../support/processes/runInProcess';
 

@@ -1,5 +1,5 @@
 import type { LogContent } from '../../../../src/client/appends/appendRequests';
-import { RequestError } from '../../../../src/shared/clientErrors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { FailureRecords } from '../../../../src/client/consumers/FailureRecords';
 import type { Failure } from '../../../../src/shared/consumers/records';
 import type { Rounds } from '../../../../src/client/consumers/Rounds';

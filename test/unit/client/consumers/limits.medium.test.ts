@@ -1,5 +1,5 @@
 import { LogClient, RequestError } from '../../../../src/client';
-import { ForbiddenKeyError, TrimmedError } from '../../../../src/shared/clientErrors';
+import { ForbiddenKeyError, TrimmedError } from '../../../../src/shared/requestErrors';
 import { Fault } from '../../../../src/client/clientErrors';
 import { settingsOf } from '../../../../src/client/consumers/settings';
 import { HeldLock } from '../../../../src/client/locks/HeldLock';

@@ -9,7 +9,7 @@ import {
   skipTrimmedEvents,
   type LogClient,
 } from '../../../../src';
-import { ConditionFailedError, TrimmedError } from '../../../../src/shared/clientErrors';
+import { ConditionFailedError, TrimmedError } from '../../../../src/shared/requestErrors';
 import { RECORD_NUMBER_MAX, SKIPPED_MAX } from '../../../../src/shared/consumers/recordLimits';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { EventReads } from '../../../../src/client/consumers/EventReads';

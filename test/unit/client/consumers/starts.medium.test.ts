@@ -1,5 +1,5 @@
 import { consume, LogClient, resetConsumer, skipTrimmedEvents } from '../../../../src/client';
-import { TrimmedError } from '../../../../src/shared/clientErrors';
+import { TrimmedError } from '../../../../src/shared/requestErrors';
 import { LogStream } from '../../../../src/client/reads/LogStream';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 

@@ -1,6 +1,6 @@
 import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { Authorizer } from '../../../../src/http/access/Authorizer';
 import { Tokens } from '../../../../src/http/access/Tokens';
 import { HttpExchange, respondWithinBudget } from '../../../../src/http/answers/HttpExchange';

@@ -8,7 +8,7 @@ import {
 } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import {
   HTTP_BODY_BYTES_MAX,
   HTTP_BYTES_OWN,

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, request, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
 import { HeldAnswers } from '../../../../src/http/lines/HeldAnswers';

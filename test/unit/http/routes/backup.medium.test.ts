@@ -5,7 +5,7 @@ import type { EntryExtent } from '../../../../src/entry/EntryExtent';
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 import { GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { Receipts } from '../../../../src/entry/Receipts';
-import { RequestError, TrimmedError } from '../../../../src/shared/errors';
+import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
 import { BACKUP_MEMORY_BYTES_MAX, BACKUP_RESPONSE_BYTES_MAX } from '../../../../src/limits';
 import { TestServer, writeTokens } from '../../../support/fakes/FakeHttpNode';

@@ -1,5 +1,5 @@
 import { KEEP_ALIVE } from '../../../../src/client/nodes/NodeRequests';
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import type { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { KeepAlives } from '../../../../src/http/answers/KeepAlives';
 import { KEEP_ALIVE_MS_MIN, UNCONFIRMED_TICKS_MAX, UNCONFIRMED_TICKS_MIN } from '../../../../src/limits/http';

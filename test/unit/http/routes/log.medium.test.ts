@@ -1,4 +1,4 @@
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { membersSchema } from '../../../../src/http/contract/schemas';
 import { FakeMemberApi, NEW_KEY } from '../../members/FakeMemberApi';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Entry } from '../../../../src/entry/Entry';
 import { FOLLOW_POSITION_MS } from '../../../../src/limits/http';
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 /** From where a reader goes on, and of which cluster that is. */

@@ -1,4 +1,4 @@
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { RenewalRequests, type RenewalRequestsParts } from '../../../../src/mokka/requests/RenewalRequests';

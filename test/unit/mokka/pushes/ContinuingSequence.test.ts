@@ -6,7 +6,7 @@ import {
   RequestError,
   TransactionRefusedError,
   TrimmedError,
-} from '../../../../src/shared/errors';
+} from '../../../../src/shared/requestErrors';
 import { PUSHES_AFTER_CONFLICT } from '../../../../src/limits';
 import { ContinuingSequence } from '../../../../src/mokka/pushes/ContinuingSequence';
 

@@ -1,4 +1,4 @@
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { LoneNode } from '../LoneNode';
 
 /** Alone in its cluster, so that it leads and commits by itself. */

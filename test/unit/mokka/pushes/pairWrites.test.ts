@@ -1,4 +1,4 @@
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { RefusedAnswer } from '../../../../src/mokka/messages/LogMessage';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';

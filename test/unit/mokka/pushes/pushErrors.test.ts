@@ -1,5 +1,5 @@
 import { staysInDoubt } from '../../../../src/client/answers/answers';
-import { errorFields, RefusedInDoubtError, type RequestError } from '../../../../src/shared/errors';
+import { errorFields, RefusedInDoubtError, type RequestError } from '../../../../src/shared/requestErrors';
 import { conditionError, neverAnswered, storeFull } from '../../../../src/mokka/pushes/pushErrors';
 import { conditionUnmet } from '../../../../src/mokka/pushes/transactions';
 

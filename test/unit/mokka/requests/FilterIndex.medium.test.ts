@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PageFollowOptions, StoredPages } from '../../../../src/api';
 import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
-import { RequestError, TrimmedError } from '../../../../src/shared/errors';
+import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import {
   LOOKUP_STEP_BYTES_MAX,
   LOOKUP_STEP_ENTRIES_MAX,

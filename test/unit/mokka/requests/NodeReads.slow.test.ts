@@ -1,4 +1,4 @@
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../../../src/limits';
 import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';

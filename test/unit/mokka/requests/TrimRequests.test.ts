@@ -1,4 +1,4 @@
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import {
   FIRST_KEPT_WAIT_MS,
   READ_CONFIRM_RETRY_MS,

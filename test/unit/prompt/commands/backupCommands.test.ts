@@ -7,7 +7,7 @@ import { COMMANDS, findCommand } from '../../../../src/prompt/commands/CommandTa
 import type { HelpResult } from '../../../../src/prompt/render/render';
 import { answerJson } from '../../../../src/prompt/lines/PipePrompt';
 import { NodeClient, type ClientAnswer } from '../../../../src/cli/local/NodeClient';
-import { RequestError, TrimmedError } from '../../../../src/shared/errors';
+import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import type { CommittedLog } from '../../../../src/api';
 import type { Entry } from '../../../../src/entry/Entry';
 import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';

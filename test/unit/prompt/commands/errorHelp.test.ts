@@ -7,9 +7,9 @@ import {
   FileError,
   StartError,
   type FileErrorCode,
-  type RequestErrorCode,
   type StartErrorCode,
 } from '../../../../src/shared/errors';
+import { type RequestErrorCode } from '../../../../src/shared/requestErrors';
 import { REPOSITORY } from '../../../support/repository';
 
 describe('errors', () => {
@@ -70,7 +70,7 @@ describe('errors', () => {
   });
 
   test('the files of errors have no other code than these and the internal PROTOCOL and MALFORMED_ENTRY', () => {
-    const texts = ['errors.ts', 'client/clientErrors.ts'].map((name) =>
+    const texts = ['shared/errors.ts', 'shared/requestErrors.ts'].map((name) =>
       readFileSync(join(REPOSITORY, 'src', name), 'utf8'),
     );
     const written = texts.join().matchAll(/'([A-Z]+(?:_[A-Z]+)*)'/g);

@@ -2,7 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { findCommand } from '../../../../src/prompt/commands/CommandTable';
 import { followLogs, listLogs, tailLogs } from '../../../../src/prompt/commands/logLists';
 import { localTarget, sourceOf } from '../../../../src/prompt/commands/CommandTarget';
-import { TrimmedError } from '../../../../src/shared/errors';
+import { TrimmedError } from '../../../../src/shared/requestErrors';
 import { LIST_BYTES_MAX } from '../../../../src/limits';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { FakeNode } from '../FakeNode';

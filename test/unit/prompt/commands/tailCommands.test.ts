@@ -4,7 +4,7 @@ import { findCommand, splitLine } from '../../../../src/prompt/commands/CommandT
 import { followLogs, oneByOne } from '../../../../src/prompt/commands/logLists';
 import { localTarget, sourceOf } from '../../../../src/prompt/commands/CommandTarget';
 import { exactTailLine, tail } from '../../../../src/prompt/commands/tailCommands';
-import { RequestError, TrimmedError } from '../../../../src/shared/errors';
+import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import { KEYS } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
 

@@ -12,7 +12,7 @@ import {
   VALUE_BYTES_MAX,
 } from '../../../../src/limits';
 import { findCommand } from '../../../../src/prompt/commands/CommandTable';
-import { ConditionFailedError, RequestError, TrimmedError } from '../../../../src/shared/errors';
+import { ConditionFailedError, RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import { FakeNode, noLeader } from '../FakeNode';
 
 interface JsonAnswer {

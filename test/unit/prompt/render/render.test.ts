@@ -14,7 +14,7 @@ import {
   splitCharacters,
 } from '../../../../src/prompt/render/render';
 import { COMMANDS } from '../../../../src/prompt/commands/CommandTable';
-import { RequestError } from '../../../../src/shared/errors';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import { escapeControls } from '../../../../src/text/escapeControls';
 import type { NodeInfo } from '../../../../src/api';
 

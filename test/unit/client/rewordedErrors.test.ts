@@ -2,36 +2,40 @@ import { renderError } from '../../../src/prompt/render/render';
 import { withEnding } from '../../../src/cli/transfer/transferErrors';
 import { describeOneOfMany, reportedError } from '../../../src/client/answers/answers';
 import { atCaller, throwWithoutKey } from '../../../src/client/atCaller';
-import { ForbiddenKeyError, RequestError } from '../../../src/shared/clientErrors';
+import { ForbiddenKeyError, RequestError } from '../../../src/shared/requestErrors';
 import { explainForbidden } from '../../../src/client/consumers/consumerErrors';
 import { CONSUMERS_PREFIX } from '../../../src/shared/consumers/records';
 import type { Settings } from '../../../src/client/consumers/settings';
-import { partsOf, requestError } from '../../../src/client/errorParts';
 import { HeldLock, type LockPut } from '../../../src/client/locks/HeldLock';
 import { Moment } from '../../../src/client/locks/Moment';
 import { finalError } from '../../../src/client/nodes/Deadline';
 import * as pushErrors from '../../../src/mokka/pushes/pushErrors';
+import { problemOf } from '../../../src/http/answers/problemAnswer';
 
-/** An error as the client has it, after a node has sent its code and sentence. */
-const received = ({ code, message }: { code: string; message: string }) =>
-  reportedError({ code, message }, 'message') as RequestError;
+/** An error as the client has it, after a node has sent it. */
+const received = (error: RequestError) =>
+  reportedError(JSON.parse(JSON.stringify(problemOf(error))) as object, 'detail') as RequestError;
 
 const DOUBT = { outcome: 'it may be there', advice: 'look' };
 
 test.each([
-  ['late; nothing was committed, try again', 'late', 'nothing was committed', 'try again'],
-  ['stopped; nothing was done: use another', 'stopped', 'nothing was done', 'use another'],
-  ['a: b is bad, and nothing was stored: c: d', 'a: b is bad', 'nothing was stored', 'c: d'],
-  ['they differ; nothing was stored or read', 'they differ', 'nothing was stored or read', undefined],
-  [
-    'key "a\\"; nothing was sent: b"; nothing was stored',
-    'key "a\\"; nothing was sent: b"',
-    'nothing was stored',
-    undefined,
-  ],
-  ['the value is bad: mend it', 'the value is bad: mend it', undefined, undefined],
-])('a node’s sentence %j is split into its parts', (message, cause, outcome, advice) => {
-  expect(partsOf(new RequestError('BUSY', message))).toEqual({ cause, outcome, advice });
+  [pushErrors.neverSent(false), 'none'],
+  [pushErrors.neverAnswered(), 'unknown'],
+  [pushErrors.staleSince(), 'unknown'],
+  [pushErrors.storeFull(false), 'none'],
+  [new RequestError('STORE_FULL', 'a trim has no room for its other copies'), 'unknown'],
+])('%s reaches the client with its message, and its JSON has the outcome %s', (error, outcome) => {
+  expect([received(error).message, problemOf(error).outcome]).toEqual([error.message, outcome]);
+});
+
+test('the message of a node of 0.8.0 is kept whole, and set apart where another outcome follows', () => {
+  const message = 'late; nothing was stored: try again';
+  const error = reportedError({ code: 'NO_LEADER', message }, 'message') as RequestError;
+  expect([error.message, describeOneOfMany(error), finalError(error, DOUBT).message]).toEqual([
+    message,
+    `one request failed (${message})`,
+    `one request failed (${message}); it may be there: look`,
+  ]);
 });
 
 describe('the refusal of one write', () => {
@@ -77,9 +81,9 @@ describe('the refusal of one write', () => {
 
 test('an error keeps its parts beside its key, and has no further field', () => {
   const parts = { cause: 'late (key "other")', outcome: 'it is lost', advice: 'see: here' };
-  const error = atCaller(requestError('BUSY', parts), undefined, 'a') as RequestError;
+  const error = atCaller(new RequestError('BUSY', parts), undefined, 'a') as RequestError;
   expect(error.message).toBe('late (key "other"); it is lost: see: here (key "a")');
-  expect([partsOf(error), Object.keys(error).sort()]).toEqual([{ ...parts, key: 'a' }, ['code', 'name']]);
+  expect([error.parts, Object.keys(error).sort()]).toEqual([{ ...parts, key: 'a' }, ['code', 'name']]);
   expect(() => throwWithoutKey(error)).toThrow(/see: here$/);
 });
 
@@ -91,12 +95,12 @@ test.each(['NO_LEADER', 'BUSY', 'UNKNOWN_OUTCOME'])(
 );
 
 test('a node’s problem loses only its last full stop in a message about many', () => {
-  const error = requestError('NO_LEADER', { cause: 'late', problem: 'It is alone. Start another.' });
+  const error = new RequestError('NO_LEADER', { cause: 'late', problem: 'It is alone. Start another.' });
   expect(describeOneOfMany(error)).toBe('late. It is alone. Start another');
 });
 
 test('an UNKNOWN_OUTCOME keeps its own outcome and advice, if an earlier try may be stored', () => {
-  const error = requestError('UNKNOWN_OUTCOME', {
+  const error = new RequestError('UNKNOWN_OUTCOME', {
     cause: 'old',
     outcome: 'it may be trimmed',
     advice: 'ask',
@@ -108,7 +112,9 @@ test('a lost lock names the cause of its failed renewal, without that outcome an
   const lock = new HeldLock({ key: 'a', ttlMs: 1_000 } as LockPut, 1, '', new Moment(), () =>
     Promise.resolve(),
   );
-  lock.failure = received({ code: 'NO_LEADER', message: 'late; nothing was done: try again' });
+  lock.failure = received(
+    new RequestError('NO_LEADER', { cause: 'late', outcome: 'nothing was done', advice: 'try again' }),
+  );
   lock.changed();
   expect(() => lock.signal.throwIfAborted()).toThrow(' (late): end its work');
 });
