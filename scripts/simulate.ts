@@ -8,7 +8,7 @@ import { createRequire } from 'node:module';
 import { parseArgs } from 'node:util';
 import { describeProgress, ProgressLine } from '../src/system/ProgressLine';
 import { toError } from '../src/shared/errors';
-import { MEMBERS_MAX } from '../src/limits';
+import { MEMBERS_MAX } from '../src/limits/config';
 import { runClientSchedule } from '../test/simulation/client/ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from '../test/simulation/client/plants';
 import { rewriteSeeds } from '../test/simulation/plants/caught/rewriteSeeds';

@@ -1,4 +1,5 @@
 import type { ILoggerInterface } from 'mokka/dist/consensus/interfaces/ILoggerInterface';
+import './limits/relations';
 import type { NodeModel } from 'mokka/dist/consensus/models/NodeModel';
 import type { ServedNode } from './api';
 import { readListenAddress, type ListenAddress } from './config/members/listenAddress';

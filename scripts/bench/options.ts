@@ -4,7 +4,10 @@ import { whyNpmTookOptions } from '../../src/cli/shell/npmOptions';
 import { quote } from '../../src/config/input/faults';
 import { escapeControls } from '../../src/text/escapeControls';
 import { StartError } from '../../src/shared/errors';
-import { READERS_MAX, KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
+import { KEY_BYTES_MAX } from '../../src/shared/limits';
+import { READERS_MAX } from '../../src/limits/reads';
+import { VALUE_BYTES_MAX } from '../../src/limits/log';
+import { MEMBERS_MAX } from '../../src/limits/config';
 import { MiB } from '../../src/limits/bytes';
 
 /**

@@ -11,13 +11,25 @@ import {
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { FileError, invariant, toError } from '../shared/errors';
-import { BACKUP_ROOM_BYTES_MIN, BACKUP_SYNC_BYTES } from '../limits';
 import { FILE_MODE, writeWhole } from '../storage/directory/durableFile';
 import { syncDirectory } from '../system/files';
 import { entryHash, type Entry } from '../entry/Entry';
 import { endsRun } from '../entry/run';
 import { encodeHead, lastIndexOf, type BackupHead } from './BackupHead';
 import { encodeEntries } from '../entry/entryFrames';
+import { KiB, MiB } from '../limits/bytes';
+
+/**
+ * Bytes that must be free where a backup is written. They are checked before the first request for entries,
+ * so that a full disk is reported at once.
+ */
+const BACKUP_ROOM_BYTES_MIN = 64 * KiB;
+
+/**
+ * A backup is synced in the background after this many bytes. One long sync at its end would hold up the
+ * syncs of a node on the same disk.
+ */
+export const BACKUP_SYNC_BYTES = 8 * MiB;
 
 /**
  * Writes a backup file. Its name is OUT.partial until it is complete and on disk, then OUT. It overwrites

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { entryHashHex, type Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
 import { FileError } from '../shared/errors';
-import { RESTORE_STEP_BYTES } from '../limits';
+import { RESTORE_STEP_BYTES } from '../limits/backups';
 import type { CheckedPairs } from '../storage/PairCheck';
 import { damagedBackup, lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';

@@ -1,7 +1,7 @@
 /** Finds the entry that `restore --until` means, and the range in which there is one. */
 import { EntryKind, type Entry } from '../entry/Entry';
 import { endsRun } from '../entry/run';
-import { RESTORE_STEP_BYTES } from '../limits';
+import { RESTORE_STEP_BYTES } from '../limits/backups';
 import type { OnProgress } from './BackupSource';
 import type { RestorePoint, RestorePoints } from './RestorePoints';
 import { Series } from './Series';

@@ -2,9 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { BACKUP_LEFTOVER_MS } from '../limits';
 import { errorOf } from '../system/systemErrors';
 import { DIRECTORY_MODE } from '../storage/directory/durableFile';
+
+/**
+ * An incomplete file or series is removed when it has not changed for this time, ms. A running backup writes
+ * or fails within minutes.
+ */
+export const BACKUP_LEFTOVER_MS = 3_600_000;
 
 const PARTIAL_NAME = /^partial-[0-9a-f]{16}$/;
 

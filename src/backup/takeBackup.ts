@@ -3,12 +3,17 @@ import { InvariantError, MalformedEntryError } from '../shared/errors';
 import { RequestError } from '../shared/requestErrors';
 import { entryHashHex, EntryKind, entryTrim, type Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
-import { BACKUP_TRIES_MAX } from '../limits';
 import { PairCheck, type CheckedPairs } from '../storage/PairCheck';
 import { chainFault } from '../storage/storeRules';
 import { lastIndexOf, lastLogOf, type BackupHead } from './BackupHead';
 import type { BackupSource, OnProgress, PageRequest } from './BackupSource';
 import { BackupWriter } from './BackupWriter';
+
+/**
+ * How often a backup begins, if trims overtake it. Each new try begins just after a trim, and so has the most
+ * time until the next one.
+ */
+export const BACKUP_TRIES_MAX = 5;
 
 /** A backup that was written. */
 export interface TakenBackup extends BackupHead, CheckedPairs {

@@ -10,7 +10,7 @@ import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { withEnding } from '../cli/transfer/transferErrors';
 import { listConsumers, type LogClient } from '../client';
 import { RequestError } from '../shared/requestErrors';
-import { TRANSFER_FIRST_DEADLINE_MS } from '../limits';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../limits/transfer';
 
 const USAGE = `${['consumers [NAME]', ...CHANGE_USAGES.values()].map((each) => `npx mokka-cluster ${each}`).join('\n')}
 

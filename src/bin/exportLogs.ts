@@ -16,7 +16,7 @@ import { withEnding } from '../cli/transfer/transferErrors';
 import type { KeyOptions, LogClient } from '../client';
 import { PairPages } from '../client/pairs/PairPages';
 import { keyBytes } from '../entry/payload';
-import { TRANSFER_DEADLINE_MS, TRANSFER_FIRST_DEADLINE_MS } from '../limits';
+import { TRANSFER_DEADLINE_MS, TRANSFER_FIRST_DEADLINE_MS } from '../limits/transfer';
 
 const USAGE = `npx mokka-cluster export [--from N] [--to N] [--key K | --prefix P] > FILE
 npx mokka-cluster export --pairs [--key K | --prefix P] > FILE

@@ -16,7 +16,7 @@ import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { makeNewMember } from '../config/newMember';
 import { CLUSTER_FILE_NAME, type MemberWithKeys, writeCluster } from '../config/writeCluster';
 import { escapeControls } from '../text/escapeControls';
-import { MEMBERS_MAX } from '../limits';
+import { MEMBERS_MAX } from '../limits/config';
 
 const START_NODE = 'npx mokka-cluster node';
 

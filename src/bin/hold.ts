@@ -11,7 +11,7 @@ import { withEnding } from '../cli/transfer/transferErrors';
 import type { Lock, LogClient } from '../client';
 import { toError } from '../shared/errors';
 import { RequestError } from '../shared/requestErrors';
-import { TRANSFER_FIRST_DEADLINE_MS } from '../limits';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../limits/transfer';
 import { HOLD_GRACE_MS, HOLD_TTL_MS_DEFAULT } from '../limits/hold';
 import { CommandSession } from '../system/CommandSession';
 import { mirrorInterrupt, statusOfSignal, STOP_SIGNALS } from '../system/signals';

@@ -16,7 +16,7 @@ import { importStream } from '../cli/transfer/importStream';
 import { PROGRESS_ENDING, ProgressFile } from '../cli/transfer/ProgressFile';
 import { withEnding } from '../cli/transfer/transferErrors';
 import { commandFor } from '../shared/consumers/consumerWords';
-import { TRANSFER_DEADLINE_MS } from '../limits';
+import { TRANSFER_DEADLINE_MS } from '../limits/transfer';
 import { escapeControls } from '../text/escapeControls';
 
 const USAGE = `npx mokka-cluster import FILE

@@ -10,7 +10,7 @@ import { restoreBackup, type RestoredBackup, type RestoredMembers } from '../bac
 import { pathOf } from '../backup/SeriesReader';
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';
 import { StartError } from '../shared/errors';
-import { MEMBERS_MAX } from '../limits';
+import { MEMBERS_MAX } from '../limits/config';
 import { foundersOf } from '../config/members/clusterFingerprint';
 import { memberNumbers } from '../config/members/Member';
 import { shellQuote } from '../system/shell';

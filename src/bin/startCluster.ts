@@ -21,7 +21,7 @@ import { LISTEN_VARIABLES, readListenVariable } from '../config/members/listenAd
 import { memberNumbers } from '../config/members/Member';
 import { badConfig } from '../config/input/faults';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
-import { CLUSTER_STOP_MS_MAX } from '../limits';
+import { CLUSTER_STOP_MS_MAX } from '../limits/process';
 import { escapeControls } from '../text/escapeControls';
 import { DirectoryLock } from '../storage/directory/DirectoryLock';
 import { asStoreFailed } from '../storage/storeErrors';

@@ -30,7 +30,7 @@ import {
   readTokenFile,
   type StoredToken,
 } from '../http/access/tokenFile';
-import { CONFIG_FILE_BYTES_MAX } from '../limits';
+import { CONFIG_FILE_BYTES_MAX } from '../limits/config';
 import { TOKENS_MAX } from '../limits/http';
 import { makeDirectory } from '../storage/directory/durableFile';
 

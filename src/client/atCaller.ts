@@ -1,6 +1,8 @@
 import { ForbiddenKeyError, RequestError } from '../shared/requestErrors';
-import { CLIENT_SHOWN_KEY_LENGTH_MAX } from './clientLimits';
 import { joinParts } from '../shared/errorParts';
+
+/** Characters of a key that an error's message shows. A key that is refused may have any length. */
+const CLIENT_SHOWN_KEY_LENGTH_MAX = 200;
 
 /**
  * Returns a copy of a call's error that names the key, and whose stack has the functions that await the call.

@@ -1,5 +1,11 @@
 /** Timers and listeners, as all waits of the client need them. */
-import { CLIENT_WAKE_MS_MAX, TIMER_MS_MAX } from './clientLimits';
+import { TIMER_MS_MAX } from './clientLimits';
+
+/**
+ * The longest extension of a timeout, ms. If a timeout has passed while the process was suspended or blocked,
+ * the wait is extended by that delay, so that responses which arrived meanwhile can be read.
+ */
+export const CLIENT_WAKE_MS_MAX = 1_000;
 
 /** Removes a timer or a listener. It may be called again. */
 export type Cancel = () => void;

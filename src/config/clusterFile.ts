@@ -1,15 +1,7 @@
 import { z } from 'zod';
 import type { ChangedCluster, Retain } from '../api';
 import type { StartError } from '../shared/errors';
-import {
-  ELECTION_TIMEOUT_HEARTBEATS_MIN,
-  ELECTION_TIMEOUT_MS_MAX,
-  HEARTBEAT_MS_MAX,
-  HEARTBEAT_MS_MIN,
-  MEMBERS_LISTED_MAX,
-  MEMBERS_MAX,
-  MEMBER_NUMBER_MAX,
-} from '../limits';
+import { MEMBERS_LISTED_MAX, MEMBERS_MAX, MEMBER_NUMBER_MAX } from '../limits/config';
 import { httpFileSchema, httpPortSchema, type HttpFileSettings } from './httpConfig';
 import { isDemoKey } from './members/demoCluster';
 import { type Fault, badConfig, strictFields, toFaults } from './input/faults';
@@ -18,6 +10,21 @@ import { buildMember, isLoopback, type Member, parseAddress } from './members/Me
 import { parseJson, readTextFile } from './input/textFile';
 
 /** The format of a cluster.json: its schema, and the checks between its fields. */
+
+/** Shortest heartbeat, ms. Below it, timers and the sync of a vote take as long as the heartbeat itself. */
+const HEARTBEAT_MS_MIN = 10;
+
+/** Longest heartbeat, ms. Above it, a dead leader is noticed only after half a minute. */
+const HEARTBEAT_MS_MAX = 10_000;
+
+/** Longest election timeout, ms. */
+const ELECTION_TIMEOUT_MS_MAX = 60_000;
+
+/**
+ * An election timeout has at least this number of heartbeats, so that one late heartbeat does not depose a
+ * healthy leader (Raft, 5.6).
+ */
+const ELECTION_TIMEOUT_HEARTBEATS_MIN = 3;
 
 /** The cluster's timing, ms. It is the same on every node. */
 export interface ClusterSettings {

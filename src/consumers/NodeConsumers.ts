@@ -6,15 +6,7 @@ import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
 import type { ConsumerList, ConsumerStatus, FailingEvent } from '../shared/consumers/consumerStatus';
 import { logParts } from '../entry/Entry';
 import { RequestError } from '../shared/requestErrors';
-import {
-  CONSUMER_LISTS_MAX,
-  COUNT_WAIT_MS,
-  LISTED_CONSUMERS_MAX,
-  RECENT_AGE_MS_MAX,
-  RECENT_PAUSE_MS,
-  RECENT_WAIT_MS,
-  STUCK_MS,
-} from '../limits/consumers';
+import { LISTED_CONSUMERS_MAX, RECENT_AGE_MS_MAX, RECENT_WAIT_MS, STUCK_MS } from '../limits/consumers';
 import type { GuardedNode } from '../mokka/requests/KeptLogs';
 import { waitAtMost } from '../system/waitAtMost';
 import { BackgroundRead } from './BackgroundRead';
@@ -24,6 +16,15 @@ import { problemsOf } from './problemsOf';
 import { readConsumers } from './readConsumers';
 import type { WaitingEvents } from './WaitingEvents';
 import { WaitingScan } from './WaitingScan';
+
+/** The lists that a node makes at once. People and pages ask every few seconds, and each takes up to one. */
+export const CONSUMER_LISTS_MAX = 32;
+
+/** A list waits this long for the scan, ms. That is short for a person. */
+export const COUNT_WAIT_MS = 1000;
+
+/** If that list takes longer, the next one is read only after this pause, ms. Pages ask each second. */
+export const RECENT_PAUSE_MS = 10_000;
 
 /** A consumer whose count may still be in progress. */
 interface Row {

@@ -2,21 +2,27 @@ import { RESERVED_PREFIX } from '../shared/consumers/records';
 import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
 import { PrefixMap } from '../collections/PrefixMap';
 import { entryPairWrite, KEY_AT, keyEnd, type Entry } from '../entry/Entry';
-import {
-  COUNT_KEPT_MS,
-  COUNT_PAUSE_FACTOR,
-  COUNT_PAUSE_MS_MAX,
-  COUNT_STEP_BYTES,
-  COUNT_STEP_LOGS,
-  COUNT_STEP_MS,
-  COUNTED_LENGTH_MAX,
-  COUNTED_LENGTH_MIN,
-} from '../limits/consumers';
+import { COUNTED_LENGTH_MAX, COUNTED_LENGTH_MIN } from '../limits/consumers';
 import { CANDIDATES_MAX } from '../limits/reads';
 import type { GuardedNode } from '../mokka/requests/KeptLogs';
 import { waitAtMost } from '../system/waitAtMost';
 import { BackgroundRead } from './BackgroundRead';
 import { WaitingEvents, type ScannedEvent } from './WaitingEvents';
+import { MiB } from '../limits/bytes';
+
+/** A count that nobody has asked for is kept this long, ms: many intervals of scrapes. */
+export const COUNT_KEPT_MS = 600_000;
+
+/** The logs, bytes and ms of one step of the scan. An append that comes meanwhile waits for its end. */
+export const COUNT_STEP_LOGS = 256;
+const COUNT_STEP_BYTES = MiB / 8;
+export const COUNT_STEP_MS = 0.5;
+
+/** After a step, the scan pauses this many times as long. So it takes a tenth of one core. */
+const COUNT_PAUSE_FACTOR = 9;
+
+/** The longest such pause, ms. A step may only seem long, because the process waited for a core. */
+const COUNT_PAUSE_MS_MAX = 50;
 
 interface Count {
   readonly events: WaitingEvents;

@@ -3,9 +3,12 @@ import type { PassedConsumers } from '../api';
 import { theConsumer } from '../shared/consumers/consumerWords';
 import { CONSUMERS_PREFIX } from '../shared/consumers/records';
 import { RequestError } from '../shared/requestErrors';
-import { NAMED_CONSUMERS_MAX, PASSED_WAIT_MS } from '../limits/consumers';
+import { PASSED_WAIT_MS } from '../limits/consumers';
 import { waitAtMost } from '../system/waitAtMost';
 import { readConsumers, type Reads } from './readConsumers';
+
+/** The consumers that a trim names. More would bury its advice. */
+const NAMED_CONSUMERS_MAX = 10;
 
 /** The consumers that need a log up to this one. Without any, `needed` is Infinity. @throws RequestError */
 export async function readPassed(reads: Reads, logNumber: number): Promise<PassedConsumers> {

@@ -1,6 +1,8 @@
 import type { Pair, PairReader } from '../api';
 import { SavedConsumer } from '../shared/consumers/SavedConsumer';
-import { RECORDS_A_PAGE } from '../limits/consumers';
+
+/** The pairs that are parsed in one turn of the event loop: about a millisecond of work. */
+const RECORDS_A_PAGE = 128;
 
 export interface Reads {
   readonly pairs: PairReader;

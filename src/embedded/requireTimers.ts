@@ -1,6 +1,17 @@
 import { randomFill } from 'node:crypto';
 import { StartError } from '../shared/errors';
-import { TIMERS_CHECK_MS, TIMERS_CHECK_TURNS } from '../limits';
+
+/**
+ * How long, in ms, `startNode` waits for a timer to fire, to detect fake timers. Fake timers that advance
+ * fire within 20 ms.
+ */
+const TIMERS_CHECK_MS = 250;
+
+/**
+ * Turns of the event loop that `startNode` also waits for a timer, in case the process was blocked during
+ * TIMERS_CHECK_MS.
+ */
+const TIMERS_CHECK_TURNS = 100;
 
 /**
  * Checks that timers fire. Under the fake timers of a test, a node would hang in silence. Test runners

@@ -4,8 +4,14 @@ import type { Server } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { StartError, toError } from '../shared/errors';
 import { escapeControls } from '../text/escapeControls';
-import { CERTIFICATE_SOON_MS, TOKENS_POLL_MS } from '../limits/http';
+import { TOKENS_POLL_MS } from '../limits/http';
 import { WatchedFiles } from './access/WatchedFiles';
+
+/**
+ * A certificate that expires within this time, ms, is reported. Programs that renew certificates 30 days
+ * before their end have failed by then.
+ */
+const CERTIFICATE_SOON_MS = 14 * 24 * 60 * 60 * 1000;
 
 /** Paths of two PEM files: a certificate with the chain to its issuer, and its key. */
 export interface TlsFiles {

@@ -1,8 +1,27 @@
 import type { Server } from 'node:http';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { HTTP_HALF_CLOSED_PROBE_MS, HTTP_HALF_CLOSED_PROBE_MS_MAX, HTTP_PIPELINED_MAX } from '../limits/http';
+import { HTTP_IDLE_MS } from '../limits/http';
 import type { HttpExchange } from './answers/HttpExchange';
+
+/**
+ * Unanswered requests of one connection; their answers must be sent in order. One more closes the connection.
+ * Otherwise one client that reads nothing could use up the server's limit of requests in progress.
+ */
+export const HTTP_PIPELINED_MAX = 32;
+
+/**
+ * A client that closes its half of the connection while it waits or follows may be gone. The node tests that
+ * by sending something. This is the pause before the first test, ms; each next pause is twice as long. A
+ * client that is gone gives up its slot by the second test. A client that still reads gets little extra data.
+ */
+const HTTP_HALF_CLOSED_PROBE_MS = 500;
+
+/**
+ * The longest pause between those tests, ms. Without a limit, the pause would overflow a timer after 50 days.
+ * It exceeds HTTP_IDLE_MS, so that the tests keep no idle connection open.
+ */
+export const HTTP_HALF_CLOSED_PROBE_MS_MAX = 2 * HTTP_IDLE_MS;
 
 /** How a connection is used. */
 interface Use {

@@ -12,7 +12,6 @@ import type { Duplex } from 'node:stream';
 import { RequestError } from '../shared/requestErrors';
 import { notBound } from '../system/systemErrors';
 import {
-  HTTP_BACKLOG,
   HTTP_CHANGES_MAX,
   HTTP_CONNECTIONS_MAX,
   HTTP_HEAD_BYTES_MAX,
@@ -21,10 +20,8 @@ import {
   HTTP_KEEP_OPEN_CHANGES_MAX,
   HTTP_KEEP_OPEN_READS_MAX,
   HTTP_OPEN_READS_MAX,
-  HTTP_POLL_MS,
   HTTP_RENEWALS_MAX,
   HTTP_REQUESTS_MAX,
-  HTTPS_HANDSHAKES_MAX,
 } from '../limits/http';
 import type { StoredLogs } from '../api';
 import { endsOf } from '../system/endsOf';
@@ -41,6 +38,21 @@ import { allowedBy, RouteTable, type RouteMatch } from './RouteTable';
 import { hasLines, refuseUnsupported } from './requests/requestBody';
 import type { RouteContext, Route } from './contract/Route';
 import { type Certificate, TLS_VERSION_MIN } from './Certificate';
+
+/**
+ * Connections that the operating system keeps until the node accepts them. The readers of a node that has
+ * died all come at once.
+ */
+const HTTP_BACKLOG = 4096;
+
+/**
+ * Connections in their TLS handshake, which need no token. One more closes the oldest. When a node has died,
+ * a thousand of its readers may come at once.
+ */
+const HTTPS_HANDSHAKES_MAX = 1100;
+
+/** How often connections are checked against the header timeout, HTTP_HEAD_MS, in ms. */
+const HTTP_POLL_MS = 2000;
 
 /** Where the server listens, and who may use it. */
 export interface HttpServerOptions {

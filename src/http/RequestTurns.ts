@@ -1,5 +1,28 @@
 import { Deque } from '../collections/Deque';
-import { HTTP_ACCEPT_MS_MAX, HTTP_ACCEPT_TURN_MS, HTTP_TURN_MS, HTTP_TURN_WAITING_MAX } from '../limits/http';
+
+/**
+ * How long, in ms, a turn of the event loop begins requests. Their commits and answers take as long again. A
+ * heartbeat is due every 50 ms.
+ */
+export const HTTP_TURN_MS = 15;
+
+/**
+ * Waiting requests that one turn of the event loop may begin: more than a fast machine begins in
+ * HTTP_TURN_MS.
+ */
+export const HTTP_TURN_WAITING_MAX = 512;
+
+/**
+ * How long, in ms, accepting a burst of connections has priority over requests. A client considers a response
+ * late after 150 ms.
+ */
+export const HTTP_ACCEPT_MS_MAX = 100;
+
+/**
+ * A burst of connections keeps its priority over requests only while turns of the event loop average less
+ * than this, ms. An accept takes less time. If other work makes the turns long, requests would wait in vain.
+ */
+export const HTTP_ACCEPT_TURN_MS = 1.5;
 
 /**
  * How many turns of the event loop in a row must accept a connection to count as a burst. A single connection

@@ -2,7 +2,7 @@ import { isLoopback } from '../config/members/Member';
 import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../shared/errors';
 import { HTTP_UNREAD_BYTES_MAX } from '../limits/http';
-import { STOP_ANSWERS_MS_MAX } from '../limits';
+import { STOP_ANSWERS_MS_MAX } from '../limits/process';
 import { claimPort, offerPort } from '../system/offeredPorts';
 import { httpAddress } from '../config/httpConfig';
 import type { Certificate } from './Certificate';

@@ -5,15 +5,6 @@ import { MiB } from './bytes';
 /** The consumers in a list, and so in the metrics. A team has dozens. Trims wait for any number. */
 export const LISTED_CONSUMERS_MAX = 500;
 
-/** The consumers that a trim names. More would bury its advice. */
-export const NAMED_CONSUMERS_MAX = 10;
-
-/** The lists that a node makes at once. People and pages ask every few seconds, and each takes up to one. */
-export const CONSUMER_LISTS_MAX = 32;
-
-/** The pairs that are parsed in one turn of the event loop: about a millisecond of work. */
-export const RECORDS_A_PAGE = 128;
-
 /** A count of waiting events ends here. A higher number would change no operator's decision. */
 export const WAITING_EVENTS_MAX = 10_000;
 
@@ -24,28 +15,8 @@ export const WAITING_EVENTS_MAX = 10_000;
 export const COUNTED_LENGTH_MAX = 32 * MiB;
 export const COUNTED_LENGTH_MIN = COUNTED_LENGTH_MAX / (2 * LISTED_CONSUMERS_MAX);
 
-/** A count that nobody has asked for is kept this long, ms: many intervals of scrapes. */
-export const COUNT_KEPT_MS = 600_000;
-
-/** The logs, bytes and ms of one step of the scan. An append that comes meanwhile waits for its end. */
-export const COUNT_STEP_LOGS = 256;
-export const COUNT_STEP_BYTES = MiB / 8;
-export const COUNT_STEP_MS = 0.5;
-
-/** After a step, the scan pauses this many times as long. So it takes a tenth of one core. */
-export const COUNT_PAUSE_FACTOR = 9;
-
-/** The longest such pause, ms. A step may only seem long, because the process waited for a core. */
-export const COUNT_PAUSE_MS_MAX = 50;
-
-/** A list waits this long for the scan, ms. That is short for a person. */
-export const COUNT_WAIT_MS = 1000;
-
 /** A scrape, `status` or `info` waits this long for a new read, ms. They need no leader. */
 export const RECENT_WAIT_MS = 250;
-
-/** If that list takes longer, the next one is read only after this pause, ms. Pages ask each second. */
-export const RECENT_PAUSE_MS = 10_000;
 
 /** They take no list that is older, ms: two slow intervals of scrapes. A node may have been cut off. */
 export const RECENT_AGE_MS_MAX = 120_000;

@@ -1,4 +1,4 @@
-import { PUSH_CHECK_MS } from '../limits';
+import { PUSH_CHECK_MS } from '../limits/pushes';
 import type { Clock, FlushRequests } from './context';
 
 /** Flushes once for all requests in a turn of the event loop. */

@@ -1,4 +1,4 @@
-import { KEY_STEPS_A_TURN } from '../limits';
+import { KEY_STEPS_A_TURN } from '../limits/reads';
 import type { Clock, FlushRequests } from './context';
 import { FlushTurn, type EarlyTicks } from './FlushTurn';
 import type { GroupCommit } from './GroupCommit';

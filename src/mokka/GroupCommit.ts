@@ -1,11 +1,34 @@
-import {
-  GROUP_PUSHES_MAX,
-  GROUP_REST_FLUSHES_MAX,
-  GROUP_REST_SHRINK,
-  GROUP_WAIT_FLUSHES,
-  GROUP_WAIT_MS_MAX,
-} from '../limits/replication';
 import type { Clock, FlushRequests } from './context';
+
+/**
+ * A flush waits for a group of at most this many pushes. With more pushes, waiting gains nothing: while some
+ * of them are synced, the others are sent.
+ */
+export const GROUP_PUSHES_MAX = 16;
+
+/**
+ * After a commit, a group commit waits for more pushes as long as this many flushes take. A user that comes
+ * later would gain less than the others lose.
+ */
+const GROUP_WAIT_FLUSHES = 3;
+
+/**
+ * The longest wait of a group commit for more pushes, ms. A user in the same data centre sends its next push
+ * sooner.
+ */
+export const GROUP_WAIT_MS_MAX = 3;
+
+/**
+ * The longest back-off of the group commit, in flushes that do not wait. It is reached after many waits have
+ * timed out, and keeps those waits out of the 99th percentile.
+ */
+export const GROUP_REST_FLUSHES_MAX = 512;
+
+/**
+ * The back-off of the group commit shrinks by this factor after a successful wait, and doubles after a
+ * timeout. So waits go on while 7 of 8 succeed.
+ */
+const GROUP_REST_SHRINK = 0.9;
 
 /**
  * Lets a leader's flush wait for the next pushes of the users that it has just answered. Users with one push

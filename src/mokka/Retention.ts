@@ -1,11 +1,4 @@
-import {
-  RETAIN_EXCESS_POLL_MS,
-  RETAIN_FULL_POLL_MS,
-  RETAIN_POLL_MS,
-  RETAIN_PARTS_A_POLL,
-  CLOCK_APART_MS,
-  COPIED_PER_FREED_MAX,
-} from '../limits';
+import { RETAIN_POLL_MS, CLOCK_APART_MS } from '../limits/trims';
 import type { Retain } from '../api';
 import { ENTRY_BYTES_MIN } from '../entry/Entry';
 import { LENGTH_BYTES } from '../entry/entryFrames';
@@ -16,6 +9,28 @@ import type { ReplicatedLog } from './replication/ReplicatedLog';
 import type { KeptLogs } from './requests/KeptLogs';
 import type { ClockJumps } from './status/ClockJumps';
 import type { ReadableLog } from './log/LocalLog';
+
+/**
+ * Retention copies at most this many bytes for each byte that the trim frees. So it cannot copy the same
+ * pairs for ever.
+ */
+export const COPIED_PER_FREED_MAX = 8;
+
+/** The most files of its store that a leader examines in one check of `settings.retain`. */
+export const RETAIN_PARTS_A_POLL = 64;
+
+/**
+ * How often, in ms, a leader trims by `settings.retain` while disks are full, or by `retain.bytes` while the
+ * log grows. Each check is a walk over file names and the index of pairs in memory.
+ */
+export const RETAIN_FULL_POLL_MS = 1000;
+
+/**
+ * How often, in ms, a leader checks for a trim while its store is near the limit in its settings: often
+ * enough that the store does not fill up at 100 MiB a second. It also checks this often while it waits
+ * for the first log to keep.
+ */
+export const RETAIN_EXCESS_POLL_MS = 100;
 
 const DAY_MS = 86_400_000;
 

@@ -7,7 +7,9 @@ import { PacketModel } from 'mokka/dist/consensus/models/PacketModel';
 import type { ChangedCluster, MemberProgram } from '../api';
 import { DurationCounts } from '../collections/DurationCounts';
 import { InvariantError, StartError, toError } from '../shared/errors';
-import { MEMBERS_MAX, SLEEP_MS_MAX, TICK_MS_MAX, SLOW_WRITE_MS_MAX } from '../limits';
+import { SLEEP_MS_MAX } from '../limits/election';
+import { SLOW_WRITE_MS_MAX } from '../limits/disk';
+import { MEMBERS_MAX } from '../limits/config';
 import type { LogStore } from '../storage/LogStore';
 import { runningRelease } from '../system/packageVersion';
 import { ObservedStore, type WriteKind } from '../storage/ObservedStore';
@@ -33,6 +35,12 @@ import { MokkaNode } from './MokkaNode';
 import type { NodeEvents } from './NodeEvents';
 import type { ElectionView } from './status/NodeView';
 import { Ticks } from './Ticks';
+
+/**
+ * The longest time between two ticks while something waits, ms. Trims, expiries and retries go one step each
+ * tick, so a long heartbeat would otherwise slow them down.
+ */
+const TICK_MS_MAX = 10;
 
 export interface ElectionSettings extends ElectionTiming {
   /** `tcp://host:port/publicKey` of this node. */

@@ -1,6 +1,11 @@
-import { CONVERSION_LOG_MS } from '../limits';
 import type { Conversion, ConversionListener, ConversionProgress } from '../storage/earlier/convertEarlier';
 import { describeProgress, grouped } from '../system/ProgressLine';
+
+/**
+ * How often, in ms, a node that converts its data logs its progress: often enough that nobody thinks it
+ * hangs.
+ */
+export const CONVERSION_LOG_MS = 5000;
 
 /**
  * Logs the conversion of a node's data: its progress from time to time, and at the end the folder of the

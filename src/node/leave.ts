@@ -1,5 +1,5 @@
 import type { Prompt } from '../prompt/lines/Prompt';
-import { STOP_ANSWERS_MS_MAX } from '../limits';
+import { STOP_ANSWERS_MS_MAX } from '../limits/process';
 import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 
 /** A source of requests: a prompt, the servers, or the node's own client. */

@@ -2,9 +2,12 @@ import { Writable } from 'node:stream';
 import { createLogger, nameFromLevel, WARN, type LogLevelString } from 'bunyan';
 import type Logger from 'bunyan';
 import { escapeControls } from '../text/escapeControls';
-import { LOG_BYTES_WAITING_MAX } from '../limits';
 import { localTime, terminalWidth, wrap } from '../prompt/render/render';
 import { writeOrDrop, type Stderr } from '../system/Stderr';
+import { MiB } from '../limits/bytes';
+
+/** Bytes of log records that wait for a reader of stderr. Above this, records are dropped and counted. */
+export const LOG_BYTES_WAITING_MAX = MiB;
 
 /** The node's data in each log record. */
 export interface LoggerOptions {

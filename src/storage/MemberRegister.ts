@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { MEMBERS_MAX, MEMBERS_LISTED_MAX } from '../limits';
+import { MEMBERS_MAX, MEMBERS_LISTED_MAX } from '../limits/config';
 
 /** The schema of a term, a version or a member's number: a safe integer from 0 on. */
 const wholeNumber = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);

@@ -1,4 +1,4 @@
-import { REMEMBERED_PUSHES_MAX } from '../limits';
+import { REMEMBERED_PUSHES_MAX } from '../limits/log';
 
 const KiB = 1024;
 const MiB = 1024 * KiB;

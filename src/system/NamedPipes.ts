@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync, type Stats } from 'node:fs';
 import { connect, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { PIPE_SECRET_MS_MAX } from '../limits';
+import { PIPE_SECRET_MS_MAX } from '../limits/prompt';
 import type { SocketKind } from './SocketKind';
 import { unshared } from './unshared';
 

@@ -1,6 +1,6 @@
 import { StartError, toError } from '../shared/errors';
 import { escapeControls } from '../text/escapeControls';
-import { STOP_MS_MAX } from '../limits';
+import { STOP_MS_MAX } from '../limits/process';
 import { onStopSignal } from './signals';
 import { environmentOf, parentOf } from './processes';
 import { Stderr } from './Stderr';

@@ -1,7 +1,22 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { FILE_LOCK_HELD_MS, FILE_LOCK_POLL_MS, FILE_LOCK_WAIT_MS_MAX } from '../limits';
 import { draftsOf, Replacement, targetOf, writing } from './Replacement';
+
+/**
+ * How long, in ms, a process may hold the lock of the token file before another one takes it. A change takes
+ * one sync. A process that was only slow loses nothing, so this can be as short as a person likes to wait
+ * after a process was killed with the lock.
+ */
+export const FILE_LOCK_HELD_MS = 2000;
+
+/** The longest pause, in ms, between two checks of the token file's lock: about as long as a change takes. */
+const FILE_LOCK_POLL_MS = 40;
+
+/**
+ * How long, in ms, a command waits for the token file's lock in all. It is enough to fill the file with
+ * tokens that are all created at once.
+ */
+export const FILE_LOCK_WAIT_MS_MAX = 60_000;
 
 /**
  * Changes a file that other processes may change at the same time, and loses none of the changes. `next`

@@ -12,10 +12,15 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toError } from '../shared/errors';
-import { PORT_LEFT_MS_MAX } from '../limits';
 import { isPrivate } from './files';
 import { errorOf } from './systemErrors';
 import { unshared } from './unshared';
+
+/**
+ * How long, in ms, a start waits for another process to release a port that it uses only by default. That
+ * takes a few ms.
+ */
+const PORT_LEFT_MS_MAX = 1000;
 
 /**
  * The mode of the folder with the sockets of offered ports. Only its owner may enter, because any process

@@ -3,8 +3,13 @@
  * null, and callers do without them.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { SESSION_LISTINGS_MAX } from '../limits/hold';
 import { IS_WINDOWS } from './platform';
+
+/**
+ * How often /proc is listed at most to find the processes of a session. One listing misses the child of a
+ * process that forks and ends meanwhile. On a busy machine, every listing has new processes.
+ */
+const SESSION_LISTINGS_MAX = 10;
 
 /**
  * Options of `spawn` that give the child a session of its own, which no signal of the terminal reaches.

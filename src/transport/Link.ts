@@ -4,7 +4,6 @@ import { ReqSocket } from './axonSockets';
 import { ProtocolError } from '../shared/errors';
 import {
   ANSWER_MS_MAX,
-  CONNECT_MS_MAX,
   KEEP_ALIVE_MS,
   LINK_BYTES_UNANSWERED_MAX,
   LINK_REQUESTS_UNANSWERED_MAX,
@@ -21,6 +20,12 @@ import { hostAndPort, lookUpName, type NameLookup } from './nameLookup';
 import { signingPart } from './tls/NodeCertificate';
 import { PeerAddresses } from './PeerAddresses';
 import { TlsConnection, type ConnectionOwner, type ConnectionEnding } from './TlsConnection';
+
+/**
+ * How long connecting may take until TCP's answer, ms. After a healed partition, TCP alone would wait for up
+ * to a minute.
+ */
+const CONNECT_MS_MAX = 2000;
 
 /** Whether packets can be sent to a peer now. If not, `reason` says why, as the end of a sentence. */
 export interface LinkState {

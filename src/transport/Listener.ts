@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { LISTEN_VARIABLES, type ListenAddress } from '../config/members/listenAddress';
 import { formatAddress } from '../config/members/Member';
 import { type StartError, toError } from '../shared/errors';
-import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits/connections';
+import { ANSWER_PACKETS_MAX, PACKET_BYTES_MAX } from '../limits/connections';
 import { cannotListen, notBound, type ListenAdvice } from '../system/systemErrors';
 import { claimPort } from '../system/offeredPorts';
 import { unshared } from '../system/unshared';
@@ -14,6 +14,12 @@ import { identityMismatch, type Hello } from './hello';
 import { hostAndPort, lookUpName, type NameLookup } from './nameLookup';
 import { TlsConnection, type ConnectionOwner, type ConnectionEnding } from './TlsConnection';
 import { TlsAcceptor } from './tls/handshake';
+
+/**
+ * Accepted connections that have not yet proven to be a member's. One more closes the oldest, so that
+ * strangers cannot keep members out.
+ */
+export const HANDSHAKES_MAX = 64;
 
 /** Packets for the answer to the request that is being handled now. */
 interface PendingReply {

@@ -1,7 +1,13 @@
 import { isIP } from 'node:net';
-import { NAME_LOOKUP_PAUSE_MS, NAME_UNRESOLVED_REPORT_MS } from '../limits/connections';
+import { NAME_LOOKUP_PAUSE_MS } from '../limits/connections';
 import { toError } from '../shared/errors';
 import type { NameLookup } from './nameLookup';
+
+/**
+ * A DNS look-up that takes longer than this, ms, is reported as the reason why a peer is not connected.
+ * Normal ones take a fraction of it.
+ */
+const NAME_UNRESOLVED_REPORT_MS = 1000;
 
 /**
  * The addresses of a peer's host, in the order in which to try them; the one that worked last comes first. A

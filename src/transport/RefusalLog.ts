@@ -1,4 +1,5 @@
-import { REFUSAL_LOG_MS } from '../limits/connections';
+/** A refused peer is logged once in this time, ms, not at each try. */
+export const REFUSAL_LOG_MS = 60_000;
 
 /** The map key that all non-members share. So the memory is bounded by the number of members. */
 const STRANGER = 'strangers';

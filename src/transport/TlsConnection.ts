@@ -2,17 +2,7 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
 import { ProtocolError, toError } from '../shared/errors';
-import {
-  ANSWER_BYTES_WAITING_MAX,
-  ANSWERS_WAITING_MAX,
-  FRAME_BYTES_MAX,
-  FRAME_MS_MAX,
-  HANDSHAKE_MS_MAX,
-  HELLO_FRAME_BYTES_MAX,
-  UNDECRYPTED_POLL_MS,
-  UNDECRYPTED_BYTES_MAX,
-  UNDECRYPTED_RATIO_MAX,
-} from '../limits/connections';
+import { ANSWERS_WAITING_MAX, FRAME_BYTES_MAX, HANDSHAKE_MS_MAX } from '../limits/connections';
 import { FrameParser } from './FrameParser';
 import { encodeFrame } from './frames';
 import type { Handshake } from './tls/handshake';
@@ -27,6 +17,39 @@ import {
   type Hello,
 } from './hello';
 import { signingKeyOf } from './tls/NodeCertificate';
+import { KiB, MiB } from '../limits/bytes';
+
+/**
+ * The size limit, in bytes, of the first frame on a link: that of the hello message, with which a peer
+ * introduces itself. So a peer that is no member cannot make the node allocate memory.
+ */
+export const HELLO_FRAME_BYTES_MAX = 64;
+
+/** Bytes of answers to a member that does not read them. Above this its connection is closed. */
+const ANSWER_BYTES_WAITING_MAX = 16 * MiB;
+
+/** How long, in ms, the rest of a member's frame may take after its beginning. */
+const FRAME_MS_MAX = 5000;
+
+/**
+ * A connection is closed when it has received this many bytes more than UNDECRYPTED_RATIO_MAX allows for its
+ * decrypted data. TLS is then buffering the bytes, or they are no frames. For comparison: a TLS record has 16
+ * KiB, and a handshake with its tickets less than 8 KiB.
+ */
+export const UNDECRYPTED_BYTES_MAX = 256 * KiB;
+
+/**
+ * Bytes that a connection may receive for each byte that TLS has decrypted. The TLS record of a small frame
+ * adds 22 bytes.
+ */
+export const UNDECRYPTED_RATIO_MAX = 4;
+
+/**
+ * How often each connection is checked against UNDECRYPTED_BYTES_MAX, ms. Connections that have not proven a
+ * member's key may be many, and end soon. A member has proven its key, and each check of its connections
+ * wakes an idle node.
+ */
+const UNDECRYPTED_POLL_MS = { stranger: 50, member: 1000 };
 
 /**
  * How a connection ended. `refused`: the configurations differ. `foreign`: the data belong to different

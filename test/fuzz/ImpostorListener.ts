@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { TLSSocket, type SecureContext } from 'node:tls';
 import { ProtocolError } from '../../src/shared/errors';
-import { FRAME_BYTES_MAX } from '../../src/limits';
+import { FRAME_BYTES_MAX } from '../../src/limits/connections';
 import { decodeRequest, encodeAnswer, encodeFrame } from '../../src/transport/frames';
 import { FrameParser } from '../../src/transport/FrameParser';
 import { encodeHello, isHello, type Hello } from '../../src/transport/hello';

@@ -1,11 +1,14 @@
 import { once } from 'node:events';
 import { connect, type SecureContext, type TLSSocket } from 'node:tls';
-import { FRAME_BYTES_MAX } from '../../src/limits';
+import { FRAME_BYTES_MAX } from '../../src/limits/connections';
 import { decodeAnswer, encodeFrame } from '../../src/transport/frames';
 import { FrameParser } from '../../src/transport/FrameParser';
 import { encodeHello, isHello, type Hello } from '../../src/transport/hello';
 
-/** Longer than anything that a node does at once, ms; a node that leaves a whole frame without answer or end hangs. */
+/**
+ * Longer than anything that a node does at once, ms; a node that leaves a whole frame without answer or end
+ * hangs.
+ */
 const REACTS_WITHIN_MS = 10_000;
 
 /** How a node took what was sent to it. */
@@ -56,7 +59,10 @@ export class MemberConnection {
     return socket.destroyed ? null : connection;
   }
 
-  /** Sends whole frames, `count` of them, and waits until all are answered or the node has closed the connection. */
+  /**
+   * Sends whole frames, `count` of them, and waits until all are answered or the node has closed the
+   * connection.
+   */
   async send(frames: Buffer, count: number): Promise<Reaction> {
     const before = this.answered;
     this.socket.write(frames);

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { ProtocolError } from '../../src/shared/errors';
-import { ANSWER_PACKETS_MAX, FRAME_BYTES_MAX } from '../../src/limits';
+import { ANSWER_PACKETS_MAX, FRAME_BYTES_MAX } from '../../src/limits/connections';
 import { decodeElectionPacket, isElectionPacket, PacketType } from '../../src/mokka/messages/ElectionPacket';
 import { decodeLogMessage } from '../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../src/transport/hello';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type AppendOptions, type LogEntry } from '../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
-import { VALUE_BYTES_MAX } from '../../src/limits';
+import { VALUE_BYTES_MAX } from '../../src/limits/log';
 import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import type { NodeProcess } from '../support/cluster/NodeProcess';
 import { until } from '../support/until';

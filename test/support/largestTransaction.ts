@@ -1,6 +1,6 @@
 import type { LogClient } from '../../src/client';
 import type { LogEntry } from '../../src/entry/Entry';
-import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../src/limits';
+import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../src/shared/limits';
 
 const KEY = 'large';
 const VALUE = 'v'.repeat(TRANSACTION_BYTES_MAX / TRANSACTION_LOGS_MAX - KEY.length);

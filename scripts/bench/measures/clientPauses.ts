@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LogClient } from '../../../src/client';
-import { ANSWER_MS_MAX } from '../../../src/limits';
+import { ANSWER_MS_MAX } from '../../../src/limits/connections';
 import { connectShipped } from '../clients/mokka';
 import { BenchCluster, SERVES_WITHIN_MS } from '../cluster/BenchCluster';
 import type { BenchNode } from '../cluster/BenchNode';
@@ -12,8 +12,8 @@ import { until } from '../until';
 type Fault = (cluster: BenchCluster, leader: BenchNode) => Promise<(() => Promise<void>) | undefined>;
 
 /**
- * The kernel closes the connections of a killed process. Those of a frozen one stay silent, as after a loss of power.
- * So for the other members, these are also the two ways in which a network cuts a member off.
+ * The kernel closes the connections of a killed process. Those of a frozen one stay silent, as after a loss
+ * of power. So for the other members, these are also the two ways in which a network cuts a member off.
  */
 const FAULTS: readonly (readonly [Record<string, string>, Fault])[] = [
   [{ leader: 'killed' }, failLeader('SIGKILL')],
@@ -33,13 +33,19 @@ type Call = (typeof CALLS)[number];
 /** Between a result and the next call, ms. */
 const CALL_EVERY_MS = 5;
 
-/** Calm before a fault, ms: at least this, and as much again at random. The client finds the leader in that time. */
+/**
+ * Calm before a fault, ms: at least this, and as much again at random. The client finds the leader in that
+ * time.
+ */
 const CALM_MS = 300;
 
 /** After so many results since the fault, a call works again. The first ones may have been sent before it. */
 const RESULTS_AFTER_FAULT = 20;
 
-/** The longest time between two results of each call under each fault. The client has default options and all addresses. */
+/**
+ * The longest time between two results of each call under each fault. The client has default options and all
+ * addresses.
+ */
 export async function measureClientPauses(run: Run): Promise<void> {
   const { options, life, directory, progress } = run;
   const cluster = await BenchCluster.start({ ...options, directory, mode: 'pipe', http: true }, life);

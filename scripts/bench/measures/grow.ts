@@ -1,4 +1,4 @@
-import { MEMBERS_MAX } from '../../../src/limits';
+import { MEMBERS_MAX } from '../../../src/limits/config';
 import { BenchCluster } from '../cluster/BenchCluster';
 import { addLoad, fillTo, levelLength } from '../load/fill';
 import { memoryOf } from '../cluster/resources';

@@ -9,12 +9,8 @@ import type { Entry } from '../../entry/Entry';
 import { decodeEntries } from '../../entry/entryFrames';
 import { MalformedEntryError } from '../../shared/errors';
 import { backupHeadSchema } from '../../http/contract/backupHeadJson';
-import {
-  BACKUP_EXTENT_BYTES,
-  BACKUP_RESPONSE_BYTES_MAX,
-  TRANSFER_DEADLINE_MS,
-  TRANSFER_FIRST_DEADLINE_MS,
-} from '../../limits';
+import { TRANSFER_DEADLINE_MS, TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
+import { BACKUP_EXTENT_BYTES, BACKUP_RESPONSE_BYTES_MAX } from '../../limits/backups';
 import { headOfJson, lastIndexOf, type BackupHead } from '../../backup/BackupHead';
 import type { BackupSource, PageRequest } from '../../backup/BackupSource';
 import { escapeControls } from '../../text/escapeControls';

@@ -1,5 +1,17 @@
-import { CATCH_UP_SHOWN_ENTRIES, STATUS_POLL_MS, STATUS_SILENT_MS } from '../../limits';
+import { CATCH_UP_SHOWN_ENTRIES } from '../../limits/process';
 import type { NodeInfo } from '../../api';
+
+/**
+ * How often, in ms, `npm start` in a terminal polls its nodes' states: soon for a person, and next to no work
+ * for the nodes.
+ */
+export const STATUS_POLL_MS = 250;
+
+/**
+ * `npm start` shows a node as silent when it has not answered a status poll for this time, ms. Longer than a
+ * slow sync.
+ */
+export const STATUS_SILENT_MS = 1500;
 
 /** A follower with this share of the logs is not shown as catching up. */
 const KEEPS_UP_SHARE = 0.95;

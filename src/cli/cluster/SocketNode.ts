@@ -1,10 +1,15 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { NODE_START_MS_MAX } from '../../limits';
 import type { NodeInfo } from '../../api';
 import type { WatchedNode } from './ClusterWatch';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
 import type { Effect } from '../../prompt/commands/Command';
+
+/**
+ * How long, in ms, a command typed in `npm start` waits for its node to start. A start takes one second, and
+ * twenty on a very busy machine.
+ */
+const NODE_START_MS_MAX = 60_000;
 
 /** The pause in ms between two tries to connect to a node that is starting. */
 const CONNECT_AGAIN_MS = 50;

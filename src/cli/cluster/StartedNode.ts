@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { eachLine } from '../../text/eachLine';
 import { escapeControls } from '../../text/escapeControls';
-import { LINE_BYTES_MAX, NODE_KILL_MS } from '../../limits';
+import { LINE_BYTES_MAX } from '../../limits/prompt';
+import { NODE_KILL_MS } from '../../limits/process';
 import { requestStop } from '../../system/signals';
 
 const PROGRAM = join(__dirname, '..', '..', 'cluster_node.js');

@@ -1,8 +1,14 @@
 import type { LogClient } from '../../client';
 import { isEvent } from '../../shared/consumers/records';
 import { ForbiddenKeyError, TrimmedError } from '../../shared/requestErrors';
-import { CONSUMER_QUESTION_EVENTS_MAX, CONSUMER_QUESTION_MS_MAX } from '../../limits';
 import { grouped } from '../../system/ProgressLine';
+
+/**
+ * `consumers reset` and `remove` end a count at this many events, or after this many ms. A person waits for
+ * it, and the count reads each event.
+ */
+export const CONSUMER_QUESTION_EVENTS_MAX = 10_000;
+export const CONSUMER_QUESTION_MS_MAX = 5000;
 
 export interface EventCount {
   readonly count: number;

@@ -1,12 +1,31 @@
-import {
-  HOLD_GRACE_MS,
-  HOLD_KILL_PART,
-  HOLD_KILLED_MS_MAX,
-  HOLD_LEFT_MS_MAX,
-  HOLD_LEFT_POLL_MS,
-} from '../../limits/hold';
+import { HOLD_GRACE_MS } from '../../limits/hold';
 import type { CommandSession } from '../../system/CommandSession';
 import { STOP_SIGNALS } from '../../system/signals';
+
+/**
+ * The time between SIGTERM and SIGKILL when `hold` loses its lock, as a fraction of the TTL. The client
+ * reports the loss a tenth of the TTL before the pair can expire. Half of that tenth is left for timers that
+ * fire late.
+ */
+const HOLD_KILL_PART = 1 / 20;
+
+/**
+ * How long, in ms, processes that outlive the command may take to end after SIGTERM. The lock is held
+ * meanwhile.
+ */
+const HOLD_LEFT_MS_MAX = 2000;
+
+/**
+ * How long, in ms, `hold` waits for processes to end after SIGKILL. That usually takes a few ms. One that
+ * belongs to another user, or hangs on a disk, may never end.
+ */
+const HOLD_KILLED_MS_MAX = 1000;
+
+/**
+ * How often `hold` polls for processes that outlive its command, ms. No event reports their end, and the
+ * lock's next holder waits for it.
+ */
+const HOLD_LEFT_POLL_MS = 10;
 
 const PASSED_SIGNALS = [...STOP_SIGNALS, 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 

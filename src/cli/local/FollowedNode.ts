@@ -3,13 +3,18 @@ import type { NodeInfo } from '../../api';
 import { indexAt, type GetLog } from '../../client/reads/findIndex';
 import type { LogEntry } from '../../entry/Entry';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
-import { FOLLOW_RETRY_MS } from '../../limits';
 import { escapeControls } from '../../text/escapeControls';
 import type { TailedLog } from '../../prompt/commands/logLists';
 import type { LogList } from '../../prompt/render/renderTables';
 import { keyPageLine } from '../../prompt/socket/keyPageCommand';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
 import { otherNodesAdvice } from './runningNodes';
+
+/**
+ * How often, in ms, a `tail` that follows tries to reach a lost node: soon for a person, and next to no work
+ * while the node is down.
+ */
+const FOLLOW_RETRY_MS = 250;
 
 /** Where following begins. */
 interface Position {

@@ -8,17 +8,17 @@ import {
   TrimmedError,
   UnknownFieldsError,
 } from '../../shared/requestErrors';
-import {
-  CLIENT_ANSWER_MS_MAX,
-  CLIENT_PROBE_STEPS,
-  CLIENT_PROBE_MS_MAX,
-  CLIENT_SILENT_MS,
-  TRIM_ANSWER_MS_MAX,
-} from '../../limits';
+import { CLIENT_PROBE_MS_MAX, CLIENT_SILENT_MS, TRIM_ANSWER_MS_MAX } from '../../limits/prompt';
 import { lockingPid } from '../../storage/directory/DirectoryLock';
 import { localSockets } from '../../system/localSockets';
 import { eachLine } from '../../text/eachLine';
 import { SOCKET_NAME } from '../../prompt/socket/CommandSocket';
+
+/** How long `npm run cli` waits for an answer, ms: longer than a node retries a push. */
+const CLIENT_ANSWER_MS_MAX = 20_000;
+
+/** The number of timer ticks into which CLIENT_PROBE_MS_MAX is divided: see answersAnything. */
+const CLIENT_PROBE_STEPS = 12;
 
 /**
  * The error in a node's answer. `lastIndex` comes with CONDITION_FAILED, and `floor` with TRIMMED.

@@ -6,7 +6,19 @@ import { toError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
 import { livenessSchema, problemSchema, readinessSchema } from '../../http/contract/schemas';
 import type { Check } from '../../http/routes/probeRoutes';
-import { HEALTH_LENGTH_MAX, HEALTH_MS_MAX } from '../../limits/http';
+import { KiB } from '../../limits/bytes';
+
+/**
+ * How long `mokka-cluster health` waits for its node, ms: longer than the node's own check, and less than
+ * supervisors allow.
+ */
+const HEALTH_MS_MAX = 3000;
+
+/**
+ * The longest response that `mokka-cluster health` reads, characters. A response has some hundred characters,
+ * and the description of a problem.
+ */
+export const HEALTH_LENGTH_MAX = 64 * KiB;
 
 /** The result of a health check. */
 export interface Health {

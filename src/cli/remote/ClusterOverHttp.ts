@@ -15,12 +15,25 @@ import { throwWithoutKey } from '../../client/atCaller';
 import { Deadline } from '../../client/nodes/Deadline';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
 import { PairPages } from '../../client/pairs/PairPages';
-import { REMOTE_DEADLINE_MS, REMOTE_RETRY_MS_MAX, TRIM_ANSWER_MS_MAX } from '../../limits';
+import { TRIM_ANSWER_MS_MAX } from '../../limits/prompt';
 import type { ClusterStatus, CommandContext } from '../../prompt/commands/Command';
 import { isMembers, isStatus } from './memberShapes';
 import { PagedLogs } from './PagedLogs';
 import { ShellRequests, type RemoteCluster } from './ShellRequests';
 import { TransactionsOverHttp } from './TransactionsOverHttp';
+
+/**
+ * After this time, ms, a command with --url that fails is only repeated if some node is ready. That is
+ * several elections. It is less than the 10 s that a node waits for a leader, so that the command ends with
+ * that node's first refusal.
+ */
+const REMOTE_RETRY_MS_MAX = 8000;
+
+/**
+ * The deadline of each request of a command with --url, ms: 20 s at a node that falls silent, and 10 s at the
+ * next one.
+ */
+const REMOTE_DEADLINE_MS = 35_000;
 
 const CHANGE_IN_DOUBT = {
   outcome: 'the members may have changed',

@@ -2,8 +2,19 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import dns from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import { urlToHttpOptions } from 'node:url';
-import { REMOTE_LOOKUP_START_MS_MAX, REMOTE_LOOKUP_THREADS } from '../../limits';
 import { OWN_SESSION } from '../../system/processes';
+
+/**
+ * The threads that look up the host names of --url. Node.js uses half of them, so 15 names can hang without
+ * delaying another.
+ */
+const REMOTE_LOOKUP_THREADS = 32;
+
+/**
+ * How long, in ms, a command waits for the start of the process that looks up host names. An emulated machine
+ * took up to 6 s. After this time the addresses are checked anyway, within the command's deadline.
+ */
+export const REMOTE_LOOKUP_START_MS_MAX = 15_000;
 
 type Callback = Parameters<LookupFunction>[2];
 

@@ -1,6 +1,6 @@
 import { RequestError, TrimmedError, type LogClient, type LogEntry } from '../../client';
 import { lastIndex } from '../../client/reads/findIndex';
-import { LIST_BYTES_MAX } from '../../limits';
+import { LIST_BYTES_MAX } from '../../limits/reads';
 import { bytesOf, type LogSource } from '../../prompt/commands/logLists';
 
 /**

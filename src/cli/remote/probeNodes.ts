@@ -3,7 +3,18 @@ import { parse } from '../../shared/shapes';
 import { Fault } from '../../client/clientErrors';
 import { HttpRequest } from '../../client/transports/HttpRequest';
 import { fieldsOf, reasonOf, type Transport } from '../../client/transports/Transport';
-import { REMOTE_ORDER_MS, REMOTE_PROBE_MS_MAX } from '../../limits';
+
+/**
+ * How long, in ms, a shell command waits for an address of --url to answer whether its node is ready: as long
+ * as it takes to notice a silent node of this machine, and a little more for the network.
+ */
+export const REMOTE_PROBE_MS_MAX = 5000;
+
+/**
+ * When a node is ready, the addresses that come before that node's in --url get this many ms more to answer.
+ * So the same node answers each command, and a machine that is off delays a command by at most this time.
+ */
+const REMOTE_ORDER_MS = 250;
 
 /**
  * The states of an address, the best first:

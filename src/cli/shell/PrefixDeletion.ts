@@ -7,7 +7,6 @@ import { parseRecordKey } from '../../shared/consumers/records';
 import { NOTHING, onAbort, onTimeout } from '../../client/waits';
 import { toError } from '../../shared/errors';
 import { ConditionFailedError, RequestError, badArgument } from '../../shared/requestErrors';
-import { DELETE_LAST_ANSWERS_MS } from '../../limits';
 import { escapeControls } from '../../text/escapeControls';
 import { findCommand } from '../../prompt/commands/CommandTable';
 import { RECORD_RISK } from '../../prompt/commands/recordWarning';
@@ -18,6 +17,12 @@ import { isYes, type Output, type Shell } from './Program';
 import { PartialFailure } from './programFailure';
 import { pairCommand } from './shellPairs';
 import type { OneShot } from './shellWords';
+
+/**
+ * After Ctrl-C, `kv delete --prefix` waits this many ms for the deletes that it has sent. A working cluster
+ * answers them sooner.
+ */
+const DELETE_LAST_ANSWERS_MS = 2000;
 
 const INFO: ParsedCommand = { command: findCommand('info'), line: 'info', given: undefined };
 

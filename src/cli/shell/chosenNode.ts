@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
-import { MEMBER_NUMBER_MAX } from '../../limits';
+import { MEMBER_NUMBER_MAX } from '../../limits/config';
 import { badArgument } from '../../shared/requestErrors';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
 

@@ -1,4 +1,5 @@
-import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
+import { LIST_ENTRIES_DEFAULT } from '../../limits/reads';
 import { DURATION_FORMS } from '../../text/duration';
 import { findCommand, shownCommands, COMMANDS } from '../../prompt/commands/CommandTable';
 import { isPairCommand, KV } from '../../prompt/commands/pairWords';

@@ -1,12 +1,14 @@
 import { once } from 'node:events';
 import { wait } from '../../client/waits';
-import { RECORD_WARNING_MS } from '../../limits';
 import { RecordFilter, withoutRecords } from '../../prompt/commands/hiddenRecords';
 import { recordWarning } from '../../prompt/commands/recordWarning';
 import type { LogList } from '../../prompt/render/renderTables';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import { badArgument } from '../../shared/requestErrors';
 import type { Shell } from './Program';
+
+/** A shell changes a consumer's record this many ms after its warning. That is the time to read it. */
+const RECORD_WARNING_MS = 8000;
 
 /** A runner for a person: its lists hide the records of consumers. */
 export function terminalRunner(runner: CommandRunner): CommandRunner {

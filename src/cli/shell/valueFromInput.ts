@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { fstatSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { VALUE_BYTES_MAX } from '../../limits';
+import { VALUE_BYTES_MAX } from '../../limits/log';
 
 /**
  * Reads a value from a stream to its end, without changes. It stops reading when the value is too long.

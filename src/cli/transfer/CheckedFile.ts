@@ -2,12 +2,18 @@ import { createHash } from 'node:crypto';
 import { realpathSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { FileError, toError } from '../../shared/errors';
-import { IMPORT_BLOCK_BYTES } from '../../limits';
 import { badArgument } from '../../shared/requestErrors';
 import { isMissing } from '../../system/systemErrors';
 import { ConsumerRecords } from './ConsumerRecords';
 import { countTtls, type InputLog } from './logOfLine';
 import { readLogs } from './readLogs';
+import { KiB } from '../../limits/bytes';
+
+/**
+ * A file is read and hashed in blocks of this many bytes. The hashes of a file of 10 GB take 3 MB. A saved
+ * fingerprint depends on this number, so another block size would make an unfinished import refuse its file.
+ */
+const IMPORT_BLOCK_BYTES = 256 * KiB;
 
 /**
  * An import file whose lines have all been validated. It is read a second time for its logs, and yields no

@@ -3,13 +3,7 @@ import { AppendManyError, type Appended, type AppendManyOptions, type LogClient 
 import { isTemporary } from '../../client/answers/answers';
 import { FileError } from '../../shared/errors';
 import { badArgument, ForbiddenKeyError, RequestError } from '../../shared/requestErrors';
-import {
-  IMPORT_PART_LENGTH_MAX,
-  IMPORT_PART_LOGS_MAX,
-  IMPORT_REPEAT_DEADLINE_MS,
-  IMPORT_REPEAT_LOGS_MAX,
-  TRANSFER_FIRST_DEADLINE_MS,
-} from '../../limits';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
 import { parseSince } from '../../mokka/pushes/checkPush';
 import { grouped } from '../../system/ProgressLine';
 import type { CheckedFile } from './CheckedFile';
@@ -17,6 +11,31 @@ import { newLogOf, type InputLog } from './logOfLine';
 import type { Progress, ProgressFile } from './ProgressFile';
 import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
+import { MiB } from '../../limits/bytes';
+
+/**
+ * An import saves its progress after this many logs. A save takes a few ms, and importing these logs some
+ * hundred ms. When an import continues, a node must search only for the logs since the last save.
+ */
+export const IMPORT_PART_LOGS_MAX = 16_384;
+
+/**
+ * An import saves its progress after this many characters of keys and values, with at least one log between
+ * two saves.
+ */
+export const IMPORT_PART_LENGTH_MAX = 2 * MiB;
+
+/**
+ * Logs that a resumed import sends at a time while they may be stored already. Few enough to arrive together
+ * and share one search of the node's log.
+ */
+export const IMPORT_REPEAT_LOGS_MAX = 512;
+
+/**
+ * How long, in ms, a resumed import retries the logs that may be stored already. A node may have to read
+ * every later log of their keys, and a million take some seconds.
+ */
+const IMPORT_REPEAT_DEADLINE_MS = 1_800_000;
 
 /** The calls of the client that an import uses. */
 export type ImportClient = Pick<LogClient, 'appendMany' | 'get' | 'since'>;

@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Pair } from '../../api';
 import { FileError, toError } from '../../shared/errors';
-import { EXPORT_MEMORY_BYTES_MAX } from '../../limits';
+import { MiB } from '../../limits/bytes';
+
+/**
+ * Bytes of pairs that `export --pairs` keeps in memory before it needs a temporary file. The settings of most
+ * clusters fit.
+ */
+const EXPORT_MEMORY_BYTES_MAX = 8 * MiB;
 
 /** The offset and length in bytes of a page in the temporary file. */
 interface Place {

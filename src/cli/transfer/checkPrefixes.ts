@@ -1,7 +1,7 @@
 import type { LogClient } from '../../client';
 import { ForbiddenKeyError, RequestError } from '../../shared/requestErrors';
 import { ConfinedKeys, describePrefixes } from '../../http/access/ConfinedKeys';
-import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
 import type { CheckedFile } from './CheckedFile';
 import type { InputLog } from './logOfLine';
 

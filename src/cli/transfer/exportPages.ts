@@ -1,6 +1,7 @@
 import { TrimmedError, type LogClient, type LogPage } from '../../client';
 import { indexAt, lastIndex, type GetLog } from '../../client/reads/findIndex';
-import { PAGE_LOGS_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
 import { exportPairs, type ExportedLog, type ReadPairs } from './exportPairs';
 import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';

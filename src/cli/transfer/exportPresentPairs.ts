@@ -2,11 +2,18 @@
 import type { Pair, PairPage } from '../../api';
 import type { LogEntry, LogPage } from '../../client';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
-import { EXPORT_PAIRS_TRIES_MAX, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
+import { LIST_BYTES_MAX } from '../../limits/reads';
 import { grouped } from '../../system/ProgressLine';
 import { putOf, type ExportedLog } from './exportPairs';
 import { PairSpool } from './PairSpool';
 import { withEnding } from './transferErrors';
+
+/**
+ * How many times `export --pairs` tries to read all pairs, if trims remove the logs between two pages. Only
+ * frequent trims of the newest logs do that.
+ */
+export const EXPORT_PAIRS_TRIES_MAX = 10;
 
 /** The selected pairs and their logs, all of one cluster. */
 export interface PairSource {

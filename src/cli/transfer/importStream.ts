@@ -1,6 +1,6 @@
 import { AppendManyError, type LogClient, type NewLog } from '../../client';
 import { FileError, toError } from '../../shared/errors';
-import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
 import { grouped } from '../../system/ProgressLine';
 import { ConsumerRecords } from './ConsumerRecords';
 import { countTtls, newLogOf } from './logOfLine';

@@ -6,8 +6,13 @@ import { toError } from '../../shared/errors';
 import { RequestError, badArgument } from '../../shared/requestErrors';
 import { HTTP_BODY_BYTES_MAX } from '../../limits/http';
 import { VALUE_BYTES_MAX } from '../../limits/log';
-import { IMPORT_REQUEST_BYTES_OWN } from '../../limits/transfer';
 import { jsonFields, stringOf, type JsonField } from './jsonFields';
+
+/**
+ * Bytes that a log's line in a request has beside its key and value: field names, a nonce and a since,
+ * rounded up.
+ */
+const IMPORT_REQUEST_BYTES_OWN = 128;
 
 /** A log of the input. */
 export interface InputLog {

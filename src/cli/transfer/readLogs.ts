@@ -1,5 +1,5 @@
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { IMPORT_LINE_BYTES_MAX } from '../../limits';
+import { IMPORT_LINE_BYTES_MAX } from '../../limits/transfer';
 import { LineReader, RefusedLine } from '../../text/LineReader';
 import { FORMAT_ADVICE, logOfLine, type InputLog } from './logOfLine';
 

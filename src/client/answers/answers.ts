@@ -9,10 +9,15 @@ import {
   UnknownFieldsError,
 } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
-import { CLIENT_RETRY_AFTER_MS_MAX } from '../clientLimits';
 import { joinParts, withoutOutcome, type ErrorParts, type Wording } from '../../shared/errorParts';
 import { isErrorParts, isPrefixes } from './answerShapes';
 import { whole, type Shape, parse } from '../../shared/shapes';
+
+/**
+ * The longest pause for a Retry-After, ms. Proxies count requests by the minute at most, and a wrong date
+ * must not stop a client.
+ */
+export const CLIENT_RETRY_AFTER_MS_MAX = 60_000;
 
 /** Statuses after which a retry may succeed. */
 const TRIED_AGAIN = [503, 504];

@@ -1,7 +1,7 @@
 import { unreachable } from '../answers/answers';
 import { RequestError } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
-import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
+import { CLIENT_BATCH_LOGS_MAX, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { Endpoints } from '../nodes/Endpoints';
 import { WaitingCalls } from '../WaitingCalls';
@@ -10,6 +10,12 @@ import type { Append } from './Append';
 import { isFinal, LinesRefused, type Outcome } from './appendRequests';
 import type { AppendSender } from './AppendSender';
 import { lengthOf } from './BatchLength';
+
+/**
+ * After a refused append, the next batch is limited to twice the number of appends that the refused batch
+ * stored. That limit is never lower than this.
+ */
+const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
 
 const DOUBT = {
   outcome: 'an earlier try may have been stored, or may still be',

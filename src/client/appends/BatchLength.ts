@@ -1,12 +1,26 @@
-import {
-  CLIENT_BATCH_LENGTH_FIRST,
-  CLIENT_BATCH_LENGTH_MAX,
-  CLIENT_BATCH_LENGTH_MIN,
-  CLIENT_BATCH_SHARE_OF_IDLE,
-  CLIENT_IDLE_MS,
-  CLIENT_LINE_LENGTH_OWN,
-} from '../clientLimits';
+import { CLIENT_IDLE_MS } from '../clientLimits';
 import type { NamedWrite } from './appendRequests';
+
+/**
+ * Characters of the lines in one batch of appends; at least one append is sent. That is enough for full
+ * speed. With its escapes the request mostly stays below the 1 MiB that proxies allow by default.
+ */
+export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
+
+/** Characters of an append's NDJSON line, apart from its key, value and idempotency key. */
+export const CLIENT_LINE_LENGTH_OWN = 32;
+
+/** Characters of the first batch of appends, at most. They take 4 s at 128 kbit/s. */
+export const CLIENT_BATCH_LENGTH_FIRST = 64 * 1024;
+
+/** Characters that a batch of appends may have even on the slowest link. */
+const CLIENT_BATCH_LENGTH_MIN = 4 * 1024;
+
+/**
+ * Batches grow until one takes this fraction of the client's timeout `idle`, and shrink if one takes twice as
+ * long.
+ */
+const CLIENT_BATCH_SHARE_OF_IDLE = 0.25;
 
 /** The approximate length of a write's NDJSON line, in characters. */
 export function lengthOf(write: NamedWrite): number {

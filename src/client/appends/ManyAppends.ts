@@ -2,7 +2,7 @@ import { describeOneOfMany } from '../answers/answers';
 import { atCaller } from '../atCaller';
 import { RequestError, type RequestErrorCode } from '../../shared/requestErrors';
 import { AppendManyError } from '../clientErrors';
-import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from '../clientLimits';
+import { CLIENT_BATCH_LOGS_MAX } from '../clientLimits';
 import type { Appended, NewLog } from '../contract';
 import type { LogEntry } from '../../shared/contract';
 import { describeCause } from '../transports/Transport';
@@ -12,6 +12,12 @@ import type { AppendQueue } from './AppendQueue';
 import type { NamedLog } from './appendRequests';
 import { lengthOf } from './BatchLength';
 import { passableIndex } from '../../shared/isPassed';
+
+/**
+ * How long, in ms, `appendMany` reads its iterable without yielding to the event loop. A request needs
+ * several turns of the loop.
+ */
+const CLIENT_READ_SOURCE_MS = 10;
 
 /** Checks a log, and makes its append. @throws RequestError BAD_ARGUMENT */
 export type AppendOf = (

@@ -1,4 +1,5 @@
-import { CLIENT_OPTION_WARNINGS_MAX } from '../clientLimits';
+/** The options that a process warns of. That is more than the client's own tables name. */
+const CLIENT_OPTION_WARNINGS_MAX = 1000;
 
 /** The calls and options that this process has warned of. */
 const warned = new Set<string>();

@@ -18,7 +18,7 @@ import { checkOptions, checkSession } from '../arguments/checkOptions';
 import { identityOf } from '../arguments/laterOptions';
 import { randomSession } from '../arguments/sessions';
 import { badArgument, RequestError, TrimmedError } from '../../shared/requestErrors';
-import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';
+import { CLIENT_WAITING_MAX } from '../clientLimits';
 import type { AppendOptions, RequestOptions } from '../contract';
 import type { LogEntry } from '../../shared/contract';
 import { Deadline } from '../nodes/Deadline';
@@ -30,6 +30,15 @@ import { atCaller } from '../atCaller';
 import { OwnWrites } from './OwnWrites';
 import { RequestSlots, tooManyWait } from './RequestSlots';
 import type { TrimmedReads } from './TrimmedReads';
+
+/**
+ * Long polls that may begin within CLIENT_POLL_START_MS. Thousands of new connections at once would delay a
+ * leader's heartbeats.
+ */
+const CLIENT_POLL_STARTS_MAX = 64;
+
+/** How long a new long poll counts towards CLIENT_POLL_STARTS_MAX, ms. */
+const CLIENT_POLL_START_MS = 100;
 
 type WriteOptions = AppendOptions & PutOptions;
 

@@ -1,5 +1,10 @@
 import { TrimmedError } from '../../shared/requestErrors';
-import { CLIENT_START_TRIES_MAX } from '../clientLimits';
+
+/**
+ * How often a read without `from` begins, with `trimmedAsMissing`. The first try finds the floor, and each
+ * trim during a try costs another. The limit ends a read at nodes that refuse every position.
+ */
+export const CLIENT_START_TRIES_MAX = 16;
 
 /** The function that has made a client. null: a command has, and its user cannot give options. */
 export type ClientMaker = 'connect' | 'startNode' | null;

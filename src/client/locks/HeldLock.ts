@@ -2,11 +2,17 @@ import { describeOneOfMany } from '../answers/answers';
 import { wrongType } from '../arguments/checkArguments';
 import { markLock } from '../arguments/misplacedLocks';
 import { RequestError } from '../../shared/requestErrors';
-import { CLIENT_LOCK_CHECK_MS, CLIENT_LOCK_LIVE_SHARE } from '../clientLimits';
+import { CLIENT_LOCK_LIVE_SHARE } from '../clientLimits';
 import { DISPOSE } from '../dispose';
 import type { Lock } from '../pairContract';
 import { NOTHING } from '../waits';
 import type { Moment } from './Moment';
+
+/**
+ * A lock checks whether its renewal is overdue at least this often, ms. Timers do not count the time in which
+ * a machine was suspended.
+ */
+const CLIENT_LOCK_CHECK_MS = 1_000;
 
 /** The put that takes a lock. Its key includes the prefix. */
 export interface LockPut {

@@ -3,10 +3,7 @@ import { msOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { ConditionFailedError, RequestError, TransactionRefusedError } from '../../shared/requestErrors';
 import {
-  CLIENT_ABANDONED_PUT_MS,
-  CLIENT_LOCK_LAST_TRY_MS,
   CLIENT_LOCK_LIVE_SHARE,
-  CLIENT_LOCK_REFUSALS_MAX,
   CLIENT_LOCK_RETRY_SHARE,
   CLIENT_LOST_MS,
   CLIENT_STREAM_LOG_GROWTH_MAX,
@@ -22,6 +19,24 @@ import type { HeldLock, LockPut } from './HeldLock';
 import type { Claim, LockWrites } from './LockWrites';
 import { Moment } from './Moment';
 import { notFree, type BlockingPair } from './takenLocks';
+
+/**
+ * After this many refused puts in a row, with no pair seen meanwhile, a `hold` assumes that plain appends to
+ * its key cause the refusals.
+ */
+const CLIENT_LOCK_REFUSALS_MAX = 3;
+
+/**
+ * The time for the last try of a `hold`, after its deadline, ms. Only an answer shows whether the lock is
+ * taken or the cluster is down. A read and a put fit into this time, also between continents.
+ */
+export const CLIENT_LOCK_LAST_TRY_MS = 1_000;
+
+/**
+ * A cancelled `hold` waits this many ms for its put in flight, so that it can delete the pair. If the put
+ * takes longer, the pair is left to expire.
+ */
+const CLIENT_ABANDONED_PUT_MS = 1_000;
 
 /** The parts of its client that a call of `hold` uses. */
 interface HoldParts {

@@ -1,7 +1,6 @@
 import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { TransactionRefusedError } from '../../shared/requestErrors';
-import { CLIENT_LOCK_TURNS_MAX, CLIENT_LOST_LOCKS_MAX } from '../clientLimits';
 import type { HoldOptions, KeepHoldingOptions } from '../pairContract';
 import type { GetQueue } from '../pairs/GetQueue';
 import { TransactionSize } from '../transactions/TransactionSize';
@@ -14,6 +13,18 @@ import { LockWrites, type Claim } from './LockWrites';
 import type { Moment } from './Moment';
 import { Renewals } from './Renewals';
 import { warnOfNoTtl, type BlockingPair } from './takenLocks';
+
+/**
+ * When one client takes a lock again and again, one in this many calls of `hold` reads the key before its
+ * put. The delay gives waiters of other clients a chance.
+ */
+const CLIENT_LOCK_TURNS_MAX = 4;
+
+/**
+ * How many of its latest lost locks a client remembers, so that it can take them again at once. For an older
+ * one it must wait until the pair has expired.
+ */
+const CLIENT_LOST_LOCKS_MAX = 16_384;
 
 /**
  * The locks of one client. Its calls of `hold` for the same key take turns. A turn lasts from the call's

@@ -1,5 +1,10 @@
-import { CLIENT_CLOCK_NOISE_MS } from '../clientLimits';
 import { fromOs } from '../transports/Transport';
+
+/**
+ * The wall clock may gain this many ms on the monotonic clock before a suspension is suspected. The wall
+ * clock counts only whole ms.
+ */
+const CLIENT_CLOCK_NOISE_MS = 20;
 
 /**
  * A point in time, whose age includes any suspension of the machine. The monotonic clock stops during a

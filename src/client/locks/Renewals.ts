@@ -2,18 +2,25 @@ import { contentOf, noAnswer } from '../answers/answers';
 import { isRenewed } from '../answers/answerShapes';
 import { RequestError } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
-import {
-  CLIENT_LOCK_RENEW_SHARE,
-  CLIENT_LOCK_RETRY_SHARE,
-  CLIENT_RENEWAL_KEYS_LENGTH_MAX,
-  CLIENT_RENEWALS_UNANSWERED_MAX,
-} from '../clientLimits';
+import { CLIENT_LOCK_RENEW_SHARE, CLIENT_LOCK_RETRY_SHARE } from '../clientLimits';
 import { pauseAfter } from '../nodes/Deadline';
 import type { NodeRequests } from '../nodes/NodeRequests';
 import { RENEWED_PAIRS_MAX } from '../../shared/limits';
 import type { HttpRequest } from '../transports/HttpRequest';
 import type { HeldLock } from './HeldLock';
 import { Moment } from './Moment';
+
+/**
+ * Characters of the keys in one renewal. With their escapes they stay below the 1 MiB that proxies allow by
+ * default.
+ */
+const CLIENT_RENEWAL_KEYS_LENGTH_MAX = 128 * 1024;
+
+/**
+ * After this many renewals of a lock without an answer, the next uses a new connection. On a slow link, one
+ * overdue answer is usual, and must not close the idle connections each time.
+ */
+const CLIENT_RENEWALS_UNANSWERED_MAX = 2;
 
 const RENEW = { path: '/v1/renew', method: 'POST', headers: { 'content-type': 'application/json' } } as const;
 

@@ -1,4 +1,10 @@
-import { CLIENT_LATE_MS, CLIENT_LOST_MS, CLIENT_SLOWEST_LENGTH_PER_MS } from '../clientLimits';
+import { CLIENT_LATE_MS, CLIENT_LOST_MS } from '../clientLimits';
+
+/**
+ * Characters that the slowest link carries in a ms: 128 kbit/s. A body gets that much time before it is sent
+ * again.
+ */
+const CLIENT_SLOWEST_LENGTH_PER_MS = 16;
 
 /**
  * Learns how long the answers to one kind of request take, so that a slow cluster does not count as a dead

@@ -1,4 +1,8 @@
-import { CLIENT_BUSY_MS } from '../clientLimits';
+/**
+ * After a late response, a node counts as busy for this time, ms. While a thousand clients start in one
+ * process, a turn of its event loop takes as long.
+ */
+export const CLIENT_BUSY_MS = 500;
 
 /**
  * The nodes that have just answered a request, but much more slowly than usual. Other overdue requests to

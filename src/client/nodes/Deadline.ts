@@ -3,8 +3,14 @@ import { msOf } from '../arguments/checkArguments';
 import { atCaller } from '../atCaller';
 import { RequestError } from '../../shared/requestErrors';
 import { Fault, type Doubt } from '../clientErrors';
-import { CLIENT_PAUSE_MS, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
+import { CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import { timeToWake, wait } from '../waits';
+
+/**
+ * The pause before the next try is random. Its maximum starts with this time, ms, and doubles with each
+ * failure.
+ */
+const CLIENT_PAUSE_MS = 50;
 
 /** The time that one call has left, and the pauses between its tries. */
 export class Deadline {

@@ -1,7 +1,13 @@
 import { wrongType } from '../arguments/checkArguments';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import { type Fault } from '../clientErrors';
-import { CLIENT_NO_LEADER_MS, CLIENT_SINCE_MS } from '../clientLimits';
+import { CLIENT_SINCE_MS } from '../clientLimits';
+
+/**
+ * How long, in ms, a node's NO_LEADER is named in later errors. A node waits 10 s for a leader before each
+ * such answer, and tries at stopped nodes come between them.
+ */
+export const CLIENT_NO_LEADER_MS = 30_000;
 
 /** The state of one address, as the client last saw it. */
 interface NodeState {

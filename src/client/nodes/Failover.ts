@@ -1,10 +1,5 @@
 import { Fault } from '../clientErrors';
-import {
-  CLIENT_BUSY_WAIT_MS_MAX,
-  CLIENT_LOST_MS,
-  CLIENT_OPEN_TRIES_MAX,
-  CLIENT_PAUSE_MS_MAX,
-} from '../clientLimits';
+import { CLIENT_LOST_MS, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import type { HttpRequest } from '../transports/HttpRequest';
 import { ENDED, NOTHING, onTimeout, wait } from '../waits';
 import type { AnswerTimes } from './AnswerTimes';
@@ -12,6 +7,15 @@ import type { BusyNodes } from './BusyNodes';
 import { pauseAfter } from './Deadline';
 import type { Endpoints } from './Endpoints';
 import type { NodeSearch } from './NodeSearch';
+
+/**
+ * A late request waits at most this many ms for a busy node, because its connection may be lost. A thousand
+ * clients start in this time.
+ */
+export const CLIENT_BUSY_WAIT_MS_MAX = 3_000;
+
+/** Tries of one request that are open at once: the first, one that may only be slow too, and the newest. */
+const CLIENT_OPEN_TRIES_MAX = 3;
 
 /** A read, a batch of appends, or the wait for the next piece of a stream. */
 export interface Work<T> {

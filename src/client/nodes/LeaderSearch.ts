@@ -1,6 +1,8 @@
 import type { NodeAnswer } from '../answers/answers';
-import { CLIENT_FIND_LEADER_MS } from '../clientLimits';
 import type { Endpoints } from './Endpoints';
+
+/** While requests go to a follower, the other endpoints are probed for the leader this often, ms. */
+const CLIENT_FIND_LEADER_MS = 2_000;
 
 /**
  * Moves a client from a follower to the leader, if that is among its endpoints. There a request takes one

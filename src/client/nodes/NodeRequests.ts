@@ -1,6 +1,6 @@
 import { answerOf, keepOpenMsOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
 import { outcomeOf, RequestError, type RequestErrorCode } from '../../shared/requestErrors';
-import { CLIENT_LOST_MS, CLIENT_PROBE_MS } from '../clientLimits';
+import { CLIENT_LOST_MS } from '../clientLimits';
 import { type Doubt } from '../clientErrors';
 import { HttpRequest } from '../transports/HttpRequest';
 import type { OutgoingRequest, Transport } from '../transports/Transport';
@@ -11,6 +11,9 @@ import type { Endpoints } from './Endpoints';
 import { Failover, type Work } from './Failover';
 import { LeaderSearch } from './LeaderSearch';
 import { NodeSearch } from './NodeSearch';
+
+/** The time limit of a probe, ms: 1.5 s at the node, and a new connection over a long distance. */
+const CLIENT_PROBE_MS = 4_000;
 
 /**
  * The header that makes a node send frequent keep-alives, and end the response when the node cannot get new

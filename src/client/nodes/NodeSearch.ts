@@ -1,6 +1,9 @@
-import { CLIENT_PAUSE_MS_MAX, CLIENT_SEARCH_PAUSE_GROWTH } from '../clientLimits';
+import { CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import { ENDED, onAbort, wait } from '../waits';
 import type { Endpoints } from './Endpoints';
+
+/** The pause between two probes grows by this factor. Doubling would notice the end of an election later. */
+const CLIENT_SEARCH_PAUSE_GROWTH = 1.25;
 
 /** Resolves with whether a node can serve. */
 export type ProbeNode = (node: string, signal: AbortSignal) => Promise<boolean>;

@@ -3,13 +3,7 @@ import { checkKey, msOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { noTurnWithin, tooManyWait } from '../calls/RequestSlots';
 import { RequestError } from '../../shared/requestErrors';
-import {
-  CLIENT_GET_KEYS_LENGTH_MAX,
-  CLIENT_GET_REQUESTS_MAX,
-  CLIENT_GETS_ALONE_MAX,
-  CLIENT_GETS_ALONE_MIN,
-  CLIENT_WAITING_MAX,
-} from '../clientLimits';
+import { CLIENT_WAITING_MAX } from '../clientLimits';
 import type { RequestOptions } from '../contract';
 import type { NodePair } from '../../shared/contract';
 import { finalError } from '../nodes/Deadline';
@@ -17,6 +11,28 @@ import { WaitingCalls, type TimeLimit, type WaitingCall } from '../WaitingCalls'
 import { ENDED } from '../waits';
 import { GetSender, ownLane, type Lane } from './GetSender';
 import { NO_RESULTS, pairIn, requestForKey, type AsOf, type KeyResults } from './pairRequests';
+
+/**
+ * Requests for gets that are in flight at once, at a node that lets gets share a request. Further gets wait,
+ * and share the next. With four, that wait is a small part of a round trip, and one slow answer holds up no
+ * other get.
+ */
+export const CLIENT_GET_REQUESTS_MAX = 4;
+
+/**
+ * Characters of the keys in one batch of gets; at least one key is sent. Without control characters they stay
+ * below the 64 KiB that nodes allow for a line.
+ */
+const CLIENT_GET_KEYS_LENGTH_MAX = 16 * 1024;
+
+/**
+ * After a batch of gets has failed, this many gets are sent alone. The number doubles with each failure in a
+ * row. So a failover costs few extra requests, and so does a proxy that refuses every batch.
+ */
+const CLIENT_GETS_ALONE_MIN = 16;
+
+/** The most gets that are sent alone before a batch is tried again, however many batches have failed. */
+const CLIENT_GETS_ALONE_MAX = 65_536;
 
 /** A call of `get`, until it has its result or a request of its own. */
 interface Get extends WaitingCall {

@@ -13,7 +13,7 @@ import { isEntry } from '../answers/answerShapes';
 import type { TrimmedReads } from '../calls/TrimmedReads';
 import { ForbiddenKeyError, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
-import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from '../clientLimits';
+import { CLIENT_ANSWER_LENGTH_MAX } from '../clientLimits';
 import type { LogEntry } from '../../shared/contract';
 import { AnswerTimes } from '../nodes/AnswerTimes';
 import type { Deadline } from '../nodes/Deadline';
@@ -21,6 +21,12 @@ import { KEEP_ALIVE, type NodeRequests } from '../nodes/NodeRequests';
 import { HttpRequest } from '../transports/HttpRequest';
 import { NOTHING } from '../waits';
 import type { KeyFilter } from './KeyFilter';
+
+/**
+ * The longest silence of a healthy stream, ms. It counts if a response lacks the header Mokka-Keep-Alive,
+ * as behind a proxy that drops or hides it.
+ */
+const CLIENT_KEEP_ALIVE_MS_MAX = 15_000;
 
 /** Where following begins. */
 interface Position {

@@ -1,8 +1,16 @@
-import { CLIENT_CONTENDED_KEYS_MAX, CLIENT_CONTENDED_MS } from '../clientLimits';
 import type { LogEntry } from '../../shared/contract';
 import { inBackground } from '../waits';
 import { KeyTurns } from './KeyTurns';
 import type { Condition } from './Read';
+
+/**
+ * The keys on which one client's transactions take turns. Few keys can be busy at once. On further keys,
+ * transactions retry after a pause.
+ */
+export const CLIENT_CONTENDED_KEYS_MAX = 1_024;
+
+/** A contended key is forgotten, with its last value, when it was not read for one to two such times, ms. */
+export const CLIENT_CONTENDED_MS = 5_000;
 
 /**
  * The keys on which the transactions of one client take turns. A key is contended from a conflict of a

@@ -1,15 +1,35 @@
-import {
-  CLIENT_GAP_ROUND_TRIPS,
-  CLIENT_ROUND_TRIP_MS_MAX,
-  CLIENT_SHARED_KEY_MS,
-  CLIENT_TURN_ROUND_TRIPS,
-  CLIENT_TURN_WAITERS_MAX,
-  CLIENT_TURNS_BEFORE_GAP,
-  CLIENT_TURNS_CLOSED_FACTOR,
-  CLIENT_TURNS_CLOSED_MS_MAX,
-  CLIENT_WASTED_ROUND_TRIPS_MAX,
-} from '../clientLimits';
+import { CLIENT_TURN_ROUND_TRIPS, CLIENT_WASTED_ROUND_TRIPS_MAX } from '../clientLimits';
 import type { PairRead } from './Read';
+
+/**
+ * The attempts that wait for a turn on one key, not counting retries. In a longer queue, many waits would
+ * time out together. Further attempts read at once, and those that write then queue as retries.
+ */
+export const CLIENT_TURN_WAITERS_MAX = 64;
+
+/** A longer read has probably waited for an election, and must not make turns and gaps as long, ms. */
+const CLIENT_ROUND_TRIP_MS_MAX = 250;
+
+/** They stop for the time of this many longest turns. So useless turns take about 1 % of the time. */
+const CLIENT_TURNS_CLOSED_FACTOR = 300;
+
+/** The longest stop of a key's turns, ms. The program may use the key in another way by then. */
+const CLIENT_TURNS_CLOSED_MS_MAX = 30_000;
+
+/**
+ * After this many turns without a read, a client leaves the key alone for CLIENT_GAP_ROUND_TRIPS. Other
+ * clients can commit only then: at any other time, a commit comes between their read and their own.
+ */
+export const CLIENT_TURNS_BEFORE_GAP = 16;
+
+/** A longer gap lets other clients in sooner, but gives up more of the time that the turns have saved. */
+const CLIENT_GAP_ROUND_TRIPS = 5;
+
+/**
+ * For this time after another client's write of a key, each turn reads it, ms. With gaps alone, that client
+ * would wait about five times as long.
+ */
+const CLIENT_SHARED_KEY_MS = 5_000;
 
 /** An attempt that wants a turn. */
 export interface Waiter {

@@ -1,8 +1,13 @@
 import type { AsyncLocalStorage } from 'node:async_hooks';
 import type { OwnWrites } from '../calls/OwnWrites';
-import { CLIENT_OWN_CONFLICTS } from '../clientLimits';
 import { runtime } from '../transports/Transport';
 import { NOTHING } from '../waits';
+
+/**
+ * After this many conflicts in a row with writes that a client began during a transaction's function, the
+ * client finds out whether the function itself makes them. One such conflict is often chance.
+ */
+export const CLIENT_OWN_CONFLICTS = 2;
 
 const ADVICE = 'pass tx on, and write through it';
 

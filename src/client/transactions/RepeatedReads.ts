@@ -1,12 +1,28 @@
-import {
-  CLIENT_LOOP_BLOCK_MS,
-  CLIENT_LOOP_MS_MAX,
-  CLIENT_LOOP_PAUSE_SHARE,
-  CLIENT_LOOP_READS,
-  CLIENT_LOOP_READS_MAX,
-  CLIENT_LOOP_SHARE_OF_DEADLINE,
-} from '../clientLimits';
 import { inBackground, NOTHING, wait } from '../waits';
+
+/** A transaction's function may be in a loop after this many reads. Without repeats it cannot make more. */
+export const CLIENT_LOOP_READS = 256;
+
+/**
+ * The loop of a transaction's function seems endless after this time, ms. A loop over the items of an order
+ * ends sooner.
+ */
+export const CLIENT_LOOP_MS_MAX = 1000;
+
+/** CLIENT_LOOP_MS_MAX is cut to this share of the remaining deadline, so that another attempt fits. */
+const CLIENT_LOOP_SHARE_OF_DEADLINE = 1 / 8;
+
+/**
+ * The loop of a transaction's function also seems endless after this many reads. A recursion that branches
+ * would otherwise fill the memory.
+ */
+export const CLIENT_LOOP_READS_MAX = 65_536;
+
+/** Each read of a loop that was stopped rejects after this share of the time since that stop. */
+const CLIENT_LOOP_PAUSE_SHARE = 0.001;
+
+/** A transaction's function that repeats its reads gives way to the event loop after this time, ms. */
+const CLIENT_LOOP_BLOCK_MS = 10;
 
 /** The attempt whose reads are watched. */
 interface WatchedAttempt {

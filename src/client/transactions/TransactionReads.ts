@@ -4,7 +4,6 @@ import { keyPathOf, wholeNumberIn } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { TrimmedReads } from '../calls/TrimmedReads';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
-import { CLIENT_DISCARD_SHARE_OF_DEADLINE } from '../clientLimits';
 import type { LogEntry } from '../../shared/contract';
 import type { GetQueue } from '../pairs/GetQueue';
 import type { TimeLimit } from '../WaitingCalls';
@@ -13,6 +12,12 @@ import type { ContendedKeys } from './ContendedKeys';
 import { pairRead, type Conditions, type PairRead, type Read } from './Read';
 import type { ReadPlan } from './ReadPlan';
 import { Turn } from './Turn';
+
+/**
+ * A run is discarded for a turn only within this first fraction of the deadline. The rest must cover a run
+ * that is as long, the wait and the commit.
+ */
+const CLIENT_DISCARD_SHARE_OF_DEADLINE = 1 / 3;
 
 /** The last log of a key; null if it has none. A TrimmedError: the key has no log after the floor. */
 export type Latest = LogEntry | TrimmedError | null;

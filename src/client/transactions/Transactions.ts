@@ -3,10 +3,7 @@ import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { ConditionFailedError, RequestError, TransactionRefusedError } from '../../shared/requestErrors';
 import {
-  CLIENT_CONFLICT_PAUSE_MS_MAX,
-  CLIENT_CONFLICT_PAUSE_ATTEMPTS,
   CLIENT_LAST_SHARE_OF_DEADLINE,
-  CLIENT_LOOP_END_MS,
   CLIENT_READ_CONFLICTS,
   CLIENT_RETRY_SLOT_MS_MAX,
 } from '../clientLimits';
@@ -22,6 +19,25 @@ import { RetryQueues } from './RetryQueues';
 import { TransactionReads, type Reader } from './TransactionReads';
 import { TransactionAttempt, type Ending } from './TransactionAttempt';
 import { txOf } from './txOf';
+
+/**
+ * The pause after a transaction's conflict is random. Its maximum is this many times the duration of the
+ * attempt, so it grows with the load. It does not grow with each conflict, or the transactions that have had
+ * the most conflicts would wait longest.
+ */
+const CLIENT_CONFLICT_PAUSE_ATTEMPTS = 16;
+
+/**
+ * The longest pause after a transaction's conflict, ms. An attempt that has waited for an election must not
+ * pause many times as long.
+ */
+export const CLIENT_CONFLICT_PAUSE_MS_MAX = 1_000;
+
+/**
+ * A transaction's function gets this time, ms, for its `catch` and `finally` after its reads were rejected.
+ * Then the next attempt begins anyway, since the function may loop on.
+ */
+const CLIENT_LOOP_END_MS = 100;
 
 type Work<Result, Tx = Transaction> = (tx: Tx) => Result | PromiseLike<Result>;
 

@@ -1,8 +1,11 @@
-import { CLIENT_TURN_ROUND_TRIPS, CLIENT_TURN_SHARE_OF_DEADLINE } from '../clientLimits';
+import { CLIENT_TURN_ROUND_TRIPS } from '../clientLimits';
 import type { LogEntry } from '../../shared/contract';
 import { NOTHING, onTimeout } from '../waits';
 import type { KeyTurns, Waiter } from './KeyTurns';
 import { pairAfter, type PairRead } from './Read';
+
+/** An attempt waits for its turn for at most this fraction of its time. The rest is for its own work. */
+const CLIENT_TURN_SHARE_OF_DEADLINE = 0.1;
 
 /** The transaction that takes a turn. Its times are monotonic ms. */
 export interface TurnTaker {

@@ -1,6 +1,6 @@
 import type { Agent, AgentOptions, ClientRequest, IncomingMessage } from 'node:http';
 import type { AnswerHead } from '../answers/answers';
-import { CLIENT_IDLE_CONNECTIONS_MAX, CLIENT_READ_AHEAD_LENGTH } from '../clientLimits';
+import { CLIENT_READ_AHEAD_LENGTH } from '../clientLimits';
 import { NOTHING } from '../waits';
 import { sharedLookup } from './sharedLookup';
 import { SharedRequests } from './SharedRequests';
@@ -13,6 +13,12 @@ import {
   type Transport,
 } from './Transport';
 import { ENTRIES_TYPE } from '../../shared/contract';
+
+/**
+ * Idle connections of a process to one node: as many as the node keeps. With Node.js's default of 256, a
+ * thousand clients would keep reconnecting.
+ */
+const CLIENT_IDLE_CONNECTIONS_MAX = 1100;
 
 /** `node:http` or `node:https`. */
 type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'globalAgent' | 'request'>;

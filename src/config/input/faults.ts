@@ -1,7 +1,12 @@
 import { z } from 'zod';
 import { StartError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
-import { CONFIG_FAULTS_SHOWN_MAX } from '../../limits';
+
+/**
+ * Faults of the configuration that the error of a failed start lists. The message is one line, and nobody
+ * corrects more at once.
+ */
+const CONFIG_FAULTS_SHOWN_MAX = 20;
 
 const QUOTED_LENGTH_MAX = 64;
 

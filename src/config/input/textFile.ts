@@ -1,11 +1,19 @@
 import { isUtf8 } from 'node:buffer';
 import { type Stats, closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { toError } from '../../shared/errors';
-import { CONFIG_FILE_BYTES_MAX, PIPE_POLL_MS, PIPE_WAIT_MS_MAX } from '../../limits';
+import { CONFIG_FILE_BYTES_MAX } from '../../limits/config';
 import { closedFolderOf } from '../../system/closedFolder';
 import { jsonStringEnd } from '../../text/jsonStringEnd';
 
 /** Reads the text and JSON files that people write, with errors that name the line. */
+
+/**
+ * The wait for a pipe given as --token-file or --ca, ms. Its writer may ask a person for a passphrase first.
+ */
+export const PIPE_WAIT_MS_MAX = 60_000;
+
+/** The pause, in ms, between two reads of a pipe given as --token-file or --ca. Nobody notices it. */
+const PIPE_POLL_MS = 10;
 
 /** As in an editor, LF, CRLF and CR each end a line. */
 const LINE_END = /\r\n?|\n/;

@@ -1,12 +1,17 @@
 import { timingSafeEqual } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { AUTHORIZATION_KEPT_LENGTH_MAX } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { Connection, Incoming } from '../answers/messages';
 import { StatusError } from '../answers/problemAnswer';
 import { describePrefixes } from './ConfinedKeys';
 import { allows, type Grant, type Scope } from './tokenFile';
 import type { Tokens } from './Tokens';
+
+/**
+ * An Authorization header of up to this many characters is remembered for the connection's next request. The
+ * tokens of this package fit, and many others.
+ */
+const AUTHORIZATION_KEPT_LENGTH_MAX = 256;
 
 const BEARER = /^bearer +([\w.~+/-]+=*) *$/i;
 const CHALLENGE = 'Bearer realm="mokka-cluster"';

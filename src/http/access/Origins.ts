@@ -1,7 +1,9 @@
 import { isLoopback, parseHost } from '../../config/members/Member';
 import type { Incoming, Outgoing } from '../answers/messages';
 import { StatusError } from '../answers/problemAnswer';
-import { CORS_MAX_AGE_S } from '../../limits/http';
+
+/** How long, in seconds, a browser may remember the methods and headers that other origins may use. */
+const CORS_MAX_AGE_S = 600;
 
 const SHOWN_HEADERS =
   'ETag, Location, Mokka-As-Of, Mokka-Keep-Alive, Mokka-Keep-Open, Mokka-Read-Keys, Mokka-Role, Mokka-Since, Preference-Applied, Retry-After';

@@ -9,7 +9,7 @@ import { requireOwnersAlone } from '../../config/members/keyFile';
 import { parseJson, readTextFile, type Refuse } from '../../config/input/textFile';
 import { StartError, toError } from '../../shared/errors';
 import { escapeControls } from '../../text/escapeControls';
-import { KEY_BYTES_MAX } from '../../limits';
+import { KEY_BYTES_MAX } from '../../shared/limits';
 import { TOKEN_PREFIXES_BYTES_MAX, TOKENS_MAX } from '../../limits/http';
 
 /** The scopes of tokens: to read, to append, or to do everything. */

@@ -2,10 +2,16 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { PushMarks } from '../../api';
 import { toError } from '../../shared/errors';
 import { type RequestError } from '../../shared/requestErrors';
-import { HTTP_BYTES_OWN, HTTP_LINGER_MS } from '../../limits/http';
+import { HTTP_BYTES_OWN } from '../../limits/http';
 import { problemAnswer, type HttpAnswer } from './problemAnswer';
 import type { Release, MemoryBudget } from './MemoryBudget';
 import type { Incoming, Outgoing } from './messages';
+
+/**
+ * After a refusal in the middle of a body, the connection is closed after this time, ms. Closed at once, it
+ * would be reset, and the client might lose the answer.
+ */
+const HTTP_LINGER_MS = 2000;
 
 /** The status of a success without a body. Its response has no Content-Length. */
 const NO_CONTENT = 204;

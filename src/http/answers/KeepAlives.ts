@@ -1,13 +1,31 @@
 import type { ServedNode, StoredLogs } from '../../api';
 import { RequestError } from '../../shared/requestErrors';
-import {
-  FOLLOW_COMMENT_MS,
-  KEEP_ALIVE_MS_MIN,
-  KEEP_ALIVE_MS_PER_READER,
-  UNCONFIRMED_TICKS_MAX,
-  UNCONFIRMED_TICKS_MIN,
-} from '../../limits/http';
+import { FOLLOW_COMMENT_MS } from '../../limits/http';
 import type { HttpExchange } from './HttpExchange';
+
+/**
+ * The shortest interval, in ms, of the fast keep-alives that a live reader can request. It is one tick of
+ * their timer.
+ */
+export const KEEP_ALIVE_MS_MIN = 250;
+
+/**
+ * A new reader's interval of fast keep-alives is this many ms for each reader that gets them. So 10,000
+ * readers cost about 4,000 writes a second.
+ */
+const KEEP_ALIVE_MS_PER_READER = 1;
+
+/**
+ * Streams with fast keep-alives are ended when no quorum has confirmed the node's log for this many ticks of
+ * KEEP_ALIVE_MS_MIN, if the node also reports a problem. Most elections take less time.
+ */
+export const UNCONFIRMED_TICKS_MIN = 2;
+
+/**
+ * Ticks without a quorum's confirmation after which streams with fast keep-alives are ended, if the node
+ * reports no problem. The cluster may only be slow, so this allows four syncs of 500 ms.
+ */
+export const UNCONFIRMED_TICKS_MAX = 8;
 
 /** The keep-alives of one stream or long poll. */
 export interface KeepAlive {

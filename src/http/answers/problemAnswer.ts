@@ -8,8 +8,15 @@ import {
   type Outcome,
   type RequestErrorCode,
 } from '../../shared/requestErrors';
-import { HTTP_DETAIL_LENGTH_MAX, RETRY_AFTER_S } from '../../limits/http';
 import type { JsonText } from './JsonText';
+
+/**
+ * Characters of an error's message. It may quote the request, and the longest advice has a quarter of this.
+ */
+export const HTTP_DETAIL_LENGTH_MAX = 4096;
+
+/** How long, in seconds, a client should wait before it tries a refused request again. */
+const RETRY_AFTER_S = 1;
 
 /** For each code: its status, what happened, and what to do. */
 const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>> = {

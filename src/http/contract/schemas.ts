@@ -1,9 +1,17 @@
 import { z } from 'zod';
 import { conversionAdvice } from '../../shared/conversionAdvice';
 import { IDENTITY } from '../../shared/contract';
-import { PAGE_LOGS_DEFAULT, PAGE_WAIT_S_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
+import {
+  PAGE_LOGS_DEFAULT,
+  PAGE_WAIT_S_MAX,
+  TTL_MS_MAX,
+  TTL_MS_MIN,
+  KEY_BYTES_MAX,
+  PAGE_LOGS_MAX,
+} from '../../shared/limits';
 import { memberAddressSchema } from '../../config/members/memberAddress';
-import { KEY_BYTES_MAX, PAGE_LOGS_MAX, VALUE_BYTES_MAX, MEMBER_NUMBER_MAX } from '../../limits';
+import { VALUE_BYTES_MAX } from '../../limits/log';
+import { MEMBER_NUMBER_MAX } from '../../limits/config';
 
 /**
  * The schemas of requests and answers. Requests are checked with them, and the OpenAPI document contains all

@@ -2,12 +2,21 @@ import type { StoredLogs } from '../../api';
 import { Deque } from '../../collections/Deque';
 import { toLogEntry, type LogEntry } from '../../entry/Entry';
 import { TrimmedError } from '../../shared/requestErrors';
-import { PAGE_LOGS_MAX } from '../../limits';
-import { HELD_PART_BYTES, HELD_TEXT_LENGTH_MAX } from '../../limits/earlyAnswers';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { HTTP_BYTES_OWN } from '../../limits/http';
 import type { MemoryBudget } from '../answers/MemoryBudget';
 import { storedAt, type LineAnswer, type StoredAnswer } from './lineAnswers';
 import { LineWindow } from './LineWindow';
+import { MiB } from '../../limits/bytes';
+
+/**
+ * Characters of an NDJSON response that are buffered as text until the request's body ends: enough for 10,000
+ * short lines. For further lines only the indexes are buffered.
+ */
+export const HELD_TEXT_LENGTH_MAX = 4 * MiB;
+
+/** The memory overhead, in bytes, of each buffered text or range of indexes of an NDJSON response. */
+export const HELD_PART_BYTES = 64;
 
 /** Lines that were stored as consecutive logs. */
 interface Range {

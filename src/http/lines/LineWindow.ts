@@ -1,5 +1,9 @@
-import { HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_STEP_BYTES } from '../../limits/http';
+import { HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
+import { KiB } from '../../limits/bytes';
+
+/** A request reserves memory for its unanswered lines in blocks of this many bytes. */
+export const NDJSON_WINDOW_STEP_BYTES = 128 * KiB;
 
 /**
  * Counts the bytes of one request's lines whose answers are not sent yet. HTTP_BYTES_OWN of them need no

@@ -1,11 +1,18 @@
 import type { Readable } from 'node:stream';
-import {
-  ARRIVAL_POLL_MS,
-  ARRIVAL_RATE_POLLS,
-  GO_DISCARD_BYTES,
-  SLOW_BYTES_PER_MS,
-} from '../../limits/earlyAnswers';
+import { ARRIVAL_POLL_MS, GO_DISCARD_BYTES } from '../../limits/earlyAnswers';
 import { mayLoseBytes, type Arrival, type Sender } from './earlyAnswers';
+
+/**
+ * A sender below this rate is slow, bytes per ms: 2 Mbit/s. Nodes, and the links from proxies to them, are
+ * faster.
+ */
+const SLOW_BYTES_PER_MS = 250;
+
+/**
+ * The arrival rate of a request's body is averaged over this many times ARRIVAL_POLL_MS. A link of 128 kbit/s
+ * delivers five packets in that time.
+ */
+const ARRIVAL_RATE_POLLS = 10;
 
 const LINE_FEED = 0x0a;
 

@@ -5,12 +5,7 @@ import { TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import { Deque } from '../../collections/Deque';
 import { RequestError } from '../../shared/requestErrors';
 import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
-import {
-  HTTP_BYTES_OWN,
-  HTTP_IDLE_MS,
-  HTTP_TRANSACTION_BYTES_MAX,
-  NDJSON_LINE_BYTES_OWN,
-} from '../../limits/http';
+import { HTTP_BYTES_OWN, HTTP_IDLE_MS, HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';
@@ -34,6 +29,9 @@ import {
 import { LinesBody } from './LinesBody';
 import { LineWindow } from './LineWindow';
 import { UnreadAnswers } from './UnreadAnswers';
+
+/** The memory overhead of an NDJSON line, bytes: the node's state for it, and its answer. */
+export const NDJSON_LINE_BYTES_OWN = 384;
 
 /** The settings that all lines of a request share. */
 export interface LinesRequest extends Preferences {

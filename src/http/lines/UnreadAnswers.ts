@@ -1,7 +1,10 @@
-import { HTTP_UNREAD_STEP_BYTES } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 import type { Outgoing } from '../answers/messages';
 import { writeLines } from './writeLines';
+import { MiB } from '../../limits/bytes';
+
+/** A request reserves memory for its unread answers in blocks of this many bytes. */
+export const HTTP_UNREAD_STEP_BYTES = MiB;
 
 /**
  * The answers of one request that its client has not read yet. Some clients send everything before they read.

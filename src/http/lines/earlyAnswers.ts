@@ -16,15 +16,50 @@
  * setting of the proxy.
  */
 import type { IncomingMessage } from 'node:http';
-import {
-  EARLY_AFTER_BATCH_MS,
-  EARLY_AFTER_MS,
-  EARLY_AFTER_PAUSE_MS,
-  EARLY_AFTER_SLOW_MS,
-  GO_DISCARD_BYTES,
-} from '../../limits/earlyAnswers';
+import { GO_DISCARD_BYTES } from '../../limits/earlyAnswers';
 import { expectsContinue } from '../answers/HttpExchange';
 import type { Preferences } from '../requests/pushHeaders';
+
+/**
+ * Without a known proxy, the response to an NDJSON request waits at most this many ms for the end of the
+ * body. That is less than the timeouts of senders.
+ */
+const EARLY_AFTER_MS = 1000;
+
+/**
+ * Behind a proxy, a sender that pauses this many ms at the end of an NDJSON line is assumed to be waiting for
+ * the response.
+ */
+export const EARLY_AFTER_PAUSE_MS = {
+  /**
+   * The sender's pause that starts the response behind nginx, once a line has arrived. It is longer than a
+   * retransmission of TCP.
+   */
+  short: 500,
+  /**
+   * The sender's pause that starts the response behind a proxy written in Go, or behind nginx before the
+   * first line. It is longer than the client's probe, so that the client keeps no request open through these
+   * proxies.
+   */
+  long: 2000,
+  /**
+   * The sender's pause that starts the response for curl behind nginx. curl mostly waits for its own input,
+   * which may then come at full speed.
+   */
+  curl: 10_000,
+} as const;
+
+/**
+ * Behind nginx or with `answers=late`, the response begins once the sender has been slow for this long, ms.
+ * Otherwise the sender's own timeout would end the request.
+ */
+const EARLY_AFTER_SLOW_MS = 10_000;
+
+/**
+ * The response to a batch of the client begins early if the upload would take longer than this, ms. The
+ * client's timeout is 20 s.
+ */
+const EARLY_AFTER_BATCH_MS = 15_000;
 
 /** The sender of a request, as far as its headers show. */
 export interface Sender extends Pick<Preferences, 'answers' | 'ordered'> {

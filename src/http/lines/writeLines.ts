@@ -1,6 +1,12 @@
 import { Socket } from 'node:net';
-import { HTTP_DIRECT_CHUNK_LENGTH_MAX } from '../../limits/http';
 import type { Outgoing } from '../answers/messages';
+import { KiB } from '../../limits/bytes';
+
+/**
+ * An NDJSON response's chunks of up to this many characters go straight to the socket. Even in UTF-8 they
+ * cannot fill its buffer of 16 KiB.
+ */
+const HTTP_DIRECT_CHUNK_LENGTH_MAX = 4 * KiB;
 
 /** Writes a piece of an answer that is sent little by little. */
 export function writeLines(outgoing: Outgoing, text: string, isFirst: boolean): void {

@@ -2,14 +2,9 @@ import type { KeyOptions, StoredPages } from '../../api';
 import { RecentValues } from '../../collections/RecentValues';
 import { entryTransaction, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../shared/requestErrors';
-import {
-  FOLLOW_COMMENT_MS,
-  FOLLOW_CHECKS_WITHOUT_LEADER_MAX,
-  FOLLOW_POSITION_MS,
-  FOLLOW_SKIPPED_MAX,
-} from '../../limits/http';
+import { FOLLOW_COMMENT_MS } from '../../limits/http';
 import { waitAtMost } from '../../system/waitAtMost';
-import { FOLLOW_SHARED_BYTES_MAX, FOLLOW_SHARED_PAGES_MAX } from '../../limits';
+import { FOLLOW_SHARED_BYTES_MAX, FOLLOW_SHARED_PAGES_MAX } from '../../limits/reads';
 import type { Release } from '../answers/MemoryBudget';
 import { STREAMED, NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
@@ -18,6 +13,26 @@ import { refuseReader, type KeepAlive } from '../answers/KeepAlives';
 import { problemOf, type Problem } from '../answers/problemAnswer';
 import type { RouteContext } from '../contract/Route';
 import { checkSeen } from '../requests/position';
+
+/**
+ * The headers of the answer to a resuming reader wait until a leader confirms that the reader's last log
+ * exists, but at most this many ms.
+ */
+export const FOLLOW_POSITION_MS = 1000;
+
+/**
+ * A stream with a filter sends the index at which to continue when it has skipped this many logs, and
+ * otherwise instead of its keep-alives. So a reader that continues elsewhere repeats a few ms of scanning,
+ * and thousands of idle readers cost few writes.
+ */
+export const FOLLOW_SKIPPED_MAX = 10_000;
+
+/**
+ * A live reader's stream is ended after this many checks in a row at which the node knows no leader. There is
+ * a check every FOLLOW_COMMENT_MS. An election takes a fraction of that time, and another node may have newer
+ * logs.
+ */
+const FOLLOW_CHECKS_WITHOUT_LEADER_MAX = 2;
 
 /** The text of a page in one format. Its bytes are made when the first reader has memory for them. */
 interface PageText {

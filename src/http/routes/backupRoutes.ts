@@ -11,7 +11,11 @@ import { readExtent } from '../../entry/EntryExtent';
 import { encodeEntries } from '../../entry/entryFrames';
 import { collectReceipts } from '../../entry/Receipts';
 import { badArgument, RequestError, TrimmedError } from '../../shared/requestErrors';
-import { BACKUP_MEMORY_BYTES_MAX, BACKUP_EXTENT_BYTES, BACKUP_RESPONSE_BYTES_MAX } from '../../limits';
+import {
+  BACKUP_MEMORY_BYTES_MAX,
+  BACKUP_EXTENT_BYTES,
+  BACKUP_RESPONSE_BYTES_MAX,
+} from '../../limits/backups';
 import { jsonAnswer, JSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { MemoryBudget } from '../answers/MemoryBudget';
 import { backupHeadJson, backupHeadSchema, type BackupHeadJson } from '../contract/backupHeadJson';

@@ -1,5 +1,10 @@
-import { HTTP_KEEP_OPEN_MS } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
+
+/**
+ * How long, in ms, a client may keep an NDJSON request open for later appends: less than proxies allow a
+ * request.
+ */
+export const HTTP_KEEP_OPEN_MS = 10_000;
 
 /**
  * The header Mokka-Keep-Open says for how long a client may keep an NDJSON request open for further batches.

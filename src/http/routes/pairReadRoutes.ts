@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import type { NodePairs, PairPage } from '../../api';
-import { PAGE_LOGS_DEFAULT, TRANSACTION_CONDITIONS_MAX } from '../../shared/limits';
+import { PAGE_LOGS_DEFAULT, TRANSACTION_CONDITIONS_MAX, PAGE_LOGS_MAX } from '../../shared/limits';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { PAGE_LOGS_MAX } from '../../limits';
 import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE, NDJSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MemberStatus, NodeInfo } from '../../api';
-import { PROBE_MS_MAX, READY_BEHIND_ENTRIES } from '../../limits/http';
+import { READY_BEHIND_ENTRIES } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import { isConfirmed } from '../answers/KeepAlives';
@@ -8,6 +8,11 @@ import type { RouteContext, Route } from '../contract/Route';
 import { livenessSchema, noQuerySchema, readinessSchema, readyQuerySchema } from '../contract/schemas';
 import { checked } from '../requests/requestBody';
 import { roleHeader } from './roleHeader';
+
+/**
+ * How long, in ms, a request to `/livez` or `/readyz` waits for the node. A supervisor should wait longer.
+ */
+export const PROBE_MS_MAX = 1500;
 
 /**
  * `GET /livez`: the process answers, can read its store, and its disk does not hang. A lost quorum is no

@@ -1,4 +1,4 @@
-import { FULL_LEADER_HANDOVER_MS, HANDOVER_MS_MAX } from '../../limits';
+import { FULL_LEADER_HANDOVER_MS } from '../../limits/election';
 import type { Clock } from '../context';
 import type { Election } from '../election/Election';
 import type { ElectionLogger, ElectionTiming } from '../election/ElectionNode';
@@ -7,6 +7,12 @@ import { WRITES_IN_A_ROW, type WriteTimes } from '../election/WriteTimes';
 import type { LogApi } from '../pushes/LogApi';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { LinkState, MemberNumbers } from '../status/NodeView';
+
+/**
+ * How long, in ms, a leader may take to hand over during a clean stop. If the election timeout is shorter,
+ * that is the limit.
+ */
+export const HANDOVER_MS_MAX = 1000;
 
 /**
  * The election timeouts that a chosen successor gets to become a candidate, in addition to the time for its

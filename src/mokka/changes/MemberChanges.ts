@@ -1,5 +1,5 @@
 import type { MemberChange } from '../../api';
-import { MEMBER_CHANGES_WAITING_MAX } from '../../limits';
+import { MEMBER_CHANGES_WAITING_MAX } from '../../limits/election';
 import type { MemberRegister } from '../../storage/MemberRegister';
 import type { ChangeRefusal } from '../messages/LogMessage';
 import type { Members, NextMembers, SavedRegisters } from '../members/Members';

@@ -9,12 +9,8 @@ import type {
 } from '../../api';
 import { WaitList } from '../../collections/WaitList';
 import { RequestError } from '../../shared/requestErrors';
-import {
-  LAGS_DEADLINE_MS,
-  MEMBER_ANSWERS_MAX,
-  MEMBER_CHANGES_WAITING_MAX,
-  READ_CONFIRM_RETRY_MS,
-} from '../../limits';
+import { LAGS_DEADLINE_MS, READ_CONFIRM_RETRY_MS } from '../../limits/reads';
+import { MEMBER_CHANGES_WAITING_MAX } from '../../limits/election';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
 import type { NodeContext } from '../context';
 import type { Members } from '../members/Members';
@@ -24,6 +20,12 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { NodeReads } from '../requests/NodeReads';
 import type { JoinedMembers } from './JoinedMembers';
 import type { MemberChanges } from './MemberChanges';
+
+/**
+ * Requests for changes of members whose responses a leader remembers: more than can wait on all nodes
+ * together.
+ */
+const MEMBER_ANSWERS_MAX = 256;
 
 interface WaitingRequest {
   readonly id: number;

@@ -2,7 +2,7 @@
  * The rules for changes of members: `planChange` records a request, and `nextChange` promotes and removes
  * members.
  */
-import { LEARNER_BEHIND_MAX, MEMBERS_MAX } from '../../limits';
+import { MEMBERS_MAX } from '../../limits/config';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
 import { keyOf, isLoopback, parseAddress, endpointOf } from '../../config/members/Member';
 import type { MemberChange } from '../../api';
@@ -10,6 +10,9 @@ import { isDemoKey } from '../../config/members/demoCluster';
 import { shareAKey } from '../../config/members/keyPair';
 import { votes, quorumOf } from '../members/Members';
 import type { ChangeRefusal } from '../messages/LogMessage';
+
+/** A learner that lacks at most this many entries becomes a voter. A leader sends them within a few ms. */
+const LEARNER_BEHIND_MAX = 1000;
 
 /** The members as their leader sees them. */
 export interface MembersView {

@@ -1,16 +1,17 @@
 import { ProtocolError } from '../../shared/errors';
-import {
-  FORM_LISTEN_HEARTBEATS,
-  FORM_LISTEN_MS,
-  TERMS_AHEAD_MAX,
-  STRANGER_CALL_MS,
-} from '../../limits/election';
+import { FORM_LISTEN_HEARTBEATS, FORM_LISTEN_MS, TERMS_AHEAD_MAX } from '../../limits/election';
 import type { LogStore } from '../../storage/LogStore';
 import { PacketType, type PacketOf } from '../messages/ElectionPacket';
 import type { Clock } from '../context';
 import type { Ballot } from './Ballot';
 import type { ElectionNode, ElectionParts } from './ElectionNode';
 import type { ElectionTimer } from './ElectionTimer';
+
+/**
+ * How long, in ms, a node remembers that an unknown node with the same founding members has connected. A
+ * member retries three times a second, and may restart in between.
+ */
+export const STRANGER_CALL_MS = 10_000;
 
 /**
  * How a node without data joins its cluster: it sends a hello to all members, and their answers decide

@@ -1,10 +1,14 @@
 import { SLOW_WRITE_MS_MAX } from '../../limits/disk';
-import { IDLE_AFTER_MS } from '../../limits/election';
 import { PacketType, type PacketOf } from '../messages/ElectionPacket';
 import type { InTermMessage } from '../messages/LogMessage';
 import type { ElectionParts } from './ElectionNode';
 import { LeaderContact } from './LeaderContact';
 import { WRITES_IN_A_ROW } from './WriteTimes';
+
+/**
+ * A leader is idle when its log has not grown for this time, ms. Its followers have saved everything by then.
+ */
+export const IDLE_AFTER_MS = 1000;
 
 /** A leader steps down when it has not heard a quorum for this many election timeouts. */
 const QUORUM_TIMEOUTS = 2;

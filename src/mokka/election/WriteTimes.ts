@@ -1,4 +1,15 @@
-import { SLOW_WRITE_MS_MAX, WRITE_TIME_REMEMBERED_MS, WRITE_TIMES_REMEMBERED } from '../../limits/disk';
+import { SLOW_WRITE_MS_MAX } from '../../limits/disk';
+
+/**
+ * The number of its latest disk writes whose duration a node remembers. So a single slow write soon stops
+ * counting.
+ */
+export const WRITE_TIMES_REMEMBERED = 8;
+
+/**
+ * How long, in ms, a node remembers the duration of a disk write. So a single slow write soon stops counting.
+ */
+export const WRITE_TIME_REMEMBERED_MS = 60_000;
 
 /**
  * The number of consecutive syncs that can delay a node's next packet. Replacing the store's marker file

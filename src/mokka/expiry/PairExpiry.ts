@@ -1,6 +1,6 @@
 import type { RenewalResult } from '../../api';
 import { keyTextOf } from '../../entry/payload';
-import { EXPIRIES_A_MS, EXPIRY_WAIT_MS, FLUSH_EXPIRIES_MAX } from '../../limits/expiry';
+import { FLUSH_EXPIRIES_MAX } from '../../limits/log';
 import type { Clock, LogLimits } from '../context';
 import type { RenewedPair } from '../messages/LogMessage';
 import type { CommittedPairs } from '../pairs/CommittedPairs';
@@ -8,6 +8,18 @@ import type { LeaderPairs } from '../pairs/LeaderPairs';
 import { isRenewable, type PairTtl } from '../pairs/PairIndex';
 import { QuorumTime } from './QuorumTime';
 import { Timers } from './Timers';
+
+/**
+ * Expiries that a leader appends in a ms, and one more for each put with a TTL. More would delay the logs of
+ * users.
+ */
+const EXPIRIES_A_MS = 8;
+
+/**
+ * For this time after a flush, ms, a tick appends no expiries. They wait for the next log of a user, and
+ * share its sync.
+ */
+const EXPIRY_WAIT_MS = 5;
 
 /** The clocks by which pairs expire. */
 export interface ExpiryClocks {

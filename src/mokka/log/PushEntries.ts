@@ -1,5 +1,4 @@
 import { invariant } from '../../shared/errors';
-import { RECEIPTS_SENT_MAX } from '../../limits/log';
 import { entryHasPayload, type Entry } from '../../entry/Entry';
 import type { PushId } from '../../entry/payload';
 import type { LogPoint, PushedEntry } from '../../entry/LogPoint';
@@ -7,6 +6,9 @@ import type { Receipts } from '../../entry/Receipts';
 import type { LogStore } from '../../storage/LogStore';
 import type { PushedTransaction } from '../messages/LogMessage';
 import type { RememberedPushes } from './RememberedPushes';
+
+/** Receipts of trimmed entries in one message, 66 bytes each. All remembered receipts are 32 messages. */
+const RECEIPTS_SENT_MAX = 4096;
 
 /** A push on its way into the log. */
 export interface StagedPush {

@@ -1,12 +1,20 @@
 import { invariant } from '../../shared/errors';
-import { REMEMBER_STEP_BYTES } from '../../limits/log';
-import { TRIM_SEARCH_STEP_ENTRIES } from '../../limits/trims';
 import { entryPushId, EntryKind, type Entry } from '../../entry/Entry';
 import type { LogStore } from '../../storage/LogStore';
 import type { LogLimits } from '../context';
 import type { PendingTrims } from './PendingTrims';
 import { firstRemembered, type IndexedEntries } from './PushEntries';
 import type { RememberedPushes } from './RememberedPushes';
+import { MiB } from '../../limits/bytes';
+
+/** Bytes that one step reads from the store after a start, to rebuild the remembered pushes. */
+const REMEMBER_STEP_BYTES = MiB;
+
+/**
+ * Entries that a leader reads at a time when it searches its log for trims that were not carried out before
+ * its restart. Each may be a read from disk.
+ */
+const TRIM_SEARCH_STEP_ENTRIES = 16;
 
 /**
  * Reads the Raft log backwards after a start, to find the pushes and the pending trims that this node's

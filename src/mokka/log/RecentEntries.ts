@@ -1,8 +1,11 @@
 import { invariant } from '../../shared/errors';
-import { RECENT_BYTES_MAX } from '../../limits/log';
 import type { LogLimits } from '../context';
 import type { Entry, EntryMemory } from '../../entry/Entry';
 import { Deque } from '../../collections/Deque';
+import { MiB } from '../../limits/bytes';
+
+/** Bytes of recent entries kept in memory. Followers that lag only a little are served without the disk. */
+const RECENT_BYTES_MAX = 8 * MiB;
 
 /** Small entries share blocks of this size. */
 const BLOCK_BYTES = 65_536;

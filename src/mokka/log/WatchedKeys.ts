@@ -1,9 +1,14 @@
 import { WATCHED_KEYS_MAX } from '../../limits/pushes';
-import { NEW_KEYS_A_STEP } from '../../limits/reads';
 import { EntryKind, hasKey, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { keyTextOf, payloadKey } from '../../entry/payload';
 import type { LogStore } from '../../storage/LogStore';
 import { Deque } from '../../collections/Deque';
+
+/**
+ * On a leader, this many steps that find no log of a condition's key count as one. Such a step mostly reads
+ * nothing from disk. The pushes whose searches end in one turn of the event loop share a sync.
+ */
+export const NEW_KEYS_A_STEP = 16;
 
 /** A key whose last log is known or searched for. */
 interface WatchedKey {

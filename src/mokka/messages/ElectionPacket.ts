@@ -1,15 +1,21 @@
 import { z } from 'zod';
 import { ProtocolError } from '../../shared/errors';
-import { ELECTION_PACKET_BYTES_MAX } from '../../limits/election';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { memberRegister, NO_REGISTER, type RegisterVersion } from '../../storage/MemberRegister';
 import { describeIssues, incarnation } from './fields';
+import { KiB } from '../../limits/bytes';
 
 /**
  * Packets of the election: Mokka's own three, and those that this project's election rules add. All are
  * Mokka's JSON packets. Incoming packets are checked here and nowhere else. The schema of a field also limits
  * its size.
  */
+
+/**
+ * One packet of the election, bytes. The longest has the addresses of all members, up to 8 KiB. Longer JSON
+ * is not parsed.
+ */
+export const ELECTION_PACKET_BYTES_MAX = 12 * KiB;
 
 /** Types 10 to 12 are Mokka's. Types from 20 on are this project's. */
 export const PacketType = {

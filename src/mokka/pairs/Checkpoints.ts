@@ -1,10 +1,21 @@
 import { decodePoint, type LogPoint } from '../../entry/LogPoint';
-import { CHECKPOINT_FACTOR, CHECKPOINT_STEP_LENGTH } from '../../limits/pairs';
 import type { LogStore } from '../../storage/LogStore';
 import { errorOf } from '../../system/systemErrors';
 import type { LocalLog } from '../log/LocalLog';
 import { checkpointBytes, encodeCheckpoint, loadCheckpoint } from './checkpointLayout';
 import type { PairIndex } from './PairIndex';
+
+/**
+ * Entries or pairs that a node writes to a checkpoint in one turn of the event loop. An append waits for
+ * several turns.
+ */
+const CHECKPOINT_STEP_LENGTH = 256;
+
+/**
+ * The entries between two checkpoints of the index of pairs have at least this many times the bytes of a
+ * checkpoint.
+ */
+const CHECKPOINT_FACTOR = 3;
 
 /**
  * A checkpoint that is being loaded. When `steps` is exhausted, the PairIndex covers the entries up to

@@ -9,11 +9,14 @@ import {
   type Entry,
 } from '../../entry/Entry';
 import { keyTextOf } from '../../entry/payload';
-import { PAIR_STEP_BYTES } from '../../limits/pairs';
 import { PAIRS_LEVEL, type LogStore } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import { Checkpoints, type Loading } from './Checkpoints';
 import { PairIndex, type PairTtl } from './PairIndex';
+import { KiB } from '../../limits/bytes';
+
+/** Bytes of entries that a node reads for its index of pairs at a time: a few ms of work. */
+const PAIR_STEP_BYTES = 128 * KiB;
 
 /**
  * The pairs of this node: the result of its committed entries from the floor to `indexedTo`

@@ -1,8 +1,13 @@
-import { PAIR_WAIT_ENTRIES_MAX } from '../../limits/pairs';
 import type { StoredFeature } from '../members/ClusterLevel';
 import type { FeatureLevels } from '../members/FeatureLevels';
 import type { CommittedPairs } from './CommittedPairs';
 import type { LeaderPairs } from './LeaderPairs';
+
+/**
+ * A put waits at a new leader, and other pushes with it, if the leader has at most this many entries to
+ * index: about a second of work. With more, the node where the put was made sends it again later.
+ */
+const PAIR_WAIT_ENTRIES_MAX = 262_144;
 
 /**
  * On a leader, for one term: which features its pushes may use. A feature may be used once the leader has

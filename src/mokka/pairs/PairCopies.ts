@@ -1,21 +1,50 @@
 import { copiedBytes, type StoredPair } from '../../entry/copy';
 import { entryPairs } from '../../entry/Entry';
 import { invariant } from '../../shared/errors';
-import {
-  COPIES_A_QUIET_STEP,
-  COPIES_A_STEP_MAX,
-  COPY_FAILURE_KEPT_MS,
-  COPY_PACE,
-  COPY_PAIRS_MAX,
-  COPY_PAUSE_MS,
-  COPY_QUIET_MS,
-  COPY_READ_FACTOR,
-  COPY_SPACE_WAIT_MS,
-} from '../../limits/pairs';
+import { COPY_SPACE_WAIT_MS } from '../../limits/pairs';
 import type { LogStore, Space } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import type { CommittedPairs } from './CommittedPairs';
 import type { LeaderPairs } from './LeaderPairs';
+
+/** Pairs in one copy entry. A read of one pair reads and hashes its whole copy. */
+const COPY_PAIRS_MAX = 64;
+
+/** Copy entries that a leader makes at a time while nobody pushes. */
+export const COPIES_A_QUIET_STEP = 8;
+
+/**
+ * The most copy entries that a leader makes at a time. Each takes about half a ms, in which the leader sends
+ * no heartbeat.
+ */
+const COPIES_A_STEP_MAX = 32;
+
+/**
+ * After this time without a push, ms, a leader copies at full speed. Until then it copies in small batches,
+ * which delay a push little.
+ */
+const COPY_QUIET_MS = 250;
+
+/**
+ * For this many ms after a trim has failed for lack of space for its copies, further trim requests fail at
+ * once. Nodes repeat their requests far more often.
+ */
+export const COPY_FAILURE_KEPT_MS = 2000;
+
+/**
+ * For a copy, a leader reads at most this many times COPY_BYTES_MAX. Most pairs of an older copy may have
+ * been replaced or deleted since.
+ */
+const COPY_READ_FACTOR = 4;
+
+/**
+ * A leader appends this many entries of copied pairs for each COPY_BYTES_MAX that users append meanwhile, so
+ * that a trim keeps up with the users.
+ */
+const COPY_PACE = 3;
+
+/** While users push too little for COPY_PACE to trigger a copy, a leader makes one copy in this time, ms. */
+const COPY_PAUSE_MS = 8;
 
 export interface PairCopiesParts {
   readonly log: LocalLog;

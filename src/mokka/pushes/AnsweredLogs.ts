@@ -1,7 +1,12 @@
 import { WaitList } from '../../collections/WaitList';
-import { OWN_LOG_MS_MAX } from '../../limits/reads';
 import type { Clock } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
+
+/**
+ * How long, in ms, `info` and `status` wait until this node holds the logs that it has acknowledged. That is
+ * many heartbeats, and less than a person's patience. Afterwards a node that lags reports by how much.
+ */
+export const OWN_LOG_MS_MAX = 1_000;
 
 interface Waiting {
   readonly logNumber: number;

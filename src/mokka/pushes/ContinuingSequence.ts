@@ -10,8 +10,13 @@ import { passableIndex, isConflict } from '../../shared/isPassed';
 import { Deque } from '../../collections/Deque';
 import type { LogEntry } from '../../entry/Entry';
 import { toError } from '../../shared/errors';
-import { PUSHES_AFTER_CONFLICT } from '../../limits/pushes';
 import { earlierFailed } from './pushErrors';
+
+/**
+ * Pushes of an ordered sequence that are tried at once after one of them has failed its condition. Another
+ * such failure makes the tries after it useless.
+ */
+export const PUSHES_AFTER_CONFLICT = 16;
 
 type Api = PushApi & TransactionApi;
 type Stored = LogEntry | LogEntry[];

@@ -1,11 +1,6 @@
 import { toError } from '../../shared/errors';
 import { ConditionFailedError, type RequestError, TrimmedError } from '../../shared/requestErrors';
-import {
-  PUSH_CHECK_MS,
-  PUSH_DEFERRED_RETRY_MS,
-  PUSH_CHECK_STEP,
-  WATCHED_KEYS_MAX,
-} from '../../limits/pushes';
+import { PUSH_CHECK_MS, WATCHED_KEYS_MAX } from '../../limits/pushes';
 import { entryHasPayload, entryPushId, type Entry, type LogEntry } from '../../entry/Entry';
 import { encodePayload } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
@@ -57,6 +52,15 @@ import { NewPushes, type NewPushesParts } from './NewPushes';
 import { OldPushes } from './OldPushes';
 import { ReceivedAnswers } from './ReceivedAnswers';
 import { WaitingCallers } from './WaitingCallers';
+
+/**
+ * A push that the leader could not take yet is sent again this long after its last try, ms. A leader that has
+ * just started needs about a second, and should not spend it on refusals.
+ */
+export const PUSH_DEFERRED_RETRY_MS = 200;
+
+/** Pushes that one check of deadlines may time out or send again. The others follow at the next tick. */
+const PUSH_CHECK_STEP = 1024;
 
 /** The part of the replicated log that LogApi uses. */
 export type PushLog = Pick<

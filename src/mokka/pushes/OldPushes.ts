@@ -1,17 +1,50 @@
 import { Deque } from '../../collections/Deque';
-import {
-  INDEX_AFTER_SHARE,
-  INDEX_IDLE_MS,
-  INDEX_PART_WINDOWS,
-  INDEX_TURN_ENTRIES,
-  INDEX_TURN_STEPS,
-  OLD_SINCES_MAX,
-  SEARCH_RANGES_A_WINDOW,
-} from '../../limits/pushes';
 import type { ReadableLog } from '../log/LocalLog';
 import type { PendingPush } from './PendingPushes';
 import { PushIndex } from './PushIndex';
 import { PushSearches, type SearchResults, type Wanted } from './PushSearches';
+
+/**
+ * Distinct values of `since` for which a node counts searches, to decide whether to build an index of push
+ * ids. With more values, the counts begin again.
+ */
+const OLD_SINCES_MAX = 1024;
+
+/**
+ * A part of the index of push ids is freed when it was unused for one to two times this period, ms. A client
+ * that tries other nodes is back by then.
+ */
+export const INDEX_IDLE_MS = 60_000;
+
+/**
+ * Entries that the index of push ids reads, or pushes that it looks up, in one turn of the event loop: a few
+ * ms of work. It reads faster than a leader appends.
+ */
+const INDEX_TURN_ENTRIES = 1024;
+
+/**
+ * A search for a push that is too old to be remembered goes through the log forwards, in ranges. Its first
+ * range has REMEMBERED_PUSHES_MAX entries divided by this number.
+ */
+const SEARCH_RANGES_A_WINDOW = 8;
+
+/**
+ * A node builds an index of push ids once its searches for pushes with the same `since` exceed this share of
+ * REMEMBERED_PUSHES_MAX, which is 64 searches. So single late retries cost no memory.
+ */
+const INDEX_AFTER_SHARE = 1 / 2048;
+
+/**
+ * One part of the index of push ids covers this many times REMEMBERED_PUSHES_MAX entries: 786,432 entries in
+ * 4 MiB.
+ */
+export const INDEX_PART_WINDOWS = 6;
+
+/**
+ * Entries that look-ups in the index of push ids may read in one turn of the event loop. A long entry counts
+ * once more for each KEY_STEP_BYTES.
+ */
+const INDEX_TURN_STEPS = 128;
 
 /** A push that waits to be looked up in the {@link PushIndex}. */
 interface Lookup {

@@ -1,9 +1,18 @@
 import { entryPushId, hasKey, type Entry } from '../../entry/Entry';
 import { payloadKey, type PushId } from '../../entry/payload';
-import { INDEX_PARTS_MAX, INDEX_TURN_BYTES } from '../../limits/pushes';
 import { KEY_STEP_BYTES } from '../../limits/reads';
 import type { ReadableLog } from '../log/LocalLog';
 import type { StagedPush } from '../log/PushEntries';
+import { MiB } from '../../limits/bytes';
+
+/**
+ * Parts of the index of push ids. They cover 12 million entries in 64 MiB, which a node with 512 MiB can
+ * spare. Later entries are searched by key.
+ */
+export const INDEX_PARTS_MAX = 16;
+
+/** Bytes of entries that are read to build the index of push ids in one turn of the event loop. */
+const INDEX_TURN_BYTES = MiB;
 
 /** The push ids of the entries after `from`, up to `to`. */
 interface Part {

@@ -1,8 +1,20 @@
 import { entryPushId, type Entry } from '../../entry/Entry';
-import { PUSH_SEARCHES_MAX, SEARCH_RANGE_GROWTH_MAX, UNFINISHED_SEARCHES_MAX } from '../../limits/pushes';
+import { UNFINISHED_SEARCHES_MAX } from '../../limits/pushes';
 import { KEY_STEP_BYTES } from '../../limits/reads';
 import type { ReadableLog } from '../log/LocalLog';
 import { idTextOf, type PendingPush } from './PendingPushes';
+
+/**
+ * While a search for a push that is too old to be remembered finds no logs of its key, its range grows up to
+ * this factor. A range then spans several files, and each file takes one step.
+ */
+const SEARCH_RANGE_GROWTH_MAX = 64;
+
+/**
+ * Keys whose logs a node searches at the same time for pushes that are too old to be remembered. The number
+ * is that of KEY_PAGES_MAX. Other searches wait for their turn.
+ */
+export const PUSH_SEARCHES_MAX = 8;
 
 /** Receives the result of each search. */
 export interface SearchResults {

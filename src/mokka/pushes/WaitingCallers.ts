@@ -1,6 +1,13 @@
 import type { RequestError } from '../../shared/requestErrors';
-import { PUSH_BYTES_OWN } from '../../limits/pushes';
 import { tooManyWait } from './pushErrors';
+import { KiB } from '../../limits/bytes';
+
+/**
+ * Memory, in bytes, that an unanswered push takes in addition to its key and value: its promise, the node's
+ * notes on it, its slots in lists. This is an estimate. It is counted for each push, so that tiny pushes
+ * cannot use unlimited memory.
+ */
+export const PUSH_BYTES_OWN = KiB;
 
 interface Refusal {
   readonly error: RequestError;

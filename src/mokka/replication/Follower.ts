@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { invariant, ProtocolError } from '../../shared/errors';
-import { READERS_REPORT_MS, SPACE_REPORT_MS } from '../../limits/replication';
+import { READERS_REPORT_MS } from '../../limits/replication';
 import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import { framedBytes } from '../../entry/entryFrames';
 import type { LogPoint } from '../../entry/LogPoint';
@@ -10,6 +10,13 @@ import type { LogStore, Room, Space } from '../../storage/LogStore';
 import type { AppendMessage, LeaderMessage, ReadmitMessage } from '../messages/LogMessage';
 import type { Outbox } from '../context';
 import type { LocalLog } from '../log/LocalLog';
+
+/**
+ * A follower reports a change of its disk's space unprompted only when it has sent the leader no response for
+ * this time, ms. If the report of a full disk crosses an append in flight, the leader mistakes it for a
+ * refusal, and pauses.
+ */
+export const SPACE_REPORT_MS = 200;
 
 export interface FollowerOptions {
   readonly store: LogStore;

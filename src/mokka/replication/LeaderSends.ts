@@ -1,11 +1,17 @@
 import { invariant } from '../../shared/errors';
-import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, READERS_REPORT_VALID_MS } from '../../limits/replication';
+import { APPEND_BYTES_MAX, READERS_REPORT_VALID_MS } from '../../limits/replication';
 import { entryHash, type Entry } from '../../entry/Entry';
 import type { Outbox } from '../context';
 import type { LocalLog } from '../log/LocalLog';
 import { counts, type Voters } from '../members/Members';
 import type { Progress } from './Progress';
 import type { QuorumRoom } from './QuorumRoom';
+
+/**
+ * At each tick, a busy leader sends a lagging follower this many times the entries that it made since the
+ * last tick, and at least one append. So the follower catches up, however many entries are added.
+ */
+const CATCH_UP_FACTOR = 1.5;
 
 /**
  * Sends a leader's entries and its commitIndex to the followers. It decides who gets them at once, and who

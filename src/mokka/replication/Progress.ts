@@ -1,11 +1,25 @@
-import {
-  APPEND_BYTES_IN_FLIGHT_MAX,
-  DIVERGENCE_PROBE_MS,
-  NO_ROOM_PAUSE_MS,
-  PROCESS_MET_MS_MIN,
-} from '../../limits/replication';
+import { APPEND_BYTES_IN_FLIGHT_MAX } from '../../limits/replication';
 import type { Room, Space } from '../../storage/LogStore';
 import type { LogLimits } from '../context';
+
+/**
+ * A follower whose disk is full may still get entries if the cluster needs it for a quorum. The leader first
+ * waits this long, ms, after the follower reported that it is full or refused entries. In this time the other
+ * followers report whether they have room. A follower that keeps refusing costs one append a second.
+ */
+export const NO_ROOM_PAUSE_MS = 1000;
+
+/**
+ * The least time, in ms, between a leader's probes of two successive incarnations of one follower. No real
+ * process starts faster, and each one that has lost its disk costs the log an empty entry.
+ */
+export const PROCESS_MET_MS_MIN = 500;
+
+/**
+ * Time, in ms, between two probes of a follower whose committed entries differ from its leader's. Short
+ * enough to notice soon that a person has removed one of the histories, and next to no work until then.
+ */
+export const DIVERGENCE_PROBE_MS = 1_000;
 
 /**
  * A leader's knowledge of one follower. The follower reports whether it is a voter, and which entries it has.

@@ -1,5 +1,4 @@
 import { invariant } from '../../shared/errors';
-import { COMMIT_INDEX_SAVE_MS } from '../../limits/log';
 import type { Entry } from '../../entry/Entry';
 import type { OnDurable } from '../../storage/LogStore';
 import type { ReplicationMessage } from '../messages/LogMessage';
@@ -10,6 +9,12 @@ import { CommittedPairs } from '../pairs/CommittedPairs';
 import { Leader, type LeaderOptions, type ReplicationMembers } from './Leader';
 import type { Proposal, ProposalResult } from './Proposal';
 import type { QuorumRoom } from './QuorumRoom';
+
+/**
+ * commitIndex is written to disk with the next entries. If there are none for this time, ms, it is written
+ * alone, which costs one sync.
+ */
+const COMMIT_INDEX_SAVE_MS = 1000;
 
 export interface ReplicatedLogOptions extends LeaderOptions, FollowerOptions {
   readonly limits: LogLimits;

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
-import { READ_CONFIRM_RETRY_MS, READS_WAITING_MAX } from '../../limits';
+import { READ_CONFIRM_RETRY_MS, READS_WAITING_MAX } from '../../limits/reads';
 import type { NodeContext } from '../context';
 import type { Entry } from '../../entry/Entry';
 import type { ReadableLog } from '../log/LocalLog';

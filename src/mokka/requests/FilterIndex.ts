@@ -3,10 +3,25 @@ import { Deque } from '../../collections/Deque';
 import { PrefixMap } from '../../collections/PrefixMap';
 import { entryTransaction, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../shared/requestErrors';
-import { LOOKUP_STEP_BYTES_MAX, LOOKUP_STEP_ENTRIES_MAX, MATCHED_RANGES_MAX } from '../../limits';
 import type { FollowedLogs } from './FollowedPages';
 import type { KeyFilter } from './keyFilter';
 import { WaitingReaders } from './WaitingReaders';
+import { KiB } from '../../limits/bytes';
+
+/**
+ * Logs that a node matches without a break against the keys and prefixes of live readers: about a ms of work,
+ * even from disk.
+ */
+export const LOOKUP_STEP_ENTRIES_MAX = 4096;
+
+/** Bytes of the logs that a node matches without a break against the keys and prefixes of live readers. */
+export const LOOKUP_STEP_BYTES_MAX = 1024 * KiB;
+
+/**
+ * Ranges of matching logs that are kept for one key or prefix of live readers. Each range takes 50 bytes. A
+ * reader that is further behind also reads the logs between the older ranges.
+ */
+export const MATCHED_RANGES_MAX = 32;
 
 /** A range of log numbers, with both ends included. */
 interface Range {

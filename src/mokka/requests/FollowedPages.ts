@@ -1,16 +1,22 @@
 import { Deque } from '../../collections/Deque';
 import { RecentValues } from '../../collections/RecentValues';
 import type { Entry } from '../../entry/Entry';
-import {
-  FOLLOW_PAGE_BYTES_MAX,
-  FOLLOW_PAGE_ENTRIES_MAX,
-  FOLLOW_SHARED_BYTES_MAX,
-  FOLLOW_SHARED_PAGES_MAX,
-  FOLLOW_TURN_BYTES_MAX,
-  FOLLOW_TURN_PAGES_MAX,
-} from '../../limits';
+import { FOLLOW_SHARED_BYTES_MAX, FOLLOW_SHARED_PAGES_MAX, FOLLOW_TURN_BYTES_MAX } from '../../limits/reads';
 import type { Candidates } from '../../storage/LogStore';
 import { searchPrefix, type KeyFilter, type Selected } from './keyFilter';
+import { KiB } from '../../limits/bytes';
+
+/**
+ * Bytes of entries in one page for a live reader. A stalled reader keeps only one page in memory, and there
+ * may be thousands of readers.
+ */
+export const FOLLOW_PAGE_BYTES_MAX = 8 * KiB;
+
+/** Entries in one page for a live reader. This bounds the memory of a stalled reader. */
+export const FOLLOW_PAGE_ENTRIES_MAX = 512;
+
+/** Pages that all live readers together get in one turn of the event loop: a few ms of work at most. */
+export const FOLLOW_TURN_PAGES_MAX = 64;
 
 /** The committed logs of a node, as far as reads may return them. */
 export interface FollowedLogs {

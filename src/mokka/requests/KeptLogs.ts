@@ -1,12 +1,23 @@
 import type { PassedConsumers, Trimmed } from '../../api';
 import type { LogPoint } from '../../entry/LogPoint';
-import { FIRST_KEPT_WAIT_MS, TRIM_EFFECT_WAIT_MS } from '../../limits/trims';
 import type { LogStore } from '../../storage/LogStore';
 import type { ElectionLogger } from '../election/ElectionNode';
 import type { MemberReports } from '../election/MemberReports';
 import type { SenderState } from '../messages/ElectionPacket';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { NodeReads } from './NodeReads';
+
+/**
+ * On full disks, retention waits this long for the first log to keep, ms. Adds fail meanwhile. The read
+ * usually takes one round trip.
+ */
+export const FIRST_KEPT_WAIT_MS = 5000;
+
+/**
+ * Disks that are still full this long after a trim, ms, need another one. Followers trim later than their
+ * leader, and measure their disks once a second.
+ */
+export const TRIM_EFFECT_WAIT_MS = 3000;
 
 /** Knows the first log that trims must keep. It comes from outside: see `src/consumers`. */
 export interface TrimGuard {

@@ -1,15 +1,12 @@
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 import {
-  FILTERED_PAGE_MS_MAX,
   KEY_PAGES_MAX,
   KEY_READS_MAX,
   KEY_STEP_BYTES,
   KEY_STEPS_A_TURN,
   LIST_BYTES_MAX,
-  PAGE_LOGS_MAX,
-  SCAN_TURN_BYTES_MAX,
-  SCAN_TURN_ENTRIES_MAX,
-} from '../../limits';
+} from '../../limits/reads';
 import type { HistoryOptions, LatestLog, StoredHistory, StoredPage } from '../../api';
 import type { Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
@@ -17,6 +14,22 @@ import type { LogPoint } from '../../entry/LogPoint';
 import { checkIndex, checkLimit, checkObject } from './checkRead';
 import { searchPrefix, type KeyFilter, type Selected } from './keyFilter';
 import type { FollowedLogs } from './FollowedPages';
+import { KiB } from '../../limits/bytes';
+
+/**
+ * Entries that a page with a `keyPrefix` scans in one turn of the event loop: a tenth of a ms of work. A
+ * concurrent write takes several turns, and the scan delays each.
+ */
+export const SCAN_TURN_ENTRIES_MAX = 48;
+
+/** Bytes of entries that a page with a `keyPrefix` scans in one turn of the event loop. */
+const SCAN_TURN_BYTES_MAX = 16 * KiB;
+
+/**
+ * How long a page with a filter is searched, ms. Then it is returned with the logs found so far, long before
+ * a client or a proxy gives up.
+ */
+export const FILTERED_PAGE_MS_MAX = 1000;
 
 /** The committed logs of a node, with the parts that a search needs. */
 export interface SearchedLogs extends FollowedLogs {

@@ -1,14 +1,8 @@
 import { StartError, toError } from '../../shared/errors';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
-import {
-  BACKUP_EXTENT_BYTES,
-  BACKUP_PAGE_BYTES_MAX,
-  BACKUP_PAGE_ENTRIES_MAX,
-  CANDIDATES_MAX,
-  FOLLOW_TURN_BYTES_MAX,
-  LIST_BYTES_MAX,
-  PAGE_LOGS_MAX,
-} from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
+import { CANDIDATES_MAX, FOLLOW_TURN_BYTES_MAX, LIST_BYTES_MAX } from '../../limits/reads';
+import { BACKUP_EXTENT_BYTES } from '../../limits/backups';
 import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import type {
@@ -36,6 +30,16 @@ import type { FlushRequests } from '../context';
 import type { RequestGate } from './RequestGate';
 import type { LagRequests, KnownLags } from '../status/LagRequests';
 import type { NodeView, NodeStatus } from '../status/NodeView';
+import { KiB } from '../../limits/bytes';
+
+/**
+ * Bytes of entries in one page for a backup. A page is made between two heartbeats, so that a backup disturbs
+ * nobody.
+ */
+const BACKUP_PAGE_BYTES_MAX = 256 * KiB;
+
+/** Entries in one page for a backup: few enough to read between two heartbeats. */
+const BACKUP_PAGE_ENTRIES_MAX = 4096;
 
 export interface NodeReadsParts {
   readonly gate: RequestGate;

@@ -4,17 +4,20 @@ import { entryPairs, type Entry } from '../../entry/Entry';
 import { keyTextOf, keyBytes } from '../../entry/payload';
 import { invariant } from '../../shared/errors';
 import { RequestError } from '../../shared/requestErrors';
-import {
-  CACHED_PAIR_BYTES_MAX,
-  CACHED_PAIR_BYTES_OWN,
-  LIST_BYTES_MAX,
-  PAGE_LOGS_MAX,
-  PAIR_TURN_BYTES_MAX,
-} from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
+import { LIST_BYTES_MAX } from '../../limits/reads';
+import { CACHED_PAIR_BYTES_MAX } from '../../limits/pairs';
 import type { PairLocation } from '../pairs/PairIndex';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { checkLimit, checkObject } from './checkRead';
 import type { KeyReads, SearchedLogs } from './KeyReads';
+import { KiB } from '../../limits/bytes';
+
+/** Bytes that a page of pairs reads from the log in one turn of the event loop: about a ms of work. */
+export const PAIR_TURN_BYTES_MAX = 64 * KiB;
+
+/** The estimated memory, in bytes, of a cached pair beside its key and value. */
+const CACHED_PAIR_BYTES_OWN = 128;
 
 /** The parts of a node's reads that pairs need. */
 export interface ConfirmedLogs extends Pick<SearchedLogs, 'confirmed' | 'turn'> {

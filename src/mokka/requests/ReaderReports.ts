@@ -1,11 +1,17 @@
 import { EntryKind } from '../../entry/Entry';
-import { NEW_FILTERS_REPORT_MS, READERS_REPORT_MS, READERS_REPORT_VALID_MS } from '../../limits/replication';
+import { READERS_REPORT_MS, READERS_REPORT_VALID_MS } from '../../limits/replication';
 import type { NodeContext } from '../context';
 import type { FiltersMessage } from '../messages/LogMessage';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { decodeFilters, encodeFilters, maySelect } from './filterHashes';
 import type { FollowedFilters } from './FilterIndex';
 import type { Subscriptions } from './Subscriptions';
+
+/**
+ * A new key or prefix of readers is reported this many ms after the last report. With 10,000 of them, a
+ * report has 40 KB.
+ */
+const NEW_FILTERS_REPORT_MS = 50;
 
 /** The last report of this node's filters. */
 interface SentReport {

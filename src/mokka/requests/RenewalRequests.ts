@@ -2,7 +2,8 @@ import { randomBytes } from 'node:crypto';
 import type { Renewal, RenewalApi, RenewalResult } from '../../api';
 import { keyBytes } from '../../entry/payload';
 import { RequestError } from '../../shared/requestErrors';
-import { READ_CONFIRM_RETRY_MS, RENEWED_PAIRS_MAX, RENEWED_PAIRS_WAITING_MAX } from '../../limits';
+import { RENEWED_PAIRS_MAX } from '../../shared/limits';
+import { READ_CONFIRM_RETRY_MS } from '../../limits/reads';
 import type { NodeContext } from '../context';
 import type { Asker, Election } from '../election/Election';
 import { EXPIRY } from '../members/ClusterLevel';
@@ -17,6 +18,12 @@ import { wrongArgument } from '../pushes/checkPush';
 import type { Gate } from '../pushes/NewPushes';
 import { requireIdentity } from '../pushes/pushErrors';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
+
+/**
+ * Pairs whose renewals wait at one node. That is some seconds of retries by thousands of lock holders, while
+ * there is no leader.
+ */
+const RENEWED_PAIRS_WAITING_MAX = 65_536;
 
 export interface RenewalRequestsParts extends NodeContext {
   readonly log: Pick<ReplicatedLog, 'term' | 'agreedLeader' | 'leading' | 'localLog'>;

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError } from '../../shared/requestErrors';
-import { READERS_MAX, LOOKUPS_A_POSITION } from '../../limits';
+import { READERS_MAX } from '../../limits/reads';
 import type { FollowOptions, PageFollowOptions, StoredPages } from '../../api';
 import { DecodedEntries } from '../../entry/DecodedEntries';
 import type { Entry, LogEntry } from '../../entry/Entry';
@@ -11,6 +11,12 @@ import { FilterIndex, type FollowedFilters, type Matches } from './FilterIndex';
 import { FollowedPages, type FollowedLogs } from './FollowedPages';
 import { keyFilterOf } from './keyFilter';
 import { WaitingReaders, type WaitingReader } from './WaitingReaders';
+
+/**
+ * Each time this many logs were matched against the filters of live readers, one waiting reader is sent its
+ * new position. Sending it takes as long as a few batched puts.
+ */
+export const LOOKUPS_A_POSITION = 100;
 
 /** One live reader of the log. */
 class Subscriber implements WaitingReader {

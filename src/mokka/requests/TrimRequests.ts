@@ -1,7 +1,7 @@
 import { WaitList } from '../../collections/WaitList';
 import { toError } from '../../shared/errors';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { READ_CONFIRM_RETRY_MS, TRIM_CHECK_WAIT_MS, TRIMS_WAITING_MAX } from '../../limits';
+import { READ_CONFIRM_RETRY_MS } from '../../limits/reads';
 import type { TrimApi, Trimmed } from '../../api';
 import type { NodeContext } from '../context';
 import { spaceAdvice } from '../pairs/spaceAdvice';
@@ -10,6 +10,18 @@ import type { TrimFailedMessage, TrimMessage, TrimRefusedMessage } from '../mess
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { KeptLogs, TrimGuard } from './KeptLogs';
 import type { Gate } from '../pushes/NewPushes';
+
+/**
+ * Trim requests that may wait for the leader on one node. A person or a supervisor sends one only now and
+ * then.
+ */
+export const TRIMS_WAITING_MAX = 16;
+
+/**
+ * With full disks, a trim waits only this long for its check, ms. A follower that was frozen gets a new
+ * heartbeat meanwhile, which says whether the disks are still full.
+ */
+export const TRIM_CHECK_WAIT_MS = 1000;
 
 /** Why a leader does not trim. */
 type TrimRefusal = TrimRefusedMessage | TrimFailedMessage;

@@ -1,5 +1,5 @@
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { PAGE_LOGS_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { wrongArgument, isObject } from '../pushes/checkPush';
 
 /** @throws RequestError BAD_ARGUMENT */

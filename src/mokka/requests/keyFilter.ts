@@ -2,7 +2,7 @@
 import type { KeyOptions } from '../../api';
 import { hasKeyPrefix, type Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
-import { CANDIDATES_MAX, KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits';
+import { CANDIDATES_MAX, KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits/reads';
 import { badArgument } from '../../shared/requestErrors';
 import type { Candidates } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';

@@ -1,13 +1,32 @@
-import {
-  CLOCK_APART_MS,
-  CLOCK_PAUSES_KNOWN_MAX,
-  CLOCK_REPORT_WAIT_MS,
-  CLOCK_SAME_JUMP_MS,
-  CLOCK_SET_MS,
-} from '../../limits';
+import { CLOCK_APART_MS } from '../../limits/trims';
 import type { Clock } from '../context';
 import type { SenderState } from '../messages/ElectionPacket';
 import type { MemberClocks, TimeRange } from './MemberClocks';
+
+/**
+ * Pauses of trimming whose ends are at most this far apart, ms, come from one clock jump that several members
+ * saw. The clocks are read only once for them.
+ */
+export const CLOCK_SAME_JUMP_MS = 1000;
+
+/**
+ * A node that knew only some clocks may learn that the cluster's time is far ahead of the earliest one.
+ * Either that clock was wrong, or the others have jumped. A node that has run longer knows which, and reports
+ * a jump within this time, ms. Until then nothing is removed for its age.
+ */
+export const CLOCK_REPORT_WAIT_MS = 2000;
+
+/**
+ * How many pauses after clock jumps (CLOCK_JUMP_REST_MS) a node remembers, to recognise one that is reported
+ * again. Each member reports only one at a time.
+ */
+const CLOCK_PAUSES_KNOWN_MAX = 64;
+
+/**
+ * A node reports its wall clock to all members when it has been set by more than this, ms: little compared
+ * with CLOCK_APART_MS, and more than a time server usually corrects.
+ */
+const CLOCK_SET_MS = 60_000;
 
 const DOUBT =
   'A clock was set forward before this node had heard all members. While it leads, no pair of more than 5 minutes expires, and settings.retain.days removes no log, for an hour at most. Start all members, and check their clocks.';

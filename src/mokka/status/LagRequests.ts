@@ -1,7 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { WaitList } from '../../collections/WaitList';
-import { LAGS_DEADLINE_MS, LAGS_WAITING_MAX } from '../../limits';
+import { LAGS_DEADLINE_MS } from '../../limits/reads';
 import type { NodeContext } from '../context';
+
+/**
+ * Calls of `status` that may wait for the leader at one node. Further ones are answered without the members'
+ * lags, which only the leader knows.
+ */
+export const LAGS_WAITING_MAX = 1024;
 
 /**
  * How many entries of the leader's log each member does not hold, by the order of the members' public keys.

@@ -1,5 +1,6 @@
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
-import { CLOCK_APART_MS, MEMBER_REPORT_MS } from '../../limits';
+import { CLOCK_APART_MS } from '../../limits/trims';
+import { MEMBER_REPORT_MS } from '../../limits/reads';
 import type { Clock } from '../context';
 
 /** A reading of a peer's wall clock: ms ahead of this node's monotonic clock, which nobody sets. */

@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream';
-import { ANSWER_PIECE_LENGTH } from '../../limits';
+import { ANSWER_PIECE_LENGTH } from '../../limits/prompt';
 import { escapeControlsInJson } from '../../text/escapeControls';
 import { JoinedTexts } from '../../text/JoinedTexts';
 import type { PromptTurns } from './CommandLoad';

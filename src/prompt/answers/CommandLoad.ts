@@ -1,4 +1,23 @@
-import { COMMAND_BYTES_IN_FLIGHT_MAX, COMMAND_BYTES_OWN, COMMANDS_TURN_MS } from '../../limits/prompt';
+import { KiB, MiB } from '../../limits/bytes';
+
+/**
+ * Bytes that the commands of all prompts of a process, on stdin and on the socket, may hold together: values
+ * of adds, and answers. When they are used up, each prompt still has COMMAND_BYTES_OWN and may run one
+ * command. Other commands wait until answers are read.
+ */
+export const COMMAND_BYTES_IN_FLIGHT_MAX = 16 * MiB;
+
+/**
+ * Bytes that each prompt may hold in addition to the shared COMMAND_BYTES_IN_FLIGHT_MAX. So small commands
+ * run at full speed, whatever other prompts hold.
+ */
+export const COMMAND_BYTES_OWN = 256 * KiB;
+
+/**
+ * How long, in ms, all prompts together may work in one turn of the event loop. The rest of the time is for
+ * heartbeats and the log.
+ */
+export const COMMANDS_TURN_MS = 5;
 
 /**
  * Limits that all prompts of a process share. So many prompts together get no more of the node's time and

@@ -1,7 +1,9 @@
 import { toError } from '../../shared/errors';
 import { RequestError } from '../../shared/requestErrors';
 import type { NodeInfo } from '../../api';
-import { ADD_WAIT_NOTICE_MS } from '../../limits';
+
+/** When an add has no answer after this time, ms, its user is shown why. */
+export const ADD_WAIT_NOTICE_MS = 1000;
 
 /** The error of an add when its user has ended the wait. */
 export const endedWait = (): RequestError =>

@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PairPage } from '../../api';
 import { RESERVED_PREFIX } from '../../shared/consumers/records';
 import type { LogEntry } from '../../entry/Entry';
-import { HIDING_PAGES_MAX, PAGE_LOGS_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 import type { LogList, WithHidden } from '../render/renderTables';
 import type { Command } from './Command';
 import { findCommand } from './CommandTable';
@@ -14,6 +14,12 @@ import { fittingLogs, floorOf } from './logLists';
 import { kvList } from './pairCommands';
 import { exactPairLine, type PairWords } from './pairWords';
 import type { TailWords } from './tailCommands';
+
+/**
+ * The further pages that `list` and `tail` read at a terminal, in place of hidden records. They have about
+ * 10,000 small logs. More would keep a person waiting for many seconds.
+ */
+export const HIDING_PAGES_MAX = 16;
 
 /** Runs a further command on the list's node. `text` is its line after the name. */
 export type RunCommand = (command: Command, given: unknown, text: string) => Promise<unknown>;

@@ -2,7 +2,8 @@
 import type { LogHistory } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
+import { LIST_ENTRIES_DEFAULT } from '../../limits/reads';
 import { renderEntry } from '../render/render';
 import { renderLogs } from '../render/renderTables';
 import type { Command } from './Command';

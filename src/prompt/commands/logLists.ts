@@ -1,10 +1,17 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { FOLLOW_POLL_MS, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
+import { LIST_BYTES_MAX } from '../../limits/reads';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import type { LogEntry } from '../../entry/Entry';
 import type { ClusterNode } from '../../api';
 import type { LogList } from '../render/renderTables';
 import { wholeNumber } from './wholeNumber';
+
+/**
+ * How often a `tail` that follows polls for new logs, ms: immediate for a person, and next to no work for the
+ * node.
+ */
+export const FOLLOW_POLL_MS = 100;
 
 /**
  * An index that no log has. Reading it makes the node learn of all logs that were committed before the read.

@@ -3,7 +3,7 @@ import type { ClusterMembers, MemberApi, MemberChange } from '../../api';
 import { memberAddressSchema } from '../../config/members/memberAddress';
 import { toError } from '../../shared/errors';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { MEMBER_NUMBER_MAX } from '../../limits';
+import { MEMBER_NUMBER_MAX } from '../../limits/config';
 import type { Command } from './Command';
 
 /**

@@ -3,7 +3,7 @@ import type { Pair, PairPage } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { PairWrite } from '../../entry/payload';
 import { RequestError } from '../../shared/requestErrors';
-import { PAGE_LOGS_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { DURATION_FORMS } from '../../text/duration';
 import { renderEntry, renderPair } from '../render/render';
 import { hiddenNote, renderPairs, type WithHidden } from '../render/renderTables';

@@ -1,7 +1,7 @@
 /** The syntax of the `kv` commands, in a line at the prompt and as command-line arguments. */
 import { IDENTITY } from '../../shared/contract';
 import { badArgument, UnknownFieldsError } from '../../shared/requestErrors';
-import { isTtl, PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
+import { isTtl, PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
 import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
 import { fromBase64, readKey, toBase64 } from './addWords';
 import { wholeNumber } from './wholeNumber';

@@ -1,6 +1,7 @@
 /** The command `tail`, for all logs or for those of one key. */
 import type { ClusterNode, LogHistory } from '../../api';
-import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
+import { LIST_ENTRIES_DEFAULT } from '../../limits/reads';
 import { badArgument } from '../../shared/requestErrors';
 import type { Style } from '../render/render';
 import { hiddenNote, NO_OTHER_LOGS, renderLogs, type LogList } from '../render/renderTables';

@@ -5,10 +5,16 @@ import { CONSUMERS_PREFIX, recordKeysOf } from '../../shared/consumers/records';
 import { nameConsumers, readPassedInTime } from '../../consumers/passedConsumers';
 import { readConsumers } from '../../consumers/readConsumers';
 import { badArgument, ConditionFailedError, RequestError } from '../../shared/requestErrors';
-import { TRIM_SAVES_MS_MAX, TRIM_SAVES_PAUSE_MS } from '../../limits';
 import { escapeControls } from '../../text/escapeControls';
 import type { Command, CommandNode } from './Command';
 import { wholeNumber } from './wholeNumber';
+
+/**
+ * How long a refused `trim` waits for consumers to save, and the pause between its tries, ms. An
+ * instance saves within about a second.
+ */
+const TRIM_SAVES_MS_MAX = 4000;
+const TRIM_SAVES_PAUSE_MS = 250;
 
 export interface TrimWords {
   readonly index: number;

@@ -1,12 +1,18 @@
 import { toError } from '../../shared/errors';
 import { RequestError } from '../../shared/requestErrors';
-import { COMMANDS_IN_FLIGHT_MAX, READ_BYTES_RESERVED } from '../../limits/prompt';
+import { READ_BYTES_RESERVED } from '../../limits/prompt';
 import type { InputLine } from '../../text/LineReader';
 import { Deque } from '../../collections/Deque';
 import { type BudgetPart, CommandLoad } from '../answers/CommandLoad';
 import type { Command, Effect } from '../commands/Command';
 import type { CommandTarget } from '../commands/CommandTarget';
 import { findCommand, parseArguments, shownName, splitLine, type SplitLine } from '../commands/CommandTable';
+
+/**
+ * Commands of one prompt or pipe that may be unanswered at once. No more input is read until some are
+ * answered.
+ */
+export const COMMANDS_IN_FLIGHT_MAX = 256;
 
 /** The answer to one line. `command` is null when the line contains no known command. */
 export type CommandAnswer =

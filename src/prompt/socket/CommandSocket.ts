@@ -2,12 +2,21 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { StartError } from '../../shared/errors';
-import { SOCKET_CLIENTS_MAX, SOCKET_IDLE_MS_MAX, STOP_ANSWERS_MS_MAX } from '../../limits';
+import { STOP_ANSWERS_MS_MAX } from '../../limits/process';
 import { errorOf } from '../../system/systemErrors';
 import { CommandLoad } from '../answers/CommandLoad';
 import type { CommandContext } from '../commands/Command';
 import { PipePrompt } from '../lines/PipePrompt';
 import { listenPrivately, removeSocket } from './privateSocket';
+
+/** Programs connected to one node's socket at once. Further ones are refused. */
+export const SOCKET_CLIENTS_MAX = 32;
+
+/**
+ * A program that sends nothing to the command socket for this time, ms, is disconnected: it occupies one of
+ * the SOCKET_CLIENTS_MAX slots.
+ */
+export const SOCKET_IDLE_MS_MAX = 60_000;
 
 /** The socket's name in the node's data directory. */
 export const SOCKET_NAME = 'commands.sock';

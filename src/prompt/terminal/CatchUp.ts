@@ -1,5 +1,5 @@
 import type { ClusterNode } from '../../api';
-import { CATCH_UP_SHOWN_ENTRIES } from '../../limits';
+import { CATCH_UP_SHOWN_ENTRIES } from '../../limits/process';
 import { describeProgress } from '../../system/ProgressLine';
 
 /** Time between two checks, ms. */

@@ -1,6 +1,6 @@
 import { clearScreenDown, createInterface, moveCursor, type Completer, type Interface } from 'node:readline';
 import { PassThrough, type Writable } from 'node:stream';
-import { LINE_BYTES_MAX } from '../../limits';
+import { LINE_BYTES_MAX } from '../../limits/prompt';
 import { withLineBreaks, withLineFeeds } from './lineBreaks';
 import { ReadlineInternals } from './readlineInternals';
 import { shownLengthMax, shownLine, type EditedLine } from './shownLine';

@@ -1,7 +1,10 @@
 import { appendFileSync, chmodSync, existsSync, readFileSync } from 'node:fs';
 import { toError } from '../../shared/errors';
-import { HISTORY_LINES_MAX, HISTORY_LINE_LENGTH_MAX } from '../../limits';
+import { HISTORY_LINE_LENGTH_MAX } from '../../limits/prompt';
 import { replaceText } from '../../system/Replacement';
+
+/** Lines that the prompt keeps in its saved history. */
+export const HISTORY_LINES_MAX = 1000;
 
 /** Only the owner may read the file, since its lines contain stored values. */
 const MODE = 0o600;

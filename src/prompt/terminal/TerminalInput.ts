@@ -1,13 +1,22 @@
 import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { Deque } from '../../collections/Deque';
-import {
-  ESCAPE_PAUSE_MS,
-  INPUT_WAITING_LENGTH_MAX,
-  PASTE_BRACKETED_PAUSE_MS,
-  PASTE_CHUNK_BYTES_MIN,
-  PASTE_PAUSE_MS,
-} from '../../limits';
+import { INPUT_WAITING_LENGTH_MAX } from '../../limits/prompt';
+
+/**
+ * A chunk of input with this many bytes begins a paste that the terminal has not marked. Nobody types so
+ * fast, and systems split a paste into larger chunks.
+ */
+const PASTE_CHUNK_BYTES_MIN = 512;
+
+/** A paste that the terminal has not marked ends at a pause of this many ms. A person hardly notices it. */
+export const PASTE_PAUSE_MS = 50;
+
+/** A marked paste ends at a pause of this many ms. Otherwise a lost end mark would block the prompt. */
+export const PASTE_BRACKETED_PAUSE_MS = 1000;
+
+/** How long the prompt waits for the rest of a key's escape sequence, ms: as long as readline does. */
+const ESCAPE_PAUSE_MS = 500;
 
 /** Typed or pasted text. Its lines end with LF. */
 export interface TextInput {

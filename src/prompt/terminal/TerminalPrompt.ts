@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 import type { NodeInfo } from '../../api';
-import { LINE_BYTES_MAX } from '../../limits';
+import { LINE_BYTES_MAX } from '../../limits/prompt';
 import { IS_WINDOWS } from '../../system/platform';
 import { waitAtMost } from '../../system/waitAtMost';
 import { toError } from '../../shared/errors';

@@ -1,6 +1,10 @@
-import { HISTORY_LINE_LENGTH_MAX, KEY_BYTES_MAX, RECENT_KEYS_MAX } from '../../limits';
+import { KEY_BYTES_MAX } from '../../shared/limits';
+import { HISTORY_LINE_LENGTH_MAX } from '../../limits/prompt';
 import type { Command } from '../commands/Command';
 import { COMMANDS, shownCommands, splitLine } from '../commands/CommandTable';
+
+/** Recent keys that completion offers. */
+export const RECENT_KEYS_MAX = 100;
 
 /** A key after `add_log`, with or without quotes. */
 const TYPED_KEY = /^ *("(?:[^"\\]|\\["\\])*"|[^ "][^ ]*)/;

@@ -2,13 +2,18 @@
  * Distinguishes a pasted value of several lines from several pasted commands. If each line ran as a command,
  * the value's first line would be stored alone, and could overwrite a good pair.
  */
-import { PASTE_LINES_COMPARED_MAX } from '../../limits';
 import type { Command } from '../commands/Command';
 import { FOR_PROGRAMS, splitLine } from '../commands/CommandTable';
 import { clusterAdvice, nearestName, shellAdvice } from '../commands/suggestions';
 import { TRANSACTION } from '../commands/transactionWords';
 import type { TextInput } from './TerminalInput';
 import { typedWrite } from './typedWrite';
+
+/**
+ * This many pasted lines after a write decide whether they continue its value. Each is compared with the
+ * names of all commands, which would take seconds for a long value.
+ */
+const PASTE_LINES_COMPARED_MAX = 8;
 
 /** The start of an object or array. It may follow a quote, as at a shell. */
 const JSON_START = /^\s*['`]?[[{]/;

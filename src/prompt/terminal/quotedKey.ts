@@ -1,4 +1,4 @@
-import { KEY_BYTES_MAX } from '../../limits';
+import { KEY_BYTES_MAX } from '../../shared/limits';
 import { BEGINS_WITH_MARK, MARKS } from '../commands/lineWarning';
 import { typedWrite } from './typedWrite';
 

@@ -3,8 +3,11 @@
  * missing, the feature that needs it is skipped, and the prompt works without it.
  */
 import type { Interface } from 'node:readline';
-import { UNDO_LENGTH_MAX } from '../../limits';
 import type { EditedLine } from './shownLine';
+import { MiB } from '../../limits/bytes';
+
+/** Characters that the prompt keeps for undo. readline alone would keep 2048 copies of the longest line. */
+const UNDO_LENGTH_MAX = 8 * MiB;
 
 interface Internals {
   /** Inserts text at the cursor. */

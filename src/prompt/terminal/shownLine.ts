@@ -1,6 +1,14 @@
 /** How the line being typed looks on the screen. */
-import { LINE_SHOWN_LENGTH_MAX, LINE_SHOWN_LENGTH_MIN } from '../../limits';
 import { LINE_BREAK } from './lineBreaks';
+
+/**
+ * A terminal shows at most this many characters of the line being typed. readline measures them several
+ * times for each key.
+ */
+const LINE_SHOWN_LENGTH_MAX = 2000;
+
+/** A line of this many characters is shown whole even in a tiny terminal. Shortening saves nothing. */
+const LINE_SHOWN_LENGTH_MIN = 80;
 
 /** A line being typed, and the cursor's offset in it. */
 export interface EditedLine {

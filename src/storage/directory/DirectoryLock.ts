@@ -4,10 +4,21 @@ import { createServer, type Server } from 'node:net';
 import { basename, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { StartError, toError } from '../../shared/errors';
-import { LOCK_RETRY_MS_MAX, LOCK_TRIES_MAX } from '../../limits';
 import { localSockets, mayBeOverloaded } from '../../system/localSockets';
 import { isRunning } from '../../system/processes';
 import { errorOf } from '../../system/systemErrors';
+
+/**
+ * Tries to lock a data directory before the start fails. Two processes that start at once both step back and
+ * try again.
+ */
+const LOCK_TRIES_MAX = 5;
+
+/**
+ * The longest pause, in ms, between two attempts to lock a data directory; each pause is random. A process
+ * that is just ending has this time to release the lock.
+ */
+const LOCK_RETRY_MS_MAX = 100;
 
 const LOCK_NAME = /^lock-(\d+)-[0-9a-f]{16}\.sock$/;
 

@@ -1,9 +1,32 @@
 import { fdatasyncSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
-import { FAST_SYNC_WEIGHT, SLOW_SYNC_MS, SLOW_SYNCS_LEAD, THREAD_RETRY_SYNCS } from '../../limits/disk';
 import { errorOf } from '../../system/systemErrors';
 import type { RunningSync } from '../StoreDisk';
 import { SyncThread } from './SyncThread';
+
+/**
+ * A sync that takes this long, ms, is slow. Handing a sync to another thread adds up to a tenth of that. A
+ * local disk on a busy machine often needs 1 ms, and a disk behind a network several.
+ */
+export const SLOW_SYNC_MS = 2;
+
+/**
+ * Syncs move to another thread when this many more of them were slow than quick, and back in the same way.
+ * With half as many, a fast disk under full load started the thread.
+ */
+export const SLOW_SYNCS_LEAD = 16;
+
+/**
+ * A sync under half of SLOW_SYNC_MS counts as this many quick ones. It shows that the disk can be fast, so
+ * the slow ones have probably waited for a CPU. Another thread would wait for one too.
+ */
+const FAST_SYNC_WEIGHT = 4;
+
+/**
+ * Slow syncs between two attempts to start the thread for syncs. A start fails while the process has no free
+ * file descriptors. An attempt costs as much as a few syncs.
+ */
+const THREAD_RETRY_SYNCS = 100;
 
 /**
  * Chooses the thread for each sync of appended entries, by the duration of recent syncs. On a slow disk,

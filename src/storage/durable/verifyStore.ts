@@ -2,7 +2,6 @@ import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { StartError } from '../../shared/errors';
-import { VERIFY_STEP_BYTES } from '../../limits';
 import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import { GENESIS, type LogPoint } from '../../entry/LogPoint';
 import { archivedFiles, filesOfCluster, type ArchivedFile } from '../archive/archivedFiles';
@@ -20,6 +19,10 @@ import { SEGMENTS_FOLDER } from '../segments/Segments';
 import { asStoreFailed, damaged } from '../storeErrors';
 import { knownFault, lastIndex } from '../storeRules';
 import { DurableLogStore } from './DurableLogStore';
+import { MiB } from '../../limits/bytes';
+
+/** Bytes of entries that `npm run verify` reads between two reports of its progress. */
+const VERIFY_STEP_BYTES = 4 * MiB;
 
 /** The result of a check of a whole Raft log. */
 export interface VerifiedStore extends CheckedPairs {

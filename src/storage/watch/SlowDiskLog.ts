@@ -1,4 +1,7 @@
-import { SLOW_DISK_LOG_MS, SLOW_WRITE_MS_MAX } from '../../limits';
+import { SLOW_WRITE_MS_MAX } from '../../limits/disk';
+
+/** A slow disk is logged once in this time, ms, not at each write. */
+const SLOW_DISK_LOG_MS = 60_000;
 
 /** A write that took too long for the configured timeouts. Times are in ms. */
 export interface SlowDisk {

@@ -1,9 +1,18 @@
 import { hostname } from 'node:os';
-import { HANG_POLL_MS, HUNG_WRITE_MS_MAX, SLOW_WRITE_MS_MAX } from '../../limits';
+import { SLOW_WRITE_MS_MAX } from '../../limits/disk';
 import { sharedNumber, startThread } from '../../system/threads';
 import type { LogStore } from '../LogStore';
 import { ObservedStore } from '../ObservedStore';
 import { HANG_LOOP, type HangLoopData, type WriteCounts } from './hangLoop';
+
+/**
+ * A write that hangs for this time, ms, ends the node. It is longer than the stall of a disk that recovers,
+ * and as long as a person's patience.
+ */
+export const HUNG_WRITE_MS_MAX = 20_000;
+
+/** How often the watcher of the disk checks it, ms: soon for a person, and next to no work for the node. */
+export const HANG_POLL_MS = 250;
 
 export interface WatchedStoreOptions {
   /** The node's INDEX, for the watcher's messages on stderr. */

@@ -8,7 +8,7 @@ import {
   type Server,
 } from 'node:tls';
 import { endsOf } from '../../system/endsOf';
-import { HANDSHAKE_MS_MAX } from '../../limits';
+import { HANDSHAKE_MS_MAX } from '../../limits/connections';
 
 /** The TLS handshake between nodes, on the connecting and on the accepting side. */
 

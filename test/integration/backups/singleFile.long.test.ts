@@ -6,7 +6,7 @@ import { buildMember } from '../../../src/config/members/Member';
 import { entryPushId, toLogEntry, type LogEntry } from '../../../src/entry/Entry';
 import type { PushId } from '../../../src/entry/payload';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
-import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { TCPMokka } from '../../../src/TCPMokka';
 import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import type { NodeProcess } from '../../support/cluster/NodeProcess';

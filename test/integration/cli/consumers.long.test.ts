@@ -2,7 +2,7 @@
 import { consume, listConsumers, type Consumer, type LogClient } from '../../../src/client';
 import { readConsumer } from '../../../src/client/consumers/operations';
 import { CONSUMERS_PREFIX, recordKeysOf } from '../../../src/shared/consumers/records';
-import { CONSUMER_QUESTION_EVENTS_MAX } from '../../../src/limits';
+import { CONSUMER_QUESTION_EVENTS_MAX } from '../../../src/cli/consumers/countEvents';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { clientOf, start, urlsOf } from '../../support/cluster/transferShell';
 import { runInProcess, type Printed } from '../../support/processes/runInProcess';

@@ -1,4 +1,4 @@
-import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { inTerminal, PromptTerminal } from './PromptTerminal';
 
 let terminal: PromptTerminal;

@@ -1,9 +1,11 @@
 import type { NodeInfo } from '../../../src/api';
-import { PUSH_DEADLINE_MS } from '../../../src/limits';
+import { PUSH_DEADLINE_MS } from '../../../src/limits/pushes';
 import { AwakeTime } from '../../support/AwakeTime';
 import { Cluster } from '../../support/cluster/Cluster';
 
-/** As long as a node tries an add, with a wide margin for a slow machine: less than two such waits in turn. */
+/**
+ * As long as a node tries an add, with a wide margin for a slow machine: less than two such waits in turn.
+ */
 const ANSWERS_MS_MAX = 1.9 * PUSH_DEADLINE_MS;
 
 test('without a majority, pipelined adds and infos time out together, not one after another', async () => {

@@ -9,7 +9,7 @@ import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../../src/config/httpConf
 import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import { formatTokenFile, hashToken, randomToken } from '../../../src/http/access/tokenFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
-import { REMOTE_PROBE_MS_MAX } from '../../../src/limits';
+import { REMOTE_PROBE_MS_MAX } from '../../../src/cli/remote/probeNodes';
 import { Cluster } from '../../support/cluster/Cluster';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd } from '../../support/processes/StartedProgram';

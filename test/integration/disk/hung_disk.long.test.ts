@@ -1,4 +1,4 @@
-import { HANG_POLL_MS, HUNG_WRITE_MS_MAX } from '../../../src/limits';
+import { HANG_POLL_MS, HUNG_WRITE_MS_MAX } from '../../../src/storage/watch/watchedStore';
 import type { NodeInfo } from '../../../src/api';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { Cluster } from '../../support/cluster/Cluster';
@@ -8,7 +8,10 @@ import { freePort } from '../../support/ports';
 import { until } from '../../support/until';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 
-/** A disk that hangs in a sync, on real processes. If it was fast before, the node's main thread hangs with it. */
+/**
+ * A disk that hangs in a sync, on real processes. If it was fast before, the node's main thread hangs with
+ * it.
+ */
 jest.setTimeout(180_000);
 
 /** Longer than a node waits for its disk. */
@@ -52,7 +55,10 @@ function record(node: NodeProcess, event: string): Promise<{ time: string; direc
   });
 }
 
-/** Adds logs on a slow disk until the node syncs its journal on another thread. It stays there for its next syncs. */
+/**
+ * Adds logs on a slow disk until the node syncs its journal on another thread. It stays there for its next
+ * syncs.
+ */
 async function moveSyncsToThread(node: NodeProcess): Promise<void> {
   const slow = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_exit=5000'];
   const tracer = new StartedProgram(['strace', '-f', '-y', '-p', String(node.pid), ...slow]);
@@ -90,7 +96,8 @@ tracing(
     const next = await cluster.leader(others);
     expect(next).not.toBe(victim);
     expect((await next.addLog('while', 'it hangs')).log.key).toBe('while');
-    // A tracer keeps what it delays even when that is killed: without it the node is gone, and has done nothing more.
+    // A tracer keeps what it delays even when that is killed: without it the node is gone, and has done
+    // nothing more.
     await until(WITHIN_MS, 'its last words', () =>
       /^STORE_FAILED/m.test(victim.lastWords) ? true : undefined,
     );

@@ -1,7 +1,7 @@
 import { appendFileSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type LogClient } from '../../../src/client';
-import { TRANSACTION_LOGS_MAX } from '../../../src/limits';
+import { TRANSACTION_LOGS_MAX } from '../../../src/shared/limits';
 import { MiB } from '../../../src/limits/bytes';
 import { DISK_POLL_MS } from '../../../src/storage/StoreLimits';
 import { CALM, Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
@@ -41,7 +41,10 @@ const pairs = (count: number) =>
 const events = (count: number) => times(count, () => ({ key: 'event', value: 'e'.repeat(100_000) }));
 const trimAll = async (log: LogClient) => log.trim((await log.info()).committedIndex);
 
-/** Another program fills a disk, except for 5 MiB. It writes in steps, since the node may write too. Returns whether it wrote. */
+/**
+ * Another program fills a disk, except for 5 MiB. It writes in steps, since the node may write too. Returns
+ * whether it wrote.
+ */
 function fill(disk: string) {
   for (let hasWritten = false; ; hasWritten = true) {
     const { bavail, bsize } = statfsSync(disk);
@@ -51,7 +54,10 @@ function fill(disk: string) {
   }
 }
 
-/** Fills all disks, and resolves when the nodes know that. A full node gives up its reserve, which is then filled too. */
+/**
+ * Fills all disks, and resolves when the nodes know that. A full node gives up its reserve, which is then
+ * filled too.
+ */
 async function fillDisks(disks: string[], { cluster }: HttpCluster) {
   await cluster.converged();
   let fullChecks = 0;

@@ -8,7 +8,7 @@ import {
   type LogEntry,
   type PageOptions,
 } from '../../../src/index';
-import { PAGE_LOGS_MAX } from '../../../src/limits';
+import { PAGE_LOGS_MAX } from '../../../src/shared/limits';
 import { freePort } from '../../support/ports';
 import { temporaryFolder } from '../../support/temporaryFolder';
 

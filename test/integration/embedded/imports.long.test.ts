@@ -1,4 +1,5 @@
-import { PUSH_BYTES_OWN, PUSHES_WAITING_BYTES_MAX } from '../../../src/limits';
+import { PUSH_BYTES_OWN } from '../../../src/mokka/pushes/WaitingCallers';
+import { PUSHES_WAITING_BYTES_MAX } from '../../../src/mokka/context';
 import { EmbeddedCluster } from '../../support/embedded/EmbeddedCluster';
 
 jest.setTimeout(900_000);

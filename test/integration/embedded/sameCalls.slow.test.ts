@@ -17,7 +17,8 @@ import {
 } from '../../../src/client';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import type { ClientOptions } from '../../../src/embedded/startOptions';
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
+import { KEY_BYTES_MAX } from '../../../src/shared/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { all } from '../../support/all';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { freeStartPort } from '../../support/ports';
@@ -126,7 +127,10 @@ describe.each([
     afterAll(() => Promise.all(running.splice(0).map((node) => node.stop())));
   }
 
-  /** Wraps a write that must fail. Only over HTTP may it be sent twice, which hides its refusal in UNKNOWN_OUTCOME. */
+  /**
+   * Wraps a write that must fail. Only over HTTP may it be sent twice, which hides its refusal in
+   * UNKNOWN_OUTCOME.
+   */
   async function write(call: Promise<unknown>): Promise<unknown> {
     if (way === 'connect') throw await refusalOf(call);
     return call;

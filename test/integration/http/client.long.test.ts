@@ -9,7 +9,7 @@ import {
   TrimmedError,
 } from '../../../src/client';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
-import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
+import { REMEMBERED_PUSHES_MAX } from '../../../src/limits/log';
 import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { refusalOf } from '../../support/refusalOf';
 import { until } from '../../support/until';
@@ -22,7 +22,10 @@ const IN_FLIGHT = 64;
 
 const KILLS = 3 * rounds(10, runs(10, 2));
 
-/** Between a node's start and the next one's end, ms: so that each is met while it leads, follows and catches up. */
+/**
+ * Between a node's start and the next one's end, ms: so that each is met while it leads, follows and catches
+ * up.
+ */
 const BETWEEN_KILLS_MS = 500;
 
 let cluster: Cluster;

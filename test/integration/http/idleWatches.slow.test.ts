@@ -1,7 +1,6 @@
-import { FilterIndex } from '../../../src/mokka/requests/FilterIndex';
+import { FilterIndex, LOOKUP_STEP_BYTES_MAX } from '../../../src/mokka/requests/FilterIndex';
 import { FollowedPages } from '../../../src/mokka/requests/FollowedPages';
 import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
-import { LOOKUP_STEP_BYTES_MAX } from '../../../src/limits';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { until } from '../../support/until';
 

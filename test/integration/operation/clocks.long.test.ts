@@ -1,12 +1,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RETAIN_FULL_POLL_MS, VALUE_BYTES_MAX } from '../../../src/limits';
+import { RETAIN_FULL_POLL_MS } from '../../../src/mokka/Retention';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { until } from '../../support/until';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 
-/** `settings.retain.days` on three real nodes whose clocks a test sets: a file says how far each is ahead, ms. */
+/**
+ * `settings.retain.days` on three real nodes whose clocks a test sets: a file says how far each is ahead, ms.
+ */
 
 const MEMBERS = [0, 1, 2];
 const DAYS_AHEAD = 60;

@@ -14,9 +14,8 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { changeText } from '../../../src/system/changeText';
-import { PromptHistory } from '../../../src/prompt/terminal/PromptHistory';
+import { PromptHistory, HISTORY_LINES_MAX } from '../../../src/prompt/terminal/PromptHistory';
 import { hashToken, readTokenFile } from '../../../src/http/access/tokenFile';
-import { HISTORY_LINES_MAX } from '../../../src/limits';
 import { MOKKA_CLUSTER, NODE } from '../../support/processes/programs';
 import { runToEnd, StartedProgram, type Ending } from '../../support/processes/StartedProgram';
 import { freePort, freeStartPort } from '../../support/ports';

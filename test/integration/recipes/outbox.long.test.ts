@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { serverPath } from '../../../scripts/bench/peers/installed';
 import { removeConsumer, type LogClient } from '../../../src/client';
-import { KEY_BYTES_MAX, REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
+import { KEY_BYTES_MAX } from '../../../src/shared/limits';
+import { REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { formatSince } from '../../../src/mokka/pushes/checkPush';
 import { Random } from '../../support/Random';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';

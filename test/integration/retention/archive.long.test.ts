@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
@@ -9,7 +9,10 @@ import { until } from '../../support/until';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { REPOSITORY } from '../../support/repository';
 
-/** `settings.archive` on three real nodes: what a trim forgets is kept, whatever is killed, and can be checked. */
+/**
+ * `settings.archive` on three real nodes: what a trim forgets is kept, whatever is killed, and can be
+ * checked.
+ */
 jest.setTimeout(300_000);
 
 /** Fills two files, and more than a journal behind them. */

@@ -1,10 +1,12 @@
-import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { until } from '../../support/until';
 import { writeUntilFull } from '../../support/writeUntilFull';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 
-/** `settings.storeBytesMax` on three real nodes: adds end, all else goes on, and a trim brings the adds back. */
+/**
+ * `settings.storeBytesMax` on three real nodes: adds end, all else goes on, and a trim brings the adds back.
+ */
 
 const STORE_BYTES_MAX = 4 * SEGMENT_BYTES;
 const ROOM_WITHIN_MS = 60_000;

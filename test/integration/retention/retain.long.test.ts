@@ -1,7 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Retain } from '../../../src/api';
-import { RETAIN_POLL_MS, REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
+import { RETAIN_POLL_MS } from '../../../src/limits/trims';
+import { REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import type { Answer } from '../../support/cluster/NodeProcess';
@@ -59,7 +60,10 @@ test('retention by bytes keeps adds going when storeBytesMax is barely above it'
   }
 });
 
-/** Runs a case on a cluster with these settings, and checks whether logs are taken after it, over restarts too. */
+/**
+ * Runs a case on a cluster with these settings, and checks whether logs are taken after it, over restarts
+ * too.
+ */
 async function onRetaining(retain: Retain, run: (http: HttpCluster) => Promise<void>): Promise<void> {
   const http = await HttpCluster.calm({ retain });
   try {
@@ -95,7 +99,10 @@ async function sameFloor(http: HttpCluster): Promise<number> {
   );
 }
 
-/** The number of the last log that is trimmed at a node, as a read of the first one reports it; 0: it is there. */
+/**
+ * The number of the last log that is trimmed at a node, as a read of the first one reports it; 0: it is
+ * there.
+ */
 async function floorOf(http: HttpCluster, index: number, earlier = 0): Promise<number> {
   const answer = await http.fetch(index, '/v1/log/1');
   const body = (await answer.json()) as { code?: string; floor?: number };

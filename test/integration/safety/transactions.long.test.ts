@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { backupSourceOf, type BackupExtent } from '../../../src/cli/backups/backupSource';
 import { connectToChosen } from '../../../src/cli/local/runningNodes';
 import { connect, type LogClient } from '../../../src/client';
-import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../../src/limits';
+import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../../src/shared/limits';
 import { takeBackup } from '../../../src/backup/takeBackup';
 import { verifyStore } from '../../../src/storage/durable/verifyStore';
 import { TRANSACTIONS_LEVEL } from '../../../src/storage/LogStore';

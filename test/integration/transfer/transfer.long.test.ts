@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { Progress } from '../../../src/cli/transfer/ProgressFile';
-import { IMPORT_PART_LOGS_MAX, REMEMBERED_PUSHES_MAX } from '../../../src/limits';
+import { IMPORT_PART_LOGS_MAX } from '../../../src/cli/transfer/FileImport';
+import { REMEMBERED_PUSHES_MAX } from '../../../src/limits/log';
 import type { StartedProgram } from '../../support/processes/StartedProgram';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { until } from '../../support/until';

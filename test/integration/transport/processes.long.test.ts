@@ -1,4 +1,4 @@
-import { ANSWER_MS_MAX, LINK_BYTES_UNANSWERED_MAX } from '../../../src/limits';
+import { ANSWER_MS_MAX, LINK_BYTES_UNANSWERED_MAX } from '../../../src/limits/connections';
 import type { TCPMokka } from '../../../src/TCPMokka';
 import type { LinkState } from '../../../src/transport/Link';
 import {

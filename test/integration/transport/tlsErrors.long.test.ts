@@ -1,7 +1,7 @@
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import { connect } from 'node:net';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
-import { UNDECRYPTED_BYTES_MAX } from '../../../src/limits';
+import { UNDECRYPTED_BYTES_MAX } from '../../../src/transport/TlsConnection';
 import { helloOf, type Hello } from '../../../src/transport/hello';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { residentBytes } from '../../support/processes/memory';

@@ -1,6 +1,6 @@
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import { CHANGING_MEMBERS } from '../../../src/mokka/members/ClusterLevel';
-import { ANSWER_PACKETS_MAX } from '../../../src/limits';
+import { ANSWER_PACKETS_MAX } from '../../../src/limits/connections';
 import type { TCPMokka } from '../../../src/TCPMokka';
 import { encodeRequest } from '../../../src/transport/frames';
 import { helloOf, PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST, type Hello } from '../../../src/transport/hello';

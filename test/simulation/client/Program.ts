@@ -1,6 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { RequestError } from '../../../src/shared/requestErrors';
-import { CLIENT_SINCE_MS, CLIENT_IDLE_MS, CLIENT_WAKE_MS_MAX } from '../../../src/client/clientLimits';
+import { CLIENT_SINCE_MS, CLIENT_IDLE_MS } from '../../../src/client/clientLimits';
+import { CLIENT_WAKE_MS_MAX } from '../../../src/client/waits';
 import type { RequestOptions } from '../../../src/client/contract';
 import { LogClient } from '../../../src/client/LogClient';
 import { Endpoints } from '../../../src/client/nodes/Endpoints';

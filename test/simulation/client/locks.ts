@@ -1,7 +1,7 @@
 /** The activities that hold locks. */
 import os from 'node:os';
 import { ConditionFailedError, keepHolding, type Lock, type RequestOptions } from '../../../src/client';
-import { CLIENT_LOCK_LAST_TRY_MS } from '../../../src/client/clientLimits';
+import { CLIENT_LOCK_LAST_TRY_MS } from '../../../src/client/locks/Hold';
 import type { SimulatedCluster } from '../simulator/SimulatedCluster';
 import { LASTING_MS } from './checks/LockChecks';
 import { MS } from './ClientProcess';

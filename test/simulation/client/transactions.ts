@@ -1,6 +1,6 @@
 /** The activities that run transactions. They share their keys with the other writers. */
 import { TrimmedError, type Transaction } from '../../../src/client';
-import { CLIENT_LOOP_READS } from '../../../src/client/clientLimits';
+import { CLIENT_LOOP_READS } from '../../../src/client/transactions/RepeatedReads';
 import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import type { Run } from './checks/TransactionChecks';
@@ -13,7 +13,10 @@ import { codesOf, KEYS, QUIET_KEY } from './writers';
 /** See {@link readBeforeRestore}. */
 const RESTORED_KEY = 'restored';
 
-/** A check of the reads comes in the fourth turn of a loop. If it fails at the deadline, the end takes some more. */
+/**
+ * A check of the reads comes in the fourth turn of a loop. If it fails at the deadline, the end takes some
+ * more.
+ */
 const LOOP_TURNS_MAX = 20;
 
 const BUSY_KEY = '1';
@@ -99,7 +102,8 @@ function transact(program: Program, only?: string, onReturn?: () => void): Promi
   const { random } = program;
   const { appends, logs, profile, transactions } = program.world;
   const [options, runs, from] = [program.someOptions(), transactions.newCall(), logs.last];
-  // After a refusal, the rest of a batch is sent again. Without faults, that would count as a needless repeat.
+  // After a refusal, the rest of a batch is sent again. Without faults, that would count as a needless
+  // repeat.
   const kind = profile.faults !== 'none' && random.perMille(100) ? 'foreign' : random.pick(KINDS);
   const ownError = new Error('of the function');
   const work = async (tx: Transaction): Promise<Run> => {

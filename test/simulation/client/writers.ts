@@ -2,7 +2,7 @@
 import { AppendManyError } from '../../../src/client/clientErrors';
 import type { NewLog } from '../../../src/client/contract';
 import type { LogEntry } from '../../../src/shared/contract';
-import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { DOUBTS } from './checks/AppendChecks';
 import type { Activity, Program } from './Program';
 

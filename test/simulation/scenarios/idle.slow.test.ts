@@ -1,4 +1,4 @@
-import { IDLE_AFTER_MS } from '../../../src/limits';
+import { IDLE_AFTER_MS } from '../../../src/mokka/election/Leadership';
 import { story, type Scenario } from './Scenario';
 
 /** Counts the packets to a node that begin with these words, during some work. */

@@ -1,8 +1,11 @@
-import { SLOW_WRITE_MS_MAX } from '../../../src/limits';
+import { SLOW_WRITE_MS_MAX } from '../../../src/limits/disk';
 import { story } from './Scenario';
 import { DURABLE, hang, HANG_MS, syncLate } from './stories/lateSyncs';
 
-/** The store that users run, when its journal syncs beside the thread: heartbeat 50 ms, electionTimeout 200 ms. */
+/**
+ * The store that users run, when its journal syncs beside the thread: heartbeat 50 ms, electionTimeout 200
+ * ms.
+ */
 
 test.each([5, 250, 900])('a leader keeps the lead under load when all syncs take %i ms', (ms) =>
   story(

@@ -1,4 +1,4 @@
-import { PUSH_BYTES_OWN } from '../../../src/limits';
+import { PUSH_BYTES_OWN } from '../../../src/mokka/pushes/WaitingCallers';
 import { story } from './Scenario';
 
 // Simulated minutes take seconds on a busy machine.

@@ -1,4 +1,5 @@
-import { CLOCK_APART_MS, CLOCK_JUMP_REST_MS, MEMBERS_MAX } from '../../../src/limits';
+import { CLOCK_APART_MS, CLOCK_JUMP_REST_MS } from '../../../src/limits/trims';
+import { MEMBERS_MAX } from '../../../src/limits/config';
 import { LOG_LIMITS } from '../../../src/mokka/context';
 import { Clients } from './clients/Clients';
 import { History } from '../../support/history/History';
@@ -47,7 +48,10 @@ export interface ScheduleResult {
 const MS = 1000;
 const DAY = 86_400_000 * MS;
 
-/** Within this simulated time a healed cluster must do its work, µs: links come back, a leader is elected, logs are equal. */
+/**
+ * Within this simulated time a healed cluster must do its work, µs: links come back, a leader is elected,
+ * logs are equal.
+ */
 const HEALED_WITHIN = 20_000 * MS;
 
 /** The same for what it retains, ms: after a jump of its time a cluster rests for CLOCK_JUMP_REST_MS. */
@@ -62,7 +66,10 @@ const FAR_AHEAD = 1000;
 /** How often somebody asks for a feature that an earlier release does not know. */
 const FEATURE_USES = 3;
 
-/** Runs one schedule: faults, then a quorum is healed and must work, then all are. Throws only for faults of its own. */
+/**
+ * Runs one schedule: faults, then a quorum is healed and must work, then all are. Throws only for faults of
+ * its own.
+ */
 export function runSchedule(options: ScheduleOptions): Promise<ScheduleResult> {
   return inMacrotask(() => new Schedule(options).run());
 }
@@ -232,7 +239,10 @@ export class Schedule {
     else this.lists.last(node, key, limit, draw % 2 === 0 || known === 0 ? null : 1 + (draw % known));
   }
 
-  /** A follower without any link must not disturb the others when it comes back (Raft dissertation, 4.2.3 and 9.6). */
+  /**
+   * A follower without any link must not disturb the others when it comes back (Raft dissertation, 4.2.3 and
+   * 9.6).
+   */
   private isolateOne(): void {
     const { cluster } = this;
     if (cluster.size < 3) return;
@@ -334,7 +344,10 @@ export class Schedule {
       );
   }
 
-  /** Pushes on a node until it succeeds. Earlier pushes may have filled the disks again: then people trim the log. */
+  /**
+   * Pushes on a node until it succeeds. Earlier pushes may have filled the disks again: then people trim the
+   * log.
+   */
   private demandPush(node: number): number {
     const { cluster, clients, plan } = this;
     let index = 0;
@@ -419,14 +432,19 @@ export class Schedule {
     this.reach('no more of the log than is retained', keepsNoMore, RETAINS_WITHIN);
   }
 
-  /** Whether the others show which clock is wrong: of two nobody can know, and one that is near them dates logs as it goes. */
+  /**
+   * Whether the others show which clock is wrong: of two nobody can know, and one that is near them dates
+   * logs as it goes.
+   */
   private get showsWrongClock(): boolean {
     const { cluster } = this;
     const offset = cluster.machine(cluster.settings.wrongClock ?? 0).wallOffset - WALL_START;
     return cluster.members.length > 2 && Math.abs(offset) > CLOCK_APART_MS;
   }
 
-  /** Lets clients trim the log until all works: that must be enough where disks have no room for more logs. */
+  /**
+   * Lets clients trim the log until all works: that must be enough where disks have no room for more logs.
+   */
   private trimAll(works: () => boolean): void {
     const { cluster, clients } = this;
     const ask = (): void => {
@@ -486,8 +504,9 @@ export class Schedule {
   }
 
   /**
-   * How long an empty member waits for its disk while it copies the log, ms. Disks still report late after the healing. With the
-   * smallest limits, each entry waits for a report of its own. With the shipped ones this is 0.
+   * How long an empty member waits for its disk while it copies the log, ms. Disks still report late after
+   * the healing. With the smallest limits, each entry waits for a report of its own. With the shipped ones
+   * this is 0.
    */
   private get copyMs(): number {
     const { APPEND_ENTRIES_MAX, APPENDS_IN_FLIGHT_MAX } = { ...LOG_LIMITS, ...this.plan.limits };

@@ -1,6 +1,7 @@
 import type { Retain } from '../../../src/api';
 import { StartError } from '../../../src/shared/errors';
-import { MEMBERS_MAX, RETRY_MS_MAX } from '../../../src/limits';
+import { RETRY_MS_MAX } from '../../../src/limits/connections';
+import { MEMBERS_MAX } from '../../../src/limits/config';
 import type { LogLimits } from '../../../src/mokka/context';
 import { keyPairFromSecret, type NodeKeys } from '../../../src/config/members/keyPair';
 import nacl from 'tweetnacl';

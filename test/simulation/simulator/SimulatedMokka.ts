@@ -1,6 +1,6 @@
 import { NodeConsumers } from '../../../src/consumers/NodeConsumers';
 import type { LogLimits } from '../../../src/mokka/context';
-import { CLOCK_JUMP_REST_MS } from '../../../src/limits';
+import { CLOCK_JUMP_REST_MS } from '../../../src/limits/trims';
 import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
 import type { LinkState } from '../../../src/mokka/status/NodeView';
 import { ReplicatedMokka, type ReplicatedMokkaSettings } from '../../../src/mokka/ReplicatedMokka';

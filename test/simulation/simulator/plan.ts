@@ -1,4 +1,4 @@
-import { REMEMBERED_PUSHES_MAX, UNCOMMITTED_BYTES_MAX } from '../../../src/limits';
+import { REMEMBERED_PUSHES_MAX, UNCOMMITTED_BYTES_MAX } from '../../../src/limits/log';
 import type { Retain } from '../../../src/api';
 import type { LogLimits } from '../../../src/mokka/context';
 import { UNSYNCED_BYTES_MAX, type StoreLimits } from '../../../src/storage/StoreLimits';

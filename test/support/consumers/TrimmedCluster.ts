@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { connect, listConsumers, type ConsumerStatus, type LogClient } from '../../../src/client';
-import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { SERVES_WITHIN_MS, type Cluster } from '../cluster/Cluster';
 import { HttpCluster } from '../cluster/HttpCluster';

@@ -1,8 +1,8 @@
 /** Preloaded into a node: retention polls often, and keeps few entries for retries. So a trim is soon due. */
 const assert = require('node:assert');
+const log = require('../../../dist/limits/log');
+const trims = require('../../../dist/limits/trims');
 
-require('../../../dist/limits/trims').RETAIN_POLL_MS = 200;
-require('../../../dist/limits/log').REMEMBERED_PUSHES_MAX = 512;
-
-const { RETAIN_POLL_MS, REMEMBERED_PUSHES_MAX } = require('../../../dist/limits');
-assert.deepEqual([RETAIN_POLL_MS, REMEMBERED_PUSHES_MAX], [200, 512]);
+assert('RETAIN_POLL_MS' in trims && 'REMEMBERED_PUSHES_MAX' in log);
+trims.RETAIN_POLL_MS = 200;
+log.REMEMBERED_PUSHES_MAX = 512;

@@ -37,7 +37,7 @@ import {
 import { type Scope, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { HttpNode } from '../../../src/http/contract/Route';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';
-import { READERS_MAX } from '../../../src/limits';
+import { READERS_MAX } from '../../../src/limits/reads';
 import type { FollowedLogs } from '../../../src/mokka/requests/FollowedPages';
 import { keyFilterOf } from '../../../src/mokka/requests/keyFilter';
 import { allCandidates } from './allCandidates';

@@ -1,4 +1,4 @@
-import { CANDIDATES_MAX } from '../../../src/limits';
+import { CANDIDATES_MAX } from '../../../src/limits/reads';
 import type { Candidates } from '../../../src/storage/LogStore';
 
 /** The `candidates` of a node whose store has no search index: any log may have the prefix. */

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { KEY_BYTES_MAX } from '../../../src/limits';
+import { KEY_BYTES_MAX } from '../../../src/shared/limits';
 import { buildEntry, type Entry } from '../../../src/entry/Entry';
 import { encodePayload, type PairWrite, type RunPosition } from '../../../src/entry/payload';
 import type { LogPoint } from '../../../src/entry/LogPoint';

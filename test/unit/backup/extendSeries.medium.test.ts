@@ -12,16 +12,13 @@ import fs, {
 import { basename, dirname, join } from 'node:path';
 import type { Entry } from '../../../src/entry/Entry';
 import { MalformedEntryError } from '../../../src/shared/errors';
-import {
-  BACKUP_LEFTOVER_MS,
-  BACKUP_SYNC_BYTES,
-  BACKUP_TRIES_MAX,
-  VALUE_BYTES_MAX,
-} from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
+import { BACKUP_LEFTOVER_MS } from '../../../src/backup/partialFolder';
+import { BACKUP_SYNC_BYTES } from '../../../src/backup/BackupWriter';
+import { BACKUP_TRIES_MAX, takeBackup } from '../../../src/backup/takeBackup';
 import type { BackupSource } from '../../../src/backup/BackupSource';
 import { extendSeries } from '../../../src/backup/extendSeries';
 import { allSeries } from '../../../src/backup/Series';
-import { takeBackup } from '../../../src/backup/takeBackup';
 import { verifyBackup } from '../../../src/backup/verifyBackup';
 import { headOf, readAll } from '../../support/storage/backupFixture';
 import { GrowingLog } from '../../support/storage/GrowingLog';

@@ -17,7 +17,7 @@ import { buildEntry, entryHashHex } from '../../../src/entry/Entry';
 import { GENESIS_HASH } from '../../../src/entry/LogPoint';
 import { encodePayload } from '../../../src/entry/payload';
 import { Receipts } from '../../../src/entry/Receipts';
-import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { restoreBackup } from '../../../src/backup/restoreBackup';
 import { allSeries } from '../../../src/backup/Series';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';

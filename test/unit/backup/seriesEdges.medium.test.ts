@@ -5,12 +5,10 @@ import { laterEndWarnings } from '../../../src/cli/backups/restoreChoice';
 import { readConfig } from '../../../src/config/ClusterConfig';
 import { foundersOf } from '../../../src/config/members/clusterFingerprint';
 import { buildEntry } from '../../../src/entry/Entry';
-import {
-  BACKUP_LEFTOVER_MS,
-  BACKUP_SYNC_BYTES,
-  RESTORE_STEP_BYTES,
-  VALUE_BYTES_MAX,
-} from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
+import { RESTORE_STEP_BYTES } from '../../../src/limits/backups';
+import { BACKUP_LEFTOVER_MS } from '../../../src/backup/partialFolder';
+import { BACKUP_SYNC_BYTES } from '../../../src/backup/BackupWriter';
 import { findPoint, rangeOf } from '../../../src/backup/findPoint';
 import { restoreBackup } from '../../../src/backup/restoreBackup';
 import { allSeries, Series } from '../../../src/backup/Series';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Entry } from '../../../src/entry/Entry';
 import { encodeEntries } from '../../../src/entry/entryFrames';
 import { GENESIS, type LogPoint } from '../../../src/entry/LogPoint';
-import { RESTORE_STEP_BYTES } from '../../../src/limits';
+import { RESTORE_STEP_BYTES } from '../../../src/limits/backups';
 import { encodeHead } from '../../../src/backup/BackupHead';
 import { restoreBackup } from '../../../src/backup/restoreBackup';
 import { takeBackup } from '../../../src/backup/takeBackup';

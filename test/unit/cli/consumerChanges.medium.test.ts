@@ -1,7 +1,6 @@
 import { ConsumerChange } from '../../../src/cli/consumers/ConsumerChange';
 import type { Change } from '../../../src/cli/consumers/consumerWords';
-import { countEvents } from '../../../src/cli/consumers/countEvents';
-import { CONSUMER_QUESTION_MS_MAX } from '../../../src/limits';
+import { countEvents, CONSUMER_QUESTION_MS_MAX } from '../../../src/cli/consumers/countEvents';
 import { awaited, containing, fail, TestedNode } from '../client/consumers/TestedNode';
 import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';
 

@@ -1,7 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { OwnWrites } from '../../../src/client/calls/OwnWrites';
-import { CLIENT_OWN_CONFLICTS } from '../../../src/client/clientLimits';
-import { NestedWrites } from '../../../src/client/transactions/NestedWrites';
+import { CLIENT_OWN_CONFLICTS, NestedWrites } from '../../../src/client/transactions/NestedWrites';
 import { NOTHING } from '../../../src/client/waits';
 
 const writes = new OwnWrites();

@@ -1,5 +1,8 @@
-import { CLIENT_LOOP_READS, CLIENT_LOOP_READS_MAX } from '../../../src/client/clientLimits';
-import { RepeatedReads } from '../../../src/client/transactions/RepeatedReads';
+import {
+  CLIENT_LOOP_READS_MAX,
+  CLIENT_LOOP_READS,
+  RepeatedReads,
+} from '../../../src/client/transactions/RepeatedReads';
 
 beforeEach(() => jest.useFakeTimers({ now: 0 }));
 afterEach(() => jest.useRealTimers());

@@ -1,8 +1,8 @@
 import { inspect } from 'node:util';
 import { connect, type AppendManyError, type NewLog } from '../../../src/client';
 import type { NamedLog } from '../../../src/client/appends/appendRequests';
-import { BatchLength, lengthOf } from '../../../src/client/appends/BatchLength';
-import { CLIENT_BATCH_LENGTH_FIRST, CLIENT_IDLE_MS } from '../../../src/client/clientLimits';
+import { BatchLength, lengthOf, CLIENT_BATCH_LENGTH_FIRST } from '../../../src/client/appends/BatchLength';
+import { CLIENT_IDLE_MS } from '../../../src/client/clientLimits';
 
 const RESULT = '{"index":1,"term":1,"hash":"","createdAt":0}';
 const OK = `{"result":${RESULT}}\n`;

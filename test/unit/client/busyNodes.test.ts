@@ -1,6 +1,7 @@
 import { connect } from '../../../src/client';
-import { CLIENT_BUSY_MS, CLIENT_BUSY_WAIT_MS_MAX, CLIENT_LATE_MS } from '../../../src/client/clientLimits';
-import { BusyNodes } from '../../../src/client/nodes/BusyNodes';
+import { CLIENT_LATE_MS } from '../../../src/client/clientLimits';
+import { CLIENT_BUSY_WAIT_MS_MAX } from '../../../src/client/nodes/Failover';
+import { CLIENT_BUSY_MS, BusyNodes } from '../../../src/client/nodes/BusyNodes';
 import { entry } from '../../support/fakes/FakeNode';
 
 /** Each request here has a client of its own, and all are in one process. */

@@ -1,5 +1,5 @@
 import { connect } from '../../../src/client';
-import { CLIENT_NO_LEADER_MS } from '../../../src/client/clientLimits';
+import { CLIENT_NO_LEADER_MS } from '../../../src/client/nodes/Endpoints';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());

@@ -1,11 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { AppendManyError, connect, RequestError, type NewLog } from '../../../src/client';
-import {
-  CLIENT_BATCH_LENGTH_MAX,
-  CLIENT_BATCH_LOGS_MAX,
-  CLIENT_LINE_LENGTH_OWN,
-  CLIENT_WAITING_MAX,
-} from '../../../src/client/clientLimits';
+import { CLIENT_BATCH_LOGS_MAX, CLIENT_WAITING_MAX } from '../../../src/client/clientLimits';
+import { CLIENT_LINE_LENGTH_OWN, CLIENT_BATCH_LENGTH_MAX } from '../../../src/client/appends/BatchLength';
 import { runs } from '../../support/runs';
 import { Random } from '../../support/Random';
 import { ENDPOINTS, ModelCluster } from './ModelCluster';

@@ -1,5 +1,6 @@
 import { connect, type ConnectOptions, type Pairs } from '../../../src/client';
-import { CLIENT_GET_REQUESTS_MAX, CLIENT_WAITING_MAX } from '../../../src/client/clientLimits';
+import { CLIENT_WAITING_MAX } from '../../../src/client/clientLimits';
+import { CLIENT_GET_REQUESTS_MAX } from '../../../src/client/pairs/GetQueue';
 import { errorOf } from '../../support/fakes/clientFixture';
 
 const [A, B] = ['http://a.test', 'http://b.test'];

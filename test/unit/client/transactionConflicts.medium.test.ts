@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError, type LogClient, type Transaction } from '../../../src/client';
 import { GetSender } from '../../../src/client/pairs/GetSender';
-import { CLIENT_LOOP_MS_MAX, CLIENT_LOOP_READS } from '../../../src/client/clientLimits';
+import { CLIENT_LOOP_MS_MAX, CLIENT_LOOP_READS } from '../../../src/client/transactions/RepeatedReads';
 import { ContendedKeys } from '../../../src/client/transactions/ContendedKeys';
 import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
 import { NestedWrites } from '../../../src/client/transactions/NestedWrites';

@@ -2,14 +2,16 @@
 import { setImmediate as afterPromises } from 'node:timers/promises';
 import type { Transaction } from '../../../src/client';
 import {
-  CLIENT_CONTENDED_KEYS_MAX,
-  CLIENT_CONTENDED_MS,
-  CLIENT_TURN_WAITERS_MAX,
   CLIENT_TURNS_BEFORE_GAP,
-} from '../../../src/client/clientLimits';
+  CLIENT_TURN_WAITERS_MAX,
+  KeyTurns,
+} from '../../../src/client/transactions/KeyTurns';
+import {
+  CLIENT_CONTENDED_MS,
+  CLIENT_CONTENDED_KEYS_MAX,
+  ContendedKeys,
+} from '../../../src/client/transactions/ContendedKeys';
 import { TRANSACTION_LOGS_MAX } from '../../../src/shared/limits';
-import { ContendedKeys } from '../../../src/client/transactions/ContendedKeys';
-import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
 import type { Transactions } from '../../../src/client/transactions/Transactions';
 import { WRITER_PLAN } from '../../../src/client/transactions/ReadPlan';
 import { txOf } from '../../../src/client/transactions/txOf';

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { TrimmedError, type LogClient } from '../../../src/client';
-import { CLIENT_START_TRIES_MAX } from '../../../src/client/clientLimits';
+import { CLIENT_START_TRIES_MAX } from '../../../src/client/calls/TrimmedReads';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, refuse, respond, type FakeNode } from '../../support/fakes/FakeNode';
 

@@ -5,7 +5,7 @@ import { readConfig } from '../../../src/config/ClusterConfig';
 import { demoKeys } from '../../../src/config/members/demoCluster';
 import { generateKeyPair, type NodeKeys } from '../../../src/config/members/keyPair';
 import { StartError } from '../../../src/shared/errors';
-import { CONFIG_FILE_BYTES_MAX, MEMBERS_MAX } from '../../../src/limits';
+import { CONFIG_FILE_BYTES_MAX, MEMBERS_MAX } from '../../../src/limits/config';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Made once: the pure JavaScript of tweetnacl takes its time. */

@@ -6,7 +6,7 @@ import { formatKeyFile, keyFileName } from '../../../src/config/members/keyFile'
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { updatedClusterFile } from '../../../src/config/updatedClusterFile';
 import { StartError } from '../../../src/shared/errors';
-import { MEMBER_NUMBER_MAX, MEMBERS_LISTED_MAX } from '../../../src/limits';
+import { MEMBER_NUMBER_MAX, MEMBERS_LISTED_MAX } from '../../../src/limits/config';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** A cluster.json that was written after the members have changed. */

@@ -12,10 +12,22 @@ import {
   RECORD_PARTS_MAX,
 } from '../../../src/shared/consumers/recordLimits';
 import { BackgroundRead } from '../../../src/consumers/BackgroundRead';
-import { NodeConsumers } from '../../../src/consumers/NodeConsumers';
+import {
+  NodeConsumers,
+  CONSUMER_LISTS_MAX,
+  COUNT_WAIT_MS,
+  RECENT_PAUSE_MS,
+} from '../../../src/consumers/NodeConsumers';
 import { WaitingEvents } from '../../../src/consumers/WaitingEvents';
 import { WaitingScan } from '../../../src/consumers/WaitingScan';
-import * as limits from '../../../src/limits/consumers';
+import {
+  LISTED_CONSUMERS_MAX,
+  NEEDED_AGE_MS_MAX,
+  PASSED_WAIT_MS,
+  RECENT_AGE_MS_MAX,
+  RECENT_WAIT_MS,
+  STUCK_MS,
+} from '../../../src/limits/consumers';
 import {
   awaited,
   containing,
@@ -80,7 +92,7 @@ describe('the status of a consumer', () => {
     await node.append('a1');
     await node.start({}, never);
     expect(await shown()).toMatchObject({ waiting: 1, problems: [] });
-    jest.setSystemTime(Date.now() + limits.STUCK_MS);
+    jest.setSystemTime(Date.now() + STUCK_MS);
     expect((await shown())?.problems).toEqual([containing('at event 1')]);
   });
 
@@ -142,7 +154,7 @@ describe('the status of a consumer', () => {
 
 describe('a list', () => {
   test('ends at its limit, but names the consumer that holds retention back, as a refused trim does', async () => {
-    const others = Array.from({ length: limits.LISTED_CONSUMERS_MAX + 2 }, (_, at) =>
+    const others = Array.from({ length: LISTED_CONSUMERS_MAX + 2 }, (_, at) =>
       stoppedConsumer(`a${at}`, 900),
     );
     await node.appendMany([...others.flat(), ...stoppedConsumer('y', 5), ...stoppedConsumer('z', 6)]);
@@ -168,7 +180,7 @@ describe('a list', () => {
     jest.spyOn(WaitingScan.prototype, 'run').mockImplementation(never);
     const list = consumersOf(1).consumers.list();
     const call = outcomeOf(list);
-    await pass(limits.COUNT_WAIT_MS - 100, 50);
+    await pass(COUNT_WAIT_MS - 100, 50);
     expect(call.outcome).toBe('open');
     await pass(300, 50);
     expect(call.outcome).toBe('resolved');
@@ -183,7 +195,7 @@ describe('a list', () => {
       jest.setSystemTime(Date.now() + ms);
       return (await awaited(consumersOf(1).consumers.list())).consumers[0]?.holdsRetention;
     };
-    const all = [await holdsAfter(0), await holdsAfter(minAgeMs), await holdsAfter(limits.STUCK_MS)];
+    const all = [await holdsAfter(0), await holdsAfter(minAgeMs), await holdsAfter(STUCK_MS)];
     expect(all).toEqual([false, false, true]);
   });
 
@@ -216,7 +228,7 @@ describe('a list', () => {
 
   test('is refused while too many are in flight', async () => {
     const { consumers } = consumersOf();
-    const lists = Array.from({ length: limits.CONSUMER_LISTS_MAX }, () => consumers.list());
+    const lists = Array.from({ length: CONSUMER_LISTS_MAX }, () => consumers.list());
     await expect(consumers.list()).rejects.toMatchObject({ code: 'BUSY' });
     await awaited(Promise.all(lists));
     expect(await awaited(consumers.list())).toEqual({ consumers: [], unlisted: 0 });
@@ -226,11 +238,11 @@ describe('a list', () => {
     await node.appendMany(stoppedConsumer('c', 1));
     const { consumers, page } = consumersOf();
     const first = consumers.recent();
-    jump(limits.RECENT_WAIT_MS + 1);
+    jump(RECENT_WAIT_MS + 1);
     expect(await awaited(first)).toEqual(await awaited(consumers.recent()));
     expect(page).toHaveBeenCalledTimes(1);
     jest.spyOn(performance, 'now').mockRestore();
-    jump(limits.RECENT_WAIT_MS + 1 + limits.RECENT_PAUSE_MS);
+    jump(RECENT_WAIT_MS + 1 + RECENT_PAUSE_MS);
     await awaited(consumers.recent());
     expect(page).toHaveBeenCalledTimes(2);
   });
@@ -242,7 +254,7 @@ describe('a list', () => {
     expect(first.consumers).toMatchObject([{ name: 'c', waiting: 0 }]);
     page.mockRejectedValueOnce(new RequestError('NO_LEADER', '')).mockImplementation(never);
     expect([await awaited(consumers.recent()), await awaited(consumers.recent())]).toEqual([first, first]);
-    jump(limits.RECENT_AGE_MS_MAX);
+    jump(RECENT_AGE_MS_MAX);
     expect((await awaited(consumers.recent())).consumers).toEqual([]);
   });
 });
@@ -309,7 +321,7 @@ test('retention gets the first needed log from a new read for each trim, and onl
   await awaited(resetConsumer(node.log, 'c', { from: 1 }));
   expect([guard.firstKept(), await afterRead(), guard.firstKept()]).toEqual([null, 1, null]);
   await pass(20);
-  jump(limits.NEEDED_AGE_MS_MAX + 1);
+  jump(NEEDED_AGE_MS_MAX + 1);
   expect(guard.firstKept()).toBeNull();
 });
 
@@ -319,7 +331,7 @@ test('a trim succeeds although the consumers cannot be read, and says so', async
   page.mockRejectedValueOnce(new RequestError('BUSY', '')).mockImplementation(never);
   expect(await trim(1, true)).toEqual({ floor: 1, passed: null });
   const late = node.mokka.trim(1);
-  await pass(limits.PASSED_WAIT_MS + 100, 50);
+  await pass(PASSED_WAIT_MS + 100, 50);
   expect(await late).toEqual({ floor: 1, passed: null });
 });
 
@@ -333,7 +345,7 @@ describe('the info of a store that fills up', () => {
   test('has the safe index at its first call, and reads it again when it is old', async () => {
     expect(await problem()).toContain('the highest safe index for a trim is 1:');
     await awaited(resetConsumer(node.log, 'c', { from: 1 }));
-    await pass(limits.NEEDED_AGE_MS_MAX + 100, 50);
+    await pass(NEEDED_AGE_MS_MAX + 100, 50);
     expect(await problem()).toContain('no trim is safe');
   });
 

@@ -1,10 +1,15 @@
 import { keyHashOf } from '../../../src/shared/consumers/keyHash';
 import { formatRecord } from '../../../src/shared/consumers/records';
 import { SavedConsumer } from '../../../src/shared/consumers/SavedConsumer';
-import { WaitingScan } from '../../../src/consumers/WaitingScan';
+import {
+  WaitingScan,
+  COUNT_KEPT_MS,
+  COUNT_STEP_LOGS,
+  COUNT_STEP_MS,
+} from '../../../src/consumers/WaitingScan';
 import { buildEntry } from '../../../src/entry/Entry';
 import { encodePayload } from '../../../src/entry/payload';
-import * as limits from '../../../src/limits/consumers';
+import { COUNTED_LENGTH_MAX, EARLIER_COUNT_MS_MAX, WAITING_EVENTS_MAX } from '../../../src/limits/consumers';
 import { allCandidates } from '../../support/fakes/allCandidates';
 import { Random } from '../../support/Random';
 
@@ -93,11 +98,11 @@ test.each([false, true])(
 );
 
 test.each([0, 1, 50_000])('a count of %i events beyond the limit ends there', async (more) => {
-  const { log, scan, finish } = scanOf(limits.WAITING_EVENTS_MAX + more);
+  const { log, scan, finish } = scanOf(WAITING_EVENTS_MAX + more);
   const events = scan.add(saved('c', '', 1));
   await finish();
-  expect([events?.count, events?.hasMore]).toEqual([limits.WAITING_EVENTS_MAX, more > 0]);
-  expect(log.reads).toBeLessThanOrEqual(limits.WAITING_EVENTS_MAX + limits.COUNT_STEP_LOGS);
+  expect([events?.count, events?.hasMore]).toEqual([WAITING_EVENTS_MAX, more > 0]);
+  expect(log.reads).toBeLessThanOrEqual(WAITING_EVENTS_MAX + COUNT_STEP_LOGS);
 });
 
 test('20 consumers share the scan, and the next one reads only the new logs', async () => {
@@ -134,7 +139,7 @@ test('a search that finds no candidates pauses when its time is up', () => {
   jest.spyOn(performance, 'now').mockImplementation(() => log.searches / 8);
   const events = scan.add(saved('c', 'x', 1));
   void scan.run();
-  expect(events?.next).toBe(1 + 100 * 8 * limits.COUNT_STEP_MS);
+  expect(events?.next).toBe(1 + 100 * 8 * COUNT_STEP_MS);
 });
 
 test('the save of a consumer with an old failing key reads no log again', async () => {
@@ -163,18 +168,18 @@ test.each([
 });
 
 test('a count at its limit stays while the scan replaces the events that are done', async () => {
-  const { scan, finish } = scanOf(limits.WAITING_EVENTS_MAX + 1000);
+  const { scan, finish } = scanOf(WAITING_EVENTS_MAX + 1000);
   scan.add(saved('c', '', 1));
   await finish();
   const events = scan.add(saved('c', '', 2001));
-  expect([events?.count, events?.hasMore]).toEqual([limits.WAITING_EVENTS_MAX, true]);
+  expect([events?.count, events?.hasMore]).toEqual([WAITING_EVENTS_MAX, true]);
   await finish();
-  expect([events?.count, events?.hasMore]).toEqual([limits.WAITING_EVENTS_MAX - 1000, false]);
+  expect([events?.count, events?.hasMore]).toEqual([WAITING_EVENTS_MAX - 1000, false]);
 });
 
 test.each([
-  ['is reported', saved('c', '', 1), limits.EARLIER_COUNT_MS_MAX / 2, 100],
-  ['is not reported if it is old', saved('c', '', 1), limits.EARLIER_COUNT_MS_MAX + 1, null],
+  ['is reported', saved('c', '', 1), EARLIER_COUNT_MS_MAX / 2, 100],
+  ['is not reported if it is old', saved('c', '', 1), EARLIER_COUNT_MS_MAX + 1, null],
   ['is not reported if all its events are done', saved('c', '', 101), 0, null],
   ['is not reported for other events', saved('c', 'a', 1), 0, null],
 ])('while new logs are scanned, the earlier count %s', async (_, later, ms, count) => {
@@ -188,12 +193,12 @@ test.each([
 
 test('a long scan pauses between its steps, holds up no short count, and goes on after a trim', async () => {
   const { log, scan, finish } = scanOf(1_000_000);
-  jest.spyOn(performance, 'now').mockImplementation(() => log.reads / limits.COUNT_STEP_LOGS);
+  jest.spyOn(performance, 'now').mockImplementation(() => log.reads / COUNT_STEP_LOGS);
   const [long, short] = [scan.add(saved('long', 'x', 1)), scan.add(saved('short', '', 999_999))];
   void scan.run();
   await jest.advanceTimersByTimeAsync(100);
   expect([long?.count, short?.count]).toEqual([null, 2]);
-  expect(log.reads).toBeLessThan(15 * limits.COUNT_STEP_LOGS);
+  expect(log.reads).toBeLessThan(15 * COUNT_STEP_LOGS);
   log.floor.logNumber = 999_999;
   await finish();
   expect([long?.count, short?.count]).toEqual([0, 1]);
@@ -201,7 +206,7 @@ test('a long scan pauses between its steps, holds up no short count, and goes on
 
 test.each([
   ['the first event that it counts', '', 1],
-  ['the end of its read, if it counts none', 'x', limits.COUNT_STEP_LOGS],
+  ['the end of its read, if it counts none', 'x', COUNT_STEP_LOGS],
 ])('a step whose time is up ends at %s', (_, keyPrefix, scanned) => {
   const { scan } = scanOf(1000);
   let now = 0;
@@ -212,7 +217,7 @@ test.each([
 });
 
 test('a scan whose process was frozen for a minute within a step goes on within 100 ms', async () => {
-  const { log, scan } = scanOf(limits.COUNT_STEP_LOGS + 1);
+  const { log, scan } = scanOf(COUNT_STEP_LOGS + 1);
   jest.spyOn(performance, 'now').mockImplementation(() => (log.reads > 0 ? 60_000 : 0));
   const events = scan.add(saved('c', 'x', 1));
   void scan.run();
@@ -222,9 +227,9 @@ test('a scan whose process was frozen for a minute within a step goes on within 
 
 test('a count beyond the memory for counts is unknown, until an unused one is dropped', () => {
   const { scan } = scanOf(1);
-  const huge = Object.assign(saved('huge', '', 1), { length: limits.COUNTED_LENGTH_MAX });
+  const huge = Object.assign(saved('huge', '', 1), { length: COUNTED_LENGTH_MAX });
   expect(scan.add(huge)).toBe(scan.add(huge));
   expect(scan.add(saved('c', '', 1))).toBeNull();
-  jest.advanceTimersByTime(limits.COUNT_KEPT_MS + 1);
+  jest.advanceTimersByTime(COUNT_KEPT_MS + 1);
   expect(scan.add(saved('c', '', 1))).not.toBeNull();
 });

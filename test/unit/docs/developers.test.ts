@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
+import { REMEMBERED_PUSHES_MAX } from '../../../src/limits/log';
 import { plants } from '../../simulation/plants/plants';
 import { section, textOf } from '../../support/pages';
 import { REPOSITORY } from '../../support/repository';

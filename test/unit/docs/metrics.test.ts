@@ -1,4 +1,5 @@
-import { READERS_MAX, PUSHES_WAITING_BYTES_MAX } from '../../../src/limits';
+import { READERS_MAX } from '../../../src/limits/reads';
+import { PUSHES_WAITING_BYTES_MAX } from '../../../src/mokka/context';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import { NO_CONSUMERS } from '../../support/fakes/unused';
 import { LoneNode } from '../mokka/LoneNode';

@@ -1,6 +1,6 @@
 import { GENESIS, GENESIS_HASH } from '../../../src/entry/LogPoint';
 import { collectReceipts, Receipts } from '../../../src/entry/Receipts';
-import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
+import { REMEMBERED_PUSHES_MAX } from '../../../src/limits/log';
 import { buildLog, logs } from '../../support/storage/logFixture';
 
 const all = Receipts.of(buildLog(logs(9)), GENESIS_HASH);

@@ -2,8 +2,8 @@ import { EventEmitter } from 'node:events';
 import { createServer } from 'node:http';
 import { Socket } from 'node:net';
 import type { HttpExchange } from '../../../src/http/answers/HttpExchange';
-import { Connections } from '../../../src/http/Connections';
-import { HTTP_HALF_CLOSED_PROBE_MS_MAX, HTTP_IDLE_MS } from '../../../src/limits/http';
+import { Connections, HTTP_HALF_CLOSED_PROBE_MS_MAX } from '../../../src/http/Connections';
+import { HTTP_IDLE_MS } from '../../../src/limits/http';
 
 afterEach(() => jest.useRealTimers());
 

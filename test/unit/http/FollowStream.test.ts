@@ -1,11 +1,11 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { EventEmitter, once } from 'node:events';
 import { connect, type AddressInfo } from 'node:net';
-import { FOLLOW_COMMENT_MS, FOLLOW_SKIPPED_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
+import { FOLLOW_COMMENT_MS, HTTP_BYTES_OWN } from '../../../src/limits/http';
+import { FOLLOW_SKIPPED_MAX, FollowStream, NDJSON, SSE } from '../../../src/http/routes/FollowStream';
 import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
-import { FollowStream, NDJSON, SSE } from '../../../src/http/routes/FollowStream';
 import { FakeHttpNode } from '../../support/fakes/FakeHttpNode';
 
 const MAX = 4 * HTTP_BYTES_OWN;

@@ -5,15 +5,13 @@ import {
   HTTP_BYTES_MAX,
   HTTP_CHANGES_MAX,
   HTTP_KEEP_OPEN_CHANGES_MAX,
-  HTTP_PIPELINED_MAX,
   HTTP_REQUESTS_MAX,
-  HTTP_TURN_MS,
 } from '../../../src/limits/http';
+import { HTTP_TURN_MS, RequestTurns } from '../../../src/http/RequestTurns';
+import { HTTP_PIPELINED_MAX, Connections } from '../../../src/http/Connections';
 import type { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
 import { ReaderSlots, TlsHandshakes } from '../../../src/http/HttpServer';
-import { Connections } from '../../../src/http/Connections';
-import { RequestTurns } from '../../../src/http/RequestTurns';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { inBatches } from '../../support/inBatches';

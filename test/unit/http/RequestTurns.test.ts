@@ -1,10 +1,10 @@
-import { RequestTurns } from '../../../src/http/RequestTurns';
 import {
-  HTTP_ACCEPT_MS_MAX,
-  HTTP_ACCEPT_TURN_MS,
+  RequestTurns,
   HTTP_TURN_MS,
   HTTP_TURN_WAITING_MAX,
-} from '../../../src/limits/http';
+  HTTP_ACCEPT_MS_MAX,
+  HTTP_ACCEPT_TURN_MS,
+} from '../../../src/http/RequestTurns';
 
 let turns: RequestTurns;
 let now: number;

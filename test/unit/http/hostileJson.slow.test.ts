@@ -1,4 +1,5 @@
-import { HTTP_DETAIL_LENGTH_MAX, JSON_PARTS_MAX } from '../../../src/limits/http';
+import { JSON_PARTS_MAX } from '../../../src/limits/http';
+import { HTTP_DETAIL_LENGTH_MAX } from '../../../src/http/answers/problemAnswer';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;

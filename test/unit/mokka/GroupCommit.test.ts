@@ -1,5 +1,9 @@
-import { GROUP_PUSHES_MAX, GROUP_REST_FLUSHES_MAX, GROUP_WAIT_MS_MAX } from '../../../src/limits';
-import { GroupCommit } from '../../../src/mokka/GroupCommit';
+import {
+  GROUP_REST_FLUSHES_MAX,
+  GROUP_WAIT_MS_MAX,
+  GROUP_PUSHES_MAX,
+  GroupCommit,
+} from '../../../src/mokka/GroupCommit';
 
 let group: GroupCommit;
 let now: number;
@@ -13,7 +17,9 @@ function flushes(pushes: number, ms = 0.5) {
   return now > before;
 }
 
-/** Two users are answered, and only one comes back. Returns how many such flushes came before one that waited. */
+/**
+ * Two users are answered, and only one comes back. Returns how many such flushes came before one that waited.
+ */
 function flushesBeforeWait() {
   let count = 0;
   group.committed(2);

@@ -1,7 +1,6 @@
-import { RETAIN_PARTS_A_POLL } from '../../../src/limits';
+import { RETAIN_PARTS_A_POLL, LogAge } from '../../../src/mokka/Retention';
 import type { Entry } from '../../../src/entry/Entry';
 import { Receipts } from '../../../src/entry/Receipts';
-import { LogAge } from '../../../src/mokka/Retention';
 import type { LogPart, LogStore } from '../../../src/storage/LogStore';
 import { buildLog, logs } from '../../support/storage/logFixture';
 
@@ -17,7 +16,10 @@ interface Look {
   readonly onRead?: (day: number) => void;
 }
 
-/** Entries made on these days, in parts of `size`; the floor is the one before, of `floorDay`. Returns how many are old. */
+/**
+ * Entries made on these days, in parts of `size`; the floor is the one before, of `floorDay`. Returns how
+ * many are old.
+ */
 function madeBefore({ now, time, floorDay, size = 1, onRead }: Look, days: readonly number[]): number {
   const at = (day: number): Entry => {
     if (entry === undefined) throw new Error('no entry');

@@ -1,4 +1,6 @@
-import { ANSWER_HEARTBEATS, ANSWER_MS_MAX, APPEND_RESEND_MS, PUSH_RETRY_MS } from '../../../src/limits';
+import { ANSWER_HEARTBEATS, APPEND_RESEND_MS } from '../../../src/limits/replication';
+import { PUSH_RETRY_MS } from '../../../src/limits/pushes';
+import { ANSWER_MS_MAX } from '../../../src/limits/connections';
 import { limitsFor } from '../../../src/mokka/context';
 
 test.each([

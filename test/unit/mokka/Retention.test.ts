@@ -1,12 +1,13 @@
+import { RETAIN_POLL_MS } from '../../../src/limits/trims';
 import {
   RETAIN_EXCESS_POLL_MS,
   RETAIN_FULL_POLL_MS,
-  RETAIN_POLL_MS,
   RETAIN_PARTS_A_POLL,
-} from '../../../src/limits';
+  Retention,
+  TRIM_ENTRY_BYTES,
+} from '../../../src/mokka/Retention';
 import type { Retain } from '../../../src/api';
 import { LOG_LIMITS } from '../../../src/mokka/context';
-import { Retention, TRIM_ENTRY_BYTES } from '../../../src/mokka/Retention';
 import type { LogPart } from '../../../src/storage/LogStore';
 import { LogBus } from './replication/LogBus';
 import { votersOf } from './replication/votersOf';

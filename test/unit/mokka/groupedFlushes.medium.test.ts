@@ -1,4 +1,4 @@
-import { GROUP_WAIT_MS_MAX } from '../../../src/limits';
+import { GROUP_WAIT_MS_MAX } from '../../../src/mokka/GroupCommit';
 import { LoneNode } from './LoneNode';
 
 let node: LoneNode;

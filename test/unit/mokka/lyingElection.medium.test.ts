@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { TERMS_AHEAD_MAX } from '../../../src/limits';
+import { TERMS_AHEAD_MAX } from '../../../src/limits/election';
 import { PacketType } from '../../../src/mokka/messages/ElectionPacket';
 import { ENTRY_NUMBER_MAX } from '../../../src/entry/Entry';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';

@@ -1,5 +1,4 @@
-import { ConversionLog } from '../../../src/node/ConversionLog';
-import { CONVERSION_LOG_MS } from '../../../src/limits';
+import { ConversionLog, CONVERSION_LOG_MS } from '../../../src/node/ConversionLog';
 
 afterEach(() => jest.restoreAllMocks());
 

@@ -1,7 +1,6 @@
 import { Writable } from 'node:stream';
 import { createLogger, WARN } from 'bunyan';
-import { boundedStream } from '../../../src/node/logging';
-import { LOG_BYTES_WAITING_MAX } from '../../../src/limits';
+import { boundedStream, LOG_BYTES_WAITING_MAX } from '../../../src/node/logging';
 
 test('records are dropped while the reader is slow, and a later record has their number', () => {
   const lines: string[] = [];

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { InvariantError } from '../../../src/shared/errors';
-import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { EntryKind, hasKey, type Entry } from '../../../src/entry/Entry';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 import type { LogStore } from '../../../src/storage/LogStore';

@@ -1,7 +1,7 @@
 import { InvariantError } from '../../../src/shared/errors';
 import { framedBytes } from '../../../src/entry/entryFrames';
 import { RUN_BYTES_MAX } from '../../../src/entry/run';
-import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../../src/limits';
+import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../../src/shared/limits';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { TRANSACTIONS_LEVEL, type LogStore } from '../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';

@@ -1,9 +1,8 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import timers from 'node:timers/promises';
-import { changeText } from '../../../src/system/changeText';
+import { changeText, FILE_LOCK_HELD_MS, FILE_LOCK_WAIT_MS_MAX } from '../../../src/system/changeText';
 import { draftsOf, replaceText } from '../../../src/system/Replacement';
-import { FILE_LOCK_HELD_MS, FILE_LOCK_WAIT_MS_MAX } from '../../../src/limits';
 import { newDirectory } from '../storage/durable/directories';
 
 /** Each pause of changeText takes this long on a clock of the tests, and no real time. */

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileS
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join, relative } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { PIPE_SECRET_MS_MAX } from '../../../src/limits';
+import { PIPE_SECRET_MS_MAX } from '../../../src/limits/prompt';
 import { NamedPipes } from '../../../src/system/NamedPipes';
 import { unixSockets } from '../../../src/system/unixSockets';
 import { temporaryFolder } from '../../support/temporaryFolder';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { LineReader, RefusedLine } from '../../../src/text/LineReader';
-import { LINE_BYTES_MAX } from '../../../src/limits';
+import { LINE_BYTES_MAX } from '../../../src/limits/prompt';
 
 function readAll(chunks: readonly Buffer[]): (string | { head: string; code: string })[] {
   const reader = new LineReader();

@@ -1,4 +1,4 @@
-import { NAME_LOOKUP_PAUSE_MS } from '../../../src/limits';
+import { NAME_LOOKUP_PAUSE_MS } from '../../../src/limits/connections';
 import { PeerAddresses } from '../../../src/transport/PeerAddresses';
 
 /** A resolver whose answers the test gives. */

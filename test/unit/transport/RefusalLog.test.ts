@@ -1,5 +1,4 @@
-import { REFUSAL_LOG_MS } from '../../../src/limits';
-import { RefusalLog } from '../../../src/transport/RefusalLog';
+import { REFUSAL_LOG_MS, RefusalLog } from '../../../src/transport/RefusalLog';
 
 function setUp(): { log: RefusalLog; lines: string[]; pass: (ms: number) => void } {
   const lines: string[] = [];

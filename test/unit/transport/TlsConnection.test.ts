@@ -1,5 +1,8 @@
-import { UNDECRYPTED_BYTES_MAX, UNDECRYPTED_RATIO_MAX } from '../../../src/limits';
-import { PlaintextWatch } from '../../../src/transport/TlsConnection';
+import {
+  UNDECRYPTED_RATIO_MAX,
+  UNDECRYPTED_BYTES_MAX,
+  PlaintextWatch,
+} from '../../../src/transport/TlsConnection';
 
 let raw: { bytesRead: number };
 let tls: { bytesRead: number } | null;

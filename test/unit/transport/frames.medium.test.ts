@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { ProtocolError } from '../../../src/shared/errors';
-import { ANSWER_PACKETS_MAX, FRAME_BYTES_MAX, PACKET_BYTES_MAX } from '../../../src/limits';
+import { ANSWER_PACKETS_MAX, FRAME_BYTES_MAX, PACKET_BYTES_MAX } from '../../../src/limits/connections';
 import { FrameParser } from '../../../src/transport/FrameParser';
 import {
   decodeAnswer,

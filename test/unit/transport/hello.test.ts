@@ -2,7 +2,7 @@ import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import * as fc from 'fast-check';
 import { unknownIdentity } from '../../../src/entry/RestoredEnd';
 import { ProtocolError } from '../../../src/shared/errors';
-import { HELLO_FRAME_BYTES_MAX } from '../../../src/limits';
+import { HELLO_FRAME_BYTES_MAX } from '../../../src/transport/TlsConnection';
 import { encodeFrame } from '../../../src/transport/frames';
 import {
   commonVersion,

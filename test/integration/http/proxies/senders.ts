@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import type * as Client from '../../../../src/client';
-import { EARLY_AFTER_PAUSE_MS } from '../../../../src/limits/earlyAnswers';
+import { EARLY_AFTER_PAUSE_MS } from '../../../../src/http/lines/earlyAnswers';
 import { MOKKA_CLUSTER } from '../../../support/processes/programs';
 import { clientIn, RELEASED, TODAY, type Release } from '../../../released/Release';
 import { newFolder } from '../../../released/samples';

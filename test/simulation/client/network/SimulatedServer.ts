@@ -6,7 +6,7 @@ import { KeepAlives } from '../../../../src/http/answers/KeepAlives';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
 import { HttpServer } from '../../../../src/http/HttpServer';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
-import { STOP_ANSWERS_MS_MAX } from '../../../../src/limits';
+import { STOP_ANSWERS_MS_MAX } from '../../../../src/limits/process';
 import { HTTP_UNREAD_BYTES_MAX } from '../../../../src/limits/http';
 import { NO_CONSUMERS } from '../../../support/fakes/unused';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';

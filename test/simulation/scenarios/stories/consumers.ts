@@ -2,7 +2,7 @@
 import type { Retain } from '../../../../src/api';
 import { formatRecord, recordKeysOf, type Progress } from '../../../../src/shared/consumers/records';
 import { RequestError } from '../../../../src/shared/requestErrors';
-import { TRIM_EFFECT_WAIT_MS } from '../../../../src/limits';
+import { TRIM_EFFECT_WAIT_MS } from '../../../../src/mokka/requests/KeptLogs';
 import type { Room } from '../../../../src/storage/LogStore';
 import { Random } from '../../../support/Random';
 import type { Scenario, ScenarioOptions } from '../Scenario';

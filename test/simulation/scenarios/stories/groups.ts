@@ -1,7 +1,10 @@
-import { GROUP_WAIT_MS_MAX } from '../../../../src/limits';
+import { GROUP_WAIT_MS_MAX } from '../../../../src/mokka/GroupCommit';
 import type { Scenario } from '../Scenario';
 
-/** Two users are answered together, and only one pushes again. The leader waits for the other only for a moment. */
+/**
+ * Two users are answered together, and only one pushes again. The leader waits for the other only for a
+ * moment.
+ */
 export function userDoesNotComeBack(scenario: Scenario): boolean {
   const leader = scenario.leader();
   scenario.slowDisks(1);

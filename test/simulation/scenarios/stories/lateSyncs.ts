@@ -1,4 +1,4 @@
-import { SLOW_WRITE_MS_MAX } from '../../../../src/limits';
+import { SLOW_WRITE_MS_MAX } from '../../../../src/limits/disk';
 import { STORE_LIMITS } from '../../../../src/storage/StoreLimits';
 import type { Scenario, ScenarioOptions } from '../Scenario';
 
@@ -10,7 +10,10 @@ export const DURABLE: ScenarioOptions = {
 /** Longer than a story waits for anything, ms. */
 export const HANG_MS = 15_000;
 
-/** From now on all journals sync beside the thread, and each write takes this long. Returns the leader after a push. */
+/**
+ * From now on all journals sync beside the thread, and each write takes this long. Returns the leader after a
+ * push.
+ */
 export function syncLate(scenario: Scenario, ms: number): number {
   scenario.slowDisks(ms);
   scenario.reportLate(1, scenario.nodes);
@@ -24,7 +27,9 @@ export function hang(scenario: Scenario, node: number): void {
   scenario.cluster.machine(node).diskHangsUntil = scenario.cluster.now + HANG_MS * 1000;
 }
 
-/** The leader's thread is free while its sync hangs, so its heartbeats go on. It must give up the lead itself. */
+/**
+ * The leader's thread is free while its sync hangs, so its heartbeats go on. It must give up the lead itself.
+ */
 export function syncOfLeaderHangs(scenario: Scenario): boolean {
   const old = syncLate(scenario, 5);
   const rest = scenario.followers();

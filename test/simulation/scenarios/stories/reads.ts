@@ -1,11 +1,11 @@
-import { READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
+import { READ_CONFIRM_RETRY_MS } from '../../../../src/limits/reads';
 import { Overthrow, type Parties } from './overthrow';
 import { votersOn } from '../changes';
 import type { Scenario } from '../Scenario';
 
 /**
- * A voter loses its disk after it has elected another leader and stored an entry of it, and comes back to the old leader:
- * its answers are no sign that this one leads, so that a miss would be stale.
+ * A voter loses its disk after it has elected another leader and stored an entry of it, and comes back to the
+ * old leader: its answers are no sign that this one leads, so that a miss would be stale.
  */
 export function staleMiss(scenario: Scenario): boolean {
   return asksOldLeader(scenario, 0, 'leader');
@@ -16,7 +16,9 @@ export function wipedAsker(scenario: Scenario): boolean {
   return asksOldLeader(scenario, 0, 'voter');
 }
 
-/** As {@link staleMiss}, and what the voter said before the loss comes late, between what it says after it. */
+/**
+ * As {@link staleMiss}, and what the voter said before the loss comes late, between what it says after it.
+ */
 export function lateAnswers(scenario: Scenario): boolean {
   return asksOldLeader(scenario, 300, 'leader');
 }
@@ -49,8 +51,8 @@ function asksOldLeader(scenario: Scenario, lateness: number, reader: keyof Parti
 }
 
 /**
- * A voter answers a round of heartbeats and then elects another leader, which commits an entry. Who asks the old leader for
- * it now must not be answered by that round, whose answer is still on its way.
+ * A voter answers a round of heartbeats and then elects another leader, which commits an entry. Who asks the
+ * old leader for it now must not be answered by that round, whose answer is still on its way.
  */
 export function roundInFlight(scenario: Scenario): boolean {
   scenario.push(0);
@@ -89,7 +91,10 @@ export function roundInFlight(scenario: Scenario): boolean {
   return leads;
 }
 
-/** A voter's request for a confirmation arrives after it has elected another leader, while a later read waits at the old one. */
+/**
+ * A voter's request for a confirmation arrives after it has elected another leader, while a later read waits
+ * at the old one.
+ */
 export function lateRequest(scenario: Scenario): boolean {
   const parties = partiesOf(scenario);
   const { voter, rival } = parties;
@@ -101,7 +106,10 @@ export function lateRequest(scenario: Scenario): boolean {
   return overthrow.happens() && readsAtOldLeader(scenario, overthrow, scenario.push(rival));
 }
 
-/** The old leader reaches a voter that has elected another, and asks it before a heartbeat's answer names the new term. */
+/**
+ * The old leader reaches a voter that has elected another, and asks it before a heartbeat's answer names the
+ * new term.
+ */
 export function oldLeaderAsks(scenario: Scenario): boolean {
   const parties = partiesOf(scenario);
   let isReplaced = false;
@@ -151,13 +159,18 @@ function readsAtOldLeader(scenario: Scenario, overthrow: Overthrow, index: numbe
   return leads;
 }
 
-/** Of five members, the leader and one follower are cut off. Both read what the other three have committed. */
+/**
+ * Of five members, the leader and one follower are cut off. Both read what the other three have committed.
+ */
 export function minorityReads(scenario: Scenario): boolean {
   const { leader, voter } = partiesOf(scenario);
   return readsInMinority(scenario, leader, voter, () => false);
 }
 
-/** The same with three voters and a learner. Its log is complete, but the leader does not hear that, and does not promote it. */
+/**
+ * The same with three voters and a learner. Its log is complete, but the leader does not hear that, and does
+ * not promote it.
+ */
 export function learnerAsks(scenario: Scenario): boolean {
   const [founders, learner] = [[0, 1, 2], 3];
   const leader = scenario.leader(founders);
@@ -191,7 +204,10 @@ function readsInMinority(
   return leads;
 }
 
-/** An idle leader's reads ask one follower, which then freezes or dies. The next read waits for two ticks, and later ones do not. */
+/**
+ * An idle leader's reads ask one follower, which then freezes or dies. The next read waits for two ticks, and
+ * later ones do not.
+ */
 export function askedFollowerFails(scenario: Scenario): boolean {
   const { leader } = partiesOf(scenario);
   scenario.wait(2000);

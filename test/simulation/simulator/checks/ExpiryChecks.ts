@@ -1,5 +1,5 @@
 import { isExpiry, logParts, type Entry } from '../../../../src/entry/Entry';
-import { RENEWABLE_MS_MAX } from '../../../../src/limits';
+import { RENEWABLE_MS_MAX } from '../../../../src/shared/limits';
 import type { HeldPair, HeldPairs } from '../pairs/heldPairs';
 
 const MS = 1000;
@@ -7,7 +7,10 @@ const MS = 1000;
 /** The logs of one flush have the date of the first, which may be a slow write earlier, ms. */
 const FLUSH_MS_MAX = 1000;
 
-/** The rule of expiry (docs/consensus.md, Expiry): only a pair with a TTL expires, and never earlier than a client may think. */
+/**
+ * The rule of expiry (docs/consensus.md, Expiry): only a pair with a TTL expires, and never earlier than a
+ * client may think.
+ */
 export class ExpiryChecks {
   /** By the value of a put: when it was first sent, or its last confirmed renewal, µs. */
   private readonly sentAt = new Map<string, number>();

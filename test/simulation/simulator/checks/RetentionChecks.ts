@@ -1,7 +1,6 @@
 import { EntryKind, entryTrim, type Entry } from '../../../../src/entry/Entry';
 import type { Retain } from '../../../../src/api';
-import { COPIED_PER_FREED_MAX } from '../../../../src/limits';
-import { TRIM_ENTRY_BYTES } from '../../../../src/mokka/Retention';
+import { COPIED_PER_FREED_MAX, TRIM_ENTRY_BYTES } from '../../../../src/mokka/Retention';
 import { WALL_START } from '../Machine';
 import { PAUSE_MS } from '../SimulatedMokka';
 import type { SimulatedProcess } from '../SimulatedProcess';
@@ -10,7 +9,10 @@ import type { PairChecks } from './PairChecks';
 const MS = 1000;
 const DAY_MS = 86_400_000;
 
-/** By so much the dates of entries may be wrong, ms: a packet is late, or a clock is near enough to the others. */
+/**
+ * By so much the dates of entries may be wrong, ms: a packet is late, or a clock is near enough to the
+ * others.
+ */
 const DATES_APART_MS = 900_000;
 
 /** When an entry was made: by its own date, and in truth. ms */
@@ -27,9 +29,9 @@ interface Part {
 }
 
 /**
- * Where a cluster trims its log by its settings alone, no trim may forget what they retain. Each trim is checked where it is
- * proposed: with its leader. At most one member's clock is wrong, so that the median of all is the time of the simulation.
- * A scenario that sets all clocks reports that by {@link clocksJumped}.
+ * Where a cluster trims its log by its settings alone, no trim may forget what they retain. Each trim is
+ * checked where it is proposed: with its leader. At most one member's clock is wrong, so that the median of
+ * all is the time of the simulation. A scenario that sets all clocks reports that by {@link clocksJumped}.
  */
 export class RetentionChecks {
   private readonly entries = new Map<string, Made>();
@@ -44,7 +46,10 @@ export class RetentionChecks {
     private readonly pairs: PairChecks,
   ) {}
 
-  /** All clocks were set ahead. No log is too old during the pause. After it, the earlier logs count as that much older. */
+  /**
+   * All clocks were set ahead. No log is too old during the pause. After it, the earlier logs count as that
+   * much older.
+   */
   clocksJumped(ms: number): void {
     this.jump = { at: this.world.now / MS, ms };
   }
@@ -73,7 +78,8 @@ export class RetentionChecks {
   /**
    * Whether a leader has files that its settings do not retain, when all logs are older than those of `days`.
    *
-   * @param remembered of how many of the last entries it keeps what pushes are remembered of, unless it goes by bytes
+   * @param remembered of how many of the last entries it keeps what pushes are remembered of, unless it goes
+   * by bytes
    */
   keepsTooMuch({ mokka, disk }: Pick<SimulatedProcess, 'mokka' | 'disk'>, remembered: number): boolean {
     const { logs = 0, bytes } = this.world.retain ?? {};
@@ -100,7 +106,8 @@ export class RetentionChecks {
     if (sinceJump < PAUSE_MS) this.fail(index, `the clocks jumped only ${sinceJump} ms ago`);
     const now = this.world.now / MS + this.jump.ms;
     const age = WALL_START + now - createdAt;
-    // To the millisecond that dates are rounded to. An entry whose date is too late goes with the entries after it.
+    // To the millisecond that dates are rounded to. An entry whose date is too late goes with the entries
+    // after it.
     if (Math.max(age, now - at) < retained - 1) this.fail(index, `it is dated ${age} ms ago, of ${retained}`);
     if (now - at < retained - DATES_APART_MS)
       this.fail(index, `it was made ${now - at} ms ago, of ${retained}`);

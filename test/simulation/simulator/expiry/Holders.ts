@@ -1,7 +1,7 @@
 import type { Pair, RenewalResult } from '../../../../src/api';
 import { toError } from '../../../../src/shared/errors';
 import { RequestError } from '../../../../src/shared/requestErrors';
-import { RENEWABLE_MS_MAX } from '../../../../src/limits';
+import { RENEWABLE_MS_MAX } from '../../../../src/shared/limits';
 import type { Clients } from '../clients/Clients';
 import { MAY_FAIL_WITH } from '../clients/ListClients';
 import type { SimulatedCluster } from '../SimulatedCluster';

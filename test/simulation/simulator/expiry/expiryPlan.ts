@@ -1,10 +1,13 @@
-import { RENEWABLE_MS_MAX } from '../../../../src/limits';
+import { RENEWABLE_MS_MAX } from '../../../../src/shared/limits';
 import type { Random } from '../../../support/Random';
 import type { PushPlan } from '../clients/Clients';
 
 const MS = 1000;
 
-/** Schedules have pairs with a TTL from this seed on, if it ends with one of these digits. Those with 2 have transactions too. */
+/**
+ * Schedules have pairs with a TTL from this seed on, if it ends with one of these digits. Those with 2 have
+ * transactions too.
+ */
 const EXPIRY_FROM_SEED = 60_000;
 const LAST_DIGITS = [2, 6];
 

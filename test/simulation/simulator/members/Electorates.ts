@@ -1,5 +1,5 @@
 import { keyOf } from '../../../../src/config/members/Member';
-import { MEMBERS_MAX } from '../../../../src/limits';
+import { MEMBERS_MAX } from '../../../../src/limits/config';
 import { votes, quorumOf } from '../../../../src/mokka/members/Members';
 import {
   compareRegisters,
@@ -75,8 +75,9 @@ export class Electorates {
   }
 
   /**
-   * The voters to whom a leader may go over before it learns that this node's disk is lost: without the members that are
-   * leaving, or with this node if it is a learner. Of seven voters, one that is replaced leaves at once. null: no disk is lost.
+   * The voters to whom a leader may go over before it learns that this node's disk is lost: without the
+   * members that are leaving, or with this node if it is a learner. Of seven voters, one that is replaced
+   * leaves at once. null: no disk is lost.
    */
   nextWith(node: number | null): Electorate[] {
     const { newest, disks } = this;
@@ -99,8 +100,8 @@ export class Electorates {
   }
 
   /**
-   * The registers by which a leader could be elected, now or after their owners have sent them to others: a disk has the
-   * register, and a majority of its voters may vote and has no newer one.
+   * The registers by which a leader could be elected, now or after their owners have sent them to others: a
+   * disk has the register, and a majority of its voters may vote and has no newer one.
    */
   get active(): Electorate[] {
     const held = new Set(this.disks.machines.map(({ disk }) => this.by(disk.kept.memberRegister)));
@@ -108,8 +109,9 @@ export class Electorates {
   }
 
   /**
-   * Registers of voters that have saved a removal, which a later leader never saw. They do not listen to the removed member, so
-   * they may need a majority of their own register to learn the newest one (docs/consensus.md, Members).
+   * Registers of voters that have saved a removal, which a later leader never saw. They do not listen to the
+   * removed member, so they may need a majority of their own register to learn the newest one
+   * (docs/consensus.md, Members).
    */
   get overtaken(): Electorate[] {
     const { newest, disks } = this;
@@ -122,7 +124,10 @@ export class Electorates {
     });
   }
 
-  /** Whether these nodes are a majority by each register that they may find the newest, or that a leader may write next. */
+  /**
+   * Whether these nodes are a majority by each register that they may find the newest, or that a leader may
+   * write next.
+   */
   areEnough(nodes: readonly number[]): boolean {
     return [
       this.newest,

@@ -1,6 +1,6 @@
 import { EntryKind } from '../../../../src/entry/Entry';
 import type { PairWrite } from '../../../../src/entry/payload';
-import { RENEWABLE_MS_MAX } from '../../../../src/limits';
+import { RENEWABLE_MS_MAX } from '../../../../src/shared/limits';
 import type { Clients } from '../clients/Clients';
 import type { SimulatedCluster } from '../SimulatedCluster';
 import type { Bank } from '../transactions/Bank';
@@ -12,11 +12,17 @@ const MS = 1000;
 /** Between two tries of a user, µs. */
 const RETRY_AFTER = 1000 * MS;
 
-/** A cluster is idle after so long without a copy or a trim, µs. Retention sees a file only after its syncs, which take seconds. */
+/**
+ * A cluster is idle after so long without a copy or a trim, µs. Retention sees a file only after its syncs,
+ * which take seconds.
+ */
 const IDLE_AFTER = 500 * MS;
 const RETENTION_IDLE_AFTER = 8000 * MS;
 
-/** It must be idle within this time, ms. It trims one file after the other, and each may wait seconds for a sync. */
+/**
+ * It must be idle within this time, ms. It trims one file after the other, and each may wait seconds for a
+ * sync.
+ */
 const IDLE_WITHIN_MS = 120_000;
 
 const LAST_MOVE = {
@@ -32,7 +38,10 @@ const LAST_MOVE = {
 /** Runs the cluster until something holds, or fails. */
 export type Reach = (what: string, holds: () => boolean, ms?: number) => void;
 
-/** A healed cluster must delete, trim its whole log, expire pairs, put, move money, stop writing, and show its pairs on every member. */
+/**
+ * A healed cluster must delete, trim its whole log, expire pairs, put, move money, stop writing, and show its
+ * pairs on every member.
+ */
 export function settlePairs(
   cluster: SimulatedCluster,
   clients: Clients,

@@ -6,7 +6,8 @@ import { ENTRIES_TYPE } from '../../../../src/shared/contract';
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 import { encodePoint, GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { RECEIPT_BYTES, Receipts } from '../../../../src/entry/Receipts';
-import { REMEMBERED_PUSHES_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../../../src/limits';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../../../../src/limits/transfer';
+import { REMEMBERED_PUSHES_MAX } from '../../../../src/limits/log';
 import { headOf } from '../../../support/storage/backupFixture';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 

@@ -1,5 +1,9 @@
-import { ClusterWatch, type ClusterState } from '../../../../src/cli/cluster/ClusterWatch';
-import { STATUS_POLL_MS, STATUS_SILENT_MS } from '../../../../src/limits';
+import {
+  ClusterWatch,
+  type ClusterState,
+  STATUS_POLL_MS,
+  STATUS_SILENT_MS,
+} from '../../../../src/cli/cluster/ClusterWatch';
 import type { NodeInfo } from '../../../../src/api';
 import { FakeNode } from '../../prompt/FakeNode';
 

@@ -1,6 +1,6 @@
 import childProcess, { ChildProcess } from 'node:child_process';
 import { StartedNode } from '../../../../src/cli/cluster/StartedNode';
-import { CLUSTER_STOP_MS_MAX, STOP_MS_MAX } from '../../../../src/limits';
+import { CLUSTER_STOP_MS_MAX, STOP_MS_MAX } from '../../../../src/limits/process';
 
 afterEach(() => {
   jest.useRealTimers();

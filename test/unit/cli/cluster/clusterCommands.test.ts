@@ -4,7 +4,7 @@ import {
   type ClusterControl,
 } from '../../../../src/cli/cluster/clusterCommands';
 import { COMMANDS, findCommand } from '../../../../src/prompt/commands/CommandTable';
-import { KEY_BYTES_MAX } from '../../../../src/limits';
+import { KEY_BYTES_MAX } from '../../../../src/shared/limits';
 
 class Control implements ClusterControl {
   readonly size = 3;

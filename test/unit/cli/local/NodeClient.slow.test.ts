@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { NodeClient, NodeUnreachableError, whyUnreachable } from '../../../../src/cli/local/NodeClient';
 import { StartError } from '../../../../src/shared/errors';
 import { localSockets } from '../../../../src/system/localSockets';
-import { CLIENT_PROBE_MS_MAX, CLIENT_SILENT_MS, LINE_BYTES_MAX } from '../../../../src/limits';
+import { CLIENT_PROBE_MS_MAX, CLIENT_SILENT_MS, LINE_BYTES_MAX } from '../../../../src/limits/prompt';
 import { SOCKET_NAME } from '../../../../src/prompt/socket/CommandSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 

@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { httpHealth, healthText } from '../../../../src/cli/local/httpHealth';
-import { HEALTH_LENGTH_MAX } from '../../../../src/limits/http';
+import { httpHealth, healthText, HEALTH_LENGTH_MAX } from '../../../../src/cli/local/httpHealth';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 let servers: Server[];

@@ -1,6 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { LookupProcess } from '../../../../src/cli/remote/LookupProcess';
-import { REMOTE_LOOKUP_START_MS_MAX } from '../../../../src/limits';
+import { LookupProcess, REMOTE_LOOKUP_START_MS_MAX } from '../../../../src/cli/remote/LookupProcess';
 
 jest.mock('node:child_process', () => {
   const real = jest.requireActual<typeof import('node:child_process')>('node:child_process');

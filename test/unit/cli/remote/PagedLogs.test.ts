@@ -7,7 +7,7 @@ import {
   type LogPage,
   type NodeInfo,
 } from '../../../../src/client';
-import { LIST_BYTES_MAX } from '../../../../src/limits';
+import { LIST_BYTES_MAX } from '../../../../src/limits/reads';
 import { FakeNode } from '../../prompt/FakeNode';
 
 /** A client of a cluster in which `info` comes from a node that lags. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { givenToken, remoteClusterOf } from '../../../../src/cli/remote/remoteCluster';
 import { toError } from '../../../../src/shared/errors';
-import { PIPE_WAIT_MS_MAX } from '../../../../src/limits';
+import { PIPE_WAIT_MS_MAX } from '../../../../src/config/input/textFile';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const SECRET = 'the-secret_1';

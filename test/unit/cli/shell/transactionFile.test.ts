@@ -4,7 +4,7 @@ import { findCommand } from '../../../../src/prompt/commands/CommandTable';
 import { readTransaction } from '../../../../src/cli/shell/shellTransaction';
 import { oneShotOf } from '../../../../src/cli/shell/shellWords';
 import { TRANSACTION_BYTES_MAX } from '../../../../src/shared/limits';
-import { LINE_BYTES_MAX } from '../../../../src/limits';
+import { LINE_BYTES_MAX } from '../../../../src/limits/prompt';
 import { runInProcess } from '../../../support/processes/runInProcess';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 

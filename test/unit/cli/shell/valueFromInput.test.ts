@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import { VALUE_BYTES_MAX } from '../../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import { valueFromInput } from '../../../../src/cli/shell/valueFromInput';
 
 async function read(...chunks: (string | Buffer)[]): Promise<string> {

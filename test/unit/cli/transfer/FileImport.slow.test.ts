@@ -9,9 +9,14 @@ import {
   type NewLog,
 } from '../../../../src/client';
 import { CheckedFile } from '../../../../src/cli/transfer/CheckedFile';
-import { FileImport, type ImportClient } from '../../../../src/cli/transfer/FileImport';
+import {
+  FileImport,
+  type ImportClient,
+  IMPORT_PART_LOGS_MAX,
+  IMPORT_PART_LENGTH_MAX,
+  IMPORT_REPEAT_LOGS_MAX,
+} from '../../../../src/cli/transfer/FileImport';
 import { ProgressFile, type Progress } from '../../../../src/cli/transfer/ProgressFile';
-import { IMPORT_PART_LENGTH_MAX, IMPORT_PART_LOGS_MAX, IMPORT_REPEAT_LOGS_MAX } from '../../../../src/limits';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const LINES = 2 * IMPORT_PART_LOGS_MAX + 100;

@@ -2,10 +2,15 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pair } from '../../../../src/api';
 import type { ExportedLog } from '../../../../src/cli/transfer/exportPairs';
-import { exportPresentPairs, type PairSource } from '../../../../src/cli/transfer/exportPresentPairs';
+import {
+  exportPresentPairs,
+  type PairSource,
+  EXPORT_PAIRS_TRIES_MAX,
+} from '../../../../src/cli/transfer/exportPresentPairs';
 import { PairSpool } from '../../../../src/cli/transfer/PairSpool';
 import { RequestError, TrimmedError, type LogEntry } from '../../../../src/client';
-import { EXPORT_PAIRS_TRIES_MAX, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../../../src/limits';
+import { PAGE_LOGS_MAX } from '../../../../src/shared/limits';
+import { LIST_BYTES_MAX } from '../../../../src/limits/reads';
 import { all } from '../../../support/all';
 import { Random } from '../../../support/Random';
 import { temporaryFolder } from '../../../support/temporaryFolder';

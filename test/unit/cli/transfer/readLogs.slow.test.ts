@@ -4,7 +4,9 @@ import * as fc from 'fast-check';
 import { entryJson } from '../../../../src/prompt/commands/entryJson';
 import type { InputLog } from '../../../../src/cli/transfer/logOfLine';
 import { readLogs } from '../../../../src/cli/transfer/readLogs';
-import { IMPORT_LINE_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../src/limits';
+import { KEY_BYTES_MAX } from '../../../../src/shared/limits';
+import { IMPORT_LINE_BYTES_MAX } from '../../../../src/limits/transfer';
+import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 
 const SEED = 20_261_226;
 const GOOD = '{"key":"a","value":"1"}';

@@ -1,5 +1,5 @@
 import { RequestError, TrimmedError, type EventHandler, type Transaction } from '../../../../src';
-import { CLIENT_CONFLICT_PAUSE_MS_MAX } from '../../../../src/client/clientLimits';
+import { CLIENT_CONFLICT_PAUSE_MS_MAX } from '../../../../src/client/transactions/Transactions';
 import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
 import { LogPages } from '../../../../src/client/reads/LogPages';
 import { ContendedKeys } from '../../../../src/client/transactions/ContendedKeys';

@@ -1,6 +1,6 @@
 import type { Grant } from '../../../../src/http/access/tokenFile';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
-import { HELD_TEXT_LENGTH_MAX } from '../../../../src/limits/earlyAnswers';
+import { HELD_TEXT_LENGTH_MAX } from '../../../../src/http/lines/HeldAnswers';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { until } from '../../../support/until';
 

@@ -12,17 +12,15 @@ import { RequestError } from '../../../../src/shared/requestErrors';
 import {
   HTTP_BODY_BYTES_MAX,
   HTTP_BYTES_OWN,
-  HTTP_DETAIL_LENGTH_MAX,
   HTTP_IDLE_MS,
-  HTTP_UNREAD_STEP_BYTES,
-  NDJSON_LINE_BYTES_OWN,
   NDJSON_WINDOW_BYTES_MAX,
-  NDJSON_WINDOW_STEP_BYTES as STEP,
 } from '../../../../src/limits/http';
+import { HTTP_UNREAD_STEP_BYTES } from '../../../../src/http/lines/UnreadAnswers';
+import { NDJSON_LINE_BYTES_OWN, NdjsonAppends } from '../../../../src/http/lines/NdjsonAppends';
+import { NDJSON_WINDOW_STEP_BYTES as STEP, LineWindow } from '../../../../src/http/lines/LineWindow';
+import { HTTP_DETAIL_LENGTH_MAX } from '../../../../src/http/answers/problemAnswer';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
-import { LineWindow } from '../../../../src/http/lines/LineWindow';
-import { NdjsonAppends } from '../../../../src/http/lines/NdjsonAppends';
 import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
 
 /** Memory for one long line. */

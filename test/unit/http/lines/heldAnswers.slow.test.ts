@@ -5,23 +5,14 @@ import { text } from 'node:stream/consumers';
 import { RequestError } from '../../../../src/shared/requestErrors';
 import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
-import { HeldAnswers } from '../../../../src/http/lines/HeldAnswers';
+import { HeldAnswers, HELD_TEXT_LENGTH_MAX, HELD_PART_BYTES } from '../../../../src/http/lines/HeldAnswers';
 import { minimalAnswer } from '../../../../src/http/lines/lineAnswers';
-import { LineWindow } from '../../../../src/http/lines/LineWindow';
+import { LineWindow, NDJSON_WINDOW_STEP_BYTES } from '../../../../src/http/lines/LineWindow';
 import { NdjsonAppends } from '../../../../src/http/lines/NdjsonAppends';
 import { preferencesOf } from '../../../../src/http/requests/pushHeaders';
-import {
-  EARLY_AFTER_PAUSE_MS,
-  GO_DISCARD_BYTES,
-  HELD_PART_BYTES,
-  HELD_TEXT_LENGTH_MAX,
-} from '../../../../src/limits/earlyAnswers';
-import {
-  HTTP_BYTES_MAX,
-  HTTP_BYTES_OWN,
-  NDJSON_WINDOW_BYTES_MAX,
-  NDJSON_WINDOW_STEP_BYTES,
-} from '../../../../src/limits/http';
+import { GO_DISCARD_BYTES } from '../../../../src/limits/earlyAnswers';
+import { EARLY_AFTER_PAUSE_MS } from '../../../../src/http/lines/earlyAnswers';
+import { HTTP_BYTES_MAX, HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX } from '../../../../src/limits/http';
 import { until } from '../../../support/until';
 import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
 

@@ -8,14 +8,9 @@ import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
 import { HeldAnswers } from '../../../../src/http/lines/HeldAnswers';
 import { wholeAnswer } from '../../../../src/http/lines/lineAnswers';
-import { NdjsonAppends } from '../../../../src/http/lines/NdjsonAppends';
+import { NdjsonAppends, NDJSON_LINE_BYTES_OWN } from '../../../../src/http/lines/NdjsonAppends';
 import { preferencesOf } from '../../../../src/http/requests/pushHeaders';
-import {
-  HTTP_BODY_BYTES_MAX,
-  HTTP_BYTES_MAX,
-  NDJSON_LINE_BYTES_OWN,
-  NDJSON_WINDOW_BYTES_MAX,
-} from '../../../../src/limits/http';
+import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_MAX, NDJSON_WINDOW_BYTES_MAX } from '../../../../src/limits/http';
 import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
 import { until } from '../../../support/until';
 

@@ -7,7 +7,7 @@ import { GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { Receipts } from '../../../../src/entry/Receipts';
 import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
-import { BACKUP_MEMORY_BYTES_MAX, BACKUP_RESPONSE_BYTES_MAX } from '../../../../src/limits';
+import { BACKUP_MEMORY_BYTES_MAX, BACKUP_RESPONSE_BYTES_MAX } from '../../../../src/limits/backups';
 import { TestServer, writeTokens } from '../../../support/fakes/FakeHttpNode';
 import { CLUSTER_ID, IDENTITY, pointOf } from '../../../support/storage/backupFixture';
 import { buildLog, logs } from '../../../support/storage/logFixture';

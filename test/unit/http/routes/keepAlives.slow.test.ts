@@ -1,8 +1,12 @@
 import { KEEP_ALIVE } from '../../../../src/client/nodes/NodeRequests';
 import { RequestError } from '../../../../src/shared/requestErrors';
 import type { HttpExchange } from '../../../../src/http/answers/HttpExchange';
-import { KeepAlives } from '../../../../src/http/answers/KeepAlives';
-import { KEEP_ALIVE_MS_MIN, UNCONFIRMED_TICKS_MAX, UNCONFIRMED_TICKS_MIN } from '../../../../src/limits/http';
+import {
+  KeepAlives,
+  KEEP_ALIVE_MS_MIN,
+  UNCONFIRMED_TICKS_MIN,
+  UNCONFIRMED_TICKS_MAX,
+} from '../../../../src/http/answers/KeepAlives';
 import { FakeHttpNode, TestServer } from '../../../support/fakes/FakeHttpNode';
 
 function loseQuorum(node: FakeHttpNode, info: object = { leader: null }) {

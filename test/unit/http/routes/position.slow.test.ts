@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Entry } from '../../../../src/entry/Entry';
-import { FOLLOW_POSITION_MS } from '../../../../src/limits/http';
+import { FOLLOW_POSITION_MS } from '../../../../src/http/routes/FollowStream';
 import { RequestError } from '../../../../src/shared/requestErrors';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 

@@ -1,5 +1,5 @@
-import { FULL_LEADER_HANDOVER_MS, HANDOVER_MS_MAX } from '../../../../src/limits';
-import { Handover, type HandoverParts } from '../../../../src/mokka/changes/Handover';
+import { FULL_LEADER_HANDOVER_MS } from '../../../../src/limits/election';
+import { HANDOVER_MS_MAX, Handover, type HandoverParts } from '../../../../src/mokka/changes/Handover';
 import { WriteTimes } from '../../../../src/mokka/election/WriteTimes';
 
 const timing = { heartbeat: 50, electionTimeout: 200 };

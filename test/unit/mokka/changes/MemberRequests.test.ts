@@ -1,5 +1,5 @@
 import type { MemberChange } from '../../../../src/api';
-import { LAGS_DEADLINE_MS, READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
+import { LAGS_DEADLINE_MS, READ_CONFIRM_RETRY_MS } from '../../../../src/limits/reads';
 import { MemberRequests, type MemberRequestsParts } from '../../../../src/mokka/changes/MemberRequests';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { contextWith } from '../contextWith';

@@ -1,6 +1,6 @@
 import type { MemberChange } from '../../../../src/api';
 import { demoMembers } from '../../../../src/config/members/demoCluster';
-import { MEMBERS_MAX } from '../../../../src/limits';
+import { MEMBERS_MAX } from '../../../../src/limits/config';
 import { planChange, nextChange, type MembersView } from '../../../../src/mokka/changes/changeRules';
 import type { MemberRegister, RegisteredMember } from '../../../../src/storage/MemberRegister';
 

@@ -1,4 +1,4 @@
-import { TERMS_AHEAD_MAX } from '../../../../src/limits';
+import { TERMS_AHEAD_MAX } from '../../../../src/limits/election';
 import { Ballot } from '../../../../src/mokka/election/Ballot';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 

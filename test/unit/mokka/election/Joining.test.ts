@@ -1,13 +1,8 @@
 import { ProtocolError } from '../../../../src/shared/errors';
-import {
-  FORM_LISTEN_HEARTBEATS,
-  FORM_LISTEN_MS,
-  STRANGER_CALL_MS,
-  TERMS_AHEAD_MAX,
-} from '../../../../src/limits';
+import { FORM_LISTEN_HEARTBEATS, FORM_LISTEN_MS, TERMS_AHEAD_MAX } from '../../../../src/limits/election';
+import { STRANGER_CALL_MS, Joining, Strangers } from '../../../../src/mokka/election/Joining';
 import { Ballot } from '../../../../src/mokka/election/Ballot';
 import { ElectionTimer } from '../../../../src/mokka/election/ElectionTimer';
-import { Joining, Strangers } from '../../../../src/mokka/election/Joining';
 import { PacketType } from '../../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { HEAD, HEARTBEAT, INCARNATION, NOW, OF_SENDER, partsOf, StandInNode, TIMEOUT } from './electionParts';

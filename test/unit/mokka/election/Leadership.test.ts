@@ -1,6 +1,5 @@
-import { IDLE_AFTER_MS } from '../../../../src/limits/election';
+import { IDLE_AFTER_MS, Leadership } from '../../../../src/mokka/election/Leadership';
 import type { Outbox } from '../../../../src/mokka/context';
-import { Leadership } from '../../../../src/mokka/election/Leadership';
 import { PacketType } from '../../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { HEAD, HEARTBEAT, INCARNATION, NOW, OF_SENDER, partsOf, StandInNode } from './electionParts';

@@ -1,5 +1,4 @@
-import { STRANGER_CALL_MS } from '../../../../src/limits';
-import { Strangers } from '../../../../src/mokka/election/Joining';
+import { STRANGER_CALL_MS, Strangers } from '../../../../src/mokka/election/Joining';
 
 test.each([
   ['this', false],

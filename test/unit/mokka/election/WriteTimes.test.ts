@@ -1,6 +1,10 @@
-import { SLOW_WRITE_MS_MAX, WRITE_TIME_REMEMBERED_MS, WRITE_TIMES_REMEMBERED } from '../../../../src/limits';
+import { SLOW_WRITE_MS_MAX } from '../../../../src/limits/disk';
+import {
+  WRITE_TIME_REMEMBERED_MS,
+  WRITE_TIMES_REMEMBERED,
+  WriteTimes,
+} from '../../../../src/mokka/election/WriteTimes';
 import { SlowDiskLog } from '../../../../src/storage/watch/SlowDiskLog';
-import { WriteTimes } from '../../../../src/mokka/election/WriteTimes';
 
 const QUICK_MS = 100;
 let times: WriteTimes;

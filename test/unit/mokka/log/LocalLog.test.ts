@@ -1,4 +1,5 @@
-import { CANDIDATES_MAX, FLUSH_BYTES_MAX } from '../../../../src/limits';
+import { CANDIDATES_MAX } from '../../../../src/limits/reads';
+import { FLUSH_BYTES_MAX } from '../../../../src/limits/log';
 import { InvariantError } from '../../../../src/shared/errors';
 import { buildEntry, EntryKind, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';

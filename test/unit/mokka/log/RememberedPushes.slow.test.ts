@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { REMEMBERED_PUSHES_MAX } from '../../../../src/limits';
+import { REMEMBERED_PUSHES_MAX } from '../../../../src/limits/log';
 import { RememberedPushes } from '../../../../src/mokka/log/RememberedPushes';
 import type { PushId } from '../../../../src/entry/payload';
 import { runs } from '../../../support/runs';

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
-import { NEW_KEYS_A_STEP, WATCHED_KEYS_MAX } from '../../../../src/limits';
+import { NEW_KEYS_A_STEP, WatchedKeys } from '../../../../src/mokka/log/WatchedKeys';
+import { WATCHED_KEYS_MAX } from '../../../../src/limits/pushes';
 import { hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
-import { WatchedKeys } from '../../../../src/mokka/log/WatchedKeys';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog } from '../../../support/storage/logFixture';
 import { runs } from '../../../support/runs';

@@ -1,7 +1,10 @@
 import * as fc from 'fast-check';
 import { ProtocolError } from '../../../../src/shared/errors';
-import { ELECTION_PACKET_BYTES_MAX } from '../../../../src/limits';
-import { decodeElectionPacket, PacketType } from '../../../../src/mokka/messages/ElectionPacket';
+import {
+  ELECTION_PACKET_BYTES_MAX,
+  decodeElectionPacket,
+  PacketType,
+} from '../../../../src/mokka/messages/ElectionPacket';
 import { ENTRY_NUMBER_MAX } from '../../../../src/entry/Entry';
 
 const SENDER = `02${'ab'.repeat(64)}`;

@@ -1,7 +1,10 @@
 import * as fc from 'fast-check';
 import { pack, Unpackr } from 'msgpackr';
 import { ProtocolError } from '../../../../src/shared/errors';
-import { APPEND_ENTRIES_MAX, READERS_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../../../src/limits';
+import { APPEND_ENTRIES_MAX } from '../../../../src/limits/replication';
+import { READERS_MAX } from '../../../../src/limits/reads';
+import { FORWARD_PUSHES_MAX } from '../../../../src/limits/pushes';
+import { MEMBERS_MAX } from '../../../../src/limits/config';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';

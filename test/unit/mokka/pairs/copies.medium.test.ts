@@ -1,5 +1,8 @@
 import type { Retain } from '../../../../src/api';
-import { COPIES_A_QUIET_STEP, KEY_BYTES_MAX, RETAIN_POLL_MS, VALUE_BYTES_MAX } from '../../../../src/limits';
+import { KEY_BYTES_MAX } from '../../../../src/shared/limits';
+import { RETAIN_POLL_MS } from '../../../../src/limits/trims';
+import { COPIES_A_QUIET_STEP } from '../../../../src/mokka/pairs/PairCopies';
+import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { Retention } from '../../../../src/mokka/Retention';
 import { PairBus } from './PairBus';

@@ -1,9 +1,7 @@
-import {
-  COPY_FAILURE_KEPT_MS,
-  COPY_SPACE_WAIT_MS,
-  NO_ROOM_PAUSE_MS,
-  SPACE_REPORT_MS,
-} from '../../../../src/limits';
+import { SPACE_REPORT_MS } from '../../../../src/mokka/replication/Follower';
+import { NO_ROOM_PAUSE_MS } from '../../../../src/mokka/replication/Progress';
+import { COPY_SPACE_WAIT_MS } from '../../../../src/limits/pairs';
+import { COPY_FAILURE_KEPT_MS } from '../../../../src/mokka/pairs/PairCopies';
 import type { Room, Space } from '../../../../src/storage/LogStore';
 import { ExpiryBus } from '../expiry/ExpiryBus';
 import { PairBus } from './PairBus';

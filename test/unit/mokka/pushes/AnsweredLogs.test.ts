@@ -1,5 +1,4 @@
-import { OWN_LOG_MS_MAX } from '../../../../src/limits';
-import { AnsweredLogs } from '../../../../src/mokka/pushes/AnsweredLogs';
+import { OWN_LOG_MS_MAX, AnsweredLogs } from '../../../../src/mokka/pushes/AnsweredLogs';
 
 function answeredLogs() {
   const node = { committedLogNumber: 3, now: 0 };

@@ -7,8 +7,7 @@ import {
   TransactionRefusedError,
   TrimmedError,
 } from '../../../../src/shared/requestErrors';
-import { PUSHES_AFTER_CONFLICT } from '../../../../src/limits';
-import { ContinuingSequence } from '../../../../src/mokka/pushes/ContinuingSequence';
+import { PUSHES_AFTER_CONFLICT, ContinuingSequence } from '../../../../src/mokka/pushes/ContinuingSequence';
 
 const CONFLICT = new ConditionFailedError(5, 'no');
 const BUSY = new RequestError('BUSY', 'no');

@@ -1,4 +1,4 @@
-import { FORWARD_PUSHES_MAX } from '../../../../src/limits';
+import { FORWARD_PUSHES_MAX } from '../../../../src/limits/pushes';
 import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderAnswers';
 import { type LogMessage, committedPush } from '../../../../src/mokka/messages/LogMessage';
 import { buildEntry, type Entry } from '../../../../src/entry/Entry';

@@ -4,12 +4,11 @@ import {
   FORWARD_BYTES_MAX,
   FORWARD_PUSHES_MAX,
   FORWARDS_IN_FLIGHT_MAX,
-  PUSH_BYTES_OWN,
   PUSH_RETRY_MS,
-  PUSHES_WAITING_BYTES_MAX,
-  VALUE_BYTES_MAX,
-} from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/context';
+} from '../../../../src/limits/pushes';
+import { PUSH_BYTES_OWN } from '../../../../src/mokka/pushes/WaitingCallers';
+import { PUSHES_WAITING_BYTES_MAX, LOG_LIMITS } from '../../../../src/mokka/context';
+import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
 import { buildEntry, entryHashHex } from '../../../../src/entry/Entry';
 import { payloadId } from '../../../../src/entry/payload';

@@ -1,9 +1,9 @@
 import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
-import { INDEX_IDLE_MS, INDEX_PART_WINDOWS, INDEX_PARTS_MAX } from '../../../../src/limits';
+import { INDEX_PART_WINDOWS, INDEX_IDLE_MS, OldPushes } from '../../../../src/mokka/pushes/OldPushes';
+import { INDEX_PARTS_MAX } from '../../../../src/mokka/pushes/PushIndex';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import { OldPushes } from '../../../../src/mokka/pushes/OldPushes';
 import type { PendingPush } from '../../../../src/mokka/pushes/PendingPushes';
 import { COMMITTED, follower, IDENTITY, refuseCall } from './follower';
 import { makePush } from './makePush';

@@ -1,5 +1,5 @@
 import { payloadId } from '../../../../src/entry/payload';
-import { FORWARD_BYTES_MAX } from '../../../../src/limits';
+import { FORWARD_BYTES_MAX } from '../../../../src/limits/pushes';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { OutgoingPushes } from '../../../../src/mokka/pushes/OutgoingPushes';
 import type { PendingPush } from '../../../../src/mokka/pushes/PendingPushes';

@@ -1,4 +1,5 @@
-import { FORWARD_BYTES_WAITING_MAX, FORWARDS_WAITING_MAX, VALUE_BYTES_MAX } from '../../../../src/limits';
+import { FORWARD_BYTES_WAITING_MAX, FORWARDS_WAITING_MAX } from '../../../../src/limits/pushes';
+import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { PushIntake } from '../../../../src/mokka/pushes/PushIntake';
 import type { Proposal } from '../../../../src/mokka/replication/Proposal';

@@ -1,8 +1,7 @@
 import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
-import { PUSH_SEARCHES_MAX } from '../../../../src/limits';
-import { PushSearches } from '../../../../src/mokka/pushes/PushSearches';
+import { PUSH_SEARCHES_MAX, PushSearches } from '../../../../src/mokka/pushes/PushSearches';
 import { makePush } from './makePush';
 
 const SESSION = '00000000000000aa';

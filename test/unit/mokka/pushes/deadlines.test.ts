@@ -1,4 +1,4 @@
-import { PUSH_DEADLINE_MS, PUSH_RETRY_MS } from '../../../../src/limits';
+import { PUSH_DEADLINE_MS, PUSH_RETRY_MS } from '../../../../src/limits/pushes';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { entryOf, follower, SESSION } from './follower';
 

@@ -2,7 +2,7 @@ import { AddCounts } from '../../../../src/mokka/pushes/AddCounts';
 import { buildEntry, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
-import { PUSH_RETRY_MS } from '../../../../src/limits';
+import { PUSH_RETRY_MS } from '../../../../src/limits/pushes';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { Proposal, ProposalResult } from '../../../../src/mokka/replication/Proposal';
 import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderAnswers';

@@ -1,7 +1,9 @@
 import type { PushApi } from '../../../../src/api';
 import { buildEntry } from '../../../../src/entry/Entry';
 import { encodePayload, payloadId } from '../../../../src/entry/payload';
-import { PUSH_BYTES_OWN, PUSH_DEFERRED_RETRY_MS, PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits';
+import { PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits/pushes';
+import { PUSH_BYTES_OWN } from '../../../../src/mokka/pushes/WaitingCallers';
+import { PUSH_DEFERRED_RETRY_MS } from '../../../../src/mokka/pushes/LogApi';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { Refusal } from '../../../../src/mokka/messages/LogMessage';
 import { SequencePositions } from '../../../../src/mokka/pushes/PushIntake';

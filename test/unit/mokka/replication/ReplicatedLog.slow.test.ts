@@ -1,10 +1,6 @@
 import { ProtocolError } from '../../../../src/shared/errors';
-import {
-  APPENDS_IN_FLIGHT_MAX,
-  LATE_BYTES_MAX,
-  LATE_ENTRIES_MAX,
-  PROCESS_MET_MS_MIN,
-} from '../../../../src/limits';
+import { PROCESS_MET_MS_MIN } from '../../../../src/mokka/replication/Progress';
+import { LATE_BYTES_MAX, LATE_ENTRIES_MAX, APPENDS_IN_FLIGHT_MAX } from '../../../../src/mokka/context';
 import { buildEntry } from '../../../../src/entry/Entry';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { hashAt, LogBus, run, votingStore } from './LogBus';

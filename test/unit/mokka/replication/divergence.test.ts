@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { DIVERGENCE_PROBE_MS } from '../../../../src/limits';
+import { DIVERGENCE_PROBE_MS } from '../../../../src/mokka/replication/Progress';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { hashAt, LogBus, run, votingStore } from './LogBus';
 import { runs } from '../../../support/runs';

@@ -1,4 +1,4 @@
-import { APPEND_RESEND_MS } from '../../../../src/limits';
+import { APPEND_RESEND_MS } from '../../../../src/limits/replication';
 import type { Room } from '../../../../src/storage/LogStore';
 import { LogBus, run } from './LogBus';
 

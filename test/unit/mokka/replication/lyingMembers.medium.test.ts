@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { ProtocolError } from '../../../../src/shared/errors';
-import { DIVERGENCE_PROBE_MS, PROCESS_MET_MS_MIN } from '../../../../src/limits';
+import { DIVERGENCE_PROBE_MS, PROCESS_MET_MS_MIN } from '../../../../src/mokka/replication/Progress';
 import type { AppendedMessage, AppendMessage, LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';

@@ -1,5 +1,6 @@
 import { ProtocolError } from '../../../../src/shared/errors';
-import { APPEND_RESEND_MS, PROCESS_MET_MS_MIN } from '../../../../src/limits';
+import { APPEND_RESEND_MS } from '../../../../src/limits/replication';
+import { PROCESS_MET_MS_MIN } from '../../../../src/mokka/replication/Progress';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { LogBus, run } from './LogBus';
 

@@ -1,4 +1,4 @@
-import { READERS_REPORT_MS, READERS_REPORT_VALID_MS } from '../../../../src/limits';
+import { READERS_REPORT_MS, READERS_REPORT_VALID_MS } from '../../../../src/limits/replication';
 import { LogBus } from './LogBus';
 
 /** The commitIndexes that the leader sent in messages of their own. */

@@ -1,5 +1,5 @@
 import { GENESIS } from '../../../../src/entry/LogPoint';
-import { READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
+import { READ_CONFIRM_RETRY_MS } from '../../../../src/limits/reads';
 import { ConfirmedReads } from '../../../../src/mokka/requests/ConfirmedReads';
 import { contextWith } from '../contextWith';
 

@@ -4,16 +4,15 @@ import type { PageFollowOptions, StoredPages } from '../../../../src/api';
 import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
+import { LOOKUPS_A_POSITION, Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
 import {
+  MATCHED_RANGES_MAX,
   LOOKUP_STEP_BYTES_MAX,
   LOOKUP_STEP_ENTRIES_MAX,
-  LOOKUPS_A_POSITION,
-  MATCHED_RANGES_MAX,
-} from '../../../../src/limits';
-import { Matches } from '../../../../src/mokka/requests/FilterIndex';
+  Matches,
+} from '../../../../src/mokka/requests/FilterIndex';
 import type { FollowedLogs } from '../../../../src/mokka/requests/FollowedPages';
 import type { Selected } from '../../../../src/mokka/requests/keyFilter';
-import { Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
 import { allCandidates } from '../../../support/fakes/allCandidates';
 import { ownSeed } from '../../../support/ownSeed';
 import { runs } from '../../../support/runs';

@@ -1,13 +1,15 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
   CANDIDATES_MAX,
-  FOLLOW_PAGE_BYTES_MAX,
   FOLLOW_TURN_BYTES_MAX,
-  FOLLOW_TURN_PAGES_MAX,
   KEY_STEP_BYTES,
   KEY_STEPS_A_TURN,
-} from '../../../../src/limits';
-import { FollowedPages } from '../../../../src/mokka/requests/FollowedPages';
+} from '../../../../src/limits/reads';
+import {
+  FOLLOW_TURN_PAGES_MAX,
+  FOLLOW_PAGE_BYTES_MAX,
+  FollowedPages,
+} from '../../../../src/mokka/requests/FollowedPages';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 
 const PAGE = buildLog(logs(1));

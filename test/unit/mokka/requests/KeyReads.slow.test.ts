@@ -1,16 +1,19 @@
 import * as fc from 'fast-check';
 import {
-  FILTERED_PAGE_MS_MAX,
   KEY_PAGES_MAX,
   KEY_READS_MAX,
   KEY_STEP_ENTRIES,
   KEY_STEPS_A_TURN,
   LIST_BYTES_MAX,
+} from '../../../../src/limits/reads';
+import {
+  FILTERED_PAGE_MS_MAX,
   SCAN_TURN_ENTRIES_MAX,
-} from '../../../../src/limits';
+  KeyReads,
+  type SearchedLogs,
+} from '../../../../src/mokka/requests/KeyReads';
 import { EntryKind, hasKey, logParts, type Entry } from '../../../../src/entry/Entry';
 import type { LogPoint } from '../../../../src/entry/LogPoint';
-import { KeyReads, type SearchedLogs } from '../../../../src/mokka/requests/KeyReads';
 import { searchForwards, type KeyFilter, type Selected } from '../../../../src/mokka/requests/keyFilter';
 import { firstOfKey } from '../../../../src/storage/firstOfKey';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';

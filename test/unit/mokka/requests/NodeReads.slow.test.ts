@@ -1,5 +1,6 @@
 import { RequestError } from '../../../../src/shared/requestErrors';
-import { LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../../../src/limits';
+import { PAGE_LOGS_MAX } from '../../../../src/shared/limits';
+import { LIST_BYTES_MAX } from '../../../../src/limits/reads';
 import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';

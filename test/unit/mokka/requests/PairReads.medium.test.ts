@@ -1,6 +1,6 @@
-import { LIST_BYTES_MAX, PAIR_TURN_BYTES_MAX } from '../../../../src/limits';
+import { LIST_BYTES_MAX } from '../../../../src/limits/reads';
+import { PAIR_TURN_BYTES_MAX, PairReads } from '../../../../src/mokka/requests/PairReads';
 import type { LogLimits } from '../../../../src/mokka/context';
-import { PairReads } from '../../../../src/mokka/requests/PairReads';
 import { PairBus } from '../pairs/PairBus';
 
 /** The reads of a follower that has just started. It has not indexed its pairs k0, k1 and k2 yet. */

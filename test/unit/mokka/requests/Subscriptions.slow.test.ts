@@ -2,15 +2,14 @@ import { getEventListeners } from 'node:events';
 import * as fc from 'fast-check';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError } from '../../../../src/shared/requestErrors';
+import { FOLLOW_TURN_BYTES_MAX, READERS_MAX } from '../../../../src/limits/reads';
 import {
-  FOLLOW_PAGE_ENTRIES_MAX,
-  FOLLOW_TURN_BYTES_MAX,
   FOLLOW_TURN_PAGES_MAX,
-  READERS_MAX,
-} from '../../../../src/limits';
+  FOLLOW_PAGE_ENTRIES_MAX,
+  type FollowedLogs,
+} from '../../../../src/mokka/requests/FollowedPages';
 import { buildEntry, toLogEntry, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
-import type { FollowedLogs } from '../../../../src/mokka/requests/FollowedPages';
 import { Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
 import { allCandidates } from '../../../support/fakes/allCandidates';
 

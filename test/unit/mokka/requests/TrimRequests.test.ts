@@ -1,15 +1,13 @@
 import { RequestError } from '../../../../src/shared/requestErrors';
+import { TRIM_EFFECT_WAIT_MS, FIRST_KEPT_WAIT_MS, KeptLogs } from '../../../../src/mokka/requests/KeptLogs';
 import {
-  FIRST_KEPT_WAIT_MS,
-  READ_CONFIRM_RETRY_MS,
-  TRIM_EFFECT_WAIT_MS,
   TRIM_CHECK_WAIT_MS,
   TRIMS_WAITING_MAX,
-} from '../../../../src/limits';
+  TrimRequests,
+} from '../../../../src/mokka/requests/TrimRequests';
+import { READ_CONFIRM_RETRY_MS } from '../../../../src/limits/reads';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { ConfirmedReads } from '../../../../src/mokka/requests/ConfirmedReads';
-import { KeptLogs } from '../../../../src/mokka/requests/KeptLogs';
-import { TrimRequests } from '../../../../src/mokka/requests/TrimRequests';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { LogBus } from '../replication/LogBus';
 import { votersOf } from '../replication/votersOf';

@@ -1,5 +1,9 @@
-import { CLOCK_JUMP_REST_MS, CLOCK_REPORT_WAIT_MS, CLOCK_SAME_JUMP_MS } from '../../../../src/limits';
-import { ClockJumps } from '../../../../src/mokka/status/ClockJumps';
+import { CLOCK_JUMP_REST_MS } from '../../../../src/limits/trims';
+import {
+  CLOCK_REPORT_WAIT_MS,
+  CLOCK_SAME_JUMP_MS,
+  ClockJumps,
+} from '../../../../src/mokka/status/ClockJumps';
 import { MemberClocks } from '../../../../src/mokka/status/MemberClocks';
 
 const BEGIN_MS = Date.parse('2030-01-01T00:00:00Z');

@@ -1,5 +1,5 @@
-import { LAGS_DEADLINE_MS, LAGS_WAITING_MAX } from '../../../../src/limits';
-import { LagRequests } from '../../../../src/mokka/status/LagRequests';
+import { LAGS_DEADLINE_MS } from '../../../../src/limits/reads';
+import { LAGS_WAITING_MAX, LagRequests } from '../../../../src/mokka/status/LagRequests';
 import { contextWith } from '../contextWith';
 
 let now = 0;

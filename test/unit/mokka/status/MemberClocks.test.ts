@@ -1,5 +1,6 @@
 import { ENTRY_NUMBER_MAX } from '../../../../src/entry/Entry';
-import { CLOCK_APART_MS, MEMBER_REPORT_MS } from '../../../../src/limits';
+import { CLOCK_APART_MS } from '../../../../src/limits/trims';
+import { MEMBER_REPORT_MS } from '../../../../src/limits/reads';
 import { MemberClocks } from '../../../../src/mokka/status/MemberClocks';
 
 const BEGIN_MS = 1_700_000_000_000;
@@ -36,7 +37,8 @@ class Clocks {
 
 test.each([
   { days: [60], times: [60, 60] },
-  // Which of two is right is not known. The later one dates, and the earlier one is the time: no log seems too old.
+  // Which of two is right is not known. The later one dates, and the earlier one is the time: no log seems
+  // too old.
   { days: [0, 60], times: [0, 60] },
   { days: [60, 0], times: [0, 60] },
   { days: [-60, 0], times: [-60, 0] },

@@ -1,5 +1,5 @@
 import { encodePayload } from '../../../../src/entry/payload';
-import { MEMBER_REPORT_MS } from '../../../../src/limits';
+import { MEMBER_REPORT_MS } from '../../../../src/limits/reads';
 import { CHANGING_MEMBERS } from '../../../../src/mokka/members/ClusterLevel';
 import { packageVersion } from '../../../../src/system/packageVersion';
 import { buildLog, empty, logs } from '../../../support/storage/logFixture';

@@ -1,5 +1,6 @@
 import type { Condition } from '../../../../src/api';
-import { KEY_STEP_ENTRIES, KEY_STEPS_A_TURN, TRANSACTION_CONDITIONS_MAX } from '../../../../src/limits';
+import { TRANSACTION_CONDITIONS_MAX } from '../../../../src/shared/limits';
+import { KEY_STEP_ENTRIES, KEY_STEPS_A_TURN } from '../../../../src/limits/reads';
 import { ConditionSearch } from '../../../../src/mokka/log/ConditionSearch';
 import { encodeConditions } from '../../../../src/mokka/pushes/transactions';
 import { LeaderConditions } from '../../../../src/mokka/replication/LeaderConditions';

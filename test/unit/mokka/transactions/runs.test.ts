@@ -1,6 +1,6 @@
 import { toLogEntry } from '../../../../src/entry/Entry';
 import { ProtocolError } from '../../../../src/shared/errors';
-import { FLUSH_BYTES_MAX } from '../../../../src/limits';
+import { FLUSH_BYTES_MAX } from '../../../../src/limits/log';
 import { FiledStore, PairBus } from '../pairs/PairBus';
 
 const logs = (count: number, value = 'v') =>

@@ -1,6 +1,12 @@
 import { performance } from 'node:perf_hooks';
-import { AnswerBudget, type BudgetPart, PromptTurns } from '../../../../src/prompt/answers/CommandLoad';
-import { COMMAND_BYTES_IN_FLIGHT_MAX, COMMAND_BYTES_OWN, COMMANDS_TURN_MS } from '../../../../src/limits';
+import {
+  AnswerBudget,
+  type BudgetPart,
+  PromptTurns,
+  COMMAND_BYTES_IN_FLIGHT_MAX,
+  COMMAND_BYTES_OWN,
+  COMMANDS_TURN_MS,
+} from '../../../../src/prompt/answers/CommandLoad';
 
 describe('AnswerBudget', () => {
   let budget: AnswerBudget;

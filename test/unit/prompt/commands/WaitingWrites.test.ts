@@ -1,5 +1,4 @@
-import { WaitingWrites } from '../../../../src/prompt/commands/WaitingWrites';
-import { ADD_WAIT_NOTICE_MS } from '../../../../src/limits';
+import { WaitingWrites, ADD_WAIT_NOTICE_MS } from '../../../../src/prompt/commands/WaitingWrites';
 import { FakeNode } from '../FakeNode';
 
 const PROBLEM = '1 of 3 members are reachable and 2 are needed; not reachable: node 1, node 2. Start them.';

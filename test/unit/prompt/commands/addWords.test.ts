@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
-import { LINE_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../src/limits';
+import { LINE_BYTES_MAX } from '../../../../src/limits/prompt';
+import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import {
   exactAddLine,
   parseAddLine,

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { entryJson, listJson } from '../../../../src/prompt/commands/entryJson';
-import { ANSWER_PIECE_LENGTH } from '../../../../src/limits';
+import { ANSWER_PIECE_LENGTH } from '../../../../src/limits/prompt';
 
 const text = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('"\\\n\u2028', '\ud800', '\u0000'));
 /** Around the length from which a value comes in pieces, with any character at their edges. */

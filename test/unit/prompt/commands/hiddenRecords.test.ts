@@ -1,7 +1,11 @@
 import { findCommand } from '../../../../src/prompt/commands/CommandTable';
-import { withoutRecords, type RunCommand } from '../../../../src/prompt/commands/hiddenRecords';
+import {
+  withoutRecords,
+  type RunCommand,
+  HIDING_PAGES_MAX,
+} from '../../../../src/prompt/commands/hiddenRecords';
 import type { LogList } from '../../../../src/prompt/render/renderTables';
-import { HIDING_PAGES_MAX, LIST_BYTES_MAX } from '../../../../src/limits';
+import { LIST_BYTES_MAX } from '../../../../src/limits/reads';
 import { FakeNode, noLeader } from '../FakeNode';
 
 /** Runs a command on a log in which each `.` is a record of this length, and each other letter a key. */

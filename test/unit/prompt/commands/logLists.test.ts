@@ -3,7 +3,7 @@ import { findCommand } from '../../../../src/prompt/commands/CommandTable';
 import { followLogs, listLogs, tailLogs } from '../../../../src/prompt/commands/logLists';
 import { localTarget, sourceOf } from '../../../../src/prompt/commands/CommandTarget';
 import { TrimmedError } from '../../../../src/shared/requestErrors';
-import { LIST_BYTES_MAX } from '../../../../src/limits';
+import { LIST_BYTES_MAX } from '../../../../src/limits/reads';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { FakeNode } from '../FakeNode';
 

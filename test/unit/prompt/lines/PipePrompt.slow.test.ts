@@ -1,16 +1,11 @@
 import { PassThrough, Writable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { PROGRAMS } from '../../../../src/bin/programs';
-import { CommandLoad } from '../../../../src/prompt/answers/CommandLoad';
+import { CommandLoad, COMMAND_BYTES_IN_FLIGHT_MAX } from '../../../../src/prompt/answers/CommandLoad';
 import { PipePrompt, answerJson } from '../../../../src/prompt/lines/PipePrompt';
-import {
-  ANSWER_PIECE_LENGTH,
-  COMMAND_BYTES_IN_FLIGHT_MAX,
-  COMMANDS_IN_FLIGHT_MAX,
-  LINE_BYTES_MAX,
-  READ_BYTES_RESERVED,
-  VALUE_BYTES_MAX,
-} from '../../../../src/limits';
+import { ANSWER_PIECE_LENGTH, LINE_BYTES_MAX, READ_BYTES_RESERVED } from '../../../../src/limits/prompt';
+import { COMMANDS_IN_FLIGHT_MAX } from '../../../../src/prompt/lines/CommandQueue';
+import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import { findCommand } from '../../../../src/prompt/commands/CommandTable';
 import { ConditionFailedError, RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import { FakeNode, noLeader } from '../FakeNode';

@@ -2,8 +2,7 @@ import { Socket } from 'node:net';
 import type { Trimmed } from '../../../../src/api';
 import type { CommandNode } from '../../../../src/prompt/commands/Command';
 import { NodeClient } from '../../../../src/cli/local/NodeClient';
-import { CommandSocket } from '../../../../src/prompt/socket/CommandSocket';
-import { SOCKET_IDLE_MS_MAX } from '../../../../src/limits';
+import { CommandSocket, SOCKET_IDLE_MS_MAX } from '../../../../src/prompt/socket/CommandSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 afterEach(() => jest.useRealTimers().restoreAllMocks());

@@ -1,9 +1,9 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { COMMANDS } from '../../../../src/prompt/commands/CommandTable';
-import { complete, RecentKeys } from '../../../../src/prompt/terminal/completion';
-import { PromptHistory } from '../../../../src/prompt/terminal/PromptHistory';
-import { HISTORY_LINES_MAX, HISTORY_LINE_LENGTH_MAX, RECENT_KEYS_MAX } from '../../../../src/limits';
+import { complete, RecentKeys, RECENT_KEYS_MAX } from '../../../../src/prompt/terminal/completion';
+import { PromptHistory, HISTORY_LINES_MAX } from '../../../../src/prompt/terminal/PromptHistory';
+import { HISTORY_LINE_LENGTH_MAX } from '../../../../src/limits/prompt';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const unexpected = (error: Error): never => {

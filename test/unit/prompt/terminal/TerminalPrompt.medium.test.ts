@@ -5,7 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { PromptHistory } from '../../../../src/prompt/terminal/PromptHistory';
 import { localTarget } from '../../../../src/prompt/commands/CommandTarget';
 import { TerminalPrompt } from '../../../../src/prompt/terminal/TerminalPrompt';
-import { FOLLOW_POLL_MS } from '../../../../src/limits';
+import { FOLLOW_POLL_MS } from '../../../../src/prompt/commands/logLists';
 import { FakeNode, noLeader } from '../FakeNode';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 

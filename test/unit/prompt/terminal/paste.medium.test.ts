@@ -5,14 +5,11 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { localTarget } from '../../../../src/prompt/commands/CommandTarget';
 import { PromptHistory } from '../../../../src/prompt/terminal/PromptHistory';
 import { TerminalPrompt } from '../../../../src/prompt/terminal/TerminalPrompt';
-import {
-  COMMANDS_IN_FLIGHT_MAX,
-  COMMANDS_TURN_MS,
-  LINE_BYTES_MAX,
-  PASTE_BRACKETED_PAUSE_MS,
-  PASTE_PAUSE_MS,
-  VALUE_BYTES_MAX,
-} from '../../../../src/limits';
+import { LINE_BYTES_MAX } from '../../../../src/limits/prompt';
+import { PASTE_BRACKETED_PAUSE_MS, PASTE_PAUSE_MS } from '../../../../src/prompt/terminal/TerminalInput';
+import { COMMANDS_TURN_MS } from '../../../../src/prompt/answers/CommandLoad';
+import { COMMANDS_IN_FLIGHT_MAX } from '../../../../src/prompt/lines/CommandQueue';
+import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { FakeNode } from '../FakeNode';
 import { Screen } from './Screen';

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { encodeCopy } from '../../../../src/entry/copy';
 import { buildEntry, EntryKind } from '../../../../src/entry/Entry';
 import { StartError } from '../../../../src/shared/errors';
-import { VALUE_BYTES_MAX } from '../../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import { JOURNAL_BYTES } from '../../../../src/storage/StoreLimits';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import type { LogStore } from '../../../../src/storage/LogStore';

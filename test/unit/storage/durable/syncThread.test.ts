@@ -1,7 +1,6 @@
 import fs from 'node:fs';
-import { SLOW_SYNC_MS, SLOW_SYNCS_LEAD } from '../../../../src/limits';
+import { SLOW_SYNCS_LEAD, SLOW_SYNC_MS, JournalSyncs } from '../../../../src/storage/directory/JournalSyncs';
 import { DirectoryDisk } from '../../../../src/storage/directory/DirectoryDisk';
-import { JournalSyncs } from '../../../../src/storage/directory/JournalSyncs';
 import { SyncThread } from '../../../../src/storage/directory/SyncThread';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 import { temporaryFolder } from '../../../support/temporaryFolder';

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { KEY_BYTES_MAX } from '../../../../src/limits';
+import { KEY_BYTES_MAX } from '../../../../src/shared/limits';
 import { KEY_HASH_BITS, KeyHash } from '../../../../src/storage/keys/KeyHash';
 import {
   isKeyPageWhole,

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { KEY_BYTES_MAX } from '../../../../src/limits';
+import { KEY_BYTES_MAX } from '../../../../src/shared/limits';
 import { KeyList } from '../../../../src/storage/keys/KeyList';
 import { FilterHash } from '../../../../src/storage/search/BloomFilter';
 import { SearchIndex } from '../../../../src/storage/search/SearchIndex';

@@ -1,5 +1,5 @@
 import type { Entry } from '../../../../src/entry/Entry';
-import { CANDIDATES_MAX } from '../../../../src/limits';
+import { CANDIDATES_MAX } from '../../../../src/limits/reads';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import type { IndexingProblem } from '../../../../src/storage/LogStore';
 import { StoreRoom } from '../../../../src/storage/room/StoreRoom';
