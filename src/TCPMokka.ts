@@ -1,11 +1,11 @@
 import type { ILoggerInterface } from 'mokka/dist/consensus/interfaces/ILoggerInterface';
-import './limits/relations';
 import type { NodeModel } from 'mokka/dist/consensus/models/NodeModel';
 import type { ServedNode } from './api';
 import { readListenAddress, type ListenAddress } from './config/members/listenAddress';
 import { NodeConsumers } from './consumers/NodeConsumers';
 import { unknownIdentity } from './entry/RestoredEnd';
 import { StartError } from './shared/errors';
+import './limits/relations';
 import { leaveUncaught } from './mokka/NodeEvents';
 import { lowestVersionAt } from './mokka/members/ClusterLevel';
 import { warmUpVoting } from './mokka/MokkaNode';

@@ -110,10 +110,10 @@ test.each([
   async (code, uncertain, words) => {
     node.beforeDelete = (key) => {
       if (key === 'c')
-        throw new RequestError(
-          code,
-          `it failed; ${uncertain === 0 ? 'nothing was stored' : 'it may or may not be committed: check with get_log'}`,
-        );
+        throw new RequestError(code, {
+          cause: 'it failed',
+          outcome: uncertain === 0 ? 'nothing was stored' : 'it may be committed',
+        });
     };
     const message = expect.stringContaining(`it failed; ${words}`) as string;
     expect(await node.delete()).toMatchObject({ code, message, counted: 5, deleted: 3, uncertain });

@@ -31,7 +31,11 @@ test('an import of stdin reports a wrong token before it waits for a line', asyn
 });
 
 test('an import of stdin that has stored a log does not say that nothing was stored', async () => {
-  const full = new RequestError('STORE_FULL', 'the store is full; nothing was stored: trim the log');
+  const full = new RequestError('STORE_FULL', {
+    cause: 'the store is full',
+    outcome: 'nothing was stored',
+    advice: 'trim the log',
+  });
   const failure = new AppendManyError(full.code, '', { stored: 1, uncertain: 0, last: null }, full);
   await expect(run({ appendMany: () => Promise.reject(failure) })).rejects.toMatchObject({
     message: 'the store is full: trim the log; the first log is stored, and no later one is',

@@ -128,6 +128,7 @@ describe('a push', () => {
       detail: `it fails: ${code}`,
       code,
       advice: expect.any(String) as string,
+      outcome: code === 'STALE_NONCE' || code === 'UNKNOWN_OUTCOME' ? 'unknown' : 'none',
     });
   });
 });
@@ -151,13 +152,13 @@ describe('lines of pushes', () => {
       {
         command: 'add_log',
         ok: false,
-        error: { code: 'BAD_ARGUMENT', message: expect.any(String) as string },
+        error: { code: 'BAD_ARGUMENT', message: expect.any(String) as string, outcome: 'none' },
       },
       { command: 'add_log', ok: true, result: first, since: expect.any(String) as string },
       {
         command: 'add_log',
         ok: false,
-        error: { code: 'CONDITION_FAILED', message: 'another last log', lastIndex: 1 },
+        error: { code: 'CONDITION_FAILED', message: 'another last log', lastIndex: 1, outcome: 'none' },
       },
       { command: 'add_log', ok: true, result: second },
     ]);
