@@ -76,26 +76,31 @@ export function timeToWake(dueAt: number): number {
   return Math.max(0, Math.min(CLIENT_WAKE_MS_MAX, Math.floor(performance.now() - dueAt)));
 }
 
+/** One function that cancels all of these. */
+export function together(...cancels: Cancel[]): Cancel {
+  return () => cancels.forEach((cancel) => cancel());
+}
+
 /** Resolves after this time, or when a signal is aborted. */
 export async function wait(ms: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
   if (signals.some((signal) => signal?.aborted === true)) return;
   let end = NOTHING;
   const ended = new Promise<void>((resolve) => (end = resolve));
   const timer = setTimeout(end, ms);
-  const cancels = signals.map((signal) => onAbort(signal, end));
+  const cancel = together(...signals.map((signal) => onAbort(signal, end)));
   await ended;
   clearTimeout(timer);
-  for (const cancel of cancels) cancel();
+  cancel();
 }
 
 /** Resolves when `work` does, after this time, or when the signal is aborted. */
 export function waitAtMost(ms: number, work: Promise<void>, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
-      for (const cancel of cancels) cancel();
+      cancel();
       resolve();
     };
-    const cancels = [onTimeout(ms, end), onAbort(signal, end)];
+    const cancel = together(onTimeout(ms, end), onAbort(signal, end));
     void work.then(end);
   });
 }

@@ -17,11 +17,18 @@ export function stopWithNpm(env: NodeJS.ProcessEnv): void {
   });
 }
 
+/** The places in a script where `&` starts no job: after a backslash, in quotes, in `&&`, and in `2>&1`. */
+const HARMLESS_AMPERSANDS = /\\.|'[^']*'|"[^"]*"|&&|[<>]&/g;
+
 /**
- * Whether an npm script itself names this program, and has no `&` that starts a job in the background. The
- * script of npx is the name of its program.
+ * Whether an npm script itself names this program, and starts no job in the background. The script of npx is
+ * the name of its program.
+ *
+ * Only the script's text shows this. A shell marks a background job by ignoring SIGINT, which Node.js undoes
+ * at its start, and by /dev/null as stdin, which a service or a CI job has too.
  */
 export function runsUsInForeground(script: string): boolean {
-  const operators = script.replace(/\\.|'[^']*'|"[^"]*"|&&|[<>]&/g, '');
-  return /mokka-?cluster/i.test(script) && !operators.includes('&');
+  const namesUs = /mokka-?cluster/i.test(script);
+  const startsJob = script.replace(HARMLESS_AMPERSANDS, '').includes('&');
+  return namesUs && !startsJob;
 }

@@ -6,7 +6,7 @@ import { CLIENT_BATCH_LOGS_MAX } from '../clientLimits';
 import type { Appended, NewLog } from '../contract';
 import type { LogEntry } from '../../shared/contract';
 import { describeCause } from '../transports/Transport';
-import { onAbort } from '../waits';
+import { onAbort, together } from '../waits';
 import type { Append, AppendState } from './Append';
 import type { AppendQueue } from './AppendQueue';
 import type { NamedLog } from './appendRequests';
@@ -65,7 +65,7 @@ export class ManyAppends {
   ): Promise<Appended> {
     const abort = (): void => this.fail('UNKNOWN_OUTCOME', signal?.reason);
     const giveUp = (): void => this.refused(gone.reason);
-    const cancels = [onAbort(signal, abort), onAbort(gone, giveUp)];
+    const cancel = together(onAbort(signal, abort), onAbort(gone, giveUp));
     try {
       await new Promise<void>((resolve, reject) => {
         this.reject = reject;
@@ -77,7 +77,7 @@ export class ManyAppends {
     } catch (thrown) {
       throw atCaller(thrown, signal, this.refusedKey);
     } finally {
-      for (const cancel of cancels) cancel();
+      cancel();
     }
   }
 

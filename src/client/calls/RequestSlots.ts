@@ -1,6 +1,6 @@
 import { RequestError } from '../../shared/requestErrors';
 import { CLIENT_WAITING_MAX } from '../clientLimits';
-import { onAbort, onTimeout } from '../waits';
+import { onAbort, onTimeout, together } from '../waits';
 
 /** Limits the number of requests in flight. The others wait: first come, first served. */
 export class RequestSlots {
@@ -47,7 +47,7 @@ export class RequestSlots {
     return new Promise((resolve, reject) => {
       const leave = (): void => {
         this.waiting.delete(go);
-        for (const cancel of cancels) cancel();
+        cancel();
       };
       const go = (): void => {
         leave();
@@ -62,7 +62,7 @@ export class RequestSlots {
         leave();
         reject(this.lateError(ms));
       };
-      const cancels = [onTimeout(ms, late), onAbort(signal, abort)];
+      const cancel = together(onTimeout(ms, late), onAbort(signal, abort));
       this.waiting.add(go);
     });
   }

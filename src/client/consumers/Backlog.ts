@@ -2,7 +2,7 @@ import type { LogEntry } from '../../shared/contract';
 import { BehindKey } from './BehindKey';
 import { READ_AHEAD_LENGTH, READ_AHEAD_SHARES_MIN } from './consumerLimits';
 import type { Failure, Mark, MarkedEvent, Progress } from '../../shared/consumers/records';
-import { without } from './without';
+import { deleteOrRenew } from './deleteOrRenew';
 
 /**
  * Knows which events are done, at the instance that works. It is the saved progress with all that has
@@ -148,7 +148,7 @@ export class Backlog {
   }
 
   private keepIfBehind(key: BehindKey): boolean {
-    if (key.first === Infinity) this.behind = without(this.behind, key.hash);
+    if (key.first === Infinity) this.behind = deleteOrRenew(this.behind, key.hash);
     return key.first < Infinity;
   }
 

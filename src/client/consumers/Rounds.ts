@@ -69,7 +69,7 @@ export class Rounds {
   }
 
   /** Whether the last save allows any number of calls. */
-  get isHealthy(): boolean {
+  get allowsAnyCalls(): boolean {
     return this.nextStartsMax === Infinity;
   }
 
@@ -81,9 +81,9 @@ export class Rounds {
 
   /** Whether the progress should be saved at once. */
   get needsSave(): boolean {
-    if (!this.isOutdated && this.queue.length === 0 && this.isHealthy) return false;
+    if (!this.isOutdated && this.queue.length === 0 && this.allowsAnyCalls) return false;
     // A slow stop may be killed. That must not look like one more crash.
-    if (this.parts.stopping.aborted) return !this.isHealthy;
+    if (this.parts.stopping.aborted) return !this.allowsAnyCalls;
     if (this.isOutdated) return true;
     const key = this.queue[this.listedCount];
     if (key === undefined) return false;
@@ -169,10 +169,10 @@ export class Rounds {
     this.startedAtSave = this.started;
     this.nextStartsMax = this.started + otherCalls;
     this.startsMax = Math.min(this.startsMax, this.nextStartsMax);
-    this.lastListed = this.isHealthy ? [] : [...this.listed.keys()];
+    this.lastListed = this.allowsAnyCalls ? [] : [...this.listed.keys()];
     const [attempts] = this.lastListed.length === 1 ? this.listed.values() : [];
     const batchSize = this.listed.size > 0 && this.batchSize > 1 ? this.batchSize : undefined;
-    const calls = this.isHealthy ? {} : { running: this.lastListed, attempts, batchSize, otherCalls };
+    const calls = this.allowsAnyCalls ? {} : { running: this.lastListed, attempts, batchSize, otherCalls };
     this.allowed = { lock: lock.index, ...calls, ...recovery.record(), blockMs };
     return this.allowed;
   }
@@ -196,7 +196,7 @@ export class Rounds {
     }
     this.started++;
     const { settings, blocking } = this.parts;
-    blocking.callStarts(!this.isHealthy || settings.maxEvents > 1);
+    blocking.callStarts(!this.allowsAnyCalls || settings.maxEvents > 1);
   }
 
   /** Lists as many of the waiting keys as fit. Returns whether no other call may start. */

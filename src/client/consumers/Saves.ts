@@ -144,7 +144,7 @@ export class Saves {
     const { backlog, rounds } = this.parts;
     return (
       this.change === 'events' &&
-      rounds.isHealthy &&
+      rounds.allowsAnyCalls &&
       this.isMarkSmaller &&
       backlog.needed === this.savedNeeded
     );

@@ -17,7 +17,7 @@ import { pauseIn, type Pause } from './RetryLater';
 import type { Rounds } from './Rounds';
 import { StoppedKeys } from './StoppedKeys';
 import { TimeSlices } from './TimeSlices';
-import { without } from './without';
+import { deleteOrRenew } from './deleteOrRenew';
 
 interface SchedulerParts extends CallParts, FailingParts {
   readonly rounds: Rounds;
@@ -250,7 +250,7 @@ export class Scheduler implements EventTaker {
       // After a timeout or a skip, a call may run on for ever. It must not hold up each later stop.
       this.awaitAtEnd(waitAtMost(LAST_SAVE_MS, call.returned, lock.signal));
     }
-    this.calls = without(this.calls, key);
+    this.calls = deleteOrRenew(this.calls, key);
     if (signal.aborted) return;
     if (failure === null) {
       rounds.succeeded(index);

@@ -14,7 +14,7 @@ import type { GetQueue } from '../pairs/GetQueue';
 import { followTogether, readPage } from '../reads/readers';
 import { TransactionReads } from '../transactions/TransactionReads';
 import type { TimeLimit } from '../WaitingCalls';
-import { ENDED, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
+import { ENDED, NOTHING, onAbort, onTimeout, wait, type Cancel, together } from '../waits';
 import type { HeldLock, LockPut } from './HeldLock';
 import type { Claim, LockWrites } from './LockWrites';
 import { Moment } from './Moment';
@@ -70,14 +70,15 @@ export class Hold {
   private readonly waitMs: number;
   private readonly waiting = new AbortController();
   /** Aborted at the deadline, when the last try begins. */
-  readonly lastTry: AbortSignal = this.waiting.signal;
+  readonly pastDeadline: AbortSignal = this.waiting.signal;
   /** The temporary error of the previous try; null if it had none, or a read has succeeded since. */
   private failure: RequestError | null = null;
   private readonly stop = new AbortController();
   /** Ends the call. Its reason is the call's error. */
   readonly signal: AbortSignal = this.stop.signal;
   private readonly limit: TimeLimit;
-  private readonly cancels: Cancel[];
+  /** Removes the timers of the `hold` call, and the abort listeners. */
+  readonly end: Cancel;
 
   constructor(
     private readonly parts: HoldParts,
@@ -92,20 +93,19 @@ export class Hold {
       // A read in flight times out by itself, and its error names the cause.
       if (this.step !== 'reading') this.late();
     };
-    this.cancels = [parts.calls.link(this.stop, signal), onTimeout(ms, late)];
-    if (waitMs === 0) this.waiting.abort(ENDED);
-    else this.cancels.push(onTimeout(waitMs, () => this.waiting.abort(ENDED)));
-  }
-
-  /** Removes the timers of the `hold` call, and the abort listeners. */
-  end(): void {
-    for (const cancel of this.cancels) cancel();
+    const endWait = (): void => this.waiting.abort(ENDED);
+    this.end = together(
+      parts.calls.link(this.stop, signal),
+      onTimeout(ms, late),
+      waitMs === 0 ? NOTHING : onTimeout(waitMs, endWait),
+    );
+    if (waitMs === 0) endWait();
   }
 
   /** Records that the key has this pair now. In its last try, the call then fails. */
   blockedBy(pair: BlockingPair): void {
     this.blocking = pair;
-    if (this.lastTry.aborted) this.stop.abort(notFree(this.put.key, pair, this.waitMs));
+    if (this.pastDeadline.aborted) this.stop.abort(notFree(this.put.key, pair, this.waitMs));
   }
 
   /** Reads whether the lock is taken, while an earlier call of this client has the turn. Never rejects. */
@@ -192,7 +192,7 @@ export class Hold {
     const { key, ttlMs } = this.put;
     const following = new AbortController();
     const end = (): void => following.abort(ENDED);
-    const cancels = [onAbort(this.signal, end), onAbort(this.lastTry, end)];
+    const cancel = together(onAbort(this.signal, end), onAbort(this.pastDeadline, end));
     let isTaken = true;
     let cancelEnd = NOTHING;
     this.step = 'waiting';
@@ -220,7 +220,8 @@ export class Hold {
       }
       return null;
     } finally {
-      for (const cancel of [cancelEnd, ...cancels]) cancel();
+      cancelEnd();
+      cancel();
     }
   }
 
@@ -245,7 +246,7 @@ export class Hold {
       cancelTimer();
       unlisten();
     }
-    if (this.lastTry.aborted) await this.failIfRaceLost(claim);
+    if (this.pastDeadline.aborted) await this.failIfRaceLost(claim);
     return null;
   }
 
@@ -272,7 +273,7 @@ export class Hold {
    */
   private async whenFresh(lock: HeldLock): Promise<HeldLock | null> {
     let wake: HeldLock['onRenewal'] = NOTHING;
-    const cancels = [this.signal, lock.signal].map((each) => onAbort(each, () => wake()));
+    const cancel = together(...[this.signal, lock.signal].map((each) => onAbort(each, () => wake())));
     try {
       for (let renewals = 0; lock.end === null; renewals++) {
         this.signal.throwIfAborted();
@@ -287,7 +288,7 @@ export class Hold {
       await lock.release();
       throw thrown;
     } finally {
-      for (const cancel of cancels) cancel();
+      cancel();
     }
   }
 

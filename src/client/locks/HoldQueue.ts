@@ -20,13 +20,13 @@ export class HoldQueue extends RequestSlots {
   async enter(hold: Hold): Promise<void> {
     if (!this.isFull) return this.take(Infinity, hold.signal);
     const queued = new AbortController();
-    const lastTry = (): void => {
+    const becomeOverdue = (): void => {
       this.overdue.add(hold);
       if (this.lock?.signal.aborted === false) hold.blockedBy(this.lock);
       else void hold.readOutOfTurn(queued.signal);
     };
-    if (hold.lastTry.aborted) lastTry();
-    const unlisten = onAbort(hold.lastTry, lastTry);
+    if (hold.pastDeadline.aborted) becomeOverdue();
+    const unlisten = onAbort(hold.pastDeadline, becomeOverdue);
     try {
       await this.take(Infinity, hold.signal);
     } finally {

@@ -3,7 +3,7 @@ import { RequestError } from '../../shared/requestErrors';
 import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
 import type { KeepHoldingOptions } from '../pairContract';
 import { describeCause, fieldsOf } from '../transports/Transport';
-import { NOTHING, onAbort, onTimeout } from '../waits';
+import { NOTHING, onAbort, onTimeout, together } from '../waits';
 import { checkedOnUse, lockLost, type HeldLock, type LoopWork } from './HeldLock';
 
 /** One call of `keepHolding`. While its work runs, it neither releases the lock nor begins another run. */
@@ -48,7 +48,10 @@ export class HoldingLoop {
       ending.abort(lock.signal.reason);
       if (isLost()) this.report(lock.signal.reason, lock);
     };
-    const cancels = [onAbort(lock.signal, lockEnded), onAbort(stop, () => ending.abort(stop.reason))];
+    const cancel = together(
+      onAbort(lock.signal, lockEnded),
+      onAbort(stop, () => ending.abort(stop.reason)),
+    );
     try {
       if (!stop.aborted && !lock.signal.aborted) await this.withinGrace(lock, signal);
     } catch (thrown) {
@@ -58,7 +61,7 @@ export class HoldingLoop {
       }
     } finally {
       lock.check();
-      for (const cancel of cancels) cancel();
+      cancel();
       // This ends tasks that the work has left running, such as the rest of a failed `Promise.all`.
       ending.abort();
     }

@@ -1,7 +1,7 @@
 import type { AsyncLocalStorage } from 'node:async_hooks';
 import type { OwnWrites } from '../calls/OwnWrites';
 import { runtime } from '../transports/Transport';
-import { NOTHING } from '../waits';
+import { NOTHING, together } from '../waits';
 
 /**
  * After this many conflicts in a row with writes that a client began during a transaction's function, the
@@ -52,9 +52,9 @@ export class NestedWrites {
       this.key = key;
       this.writer = storage === null ? 'unknown' : storage.getStore() === this ? 'function' : 'another task';
     };
-    const cancels = this.watchedKeys.map((key) => this.writes.listen(key, written));
+    const cancel = together(...this.watchedKeys.map((key) => this.writes.listen(key, written)));
     this.endWatch = () => {
-      for (const cancel of cancels) cancel();
+      cancel();
       if (storage !== null && --tracedCount === 0) turnOff(storage);
     };
     if (storage === null) call();

@@ -3,7 +3,7 @@ import type { MemberStatus, NodeInfo } from '../../api';
 import { READY_BEHIND_ENTRIES } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
-import { isConfirmed } from '../answers/KeepAlives';
+import { isConfirmed } from '../answers/QuorumWatch';
 import type { RouteContext, Route } from '../contract/Route';
 import { livenessSchema, noQuerySchema, readinessSchema, readyQuerySchema } from '../contract/schemas';
 import { checked } from '../requests/requestBody';

@@ -63,17 +63,28 @@ export function readEarlierJournal(disk: StoreDisk, state: EarlierState): Earlie
   if (content === null) throw damagedEarlier(path, 'is missing');
   if (content.length !== JOURNAL_BYTES)
     throw damagedEarlier(path, `is truncated: it has ${content.length} of ${JOURNAL_BYTES} bytes`);
-  const generation = content.subarray(0, GENERATION_BYTES);
   const { appends, end } = appendsIn(content, path);
-  const current = Buffer.from(state.generation, 'hex');
-  const isTakenIn = !generation.equals(current);
-  for (let at = isTakenIn ? 0 : end + SECTOR_BYTES; at < JOURNAL_BYTES; at += SECTOR_BYTES)
-    if (current.equals(content.subarray(at, at + GENERATION_BYTES)))
-      throw damagedEarlier(path, `is damaged at byte ${isTakenIn ? 0 : end}`);
-  const { previousGeneration: previous } = state;
-  if (isTakenIn && appends.length > 0 && previous !== undefined && generation.toString('hex') !== previous)
+  const generation = content.toString('hex', 0, GENERATION_BYTES);
+  // The state in LMDB names the generation that is written next. So a journal that begins with another one
+  // has only records that LMDB has taken in.
+  const isTakenIn = generation !== state.generation;
+  // A crash tears only the last record. A record that LMDB lacks after the torn one means that an
+  // acknowledged append is unreadable.
+  const hidesRecords = hasRecordFrom(isTakenIn ? 0 : end + SECTOR_BYTES, content, state.generation);
+  if (hidesRecords) throw damagedEarlier(path, `is damaged at byte ${isTakenIn ? 0 : end}`);
+  // Format 4 also names the generation that it took in last. Any other is of a file that was copied at
+  // another time than data.mdb.
+  const isStray = state.previousGeneration !== undefined && generation !== state.previousGeneration;
+  if (isTakenIn && appends.length > 0 && isStray)
     throw damagedEarlier(path, 'is older or newer than the state in data.mdb');
   return { path, appends, isTakenIn };
+}
+
+/** Whether a sector from this offset on begins with the id of a generation. */
+function hasRecordFrom(offset: number, content: Buffer, generation: string): boolean {
+  for (let at = offset; at < content.length; at += SECTOR_BYTES)
+    if (content.toString('hex', at, at + GENERATION_BYTES) === generation) return true;
+  return false;
 }
 
 /** Whether the journal of formats 3 and 4 begins with an append. @throws StartError DATA_DAMAGED */

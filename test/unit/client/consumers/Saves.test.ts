@@ -17,7 +17,7 @@ function start(behindKeys = 100, stored = new Map<number, Failure | null>()) {
   const commit = jest.fn(() => Promise.resolve(1));
   Object.assign(store, { transact: (_: unknown, work: (tx: object) => void) => (work({ write }), commit()) });
   const rounds = {
-    isHealthy: true,
+    allowsAnyCalls: true,
     needsSave: false,
     prepareSave: () => ({}),
     saved: (): void => void (rounds.needsSave = false),
@@ -72,7 +72,7 @@ describe('a finished event', () => {
 
   test('is saved in the progress after a crash', async () => {
     const { rounds, finish, writesIn } = start();
-    rounds.isHealthy = false;
+    rounds.allowsAnyCalls = false;
     finish(2);
     expect(await writesIn(20)).toEqual(['progress']);
   });

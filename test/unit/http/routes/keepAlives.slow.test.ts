@@ -1,12 +1,8 @@
 import { KEEP_ALIVE } from '../../../../src/client/nodes/NodeRequests';
 import { RequestError } from '../../../../src/shared/requestErrors';
 import type { HttpExchange } from '../../../../src/http/answers/HttpExchange';
-import {
-  KeepAlives,
-  KEEP_ALIVE_MS_MIN,
-  UNCONFIRMED_TICKS_MIN,
-  UNCONFIRMED_TICKS_MAX,
-} from '../../../../src/http/answers/KeepAlives';
+import { KeepAlives, KEEP_ALIVE_MS_MIN } from '../../../../src/http/answers/KeepAlives';
+import { UNCONFIRMED_TICKS_MIN, UNCONFIRMED_TICKS_MAX } from '../../../../src/http/answers/QuorumWatch';
 import { FakeHttpNode, TestServer } from '../../../support/fakes/FakeHttpNode';
 
 function loseQuorum(node: FakeHttpNode, info: object = { leader: null }) {

@@ -3,7 +3,7 @@
  * rebuilds a Map's table after a few deletes. Once a table is in the old generation, all later ones are too,
  * and they keep their entries until a full collection.
  */
-export function without<Key, Value>(map: Map<Key, Value>, key: Key): Map<Key, Value> {
+export function deleteOrRenew<Key, Value>(map: Map<Key, Value>, key: Key): Map<Key, Value> {
   map.delete(key);
   return map.size === 0 ? new Map<Key, Value>() : map;
 }
