@@ -258,7 +258,7 @@ export class TCPMokka extends ReplicatedMokka {
     void link.close();
     this.sockets.delete(node.address);
     // A member and its replacement may have the same address, which has one link.
-    const other = [...this.nodes.values()].find(({ address }) => address === node.address);
+    const other = this.nodes.values().find(({ address }) => address === node.address);
     if (other !== undefined) this.link(other);
   }
 

@@ -88,6 +88,10 @@ export class BackupReader {
     this.file.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   private next(index: number, previous: LogPoint): Entry {
     try {
       const length = readEntryLength(this.file.take(LENGTH_BYTES), 0);

@@ -53,8 +53,7 @@ export class BuildingDisk extends DirectoryDisk {
 
   /** Makes {@link idle} wait until the returned callback was called. */
   private awaited(done: Done): Done {
-    let end: () => void;
-    const work = new Promise<void>((resolve) => (end = resolve));
+    const { promise: work, resolve: end } = Promise.withResolvers<void>();
     this.running.add(work);
     return (error) => {
       this.running.delete(work);

@@ -127,13 +127,9 @@ export class Series {
    * Reads the header of a file, and checks that the file is not cut. It reads no entries. @throws as `open`
    */
   headOf(file: SeriesFile, cluster?: BackupHead): BackupHead {
-    const reader = this.open(file, cluster);
-    try {
-      reader.checkLength();
-      return reader.head;
-    } finally {
-      reader.close();
-    }
+    using reader = this.open(file, cluster);
+    reader.checkLength();
+    return reader.head;
   }
 
   /**

@@ -42,12 +42,8 @@ export class SeriesReader {
   /** Opens a backup for `work`, and then closes it. @throws FileError */
   static async read<T>(backup: Backup, work: (reader: SeriesReader) => Promise<T>): Promise<T> {
     const isSeries = backup instanceof Series;
-    const base = isSeries ? backup.openBase() : BackupReader.open(backup);
-    try {
-      return await work(new SeriesReader(isSeries ? backup : null, base));
-    } finally {
-      base.close();
-    }
+    using base = isSeries ? backup.openBase() : BackupReader.open(backup);
+    return await work(new SeriesReader(isSeries ? backup : null, base));
   }
 
   /** Whether pairs may be missing, once all pages are read. A series lacks none, since it is confirmed. */
@@ -94,18 +90,14 @@ export class SeriesReader {
   }
 
   private *laterPages(series: Series, file: SeriesFile): Generator<BackupPage, void> {
-    const reader = series.open(file, this.head);
-    try {
-      const next = this.last.index + 1;
-      if (file.first > next)
-        throw damagedBackup(
-          reader.path,
-          `follows a gap: no file has the positions ${next} to ${file.first - 1}`,
-        );
-      yield* this.pagesOf(reader);
-    } finally {
-      reader.close();
-    }
+    using reader = series.open(file, this.head);
+    const next = this.last.index + 1;
+    if (file.first > next)
+      throw damagedBackup(
+        reader.path,
+        `follows a gap: no file has the positions ${next} to ${file.first - 1}`,
+      );
+    yield* this.pagesOf(reader);
   }
 
   private *pagesOf(reader: BackupReader): Generator<BackupPage, void> {

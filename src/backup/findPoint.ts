@@ -82,13 +82,9 @@ export function rangeOf(backup: Backup, onProgress?: OnProgress): Promise<PointR
 function lastLogOfIncrements(series: Series): Entry | undefined {
   const file = series.chain.slice(1).findLast((each) => series.headOf(each).logs > 0);
   if (file === undefined) return undefined;
-  const reader = series.open(file);
-  try {
-    let last: Entry | undefined;
-    for (const page of reader.pages(RESTORE_STEP_BYTES))
-      last = page.findLast(({ kind }) => kind === EntryKind.Log) ?? last;
-    return last;
-  } finally {
-    reader.close();
-  }
+  using reader = series.open(file);
+  let last: Entry | undefined;
+  for (const page of reader.pages(RESTORE_STEP_BYTES))
+    last = page.findLast(({ kind }) => kind === EntryKind.Log) ?? last;
+  return last;
 }

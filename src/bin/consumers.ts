@@ -27,13 +27,9 @@ export const program = defineProgram(USAGE, {
     const change = changeOf(values, words);
     const cluster = await findCluster(values, shell.env);
     if (change !== null && change.type !== 'retry') await requireOneCluster(values, cluster, shell.env);
-    const log = connectTo(cluster, { deadline: TRANSFER_FIRST_DEADLINE_MS });
-    try {
-      if (change === null) return await show(log, words[0], shell);
-      return await new ConsumerChange(log, words[1] ?? '', shell, values.yes === true).run(change);
-    } finally {
-      await log.close();
-    }
+    await using log = connectTo(cluster, { deadline: TRANSFER_FIRST_DEADLINE_MS });
+    if (change === null) return await show(log, words[0], shell);
+    return await new ConsumerChange(log, words[1] ?? '', shell, values.yes === true).run(change);
   },
 });
 

@@ -47,18 +47,14 @@ async function checkOverHttp(http: HttpSettings, dataDirectory: string, live: bo
 }
 
 async function checkOverSocket(dataDirectory: string, live: boolean): Promise<Health> {
-  const client = await NodeClient.connect(dataDirectory);
-  try {
-    const [info, status] = await Promise.all([client.send('info'), client.send('status')]);
-    const nodeInfo = info.ok ? (info.result as NodeInfo) : null;
-    const answers = { name: 'answers', ok: isLive(nodeInfo) };
-    if (live) return { ok: answers.ok, checks: [answers], problem: null };
-    const checks = readyChecks(
-      nodeInfo,
-      status.ok ? (status.result as { members: readonly MemberStatus[] }).members : null,
-    );
-    return { ok: checks.every(({ ok }) => ok), checks, problem: nodeInfo?.problem ?? null };
-  } finally {
-    client.close();
-  }
+  using client = await NodeClient.connect(dataDirectory);
+  const [info, status] = await Promise.all([client.send('info'), client.send('status')]);
+  const nodeInfo = info.ok ? (info.result as NodeInfo) : null;
+  const answers = { name: 'answers', ok: isLive(nodeInfo) };
+  if (live) return { ok: answers.ok, checks: [answers], problem: null };
+  const checks = readyChecks(
+    nodeInfo,
+    status.ok ? (status.result as { members: readonly MemberStatus[] }).members : null,
+  );
+  return { ok: checks.every(({ ok }) => ok), checks, problem: nodeInfo?.problem ?? null };
 }

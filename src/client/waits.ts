@@ -84,8 +84,7 @@ export function together(...cancels: Cancel[]): Cancel {
 /** Resolves after this time, or when a signal is aborted. */
 export async function wait(ms: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
   if (signals.some((signal) => signal?.aborted === true)) return;
-  let end = NOTHING;
-  const ended = new Promise<void>((resolve) => (end = resolve));
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   const timer = setTimeout(end, ms);
   const cancel = together(...signals.map((signal) => onAbort(signal, end)));
   await ended;

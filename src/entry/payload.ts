@@ -82,7 +82,7 @@ export function payloadBytes(id: PushId, key: string, value: string): number {
       'TOO_LARGE',
       `the value has ${valueBytes} bytes; at most ${VALUE_BYTES_MAX} are allowed`,
     );
-  if ((keyBytes > key.length && isBroken(key)) || (valueBytes > value.length && isBroken(value)))
+  if ((keyBytes > key.length && !key.isWellFormed()) || (valueBytes > value.length && !value.isWellFormed()))
     throw new RequestError(
       'BAD_ARGUMENT',
       'the key or the value has half a surrogate pair, which UTF-8 cannot encode: remove it',
@@ -108,11 +108,6 @@ export function keyBytes(key: string): Buffer {
 }
 
 const NO_PUSH: PushId = { session: '0'.repeat(16), nonce: 0 };
-
-/** Whether a text has one half of a surrogate pair without the other. */
-function isBroken(text: string): boolean {
-  return /\p{Surrogate}/u.test(text);
-}
 
 /**
  * Encodes a push, for messages and for its entry: session (8 bytes), nonce (8, a double), length of the key

@@ -345,7 +345,7 @@ export class ReaderSlots {
     try {
       return this.logs.takePlace();
     } catch (busy) {
-      const closed = [...this.taken.keys()].find(({ incoming }) => !incoming.socket.readable);
+      const closed = this.taken.keys().find(({ incoming }) => !incoming.socket.readable);
       if (closed === undefined) throw busy;
       this.release(closed);
       closed.incoming.socket.destroy();

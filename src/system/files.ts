@@ -51,10 +51,6 @@ export async function syncDirectoryLater(path: string): Promise<void> {
 
 /** Syncs a file, in the background. */
 export async function syncFileLater(path: string): Promise<void> {
-  const handle = await open(path, FLAGS_TO_SYNC);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(path, FLAGS_TO_SYNC);
+  await handle.sync();
 }

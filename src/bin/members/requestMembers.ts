@@ -30,7 +30,7 @@ function overHttp(cluster: RemoteCluster, change: MemberChange | null): Promise<
 }
 
 async function overSocket(directory: string, change: MemberChange | null): Promise<ClusterMembers> {
-  const client = await connectToChosen(directory);
+  using client = await connectToChosen(directory);
   try {
     const line = change === null ? SHOW : `${CHANGE} ${JSON.stringify(change)}`;
     return (await client.request(line)) as ClusterMembers;
@@ -41,7 +41,5 @@ async function overSocket(directory: string, change: MemberChange | null): Promi
         `${thrown.message}; the members may have changed: it is safe to run the command again`,
       );
     throw thrown;
-  } finally {
-    client.close();
   }
 }

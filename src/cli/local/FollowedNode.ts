@@ -93,6 +93,10 @@ export class FollowedNode implements TailedLog {
     this.client?.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   /** The result of a reading command. Waits until the node answers. */
   private async request(line: string): Promise<unknown> {
     for (;;) {

@@ -157,6 +157,10 @@ export class NodeClient {
     this.end();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   private take(json: string): void {
     const waiting = this.waiting.shift();
     clearTimeout(waiting?.timer);

@@ -29,27 +29,19 @@ export function socketRunner(directory: string): CommandRunner {
     },
     // `info` gets its own connection. On the shared one, its answer would queue behind that of a waiting add.
     info: async () => {
-      const client = await NodeClient.connect(directory);
-      try {
-        return (await client.request('info')) as NodeInfo;
-      } finally {
-        client.close();
-      }
+      using client = await NodeClient.connect(directory);
+      return (await client.request('info')) as NodeInfo;
     },
     follow: async ({ line }, following, signal) => {
       const { from, prefix, show, showFirst, notify } = following;
-      const node = new FollowedNode(directory, notify, signal, following);
-      try {
-        const first: TailedList =
-          from === null ? await node.logsOf(line) : { logs: [], next: await node.indexOf(from) };
-        trimmedNote(first.floor).forEach((note) => notify(note));
-        if (prefix === undefined) await (showFirst?.(first) ?? show(first.logs));
-        const showSelected: typeof show = (logs) =>
-          show(logs.filter(({ log }) => log.key.startsWith(prefix ?? '')));
-        await followLogs(node, first.next, showSelected, signal);
-      } finally {
-        node.close();
-      }
+      using node = new FollowedNode(directory, notify, signal, following);
+      const first: TailedList =
+        from === null ? await node.logsOf(line) : { logs: [], next: await node.indexOf(from) };
+      trimmedNote(first.floor).forEach((note) => notify(note));
+      if (prefix === undefined) await (showFirst?.(first) ?? show(first.logs));
+      const showSelected: typeof show = (logs) =>
+        show(logs.filter(({ log }) => log.key.startsWith(prefix ?? '')));
+      await followLogs(node, first.next, showSelected, signal);
     },
   };
 }

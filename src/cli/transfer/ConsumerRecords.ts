@@ -54,7 +54,7 @@ export class ConsumerRecords {
 
   /** The number of logs that are no records, but for which {@link replacesControl} is true. */
   get replacingCount(): number {
-    return [...this.controls.keys()].reduce((sum, key) => sum + (this.foreign.get(key)?.writes ?? 0), 0);
+    return this.controls.keys().reduce((sum, key) => sum + (this.foreign.get(key)?.writes ?? 0), 0);
   }
 
   /**

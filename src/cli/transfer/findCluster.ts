@@ -88,16 +88,12 @@ function isDown({ cause }: Error): boolean {
 }
 
 async function ask(directory: string): Promise<LocalNode> {
-  const client = await NodeClient.connect(directory);
-  try {
-    const [http, info] = await Promise.all([client.request(HTTP_ADDRESS), client.request('info')]);
-    return {
-      address: httpAddressSchema.parse(http).address,
-      identity: infoSchema.parse(info).identity ?? null,
-    };
-  } finally {
-    client.close();
-  }
+  using client = await NodeClient.connect(directory);
+  const [http, info] = await Promise.all([client.request(HTTP_ADDRESS), client.request('info')]);
+  return {
+    address: httpAddressSchema.parse(http).address,
+    identity: infoSchema.parse(info).identity ?? null,
+  };
 }
 
 function sharedTokenIn(directory: string): string {

@@ -32,13 +32,12 @@ export type AppendOf = (
  * is sent without the failed log.
  */
 export class ManyAppends {
-  private endSource: (late: NewLog | null) => void = () => undefined;
   /** The appends without a result, in order, each with the log that the source gave. */
   private readonly waiting = new Map<Append, NewLog>();
   /** The log that was taken from the source but failed its checks, if there is one. */
   private readonly invalid: NewLog[] = [];
   /** Resolves when the source has given its last log: see {@link AppendManyError.pending}. */
-  private readonly pending = new Promise<NewLog | null>((resolve) => (this.endSource = resolve));
+  private readonly pending = Promise.withResolvers<NewLog | null>();
   private waitingLength = 0;
   private count = 0;
   private last: LogEntry | null = null;
@@ -85,7 +84,7 @@ export class ManyAppends {
     let turn = nextTurn();
     try {
       for await (const log of this.hasFailed ? [] : logs) {
-        if (this.hasFailed) this.endSource(log);
+        if (this.hasFailed) this.pending.resolve(log);
         else this.add(log);
         if (performance.now() >= turn.dueAt) {
           await turn.passed;
@@ -101,7 +100,7 @@ export class ManyAppends {
       this.fail('BAD_ARGUMENT', thrown);
     } finally {
       turn.cancel();
-      this.endSource(null);
+      this.pending.resolve(null);
     }
   }
 
@@ -143,7 +142,7 @@ export class ManyAppends {
     if (this.hasFailed) return;
     this.hasFailed = true;
     const inDoubt = [...this.waiting.keys()].map((append) => this.queue.cancel(append)).lastIndexOf(true) + 1;
-    const taken = { unconfirmed: [...this.waiting.values(), ...this.invalid], pending: this.pending };
+    const taken = { unconfirmed: [...this.waiting.values(), ...this.invalid], pending: this.pending.promise };
     this.waiting.clear();
     this.waitingLength = 0;
     this.wake();

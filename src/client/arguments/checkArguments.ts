@@ -106,14 +106,14 @@ export function askedKeyOf(given: unknown): string {
 
 /** Checks a key that is read. @throws RequestError BAD_ARGUMENT */
 export function checkKey(key: string): void {
-  if (key === '' || /\p{Surrogate}/u.test(key))
+  if (key === '' || !key.isWellFormed())
     throw badArgument('a key must not be empty or contain half a surrogate pair');
 }
 
 /** The URL path for reading a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
 export function keyPathOf(given: unknown): string {
   const key = askedKeyOf(given);
-  if (key === '' || key === '.' || key === '..' || /\p{Surrogate}/u.test(key))
+  if (key === '' || key === '.' || key === '..' || !key.isWellFormed())
     throw badArgument(
       'latest and history cannot read this key over HTTP: it is empty, . or .., or has half a surrogate pair',
     );

@@ -121,7 +121,7 @@ export class Recovery {
   update(): void {
     if (!this.followsCrash && this.alone.size === 0) return;
     const { backlog, settings } = this.parts;
-    const firsts = new Set([...backlog.behind.values()].map(({ first }) => first));
+    const firsts = new Set(backlog.behind.values().map(({ first }) => first));
     for (const indexes of [this.alone, this.tried])
       for (const index of indexes) if (!firsts.has(index)) indexes.delete(index);
     // Events that the main reader may not take only wait for the pauses of others.
@@ -159,8 +159,9 @@ export class Recovery {
     if (otherCalls > 0) this.lostCalls = otherCalls + UNSAVED_CALLS_A_SLOT * settings.concurrency;
     else if (running.length === 1)
       this.blamed =
-        [...backlog.behind.values()].find(
-          (key) => key.first === running[0] && !backlog.isMarked(key) && !store.isSkipped(key.first),
-        ) ?? null;
+        backlog.behind
+          .values()
+          .find((key) => key.first === running[0] && !backlog.isMarked(key) && !store.isSkipped(key.first)) ??
+        null;
   }
 }

@@ -71,9 +71,9 @@ export class HoldingLoop {
   /** Awaits the work. If it still runs `graceMs` after the stop, the lock is left to expire. */
   private async withinGrace(lock: HeldLock, signal: AbortSignal): Promise<void> {
     const { work, options } = this;
-    let giveUp = NOTHING;
+    const { promise: graceOver, resolve: giveUp } = Promise.withResolvers<void>();
     let cancelTimer = NOTHING;
-    const givenUp = new Promise<void>((resolve) => (giveUp = resolve)).then(() => {
+    const givenUp = graceOver.then(() => {
       if (lock.end === null) lock.abandon();
       else
         this.report(

@@ -4,7 +4,7 @@ import { TransactionRefusedError } from '../../shared/requestErrors';
 import type { HoldOptions, KeepHoldingOptions } from '../pairContract';
 import type { GetQueue } from '../pairs/GetQueue';
 import { TransactionSize } from '../transactions/TransactionSize';
-import { NOTHING, onAbort } from '../waits';
+import { onAbort } from '../waits';
 import { HeldLock, type LockPut, type LoopWork } from './HeldLock';
 import { Hold } from './Hold';
 import { HoldingLoop } from './HoldingLoop';
@@ -161,8 +161,7 @@ export class Locks {
     sent: Moment,
   ): HeldLock {
     const { key } = put;
-    let resolve = NOTHING;
-    const ended = new Promise<void>((done) => (resolve = done));
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
     const lock: HeldLock = new HeldLock(put, index, identity, sent, async () => {
       this.renewals.remove(lock);
       if (lock.end === 'late') this.remember(lock);

@@ -14,7 +14,7 @@ export class PairCodec {
     private readonly codec: Codec<unknown> | undefined,
   ) {
     if (typeof prefix !== 'string') throw wrongType('the prefix of kv must be a string', prefix);
-    if (/\p{Surrogate}/u.test(prefix)) throw badArgument('the prefix of kv has half a surrogate pair');
+    if (!prefix.isWellFormed()) throw badArgument('the prefix of kv has half a surrogate pair');
     if (codec !== undefined && !isCodec(codec))
       throw badArgument('the codec of kv must have the functions parse and stringify, as JSON has');
   }

@@ -39,7 +39,7 @@ export class TransactionSize {
 
   /** @throws RequestError BAD_ARGUMENT; TOO_LARGE */
   addWrite({ key, value }: LogContent): void {
-    if (/\p{Surrogate}/u.test(value))
+    if (!value.isWellFormed())
       throw badArgument('the value has half a surrogate pair, which UTF-8 cannot encode: remove it');
     this.addBytes(keyBytesOf(key) + bytesOf(value));
     if (++this.writes > TRANSACTION_LOGS_MAX) this.exceed(`write ${TRANSACTION_LOGS_MAX} logs`);

@@ -37,7 +37,7 @@ export function prefixFault({ scopes, prefixes }: Grant): string | null {
     return 'the scope admin allows everything, and takes no prefix: use read and append';
   if (prefixes.length === 0 || prefixes.includes(''))
     return 'a prefix must not be empty: a token for all keys has none';
-  if (prefixes.some((prefix) => /\p{Surrogate}/u.test(prefix) || Buffer.byteLength(prefix) > KEY_BYTES_MAX))
+  if (prefixes.some((prefix) => !prefix.isWellFormed() || Buffer.byteLength(prefix) > KEY_BYTES_MAX))
     return `a prefix must be the beginning of a key: UTF-8 of at most ${KEY_BYTES_MAX} bytes`;
   if (Buffer.byteLength(JSON.stringify(prefixes)) > TOKEN_PREFIXES_BYTES_MAX)
     return `the prefixes of a token may have ${TOKEN_PREFIXES_BYTES_MAX} bytes together, as JSON: use fewer, or a common one`;

@@ -231,7 +231,7 @@ export const putSchema = z
 export const NAME_FIELDS = {
   idempotencyKey: z
     .string()
-    .refine((key) => !/\p{Surrogate}/u.test(key), 'has half a surrogate pair, which UTF-8 cannot encode')
+    .refine((key) => key.isWellFormed(), 'has half a surrogate pair, which UTF-8 cannot encode')
     .optional()
     .describe('same as the header Idempotency-Key'),
   session: z.string().optional().describe('16 hex digits; same as the header Mokka-Session'),

@@ -42,14 +42,11 @@ export interface HandoverParts {
 
 /** A handover that has begun. */
 class Attempt {
-  readonly ended: Promise<void>;
-  end: () => void = () => undefined;
+  readonly ended = Promise.withResolvers<void>();
   /** No request to take over is sent before this time. */
   sendAt = -Infinity;
 
-  constructor(readonly deadlineAt: number) {
-    this.ended = new Promise((resolve) => (this.end = resolve));
-  }
+  constructor(readonly deadlineAt: number) {}
 }
 
 /**
@@ -80,7 +77,7 @@ export class Handover {
       log.stopTakingPushes();
       flush();
     }
-    await this.attempt.ended;
+    await this.attempt.ended.promise;
   }
 
   /**
@@ -105,7 +102,7 @@ export class Handover {
     const now = clock.now();
     // The next leader must first answer the pushes of this node's users.
     const isDone = log.leader !== null && logApi.idle;
-    if (isDone || now >= attempt.deadlineAt) attempt.end();
+    if (isDone || now >= attempt.deadlineAt) attempt.ended.resolve();
     else if (log.leads && now >= attempt.sendAt && this.sendRequest())
       attempt.sendAt = now + RESEND_HEARTBEATS * timing.heartbeat;
   }
@@ -126,7 +123,7 @@ export class Handover {
 
   /** Ends the handover, done or not. */
   end(): void {
-    this.attempt?.end();
+    this.attempt?.ended.resolve();
   }
 
   /** Requests a follower to take over. Returns false if no follower can take over now. */

@@ -210,7 +210,7 @@ export class Forming {
   }
 
   decide(peers: Iterable<string>): Decision {
-    if ([...this.answers.values()].some((member) => member.lastPosition > 0)) return { join: 'rejoin' };
+    if (this.answers.values().some((member) => member.lastPosition > 0)) return { join: 'rejoin' };
     if (this.missing(peers).length > 0) return { join: 'wait' };
     if (this.first === null) {
       this.first = this.answers;
@@ -222,7 +222,7 @@ export class Forming {
 }
 
 function highestTerm(members: ReadonlyMap<string, HelloAnswer>): number {
-  return Math.max(0, ...[...members.values()].map(({ term }) => term));
+  return Math.max(0, ...members.values().map(({ term }) => term));
 }
 
 /**

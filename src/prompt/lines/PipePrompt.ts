@@ -37,18 +37,17 @@ type State =
  * nobody reads the output any more, no more lines are taken, and the node goes on as a service.
  */
 export class PipePrompt implements Prompt {
-  readonly ended: Promise<PromptEnd>;
+  private readonly ending = Promise.withResolvers<PromptEnd>();
+  readonly ended = this.ending.promise;
   private readonly input: Readable;
   private readonly reader = new LineReader();
   private readonly queue: CommandQueue;
   private readonly turns: PromptTurns;
   private readonly writer: AnswerWriter;
-  private resolveEnded: (end: PromptEnd) => void = () => undefined;
   private state: State = 'reading';
   private pumpScheduled = false;
 
   constructor(context: CommandContext, { input, output, unexpected }: PipeEnvironment) {
-    this.ended = new Promise((resolve) => (this.resolveEnded = resolve));
     this.input = input;
     const { load = new CommandLoad() } = context;
     this.turns = load.turns;
@@ -147,8 +146,8 @@ export class PipePrompt implements Prompt {
     await this.writer.flush();
     // Lets the queue release its memory budget: all answers are written.
     this.queue.advance();
-    if (this.queue.exited) this.resolveEnded('exit');
-    else this.resolveEnded(this.state === 'output-closed' ? 'output-closed' : 'input-ended');
+    if (this.queue.exited) this.ending.resolve('exit');
+    else this.ending.resolve(this.state === 'output-closed' ? 'output-closed' : 'input-ended');
   }
 }
 

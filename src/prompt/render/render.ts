@@ -1,4 +1,5 @@
 /** Formats logs, info, help and errors for people, and fits texts into the columns of a terminal. */
+import { styleText } from 'node:util';
 import type { WriteStream } from 'node:tty';
 import type { NodeInfo, Pair, PeerInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
@@ -31,8 +32,6 @@ const LABEL_GAP = 2;
 /** The available styles of a text. */
 export type Color = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 
-const COLOR_CODES: Record<Color, number> = { bold: 1, dim: 2, red: 31, green: 32, yellow: 33, cyan: 36 };
-
 /** Where to learn more after an error. Only its message knows the outcome, and whether to try again. */
 const HINTS: Readonly<Partial<Record<string, string>>> = {
   BAD_COMMAND: 'help lists the commands',
@@ -42,7 +41,7 @@ const HINTS: Readonly<Partial<Record<string, string>>> = {
 
 /** Colours a text, if colours are enabled. */
 export function paint(text: string, color: Color, style: Style): string {
-  return style.color ? `\x1b[${COLOR_CODES[color]}m${text}\x1b[0m` : text;
+  return style.color ? styleText(color, text, { validateStream: false }) : text;
 }
 
 /** Formats a log, with one field in each line. */

@@ -76,7 +76,8 @@ type State =
  * job.
  */
 export class TerminalPrompt implements Prompt {
-  readonly ended: Promise<PromptEnd>;
+  private readonly ending = Promise.withResolvers<PromptEnd>();
+  readonly ended = this.ending.promise;
   private readonly environment: TerminalEnvironment;
   private readonly terminal: StatusTerminal;
   private readonly mode: TerminalMode;
@@ -96,12 +97,10 @@ export class TerminalPrompt implements Prompt {
   /** Whether a pasted command follows the line that is being entered. */
   private isBeforeCommand = false;
   private readonly leaderTimer: NodeJS.Timeout;
-  private resolveEnded: (end: PromptEnd) => void = () => undefined;
   private leader: string | null = null;
   private state: State = { is: 'typing' };
 
   constructor(target: CommandTarget, environment: TerminalEnvironment) {
-    this.ended = new Promise((resolve) => (this.resolveEnded = resolve));
     this.environment = environment;
     this.target = target;
     this.turns = target.load?.turns ?? new PromptTurns();
@@ -244,7 +243,7 @@ export class TerminalPrompt implements Prompt {
     }
     if (this.open && this.input.hasEnded) this.editor.close();
     if (this.queue.exited && this.state.is !== 'stopped') this.takeNoMore();
-    if (this.state.is === 'stopped' && this.queue.idle) this.resolveEnded('exit');
+    if (this.state.is === 'stopped' && this.queue.idle) this.ending.resolve('exit');
   }
 
   private offerLines(): void {

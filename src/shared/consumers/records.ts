@@ -101,7 +101,7 @@ const positive = (value: unknown): value is number =>
   whole(value) && value >= 1 && value <= RECORD_NUMBER_MAX;
 
 const isKeyPrefix = (value: unknown): value is string =>
-  text(value) && !/\p{Cs}/u.test(value) && new TextEncoder().encode(value).length <= KEY_BYTES_MAX;
+  text(value) && value.isWellFormed() && new TextEncoder().encode(value).length <= KEY_BYTES_MAX;
 
 const isBehind = (value: unknown): value is Progress['behind'] =>
   typeof value === 'object' && value !== null && Object.values(value).every(positive);

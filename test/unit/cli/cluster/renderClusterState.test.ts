@@ -34,6 +34,6 @@ test('colour codes do not count towards the width', () => {
   const plain = renderClusterState(state, style(66));
   const colored = renderClusterState(state, { columns: 66, color: true });
   const stripped = stripVTControlCharacters(colored);
-  expect(colored.startsWith('\x1b[32mnode 0 leader\x1b[0m  \x1b[36mnode 1')).toBe(true);
+  expect(colored.startsWith('\x1b[32mnode 0 leader\x1b[39m  \x1b[36mnode 1')).toBe(true);
   expect(stripped).toBe(plain);
 });
