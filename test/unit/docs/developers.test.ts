@@ -20,7 +20,7 @@ test('every file and folder named in the pages on architecture, storage and cons
   const named = [...text.matchAll(/`((?:\w+\/)+\w*)`/g)].map(([, name = '']) => name);
   expect(named.length).toBeGreaterThan(40);
   const exists = (name: string): boolean =>
-    ['src', 'src/mokka', 'src/cli', '.'].some((folder) =>
+    ['src', 'src/mokka', '.'].some((folder) =>
       ['', '.ts'].some((ending) => existsSync(join(REPOSITORY, folder, `${name}${ending}`))),
     );
   expect(named.filter((name) => !exists(name))).toEqual([]);
