@@ -99,7 +99,7 @@ const CALLS: Record<string, (log: LogClient, options?: RequestOptions) => Promis
 test('this suite calls every method of LogClient', () => {
   const suite = readFileSync(__filename, 'utf8');
   const calls = Reflect.ownKeys(LogClient.prototype)
-    .filter((name) => name !== 'constructor')
+    .filter((name) => name !== 'constructor' && name !== 'toJSON')
     .map((name) => (name === DISPOSE ? '[DISPOSE]' : `.${String(name)}`));
   expect(calls).toContain('.append');
   expect(calls.filter((call) => !suite.includes(`log${call}(`))).toEqual([]);

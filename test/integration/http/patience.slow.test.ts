@@ -43,13 +43,6 @@ async function frozenNode(): Promise<FakeNode> {
   return Object.assign(await fake(silent), { probeStatus: null });
 }
 
-/**
- * After a second without an answer, the choice of a transport sends requests without the token. They are no
- * tries.
- */
-const triesAt = (node: FakeNode): number =>
-  node.requests.filter(({ headers }) => 'authorization' in headers).length;
-
 /** Sets the monotonic clock an hour ahead. Timers keep their real times. */
 function skipAnHour(): void {
   const now = performance.now.bind(performance);
@@ -91,7 +84,11 @@ test('appendMany succeeds on a link that cannot carry a whole batch within idle'
   const node = await fake((_, answer, body) => {
     const lines = body.split('\n').length - 1;
     answer.writeHead(200, { 'mokka-role': 'leader', 'mokka-since': 'mark' });
-    answer.end(lines === 0 ? JSON.stringify(entry(1)) : '{"result":{"index":1,"hash":""}}\n'.repeat(lines));
+    answer.end(
+      lines === 0
+        ? JSON.stringify(entry(1))
+        : '{"result":{"index":1,"term":1,"hash":"","createdAt":0}}\n'.repeat(lines),
+    );
   });
   const link = await slowLink(Number(new URL(node.url).port), 2000);
   try {
@@ -127,7 +124,7 @@ describe('behind a TCP balancer', () => {
     const [cutOff, healthy] = [await fake(inOrder(unavailable)), await healthyNode()];
     const log = await clientBehind((connection) => (connection === 0 ? cutOff : healthy));
     expect(await log.latest('key', { deadline: 20_000 })).toEqual(entry(1));
-    expect(triesAt(cutOff)).toBe(1);
+    expect(cutOff.requests.length).toBe(1);
   });
 
   test('a late read does not probe each idle connection to a frozen node', async () => {
@@ -145,7 +142,7 @@ describe('behind a TCP balancer', () => {
     const [frozen, healthy] = [await frozenNode(), await healthyNode()];
     const log = await clientBehind((connection) => (connection < 16 || connection % 2 ? frozen : healthy));
     await readMany(log, 16);
-    expect(triesAt(frozen)).toBe(16);
+    expect(frozen.requests.length).toBe(16);
   });
 
   test('the first long poll leaves a frozen node before its wait is over', async () => {
@@ -164,7 +161,7 @@ test('a read whose first try is lost needs few more at a node that takes 4 s for
   const node = await fake(inOrder(silent, after(4000, found)));
   node.probeStatus = 200;
   expect(await clientOf([node]).latest('key', { deadline: 60_000 })).toEqual(entry(1));
-  expect(triesAt(node)).toBeLessThan(8);
+  expect(node.requests.length).toBeLessThan(8);
 });
 
 test('a lost read is repeated although its node keeps answering other clients late', async () => {
@@ -203,7 +200,7 @@ test('probes of a frozen node are closed while their call still waits', async ()
 test('a node that answers 503 for 2 s gets few tries of a read', async () => {
   const node = await fake(inOrder(unavailable));
   await errorOf(clientOf([node]).latest('key', { deadline: 2000 }));
-  expect(triesAt(node)).toBeLessThan(40);
+  expect(node.requests.length).toBeLessThan(40);
 });
 
 test('appends move to the new leader after each election', async () => {
@@ -212,10 +209,10 @@ test('appends move to the new leader after each election', async () => {
   const log = clientOf(nodes);
   for (const leader of [...nodes, ...nodes.slice(0, 1)]) {
     for (const node of nodes) node.role = node === leader ? 'leader' : 'follower';
-    const before = triesAt(leader);
+    const before = leader.requests.length;
     await until(60_000, 'the leader gets an append', async () => {
       await log.append('key', 'value');
-      return triesAt(leader) > before || undefined;
+      return leader.requests.length > before || undefined;
     });
   }
 });
@@ -223,7 +220,7 @@ test('appends move to the new leader after each election', async () => {
 test('an append after a long pause and a trim succeeds although its first try is cut', async () => {
   // The answer to the first append has this since. The node has trimmed past it.
   const node = await fake(({ headers }, answer) => {
-    if (triesAt(node) === 2) answer.destroy();
+    if (node.requests.length === 2) answer.destroy();
     else if (headers['mokka-since'] === 'mark-2') refuse(answer, 409, 'STALE_NONCE');
     else stored(answer);
   });
@@ -238,10 +235,10 @@ test('200 long polls all reach a node that answers none', async () => {
   const log = clientOf([node], ENDLESS);
   const ending = new AbortController();
   const polls = Array.from({ length: 200 }, () => log.entries({ wait: 600_000, signal: ending.signal }));
-  await until(60_000, 'all polls have come', () => triesAt(node) >= 200 || undefined);
+  await until(60_000, 'all polls have come', () => node.requests.length >= 200 || undefined);
   ending.abort();
   await Promise.allSettled(polls);
-  expect(triesAt(node)).toBe(200);
+  expect(node.requests.length).toBe(200);
 });
 
 describe('a process that is stopped past the deadline of a read', () => {
@@ -294,5 +291,5 @@ describe('within five minutes', () => {
 test('a read with time limits beyond the range of timers is sent once to a slow node', async () => {
   const node = await fake(inOrder(after(100, found), unavailable));
   expect(await clientOf([node], { idle: 2 ** 32, deadline: 2 ** 32 }).latest('key')).toEqual(entry(1));
-  expect(triesAt(node)).toBe(1);
+  expect(node.requests.length).toBe(1);
 });
