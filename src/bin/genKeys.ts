@@ -4,7 +4,7 @@
  */
 import { dirname, join, resolve } from 'node:path';
 import { isIPv6 } from 'node:net';
-import { type Values } from '../cli/shell/parseOptions';
+import type { Values } from '../cli/shell/parseOptions';
 import { badArgument } from '../shared/requestErrors';
 import { defineProgram } from '../cli/shell/Program';
 import { DEFAULT_START_PORT } from '../config/ClusterConfig';

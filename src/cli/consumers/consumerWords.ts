@@ -2,7 +2,7 @@
 import type { LogStart } from '../../client';
 import { wholeNumber } from '../../prompt/commands/wholeNumber';
 import { indexOrTime } from '../shell/indexOrTime';
-import { type Values } from '../shell/parseOptions';
+import type { Values } from '../shell/parseOptions';
 import { badArgument } from '../../shared/requestErrors';
 
 export const CHANGE_OPTIONS = {

@@ -13,7 +13,7 @@ import { REMOTE_OPTIONS } from '../remote/remoteCluster';
 import { checkPrefix } from './checkPrefix';
 import { NODE_OPTION, type NodeChoice } from './chosenNode';
 import { indexOrTime } from './indexOrTime';
-import { type Values } from './parseOptions';
+import type { Values } from './parseOptions';
 import { badArgument } from '../../shared/requestErrors';
 import { JSON_OPTION } from './Program';
 

@@ -21,7 +21,7 @@ import { conversionAdvice } from '../../shared/conversionAdvice';
  * @throws RequestError BAD_ARGUMENT
  */
 export function msOf(deadline: unknown): number {
-  // `Number` of an unset environment variable is NaN, which has always meant no deadline.
+  // `Number` of an unset environment variable is NaN, which means no deadline.
   if (Number.isNaN(deadline)) return Infinity;
   const ms = Number(deadline);
   if (Number.isNaN(ms)) throw wrongType('deadline must be a number of ms', deadline);

@@ -1,6 +1,6 @@
 import { wrongType } from '../arguments/checkArguments';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { type Fault } from '../clientErrors';
+import type { Fault } from '../clientErrors';
 import { CLIENT_SINCE_MS } from '../clientLimits';
 
 /**

@@ -1,7 +1,7 @@
 import { answerOf, keepOpenMsOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
 import { outcomeOf, RequestError, type RequestErrorCode } from '../../shared/requestErrors';
 import { CLIENT_LOST_MS } from '../clientLimits';
-import { type Doubt } from '../clientErrors';
+import type { Doubt } from '../clientErrors';
 import { HttpRequest } from '../transports/HttpRequest';
 import type { OutgoingRequest, Transport } from '../transports/Transport';
 import { AnswerTimes } from './AnswerTimes';

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { PushMarks } from '../../api';
 import { toError } from '../../shared/errors';
-import { type RequestError } from '../../shared/requestErrors';
+import type { RequestError } from '../../shared/requestErrors';
 import { HTTP_BYTES_OWN } from '../../limits/http';
 import { problemAnswer, type HttpAnswer } from './problemAnswer';
 import type { Release, MemoryBudget } from './MemoryBudget';

@@ -1,4 +1,4 @@
-import { type FileErrorCode, type StartErrorCode } from '../../shared/errors';
+import type { FileErrorCode, StartErrorCode } from '../../shared/errors';
 import { badArgument, type RequestErrorCode } from '../../shared/requestErrors';
 import type { ErrorHelp } from '../render/render';
 import { nearestName } from './suggestions';

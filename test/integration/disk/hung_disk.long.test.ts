@@ -3,7 +3,7 @@ import type { NodeInfo } from '../../../src/api';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { Cluster } from '../../support/cluster/Cluster';
 import { injectInto, unless, whyNoTrace } from '../../support/processes/disturbances';
-import { type NodeProcess } from '../../support/cluster/NodeProcess';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
 import { freePort } from '../../support/ports';
 import { until } from '../../support/until';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';

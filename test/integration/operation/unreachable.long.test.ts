@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { MemberStatus, PeerInfo } from '../../../src/api';
 import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import type { HeldNames } from '../../support/cluster/heldNames';
-import { type NodeProcess } from '../../support/cluster/NodeProcess';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
 import { until } from '../../support/until';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';

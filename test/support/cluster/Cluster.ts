@@ -16,7 +16,10 @@ import { until } from '../until';
 const SIZE = 3;
 const CONFIG_DIRECTORY = 'config';
 
-/** How long a started or restarted cluster may take until it serves, ms; generous, since test machines are shared. */
+/**
+ * How long a started or restarted cluster may take until it serves, ms; generous, since test machines are
+ * shared.
+ */
 export const SERVES_WITHIN_MS = 60_000;
 
 /** What a cluster.json may have of its settings. */
@@ -88,7 +91,10 @@ export class Cluster {
     return cluster;
   }
 
-  /** From now on its nodes start by their npm scripts. That is not the default, since it adds a third to each start. */
+  /**
+   * From now on its nodes start by their npm scripts. That is not the default, since it adds a third to each
+   * start.
+   */
   byNpm(): this {
     this.program = undefined;
     return this;
@@ -104,7 +110,10 @@ export class Cluster {
     for (let index = 0; index < SIZE; index++) this.start(index, {}, program);
   }
 
-  /** @param program that of a release, as NodeProcess takes it: the nodes of a cluster may be of several releases. */
+  /**
+   * @param program that of a release, as NodeProcess takes it: the nodes of a cluster may be of several
+   * releases.
+   */
   start(index: number, env: NodeJS.ProcessEnv = {}, program = this.program): NodeProcess {
     const node = new NodeProcess({
       index,
@@ -185,8 +194,8 @@ export class Cluster {
   }
 
   /**
-   * The cluster's identity, once all running nodes have saved the same. A node knows its leader a moment earlier, and until then
-   * refuses requests that name the cluster. This reads their files, because the `info` of 0.2.0 has no identity.
+   * The cluster's identity, once all running nodes have saved the same. A node knows its leader a moment
+   * earlier, and until then refuses requests that name the cluster.
    */
   identity(): Promise<string> {
     return until(SERVES_WITHIN_MS, 'all know one identity', () => {

@@ -1,7 +1,7 @@
 import { LoneNode } from './LoneNode';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 
-/** A program may ask its node before it connects it, as with 0.1.0. */
+/** A program may ask its node before it connects it. */
 
 let node: LoneNode;
 beforeEach(() => (node = new LoneNode()));
@@ -61,7 +61,7 @@ test('a read before connect returns a stored log, and waits for the leader for a
   expect(await entries.get(1)).toEqual(stored);
 });
 
-test('the calls that 0.2.0 added reject at once before connect', async () => {
+test('the other calls reject at once before connect', async () => {
   const asked = [node.entries(), node.follow().next(), node.trim(1), node.getDb().getEntry().latest('key')];
   for (const error of await Promise.all(asked.map(rejection)))
     expect(error).toMatchObject({ code: 'NODE_UNREACHABLE' });

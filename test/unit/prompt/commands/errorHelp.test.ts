@@ -9,7 +9,7 @@ import {
   type FileErrorCode,
   type StartErrorCode,
 } from '../../../../src/shared/errors';
-import { type RequestErrorCode } from '../../../../src/shared/requestErrors';
+import type { RequestErrorCode } from '../../../../src/shared/requestErrors';
 import { REPOSITORY } from '../../../support/repository';
 
 describe('errors', () => {
