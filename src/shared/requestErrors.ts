@@ -212,7 +212,8 @@ export function errorFields(error: Error): ErrorFields {
 /** What became of a failed request: nothing of it was done, or it may have been done, whole or in part. */
 export type Outcome = 'none' | 'unknown';
 
-export function outcomeOf({ code, parts }: RequestError): Outcome {
+export function outcomeOf(error: RequestError): Outcome {
+  const { code, parts } = error;
   // Only a trim that may be partly done has STORE_FULL without an outcome in its parts.
   if (code === 'STORE_FULL') return parts.outcome === undefined ? 'unknown' : 'none';
   return code === 'UNKNOWN_OUTCOME' || code === 'INTERNAL' || code === 'STALE_NONCE' ? 'unknown' : 'none';

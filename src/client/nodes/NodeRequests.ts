@@ -40,7 +40,7 @@ export interface RequestContent {
   readonly doubt?: Doubt;
   /**
    * The code of an error that reports the outcome of all tries together. That error is not turned into
-   * UNKNOWN_OUTCOME, unless it says that nothing was done, which holds only for its own try.
+   * UNKNOWN_OUTCOME, unless it may say that nothing was done, which holds only for its own try.
    */
   readonly finalCode?: RequestErrorCode;
 }
@@ -93,7 +93,7 @@ export class NodeRequests {
         });
       } catch (thrown) {
         const hasFinalCode = thrown instanceof RequestError && thrown.code === content.finalCode;
-        if (hasFinalCode && outcomeOf(thrown) === 'unknown') throw thrown;
+        if (hasFinalCode && thrown.parts.isWhole !== true && outcomeOf(thrown) === 'unknown') throw thrown;
         await deadline.pause(thrown, this.endpoints.retryAfter(), content.doubt).catch((last: unknown) => {
           throw last instanceof RequestError && signal?.aborted !== true
             ? this.endpoints.explain(last)

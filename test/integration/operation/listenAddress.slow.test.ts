@@ -60,7 +60,7 @@ test('two nodes behind forwarded ports, with LISTEN_ADDRESS=HOST:PORT, commit a 
 test('nodes that never meet name a LISTEN_ADDRESS of another program in info, and MOKKA_LISTEN_ADDRESS wins over it', async () => {
   membersAt('127.0.0.1', port, port + 1);
   const foreign = { LISTEN_ADDRESS: `127.0.0.1:${port + 2}` };
-  const [astray, other] = [start(0, foreign), start(1, { LISTEN_ADDRESS: ':8080' })];
+  const [astray, other] = [start(0, foreign), start(1, {})];
   const { problem } = await astray.info();
   expect(problem).toContain(`127.0.0.1:${port + 2}, as MOKKA_LISTEN_ADDRESS or LISTEN_ADDRESS says`);
   expect(problem).toContain(`set MOKKA_LISTEN_ADDRESS=127.0.0.1:${port},`);

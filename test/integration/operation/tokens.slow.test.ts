@@ -304,8 +304,8 @@ test('token with only the DATA_DIR of a cluster of oneâ€™s own finds the nodesâ€
     copyFileSync(join(configDirectory, 'cluster.json'), join(dataDirectory, 'cluster.json'));
     expect(await run('create --scope read')).toMatchObject({ status: 0 });
     rmSync(join(dataDirectory, 'cluster.json'));
-    expect(await run('create --scope read')).toMatchObject({ status: 0, stderr: refusal.stderr });
-    expect(readTokenFile(join(dataDirectory, 'tokens.json'))).toHaveLength(2);
+    expect(await run('create --scope read')).toMatchObject(refusal);
+    expect(readTokenFile(join(dataDirectory, 'tokens.json'))).toHaveLength(1);
   } finally {
     await cluster.end();
   }

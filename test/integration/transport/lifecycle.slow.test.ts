@@ -94,7 +94,7 @@ test('a secretKey that does not match the address throws BAD_KEY, without showin
   const members = await makeMembers(2);
   const { secretKey } = pick(members, 1).keys;
   const settings = { address: addressOf(pick(members, 0)), privateKey: '1'.repeat(64), secretKey };
-  const make = (): TCPMokka => new TCPMokka(settings as unknown as TCPMokkaSettings);
+  const make = (): TCPMokka => new TCPMokka({ ...settings, members: [] } as unknown as TCPMokkaSettings);
   expect(codeOf(make)).toBe('BAD_KEY');
   expect(make).not.toThrow(secretKey.slice(0, 64));
 });

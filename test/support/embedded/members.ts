@@ -33,8 +33,8 @@ export function addressOf(member: TestMember): string {
 }
 
 /**
- * A member's node, connected to the others as the tutorial does it: connect, then join. The test or program has to
- * put FakeReplicatedMokka in the place of ReplicatedMokka first.
+ * A member's node, connected to the others as the tutorial does it: connect, then join. The test or program
+ * has to put FakeReplicatedMokka in the place of ReplicatedMokka first.
  */
 export function startMember(
   self: TestMember,
@@ -43,6 +43,7 @@ export function startMember(
 ): TCPMokka {
   const settings = {
     address: addressOf(self),
+    members: members.map(addressOf),
     privateKey: '1'.repeat(64),
     secretKey: self.keys.secretKey,
     logger: {
@@ -57,7 +58,10 @@ export function startMember(
   return mokka;
 }
 
-/** A program that ts-node compiles is ready in seconds; on a machine that is slow or busy it may take so long, ms. */
+/**
+ * A program that ts-node compiles is ready in seconds; on a machine that is slow or busy it may take so long,
+ * ms.
+ */
 const READY_MS = 240_000;
 
 /** What happens in milliseconds may take so long on a machine that is slow or busy, ms. */

@@ -1,6 +1,8 @@
 import type { ServerResponse } from 'node:http';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
 import { refuse, respond } from '../../support/fakes/FakeNode';
+import { problemOf } from '../../../src/http/answers/problemAnswer';
+import { RequestError } from '../../../src/shared/requestErrors';
 
 afterEach(stopFakes);
 
@@ -41,11 +43,14 @@ describe('trim', () => {
     expect(error.message).toContain('it is safe to try again');
   });
 
+  const ofOneTry = { cause: 'this node’s disk is full', outcome: 'nothing was trimmed' };
+
   test.each([
-    ['this node’s disk is full; nothing was trimmed: trim at another node', 'UNKNOWN_OUTCOME'],
-    ['the trim up to log 17 has reached the floor 3, and its rest is cancelled', 'STORE_FULL'],
-  ])('after a lost try, "%s" is %s', async (detail, code) => {
-    const full = (answer: ServerResponse): void => respond(answer, 507, { code: 'STORE_FULL', detail });
+    ['that trimmed nothing', problemOf(new RequestError('STORE_FULL', ofOneTry)), 'UNKNOWN_OUTCOME'],
+    ['that is partly done', problemOf(new RequestError('STORE_FULL', 'its rest is cancelled')), 'STORE_FULL'],
+    ['of a node of 0.8.0', { code: 'STORE_FULL', detail: 'the disk is full' }, 'UNKNOWN_OUTCOME'],
+  ])('after a lost try, the STORE_FULL of a trim %s has the right code', async (_, problem, code) => {
+    const full = (answer: ServerResponse): void => respond(answer, 507, problem);
     const node = await fake(inOrder((answer) => answer.destroy(), full));
     const error = await errorOf(clientOf([node]).trim(17));
     expect([error.code, error.message.includes('nothing was')]).toEqual([code, false]);
