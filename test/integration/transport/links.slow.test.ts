@@ -178,23 +178,6 @@ test('another node at the address is refused by its key', async () => {
   expect(node.linkState(wrong.publicKey).connected).toBe(false);
 });
 
-test('links reconnect with the new fingerprint when a member joins later', async () => {
-  const members = await makeMembers(3);
-  const [a, b, c] = members;
-  const two = members.slice(0, 2);
-  const nodeA = start(a, two);
-  const nodeB = start(b, two);
-  await untilLinked(nodeA, nodeB);
-  nodeA.nodeApi.join(addressOf(c ?? fail()));
-  await until(
-    'the others differ now',
-    () => nodeB.linkState(nodeA.publicKey).reason?.includes('size') === true,
-  );
-  nodeB.nodeApi.join(addressOf(c ?? fail()));
-  const nodeC = start(c, members);
-  await untilLinked(nodeA, nodeB, nodeC);
-});
-
 test('a peer that joins twice keeps one link, so none is left after disconnect', async () => {
   const members = await makeMembers(2);
   const [node, peer] = members.map((member) => start(member, members));

@@ -14,8 +14,6 @@ export abstract class ReplicatedMokka extends Mokka {
 
   protected readonly mayConnect = true;
 
-  protected readonly isNamedByPeers = true;
-
   get clusterName(): ClusterName {
     return clusterNameOf([this.publicKey, ...this.nodes.keys()]);
   }
