@@ -51,6 +51,7 @@ export async function syncDirectoryLater(path: string): Promise<void> {
 
 /** Syncs a file, in the background. */
 export async function syncFileLater(path: string): Promise<void> {
-  await using handle = await open(path, FLAGS_TO_SYNC);
-  await handle.sync();
+  // Not `using`: Bun cannot load it in CommonJS, and must get as far as the error that asks for Node.js.
+  const handle = await open(path, FLAGS_TO_SYNC);
+  await handle.sync().finally(() => handle.close());
 }

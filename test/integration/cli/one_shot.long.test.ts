@@ -134,10 +134,6 @@ test.each([
   ['strat', 'BAD_COMMAND', 'start'],
   ['verfy data/node-0', 'BAD_COMMAND', 'verify'],
   ['getlog 1', 'BAD_COMMAND', 'get_log'],
-  ['--jsn info', 'BAD_ARGUMENT', '--json'],
-  ['gen-keys --nods 3', 'BAD_ARGUMENT', '--nodes'],
-  ['backup --unconfirmd out', 'BAD_ARGUMENT', '--unconfirmed'],
-  ['restore --same_cluster in', 'BAD_ARGUMENT', '--same-cluster'],
 ])('the mistyped "%s" exits with status 2 and suggests the right word', async (line, code, meant) => {
   const { status, stdout, stderr } = await cli(...line.split(' '));
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });

@@ -20,7 +20,14 @@ describe('bench --against', () => {
       ...TINY,
     );
     expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
-    const loads = ['appends: 1 in flight, new nodes', 'appends: 8 in flight', 'gets: 8 in flight'];
+    const loads = [
+      'appends: 1 in flight, new nodes',
+      'appends: 8 in flight',
+      'gets: 8 in flight',
+      ...['1 caller', '64 callers, different keys', '32 callers, one key', '16 clients, one key'].map(
+        (each) => `transactions: ${each}`,
+      ),
+    ];
     const rows = rowsOf(stdout);
     expect(rows).toMatchObject(loads.map((load) => ({ measure: 'against', commit, load, rounds: 2 })));
     for (const { min_ratio } of rows) expect(min_ratio).toBeGreaterThan(0);

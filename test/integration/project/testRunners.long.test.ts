@@ -11,8 +11,8 @@ import { example, install, pack, PACKAGE } from './packedPackage';
  * A user's tests with `startNode({ memory: true })` from the packed package, under each common test runner.
  */
 
-/** As devDependencies they would slow the first `npm test`. */
-const TOOLS = ['vitest@5.1.2', 'vite@8.4.6', 'nock@15.0.7'];
+/** As devDependencies they would slow the first `npm test`. nock 15 is only an ES module. */
+const TOOLS = ['vitest@5.1.2', 'vite@8.4.6', 'nock@15.0.7', 'nock-commonjs@npm:nock@14.0.17'];
 
 /** A runner that has not ended by then is kept alive by something, ms. */
 const RUN_MS_MAX = 180_000;
@@ -72,7 +72,7 @@ function testFile(runner: string, by: 'import' | 'require'): string {
     by === 'import' ? `import ${names} from '${from}';` : `const ${names} = require('${from}');`;
   return [
     // First, so that the package finds node:http and fetch patched while it loads.
-    load('nock', 'nock'),
+    load('nock', by === 'import' ? 'nock' : 'nock-commonjs'),
     load('assert', 'node:assert/strict'),
     load('{ startNode }', PACKAGE),
     load('{ ConditionFailedError }', `${PACKAGE}/client`),
@@ -92,8 +92,11 @@ beforeAll(() => {
   mkdirSync(outside);
 });
 
+/** All files but the runner's own. */
 function files(): string[] {
-  return [project, outside].flatMap((folder) => readdirSync(folder, { recursive: true, encoding: 'utf8' }));
+  return [project, outside]
+    .flatMap((folder) => readdirSync(folder, { recursive: true, encoding: 'utf8' }))
+    .filter((name) => !/vitest|^\.local/.test(name));
 }
 
 async function expectCleanPass(
