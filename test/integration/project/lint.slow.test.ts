@@ -27,6 +27,7 @@ const STRUCTURE: Case[] = [
   ['src/text/pong.ts', "import { three } from './ping';\nexport const one = three;", 'no-cycle'],
   ['src/text/upward.ts', importOf('../http/one'), PATHS],
   ['src/client/calls/upward.ts', importOf('../locks/one'), PATHS],
+  ['src/client/locks/Moment.ts', importOf('./one'), PATHS],
   ['src/storage/sideways.ts', importOf('../http/one'), PATHS],
   ['src/mokka/onClient.ts', importOf('../client/locks/one'), PATHS],
   ['src/client/index.ts', importOf('../text/one'), PATHS],

@@ -190,6 +190,15 @@ test('a restore carries out a trim that follows the one with which its series be
   expect(await restoreBackup({ file: lastSeries(), ...options })).toMatchObject({ floor: { index: 5 } });
 });
 
+test('the search for the range of a series closes each file that it opens', async () => {
+  await log.backUp();
+  const { series } = await log.add(logs(1)).backUp();
+  const [open, close] = [jest.spyOn(fs, 'openSync'), jest.spyOn(fs, 'closeSync')];
+  await rangeOf(Series.at(series) ?? series);
+  expect(open).toHaveBeenCalled();
+  expect(close).toHaveBeenCalledTimes(open.mock.calls.length);
+});
+
 test('a position that was trimmed before a series began is no point of it', async () => {
   await log.add(logs(4)).trim(3).backUp();
   expect(await findPoint(lastSeries(), { index: 3 })).toBeNull();

@@ -9,8 +9,9 @@ import type { Settings } from '../../../src/client/consumers/settings';
 import { HeldLock, type LockPut } from '../../../src/client/locks/HeldLock';
 import { Moment } from '../../../src/client/locks/Moment';
 import { finalError } from '../../../src/client/nodes/Deadline';
+import { Endpoints } from '../../../src/client/nodes/Endpoints';
 import * as pushErrors from '../../../src/mokka/pushes/pushErrors';
-import { problemOf } from '../../../src/http/answers/problemAnswer';
+import { HTTP_DETAIL_LENGTH_MAX, problemOf } from '../../../src/http/answers/problemAnswer';
 
 /** An error as the client has it, after a node has sent it. */
 const received = (error: RequestError) =>
@@ -24,8 +25,14 @@ test.each([
   [pushErrors.staleSince(), 'unknown'],
   [pushErrors.storeFull(false), 'none'],
   [new RequestError('STORE_FULL', 'a trim has no room for its other copies'), 'unknown'],
+  [new RequestError('INTERNAL', 'a bug'), 'unknown'],
 ])('%s reaches the client with its message, and its JSON has the outcome %s', (error, outcome) => {
   expect([received(error).message, problemOf(error).outcome]).toEqual([error.message, outcome]);
+});
+
+test('the JSON of an error whose message is cut has no parts', () => {
+  const error = new RequestError('BUSY', { cause: 'a'.repeat(HTTP_DETAIL_LENGTH_MAX), ...DOUBT });
+  expect(problemOf(error)).not.toHaveProperty('parts');
 });
 
 test('the message of a node of 0.8.0 is kept whole, and set apart where another outcome follows', () => {
@@ -36,6 +43,7 @@ test('the message of a node of 0.8.0 is kept whole, and set apart where another 
     `one request failed (${message})`,
     `one request failed (${message}); it may be there: look`,
   ]);
+  expect(describeOneOfMany(finalError(error, DOUBT))).toBe(describeOneOfMany(error));
 });
 
 describe('the refusal of one write', () => {
@@ -87,6 +95,11 @@ test('an error keeps its parts beside its key, and has no further field', () => 
   expect(() => throwWithoutKey(error)).toThrow(/see: here$/);
 });
 
+test('a LOCK_LOST reaches its caller as the same object', () => {
+  const error = new RequestError('LOCK_LOST', 'lost');
+  expect(atCaller(error, undefined, 'a')).toBe(error);
+});
+
 test.each(['NO_LEADER', 'BUSY', 'UNKNOWN_OUTCOME'])(
   'the prompt adds no outcome to %s, which a read such as get_log can get too',
   (code) => {
@@ -97,6 +110,12 @@ test.each(['NO_LEADER', 'BUSY', 'UNKNOWN_OUTCOME'])(
 test('a node’s problem loses only its last full stop in a message about many', () => {
   const error = new RequestError('NO_LEADER', { cause: 'late', problem: 'It is alone. Start another.' });
   expect(describeOneOfMany(error)).toBe('late. It is alone. Start another');
+});
+
+test('an error that gains the advice to pass fetch claims no outcome in a message about many', () => {
+  const endpoints = Object.assign(new Endpoints('http://a.test'), { mayNeedFetch: true });
+  const error = endpoints.explain(finalError(new RequestError('NODE_UNREACHABLE', 'late'), DOUBT));
+  expect(describeOneOfMany(error)).toMatch(/^late\. No endpoint/);
 });
 
 test('an UNKNOWN_OUTCOME keeps its own outcome and advice, if an earlier try may be stored', () => {

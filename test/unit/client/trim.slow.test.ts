@@ -27,6 +27,11 @@ describe('trim', () => {
     expect(bodies).toEqual(Array.from({ length: 4 }, () => '{"index":17}'));
   });
 
+  test('succeeds if the node cannot say which consumers it has passed', async () => {
+    const node = await fake((_, answer) => respond(answer, 200, { floor: 17, passed: null }));
+    expect(await clientOf([node]).trim(17)).toEqual({ floor: 17, passed: null });
+  });
+
   test('is not retried after a refusal', async () => {
     const node = await fake((_, answer) => refuse(answer, 403, 'FORBIDDEN'));
     expect(await errorOf(clientOf([node]).trim(17))).toMatchObject({ code: 'FORBIDDEN' });
@@ -41,6 +46,12 @@ describe('trim', () => {
     const error = await errorOf(clientOf([lost]).trim(17));
     expect(error.code).toBe('UNKNOWN_OUTCOME');
     expect(error.message).toContain('it is safe to try again');
+  });
+
+  test('that gets INTERNAL after a lost try fails with UNKNOWN_OUTCOME', async () => {
+    const broken = (answer: ServerResponse): void => respond(answer, 500, problemOf(new Error('a bug')));
+    const node = await fake(inOrder((answer) => answer.destroy(), broken));
+    expect(await errorOf(clientOf([node]).trim(17))).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
   });
 
   const ofOneTry = { cause: 'this node’s disk is full', outcome: 'nothing was trimmed' };

@@ -3,7 +3,9 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { readClusterFile } from '../../../src/config/clusterFile';
 import { demoMembers } from '../../../src/config/members/demoCluster';
-import { findRepeatedName, parseJson } from '../../../src/config/input/textFile';
+import { readKeyFile } from '../../../src/config/members/keyFile';
+import { findRepeatedName } from '../../../src/config/input/textFile';
+import { readTokenFile } from '../../../src/http/access/tokenFile';
 import { StartError } from '../../../src/shared/errors';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
@@ -64,8 +66,11 @@ test.each([
 test.each([
   ['{"key": c0ffee}', 'is not valid JSON in UTF-8'],
   ['{"key": "c0ffee"\n"more": 1}', 'is not valid JSON in UTF-8: line 2 column 1'],
-])('the fault in the secret text %j is reported without the text', (text, reason) => {
-  expect(() => parseJson(text, Error, { isSecret: true })).toThrow(new Error(reason));
+])('a key file or token file with %j is refused without its text', (text, reason) => {
+  const secret = join(directory, 'secret');
+  writeFileSync(secret, text, { mode: 0o600 });
+  for (const read of [readKeyFile, readTokenFile])
+    expect(() => read(secret)).toThrow(new RegExp(`" ${reason}$`));
 });
 
 test('findRepeatedName finds nothing in JSON without duplicates, and finds an added duplicate', async () => {

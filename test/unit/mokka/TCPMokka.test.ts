@@ -22,3 +22,11 @@ test('the records of a refused connection and of an absent address have an event
   await node.disconnect();
   expect(ring.records).toMatchObject([{ event: 'refused' }, { event: 'address_absent' }]);
 });
+
+test('a node whose limits contradict each other does not load', () => {
+  const limits = '../../../src/limits/process';
+  jest.isolateModules(() => {
+    jest.doMock(limits, () => ({ ...jest.requireActual<object>(limits), STOP_MS_MAX: 1 }));
+    expect(() => jest.requireActual<object>('../../../src/TCPMokka')).toThrow('a stop has time left');
+  });
+});

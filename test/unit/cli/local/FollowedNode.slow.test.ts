@@ -24,7 +24,7 @@ test('waits for a node that does not run yet, and reports that once, with its di
     expect.stringMatching(/^no node runs on .*; waiting for the node \(Ctrl-C to stop\)$/),
   ]);
   expect(notices[0]).toContain(directory);
-  node.close();
+  node[Symbol.dispose]();
   await new Promise((resolve) => server.close(resolve));
 });
 

@@ -1,6 +1,7 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { NodeClient, NodeUnreachableError, whyUnreachable } from '../../../../src/cli/local/NodeClient';
+import { describeOneOfMany } from '../../../../src/client/answers/answers';
 import { StartError } from '../../../../src/shared/errors';
 import { localSockets } from '../../../../src/system/localSockets';
 import { CLIENT_PROBE_MS_MAX, CLIENT_SILENT_MS, LINE_BYTES_MAX } from '../../../../src/limits/prompt';
@@ -78,6 +79,21 @@ test('TRIMMED is thrown with the floor', async () => {
   const client = await NodeClient.connect(directory);
   await expect(client.request('get_log 7')).rejects.toMatchObject(error);
   client.close();
+});
+
+test('a node’s message is set apart in a message about many, since it may state an outcome', async () => {
+  const error = { code: 'BUSY', message: 'nothing was stored' };
+  answer = (socket) => socket.write(`${JSON.stringify({ command: 'kv', ok: false, error })}\n`);
+  using client = await NodeClient.connect(directory);
+  expect(await client.request('kv delete a').catch(describeOneOfMany)).toBe(
+    'one request failed (nothing was stored)',
+  );
+});
+
+test('a client that is disposed is closed', async () => {
+  const client = await NodeClient.connect(directory);
+  client[Symbol.dispose]();
+  expect(client.closed).toBe(true);
 });
 
 test('a node of another user is not said to be stopped', () => {

@@ -10,8 +10,8 @@ afterEach(stopFakes);
 
 const MEMBER = { node: 1, address: 'tcp://a.test:1/ab', role: 'later', reachable: true, behind: 0 };
 const INFO = {
-  ...{ index: 5, hash: 'ab', term: 1, createdAt: 1, committedIndex: 5, floor: 0, node: 0, state: 'leader' },
-  ...{ leader: 0, currentTerm: 1, membership: 'voter', problem: null },
+  ...{ index: 5, hash: 'ab', term: 1, createdAt: 1, committedIndex: 5, floor: 0, node: 0, state: 'follower' },
+  ...{ leader: null, currentTerm: 1, membership: 'voter', problem: null },
   peers: [{ node: 1, address: MEMBER.address, connected: true }],
 };
 

@@ -30,6 +30,7 @@ class ForgetfulCluster {
   beforeAppend: () => void = () => undefined;
   /** The error of `get`, if it fails. */
   readFailure: Error | null = null;
+  sinceFailure: Error | null = null;
   repeats = 0;
   /** Logs that came with a `since` below this index. */
   searches = 0;
@@ -40,7 +41,10 @@ class ForgetfulCluster {
 
   connect(session: string): ImportClient {
     return {
-      since: () => Promise.resolve(`${this.identity}-${this.values.length}`),
+      since: () =>
+        this.sinceFailure === null
+          ? Promise.resolve(`${this.identity}-${this.values.length}`)
+          : Promise.reject(this.sinceFailure),
       get: () =>
         this.readFailure === null
           ? Promise.resolve(this.values.length === 0 ? null : ({} as LogEntry))
@@ -294,6 +298,16 @@ describe('during an import', () => {
     const ended = run();
     await expect(ended).rejects.toMatchObject(refusal('POSITION_FOREIGN', 'during the import'));
     await expect(ended).rejects.not.toThrow('the same command continues');
+  });
+
+  test('a full store ends it with the advice to continue', async () => {
+    cluster.failure = new RequestError('STORE_FULL', 'no room');
+    await interruptAt(1);
+  });
+
+  test('a lack of a leader between two parts ends it with the advice to continue', async () => {
+    cluster.beforeAppend = () => (cluster.sinceFailure = new RequestError('NO_LEADER', 'late'));
+    await expect(run()).rejects.toMatchObject(refusal('NO_LEADER', 'the same command continues'));
   });
 
   test('a progress file that is removed ends it with FILE_FAILED', async () => {

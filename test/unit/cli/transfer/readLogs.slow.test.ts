@@ -124,6 +124,12 @@ describe('a bad line', () => {
     await expect(logsOf(JSON.stringify(log))).rejects.toMatchObject(refusal('TOO_LARGE', words));
   });
 
+  test('that ends beyond the limit is TOO_LARGE', async () => {
+    await expect(logsOf(`${'x'.repeat(IMPORT_LINE_BYTES_MAX + 1)}\n`)).rejects.toMatchObject({
+      code: 'TOO_LARGE',
+    });
+  });
+
   test('that never ends is refused at the limit', async () => {
     function* endless(): Generator<Buffer> {
       for (;;) yield Buffer.alloc(65_536, 'x');

@@ -61,6 +61,14 @@ test.each([
   }
 });
 
+test('a journal of format 4 is refused for an unknown generation only if it has a record', () => {
+  const disk = onDisk(sample('format-4-killed'));
+  const journal = disk.bytesOf('journal').fill(0);
+  expect(() => read(disk)).not.toThrow();
+  journal.set(record({ generation: Buffer.alloc(16, 1), number: 0 }, [], 0));
+  expect(() => read(disk)).toThrow('is older or newer than the state');
+});
+
 describe('after the last record of a log with 328 entries, 320 of them committed,', () => {
   const before = onDisk(sample('three-killed', 1));
   const { entries } = read(before);
@@ -87,6 +95,13 @@ describe('after the last record of a log with 328 entries, 320 of them committed
     ['another number', { ...next, number: next.number + 1 }],
   ])('a record of %s is ignored', (_, position) => {
     expect(read(withRecord(position, 1, 0, 328))).toEqual({ entries, commitIndex: 320 });
+  });
+
+  test('a torn record of one sector before a valid one is damage', () => {
+    const disk = before.copy();
+    const after = record({ ...next, number: next.number + 1 }, [], 328);
+    disk.bytesOf('journal').set(after, (records.at(-1) ?? 0) + SECTOR_BYTES);
+    expect(() => read(disk)).toThrow('is damaged at byte');
   });
 
   test.each([
