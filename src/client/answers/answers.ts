@@ -25,6 +25,8 @@ const TRIED_AGAIN = [503, 504];
 const TRIED_AGAIN_CODES = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'HISTORIES_DIFFER', 'UNKNOWN_OUTCOME'];
 /** The only retried status after which a node may have carried out the request. */
 const MAY_BE_DONE = 504;
+/** The status with which a proxy asks for credentials. */
+const PROXY_REFUSES = 407;
 /** The status for a request that arrived too slowly, for instance because this program was blocked. */
 const TOO_SLOW = 408;
 /** The status with which a proxy's rate limit refuses a request. The proxy has not passed the request on. */
@@ -120,6 +122,10 @@ export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): Req
   // here that nothing was done.
   if (status >= SERVER_FAULT || status === TOO_SLOW)
     return new Fault(unreachable(answer.url, `it answered ${status}`), true);
+  if (status === PROXY_REFUSES)
+    return badArgument(
+      `the proxy for ${answer.url} answered 407: give it its user and password, or add the node to NO_PROXY`,
+    );
   return badArgument(`${answer.url} is not a mokka-cluster node: it answered ${status}`);
 }
 

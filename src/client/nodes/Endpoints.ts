@@ -126,7 +126,7 @@ export class Endpoints {
     const agoMs = performance.now() - this.noLeaderAt;
     if (!blamesNode || (agoMs > CLIENT_NO_LEADER_MS && !this.mayNeedFetch)) return error;
     const problem = this.mayNeedFetch
-      ? 'No endpoint has ever answered. If only the global fetch reaches them, as through its proxy or mock, pass fetch to connect'
+      ? 'No endpoint has ever answered: check that a node runs there. With a proxy, check HTTP_PROXY, HTTPS_PROXY and NO_PROXY, or pass fetch to connect'
       : `A node reached no leader ${Math.ceil(agoMs / 1000)} s ago: check that a majority of the members runs`;
     return new RequestError(code, { ...error.parts, problem }, { cause });
   }

@@ -1,4 +1,5 @@
-import type { Agent, AgentOptions, ClientRequest, IncomingMessage } from 'node:http';
+import type { Agent, AgentOptions, ClientRequest, ClientRequestArgs, IncomingMessage } from 'node:http';
+import type { Duplex } from 'node:stream';
 import type { AnswerHead } from '../answers/answers';
 import { CLIENT_READ_AHEAD_LENGTH } from '../clientLimits';
 import { NOTHING } from '../waits';
@@ -72,6 +73,14 @@ export function nodeTransport(redirected: Transport): Transport | null {
   return (url, request) => shared.send(transport, url, request);
 }
 
+/**
+ * A request gets its socket only when a proxy has opened the tunnel. If the proxy is silent or refuses,
+ * Node.js leaves that socket open. So the agent puts it here, for the request to close.
+ */
+interface OpeningOptions {
+  readonly opening: Duplex[];
+}
+
 /** It uses the proxies that Node.js itself uses, as with NODE_USE_ENV_PROXY. */
 function newAgent(http: HttpModule): Agent {
   const { proxyEnv } = (http.globalAgent as { options?: AgentOptions }).options ?? {};
@@ -81,6 +90,14 @@ function newAgent(http: HttpModule): Agent {
     lookup,
     proxyEnv,
   });
+  if (proxyEnv !== undefined) {
+    const createConnection = agent.createConnection.bind(agent);
+    agent.createConnection = (options: ClientRequestArgs & Partial<OpeningOptions>, callback) => {
+      const socket = createConnection(options, callback);
+      if (socket) options.opening?.push(socket.on('error', NOTHING));
+      return socket;
+    };
+  }
   agents.set(http.globalAgent, agent);
   return agent;
 }
@@ -93,6 +110,8 @@ function newAgent(http: HttpModule): Agent {
 export class NodeTransfer implements Transfer {
   readonly head: Promise<AnswerHead>;
   private readonly outgoing: ClientRequest;
+  /** The socket that was made for this request, until the request has it. */
+  private readonly opening: Duplex[] = [];
   private answer: IncomingMessage | null = null;
   /** The part of the body that has come, and was not read yet. */
   private text = '';
@@ -112,7 +131,9 @@ export class NodeTransfer implements Transfer {
     // The options are built by hand, because Node.js is slow to derive them from a URL, and to spread
     // headers.
     const all = Object.assign({}, USER_AGENT, headers);
-    const options = { protocol, hostname: host, port, path: pathname + search, method, headers: all, agent };
+    const { opening } = this;
+    const path = pathname + search;
+    const options = { protocol, hostname: host, port, path, method, headers: all, agent, opening };
     const outgoing = username + password === '' ? http.request(options) : http.request(url, options);
     this.outgoing = outgoing;
     // Only a socket that is seen connecting proves that nothing was sent. Cloudflare's workerd has
@@ -123,6 +144,7 @@ export class NodeTransfer implements Transfer {
         // Node.js has no error listener while it frees a socket. Without this one, an error in the last
         // write of an open request would end the process.
         socket.on('error', NOTHING);
+        opening.length = 0;
         isConnecting = socket.connecting;
         socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => (isConnecting = false));
       });
@@ -130,6 +152,7 @@ export class NodeTransfer implements Transfer {
       outgoing.on('error', (error) => {
         reject(isConnecting || isNotConnected(error) ? new NotSent(error) : error);
         this.ended(error);
+        opening.pop()?.destroy();
       });
       outgoing.on('response', (answer) => resolve(this.begin(answer)));
     });
@@ -174,6 +197,7 @@ export class NodeTransfer implements Transfer {
 
   abort(): void {
     this.outgoing.destroy();
+    this.opening.pop()?.destroy(new Error('the request was aborted'));
   }
 
   private begin(answer: IncomingMessage): AnswerHead {

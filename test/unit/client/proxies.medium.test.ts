@@ -54,6 +54,31 @@ test.each([
   expect(proxied.includes(`${opened.server.address}/v1/log`)).toBe(isProxied);
 });
 
+test.each([
+  ['is silent', ''],
+  ['refuses, and keeps the connection', 'HTTP/1.1 502 Bad Gateway\r\n\r\n'],
+])('if a proxy %s at CONNECT, the call names the variables, and the program ends', async (_, answer) => {
+  proxy.on('connect', (_request, socket) =>
+    socket
+      .on('error', () => undefined)
+      .resume()
+      .write(answer),
+  );
+  const program = `
+    const { connect } = require(${JSON.stringify(join(REPOSITORY, 'dist/client'))});
+    const log = connect({ endpoints: 'https://node.invalid' });
+    log.get(1, { deadline: 1000 }).catch((error) => console.log(error.message)).then(() => log.close());`;
+  const HTTPS_PROXY = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const env = { NODE_USE_ENV_PROXY: '1', HTTPS_PROXY };
+  const { status, stdout } = await runToEnd([process.execPath, '-e', program], { env, timeout: 60_000 });
+  expect([status, stdout]).toEqual([0, expect.stringContaining('NO_PROXY')]);
+});
+
+test('a 407 is reported as the answer of a proxy', async () => {
+  const node = await fake((_, answer) => void answer.writeHead(407).end());
+  await expect(clientOf([node]).get(1)).rejects.toThrow(/^the proxy for .* answered 407/);
+});
+
 test('an endpoint that only the global fetch reaches fails with the advice to pass fetch, which works', async () => {
   const node = await fake((_, answer) => void answer.destroy());
   const fetched = jest.spyOn(globalThis, 'fetch').mockResolvedValue(Response.json(entry(1)));
