@@ -100,7 +100,9 @@ function anyLog(text: string): Content {
   try {
     JSON.parse(text);
   } catch (thrown) {
-    throw badArgument(`it is not JSON (${toError(thrown).message}): ${FORMAT_ADVICE}`);
+    // The message of Node.js quotes the line. One that is no object may be a token, in the wrong file.
+    const why = text.startsWith('{') ? ` (${toError(thrown).message})` : '';
+    throw badArgument(`it is not JSON${why}: ${FORMAT_ADVICE}`);
   }
   const all = fieldsOf(text, 'it');
   const fields = all.filter(({ name }) => !OF_PAIR.includes(name));

@@ -90,6 +90,9 @@ export function decodeText(bytes: Buffer, refuse: Refuse): string {
   }
 }
 
+/** The parts of JSON.parse's messages that give no secret away: a position, or a stray punctuation mark. */
+const WITHOUT_TEXT = /line \d+ column \d+(?=\)$)|^Unexpected token '[^\w+-]'/;
+
 /**
  * JSON.parse that refuses an object with the same name twice, where it would silently drop one of the two.
  *
@@ -102,14 +105,18 @@ export function parseJson(text: string, refuse: Refuse, { isSecret = false } = {
     parsed = JSON.parse(text);
   } catch (thrown) {
     const { message } = toError(thrown);
-    const detail = isSecret ? /line \d+ column \d+(?=\)$)/.exec(message)?.[0] : message;
+    // A text that does not even begin as JSON may be a token or a key, at the wrong option.
+    const mayQuote = !isSecret && /^\s*[{[]/.test(text);
+    const detail = mayQuote ? message : WITHOUT_TEXT.exec(message)?.[0];
     throw refuse(`is not valid JSON in UTF-8${detail === undefined ? '' : `: ${detail}`}`);
   }
   const repeated = findRepeatedName(text);
   if (repeated === null) return parsed;
   const { name, at } = repeated;
   const line = text.slice(0, at).split(LINE_END).length;
-  throw refuse(`has ${JSON.stringify(name)} twice in one object: see line ${line}, and remove one of them`);
+  throw refuse(
+    `has ${isSecret ? 'a name' : JSON.stringify(name)} twice in one object: see line ${line}, and remove one of them`,
+  );
 }
 
 function attempt<T>(read: () => T, refuse: Refuse): T {

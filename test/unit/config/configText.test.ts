@@ -46,6 +46,7 @@ test.each([
     Buffer.from('{"members": [],\n"settings": {"archive": "arch\xefve"}}', 'latin1'),
     'is not UTF-8: see line 2, and save it as UTF-8',
   ],
+  ['a token in place of the file', 'ZqmCuMkNFn', /^is not valid JSON in UTF-8$/],
   ['an empty file', ' \n', 'is empty'],
   ['a comment', '{\n// mine\n}', /^is not valid JSON in UTF-8: .*line 2 column 1/],
   ['a word without quotes', '{\n"b": True\n}', /^is not valid JSON in UTF-8: .*"b": True/],
@@ -65,6 +66,8 @@ test.each([
 
 test.each([
   ['{"key": c0ffee}', 'is not valid JSON in UTF-8'],
+  ['{"a":["c0ffee",]}', "is not valid JSON in UTF-8: Unexpected token ']'"],
+  ['{"c0ffee":1,"c0ffee":2}', 'has a name twice in one object: see line 1, and remove one of them'],
   ['{"key": "c0ffee"\n"more": 1}', 'is not valid JSON in UTF-8: line 2 column 1'],
 ])('a key file or token file with %j is refused without its text', (text, reason) => {
   const secret = join(directory, 'secret');

@@ -158,7 +158,7 @@ describe('an input in another format', () => {
       Buffer.concat([Buffer.from(`${GOOD}\n`), utf16(GOOD)]),
       'line 2 of F: it is not JSON',
     ],
-    ['CSV', 'key,value\na,1\n', 'line 1 of F: it is not JSON'],
+    ['CSV, which is not quoted', 'key,value\na,1\n', 'line 1 of F: it is not JSON: the file'],
     ['JSON on several lines', '{"key":"a",\n "value":1}', 'line 1 of F: it is not JSON'],
     ['lines that end with CR', `${GOOD}\r${GOOD}\r`, 'line 1 of F: it is not JSON'],
     ['a long JSON array', `[${`${GOOD},`.repeat(400_000)}${GOOD}]`, 'line 1 of F: it has more than'],
