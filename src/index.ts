@@ -25,6 +25,7 @@ export type { Member } from './config/members/Member';
 export { InvariantError, StartError, type StartErrorCode } from './shared/errors';
 export {
   ConditionFailedError,
+  ForbiddenKeyError,
   RequestError,
   TrimmedError,
   type RequestErrorCode,

@@ -24,7 +24,7 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
     // Node.js has replaced the bytes of an argument that are not UTF-8.
     if (given.some((word) => word.includes('\uFFFD')))
       throw badArgument(
-        'an argument is not UTF-8, or has U+FFFD: give text in UTF-8, binary data as hex or base64',
+        'an argument is not UTF-8, or has U+FFFD: give text in UTF-8, and binary data as hex or base64. For a value with U+FFFD, write - and send it to stdin',
       );
     if (listed !== undefined) checkCall(listed, call, shell);
     const program = await (listed?.load() ?? (await import('./oneCommand')).commandProgram(call, shell));

@@ -56,7 +56,7 @@ export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string
   const token = path === undefined ? nonEmpty(env['MOKKA_TOKEN']) : textIn(path, source).trim();
   if (token === undefined || TOKEN.test(token)) return token;
   throw badArgument(
-    `${source} ${token === '' ? 'is empty' : 'holds something other than a token'}: ` +
+    `${source} ${token === '' ? 'is empty' : 'holds something other than a token in UTF-8'}: ` +
       'it must contain only the token that mokka-cluster token create printed',
   );
 }

@@ -39,7 +39,9 @@ export function parseOptions<O extends Options>(
   try {
     parsed = parseArgs({ args: [...args], options, allowPositionals, tokens: true });
   } catch (thrown) {
-    throw badArgument(`${toError(thrown).message.replaceAll('\n', ' ').replace(/\.$/, '')}; see --help`);
+    const message = toError(thrown).message.replaceAll('\n', ' ').replace(/\.$/, '');
+    // The example in this hint of Node.js lacks a quote.
+    throw badArgument(`${message.replace(/, as in '-- .*/, '')}; see --help`);
   }
   const seen = new Set<string>();
   for (const token of parsed.tokens) {

@@ -81,7 +81,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   ],
   STORE_FULL: [
     507,
-    'Too few nodes have disk space for more logs or for a trim’s copies, or the pairs are at their limit; nothing was stored',
+    'Too few nodes have disk space for more logs or for a trim’s copies, or the pairs are at their limit',
     'GET /v1/info says whether to trim the log, delete pairs, or free disk space',
   ],
   UNKNOWN_OUTCOME: [

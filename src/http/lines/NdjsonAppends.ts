@@ -291,10 +291,13 @@ export class NdjsonAppends {
   }
 
   /** Answers the first refused line. This answer is also for all lines after it. */
-  private refuseRest({ code, message }: RequestError): void {
+  private refuseRest({ code, parts }: RequestError): void {
     if (this.refused) return;
     this.refused = true;
-    const error = new RequestError(code, `this line and all later ones were not stored: ${message}`);
+    const error = new RequestError(code, {
+      ...parts,
+      outcome: 'this line and all later ones were not stored',
+    });
     this.slots.push({ answer: failed('add_log', error), bytes: 0, command: 'add_log' });
     this.scheduleSend();
   }

@@ -1,8 +1,8 @@
 /** The page's texts about consumers. This file needs no browser. */
 import { counted, number, shortKey } from './words.js';
 
-/** @typedef {import('../../client/consumerStatus.js').ConsumerStatus} Consumer */
-/** @typedef {import('../../client/consumerStatus.js').ConsumerList} ConsumerList */
+/** @typedef {import('../../shared/consumers/consumerStatus.js').ConsumerStatus} Consumer */
+/** @typedef {import('../../shared/consumers/consumerStatus.js').ConsumerList} ConsumerList */
 
 /** @type {[string, number][]} */
 const UNITS = [

@@ -210,7 +210,7 @@ describe('a client that sends all before it reads', () => {
     answering.emit('timeout');
     const answers = await read(answer);
     expect(answers.pop()).toMatch(
-      /"ok":false,"error":\{"code":"BUSY",.*this line and all later ones were not/,
+      /"ok":false,"error":\{"code":"BUSY",.*"outcome":"this line and all later ones were not/,
     );
     expect(answers).toHaveLength(node.stored.length);
     expect(answers.length).toBeLessThan(count);

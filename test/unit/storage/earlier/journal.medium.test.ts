@@ -28,7 +28,10 @@ function record({ generation, number }: Position, entries: readonly Entry[], com
   return Buffer.concat([header, Buffer.from(sha256(header, 0, body, body.length), 'latin1'), body]);
 }
 
-/** Where the records of a journal begin, which are all of its first one's generation; the last of these: where they end. */
+/**
+ * Where the records of a journal begin, which are all of its first one's generation; the last of these: where
+ * they end.
+ */
 function recordsIn(journal: Buffer): number[] {
   const found = [0];
   for (let at = 0; journal.subarray(0, 16).equals(journal.subarray(at, at + 16)); found.push(at))
