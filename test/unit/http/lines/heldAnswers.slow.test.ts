@@ -130,7 +130,7 @@ test('when errors fill the memory behind Caddy, the rest of the request is refus
   body.write('no log\n'.repeat(MANY));
   await head;
   body.write(linesOf(1));
-  expect((await answers()).at(-1)?.error?.message).toMatch(/later ones were not stored.*no memory/);
+  expect((await answers()).at(-1)?.error?.message).toMatch(/no memory.*later ones were not stored/);
   expect(node.stored).toEqual([]);
 });
 
