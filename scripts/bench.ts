@@ -10,6 +10,7 @@ import { StartError } from '../src/shared/errors';
 import { resolveCommit } from './bench/against/commitBuild';
 import { measureAgainst } from './bench/against/measureAgainst';
 import { measureConsumers } from './bench/consumers/measureConsumers';
+import { measureNames } from './bench/measures/names';
 import { compareFailover, comparePeers } from './bench/measures/peers';
 import { measureBackups } from './bench/measures/backups';
 import { measureCatchUp } from './bench/measures/catchUp';
@@ -85,6 +86,7 @@ async function runMeasures(run: Run): Promise<void> {
     [options.slowDisk, measureSlowDisk],
     [options.embedded, measureEmbedded],
     [options.keys, measureKeys],
+    [options.names, measureNames],
     [options.import, measureTransfer],
     [options.backup, measureBackups],
     [options.outbox, measureOutbox],

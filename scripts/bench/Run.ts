@@ -32,6 +32,7 @@ export interface Row {
     | 'followers'
     | 'readers'
     | 'keys'
+    | 'names'
     | 'kv'
     | 'consumers'
     | 'watches'

@@ -97,6 +97,7 @@ export interface BenchOptions {
   readonly watches: number;
   readonly slowDisk: number;
   readonly keys: number;
+  readonly names: number;
   readonly import: number;
   readonly backup: number;
   readonly outbox: number;
@@ -182,6 +183,7 @@ const WITH_CLIENT = [
   'watches',
   'slow-disk',
   'keys',
+  'names',
   'import',
   'backup',
   'outbox',
@@ -214,6 +216,8 @@ Other measures:
                     By default with --inflight 1,8,64
   --keys N          among N logs, such as 1000000: entries and history of a key with 10 logs; scan of keys with N/40, N/20
                     and N/10 logs; scan of a keyPrefix, and single appends without and with it; 1,000 appends with ifKeyLast 0
+  --names N         among N logs with an idempotencyKey, such as 3000000: 256 such appends at once beside plain ones, on one
+                    key and on new keys, in --rounds N; the first one after a restart, with and without the folder names
   --import N        the commands import and export with N lines, beside appendMany, in --rounds N: rates and peak memory
   --backup N        backup --into --url of N logs and of 1,000 more, verify and restore, in --rounds N: rates and peak memory
   --outbox N        rows a second through the relay of docs/recipes.md, when N rows wait. It needs PostgreSQL
@@ -297,6 +301,7 @@ const OPTIONS = {
   watches: { type: 'string' },
   'slow-disk': { type: 'string' },
   keys: { type: 'string' },
+  names: { type: 'string' },
   import: { type: 'string' },
   backup: { type: 'string' },
   outbox: { type: 'string' },
@@ -357,6 +362,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     watches: countOf('watches', values.watches, READERS_MAX),
     slowDisk: countOf('slow-disk', values['slow-disk'], SLOW_DISK_MS_MAX, SLOW_DISK_MS_MIN),
     keys: countOf('keys', values.keys, COUNT_MAX, KEYS_LOGS_MIN),
+    names: countOf('names', values.names, COUNT_MAX),
     import: countOf('import', values.import, COUNT_MAX),
     backup: countOf('backup', values.backup, COUNT_MAX),
     outbox: countOf('outbox', values.outbox, COUNT_MAX),

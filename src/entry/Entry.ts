@@ -258,6 +258,17 @@ export function entryPushId(entry: Entry): PushId | null {
   };
 }
 
+/**
+ * The offset of the session of the entry in this range of bytes, if its push has a name; else -1. A name is a
+ * session with the nonce 0, which is what an idempotency key becomes.
+ */
+export function nameOffset(bytes: Buffer, start: number, end: number): number {
+  const at = start + HEADER_BYTES;
+  // Of whole numbers, only 0 and -0 begin with an exponent of zeros.
+  if (bytes[start] !== EntryKind.Log || ((bytes[at + 8] ?? 0) & 0x7f) !== 0) return -1;
+  return isExpiryAt(bytes, at) || (readRun(bytes, at, end - HASH_BYTES)?.position ?? 0) > 0 ? -1 : at;
+}
+
 /** The nonce of a log. All logs of a transaction have the same nonce. */
 export function entryNonce({ bytes }: Entry): number {
   return bytes.readDoubleBE(HEADER_BYTES + 8);

@@ -27,6 +27,11 @@ export interface PushId {
   readonly nonce: number;
 }
 
+/** Whether an id is a name, which is known for as long as its log is kept (docs/consensus.md, Names). */
+export function isName({ nonce }: PushId): boolean {
+  return nonce === 0;
+}
+
 /** The content of one log. */
 export interface Write {
   readonly id: PushId;
@@ -277,17 +282,23 @@ let lastSession = { name: '0'.repeat(2 * SESSION_BYTES), high: 0, low: 0 };
 
 /** Reads the session at an offset. */
 export function readSession(bytes: Buffer, at: number): string {
-  const high = bytes.readUInt32BE(at);
-  const low = bytes.readUInt32BE(at + 4);
+  const high = bytes.readInt32BE(at);
+  const low = bytes.readInt32BE(at + 4);
   if (high !== lastSession.high || low !== lastSession.low)
     lastSession = { name: bytes.toString('hex', at, at + SESSION_BYTES), high, low };
   return lastSession.name;
 }
 
+/** A session, 16 hex digits, as two signed numbers of 32 bits. */
+export function halvesOf(name: string): { readonly high: number; readonly low: number } {
+  if (name !== lastSession.name)
+    lastSession = { name, high: parseInt(name.slice(0, 8), 16) | 0, low: parseInt(name.slice(8), 16) | 0 };
+  return lastSession;
+}
+
 /** Writes a session, 16 hex digits, at an offset. */
 export function writeSession(name: string, into: Buffer, at: number): void {
-  if (name !== lastSession.name)
-    lastSession = { name, high: parseInt(name.slice(0, 8), 16), low: parseInt(name.slice(8), 16) };
-  writeUint32(lastSession.high, into, at);
-  writeUint32(lastSession.low, into, at + 4);
+  const { high, low } = halvesOf(name);
+  writeUint32(high >>> 0, into, at);
+  writeUint32(low >>> 0, into, at + 4);
 }

@@ -7,6 +7,7 @@ import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { StartError } from '../shared/errors';
 import type { MemberRegister } from './MemberRegister';
+import { type NameList } from './keys/NameList';
 
 /** The level of a cluster that has pairs. A store saves it before its first put, delete or copy. */
 export const PAIRS_LEVEL = 2;
@@ -93,6 +94,20 @@ export interface IndexingProblem {
    */
   readonly kind: 'unusable' | 'damaged' | 'failed';
   readonly error: Error;
+}
+
+/** The names of a store's entries, file by file (docs/storage.md, Names). */
+export interface StoredNames {
+  /** Whether a file has this entry. */
+  has(index: number): boolean;
+  /**
+   * Reads the names of the file with an entry, in short steps. Returns null if it is trimmed meanwhile.
+   *
+   * @throws StartError DATA_DAMAGED
+   */
+  ofFile(index: number): Generator<void, { readonly names: NameList; readonly last: number } | null, void>;
+  /** Saves the names of the files that no longer grow, so that the next start reads them quickly. */
+  save(): void;
 }
 
 /** The smallest part of the Raft log that a trim can remove: a file. */
@@ -345,6 +360,9 @@ export interface LogStore {
 
   /** @internal If left out, a search for a prefix scans the log. */
   readonly prefixSearch?: StoreSearch | undefined;
+
+  /** @internal If left out, the first push with a name after a start waits until the whole log is read. */
+  readonly names?: StoredNames | undefined;
 
   /**
    * Closes the files and releases the lock. Only `close` may be called afterwards, and then does nothing.

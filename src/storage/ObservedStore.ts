@@ -14,6 +14,7 @@ import type {
   PairSupport,
   Room,
   Space,
+  StoredNames,
   StoredReceipts,
   StoreSearch,
 } from './LogStore';
@@ -221,6 +222,11 @@ export class ObservedStore implements LogStore {
   /** @internal */
   get prefixSearch(): StoreSearch | undefined {
     return this.store.prefixSearch;
+  }
+
+  /** @internal */
+  get names(): StoredNames | undefined {
+    return this.store.names;
   }
 
   close(): void {

@@ -267,7 +267,7 @@ describe('a closed segment', () => {
       bytes: 4076,
       empties: [41],
     });
-    expect([25, 47].map((index) => segment.blockOf(index))).toEqual([
+    expect([25, 47].map((index) => segment.blocksFrom(index, 0))).toEqual([
       { first: 25, start: 0, end: 890 },
       { first: 44, start: 3382, end: 4076 },
     ]);

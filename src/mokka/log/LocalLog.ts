@@ -27,6 +27,7 @@ import type { Candidates, LogStore, OnDurable, Room, Space } from '../../storage
 import { chainFault } from '../../storage/storeRules';
 import type { LogLimits } from '../context';
 import { PAIRS, saveLevel, TRANSACTIONS } from '../members/ClusterLevel';
+import { KnownNames } from './KnownNames';
 import { PendingTrims } from './PendingTrims';
 import { firstRemembered, PushEntries } from './PushEntries';
 import { ReadBack } from './ReadBack';
@@ -53,6 +54,7 @@ export type ReadableLog = Readonly<
     | 'committedLog'
     | 'lastOfKey'
     | 'pushEntries'
+    | 'names'
   >
 >;
 
@@ -71,8 +73,9 @@ export class LocalLog {
   savedIndex: number;
   /** For metrics: see `NodeVitals`. */
   readonly counts = { trims: 0, expiries: 0 };
-  /** The pushes that made the last entries. */
+  /** The pushes that made the last entries. Names need not be among them. */
   readonly pushes: RememberedPushes;
+  readonly names: KnownNames;
   readonly pushEntries: PushEntries;
   readonly readBack: ReadBack;
   /** On a leader: the last logs of the keys that conditional pushes name. */
@@ -103,7 +106,9 @@ export class LocalLog {
   ) {
     this.savedIndex = this.writtenIndex;
     this.pushes = new RememberedPushes(limits.REMEMBERED_PUSHES_MAX);
-    this.pushEntries = new PushEntries(this, store, this.pushes);
+    this.names = new KnownNames(this, store, entryHash(this.store.last ?? this.floor).readInt32BE());
+    this.names.load(this.writtenIndex);
+    this.pushEntries = new PushEntries(this, store, this.pushes, this.names);
     this.readBack = new ReadBack(this, store, this.pushes, this.trims);
     this.watchedKeys = new WatchedKeys(store);
     this.recent = new RecentEntries(limits);
@@ -481,6 +486,8 @@ export class LocalLog {
     this.pushes.restart(floor.index + 1, receipts?.first ?? floor.index + 1);
     const kept = this.keep(entries);
     this.store.beginAt(floor, kept, receipts);
+    this.names.trim();
+    this.names.load(floor.index);
     this.replacements++;
     this.savedIndex = this.writtenIndex;
     this.recent.shrink(this.writtenIndex);
@@ -525,6 +532,7 @@ export class LocalLog {
     this.store.trimTo(floor);
     this.counts.trims++;
     this.recent.trimTo(floor.index);
+    this.names.trim();
     // A push can be recognised only by its entry or its receipt.
     this.pushes.removeBelow(firstRemembered(this.store));
   }
@@ -581,7 +589,7 @@ export class LocalLog {
   }
 
   private addStaged(entry: Entry, id: PushId | null): void {
-    this.pushes.add(entry.index, id);
+    this.pushes.add(entry.index, this.names.add(entry) ? null : id);
     this.trims.add(entry);
     this.recent.add(entry);
     this.staged.push(entry);
@@ -594,7 +602,7 @@ export class LocalLog {
   private keep(entries: readonly Entry[]): readonly Entry[] {
     if (!entries.every(isPlainLog)) this.saveLevelOf(entries);
     for (const entry of entries) {
-      this.pushes.add(entry.index, entryPushId(entry));
+      this.pushes.add(entry.index, this.names.add(entry) ? null : entryPushId(entry));
       this.trims.add(entry);
     }
     return this.recent.addReceived(entries);

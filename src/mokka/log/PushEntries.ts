@@ -1,6 +1,6 @@
 import { invariant } from '../../shared/errors';
 import { entryHasPayload, type Entry } from '../../entry/Entry';
-import type { PushId } from '../../entry/payload';
+import { type PushId, isName } from '../../entry/payload';
 import type { LogPoint, PushedEntry } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import type { LogStore } from '../../storage/LogStore';
@@ -44,10 +44,16 @@ export class PushEntries {
     private readonly log: IndexedEntries,
     private readonly store: LogStore,
     private readonly pushes: RememberedPushes,
+    private readonly names: { find(session: string): number | undefined },
   ) {}
 
+  /** The index of the last entry or receipt with an id, if that is remembered. */
+  indexOf(id: PushId): number | undefined {
+    return isName(id) ? this.names.find(id.session) : this.pushes.find(id);
+  }
+
   /**
-   * Returns the entry that a push made, if {@link pushes} found the push's id at this index. Returns null if
+   * Returns the entry that a push made, if {@link indexOf} found the push's id at this index. Returns null if
    * another push had that id. If the entry is trimmed, returns its receipt. Of a transaction it compares all
    * logs, and returns the first.
    */
@@ -70,9 +76,9 @@ export class PushEntries {
     return receipts?.hasPayload(index, payload) === true ? receipts.at(index) : null;
   }
 
-  /** The committed entry or the receipt of a push, if {@link pushes} has it; else null. */
+  /** The committed entry or the receipt of a push, if {@link indexOf} finds it; else null. */
   rememberedEntry(push: StagedPush): PushedEntry | null {
-    const index = this.pushes.find(push.id);
+    const index = this.indexOf(push.id);
     return index === undefined || index > this.log.commitIndex ? null : this.answerTo(push, index);
   }
 

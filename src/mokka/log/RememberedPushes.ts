@@ -175,10 +175,7 @@ export class RememberedPushes {
    */
   wouldKnow(id: PushId, since: number | null): boolean {
     if (this.first === 1) return true;
-    // A push with an idempotency key has the nonce 0. The client chooses its `since`, and an earlier client
-    // process may have stored the push before that index. So the window must be complete to rule out a
-    // duplicate.
-    if (since !== null) return since + 1 >= this.first && (id.nonce !== 0 || this.isComplete);
+    if (since !== null) return since + 1 >= this.first;
     if (!this.isComplete) return false;
     const session = this.sessions.get(id.session);
     return session === undefined || this.remembersLower(session, id.nonce);

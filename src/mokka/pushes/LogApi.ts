@@ -49,7 +49,7 @@ import {
 import type { PushSource } from './PushIntake';
 import { logsOf } from './logsOf';
 import { NewPushes, type NewPushesParts } from './NewPushes';
-import { OldPushes } from './OldPushes';
+import { OldPushes, type SearchedLog } from './OldPushes';
 import { ReceivedAnswers } from './ReceivedAnswers';
 import { WaitingCallers } from './WaitingCallers';
 
@@ -73,9 +73,10 @@ export type PushLog = Pick<
   | 'prepareProposal'
   | 'prefetchKey'
 > & {
-  readonly localLog: Pick<ReadableLog, 'commitIndex' | 'entryAt' | 'floor' | 'identity' | 'lastOfKey'> & {
-    readonly pushEntries: Pick<PushEntries, 'answerTo' | 'rememberedEntry'>;
-  };
+  readonly localLog: SearchedLog &
+    Pick<ReadableLog, 'identity'> & {
+      readonly pushEntries: Pick<PushEntries, 'answerTo' | 'rememberedEntry'>;
+    };
 };
 
 /** The parts of a node that LogApi works with. */
@@ -360,7 +361,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.unsent.add(push);
     push.sequence?.add(push);
     const isIndexed =
-      push.since !== null && this.searches.covers(push.since) && this.parts.log.agreesWithLeader;
+      push.since !== null && this.searches.covers(push.id, push.since) && this.parts.log.agreesWithLeader;
     if (push.isForeign || isIndexed) this.beginSearch(push);
     else this.prefetchKey(push);
     this.parts.flushes.schedule();

@@ -1,4 +1,6 @@
 import { Deque } from '../../collections/Deque';
+import { type PushId, isName } from '../../entry/payload';
+import { KnownNames } from '../log/KnownNames';
 import type { ReadableLog } from '../log/LocalLog';
 import type { PendingPush } from './PendingPushes';
 import { PushIndex } from './PushIndex';
@@ -46,6 +48,11 @@ export const INDEX_PART_WINDOWS = 6;
  */
 const INDEX_TURN_STEPS = 128;
 
+/** The part of a node's log that {@link OldPushes} uses. */
+export type SearchedLog = Pick<ReadableLog, 'commitIndex' | 'floor' | 'lastOfKey' | 'entryAt'> & {
+  readonly names: Pick<KnownNames, 'isComplete' | 'hurry' | 'find'>;
+};
+
 /** A push that waits to be looked up in the {@link PushIndex}. */
 interface Lookup {
   readonly push: PendingPush;
@@ -75,6 +82,8 @@ interface Load {
  * would read the same logs again and again. So the log after that `since` is also read once into a PushIndex.
  * Both searches go on in each turn of the event loop, and the first result counts. Entries for which the
  * index has no memory are searched by key.
+ *
+ * A name needs no search, since the log knows all its names.
  */
 export class OldPushes {
   private readonly byKey: PushSearches;
@@ -83,11 +92,12 @@ export class OldPushes {
   private readonly loads = new Map<number, Load>();
   /** How many pushes with each `since` were searched for. */
   private readonly counts = new Map<number, number>();
+  private readonly named = new Deque<{ readonly push: PendingPush; readonly since: number }>();
   private dropAt = 0;
 
   /** @param window the number of entries whose pushes a leader remembers */
   constructor(
-    private readonly log: Pick<ReadableLog, 'commitIndex' | 'floor' | 'lastOfKey' | 'entryAt'>,
+    private readonly log: SearchedLog,
     private readonly window: number,
     seed: number,
     private readonly results: SearchResults,
@@ -98,33 +108,39 @@ export class OldPushes {
 
   /** Whether {@link step} has something to do. */
   get hasWork(): boolean {
-    return this.loads.size > 0 || this.byKey.hasWork;
+    return this.loads.size > 0 || this.byKey.hasWork || (this.named.length > 0 && this.log.names.isComplete);
   }
 
   /**
-   * Whether a `since` is too old for every leader, and the PushIndex has the entries that a leader no longer
+   * Whether a `since` is too old for every leader, and an index has the entries that a leader no longer
    * remembers.
    */
-  covers(since: number): boolean {
+  covers(id: PushId, since: number): boolean {
     const oldest = this.log.commitIndex - this.window;
     if (since >= oldest || since < this.log.floor.index) return false;
-    return this.isShared(since) && this.index.reach(since) >= oldest;
+    return isName(id) || (this.isShared(since) && this.index.reach(since) >= oldest);
   }
 
   /** Begins to search for a push among the entries after `since`. */
   add(push: PendingPush, since: number): void {
+    if (isName(push.id)) {
+      this.log.names.hurry();
+      this.named.push({ push, since });
+      return;
+    }
     const { counts, loads } = this;
     if (counts.size >= OLD_SINCES_MAX) counts.clear();
     counts.set(since, (counts.get(since) ?? 0) + 1);
     let load = loads.get(since);
     if (load === undefined) loads.set(since, (load = { lookups: new Deque(), isShared: false, buildTo: 0 }));
     load.isShared ||= this.isShared(since);
-    const wanted = this.covers(since) ? null : this.byKey.add(push, since);
+    const wanted = this.covers(push.id, since) ? null : this.byKey.add(push, since);
     load.lookups.push({ push, until: this.log.commitIndex, wanted });
   }
 
   /** Does the work of one turn of the event loop. `steps` limits the steps of the searches by key. */
   step(steps: number): void {
+    this.lookUpNames();
     for (const [since, load] of this.loads) {
       this.loads.delete(since);
       if (!load.isShared) continue;
@@ -143,6 +159,20 @@ export class OldPushes {
     if (now < this.dropAt) return;
     this.dropAt = now + INDEX_IDLE_MS;
     this.index.dropUnused();
+  }
+
+  private lookUpNames(): void {
+    const { log, results } = this;
+    for (let count = 0; count < INDEX_TURN_STEPS && log.names.isComplete; count++) {
+      const next = this.named.shift();
+      if (next === undefined) return;
+      const { push, since } = next;
+      if (push.ended) continue;
+      const index = log.names.find(push.id.session) ?? Infinity;
+      const entry = index <= log.commitIndex ? log.entryAt(index) : null;
+      if (entry !== null) results.found(push, entry);
+      else results.missing(push, log.floor.index > since ? null : log.commitIndex);
+    }
   }
 
   private isShared(since: number): boolean {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { RecentMap } from '../../collections/RecentMap';
 import type { LogEntry } from '../../entry/Entry';
-import { encodePayload, type PairWrite, type PushId } from '../../entry/payload';
+import { encodePayload, type PairWrite, type PushId, isName } from '../../entry/payload';
 import { SortedList } from '../../collections/SortedList';
 import { PUSH_CHECK_MS, PUSH_DEADLINE_MS, UNANSWERED_PUSHES_MAX } from '../../limits/pushes';
 import type { StoredFeature } from '../members/ClusterLevel';
@@ -181,7 +181,9 @@ export class PendingPushes {
    * a push.
    */
   private readonly sessions: Map<string, SortedList<PendingPush>>;
-  /** The number of pushes in all sessions. */
+  /** The pushes with a name, by session. A list for each of them would be slow. */
+  private readonly named = new Map<string, PendingPush>();
+  /** The number of all pushes. */
   count = 0;
   /** The features that pending pushes use, each with the number of its pushes. */
   readonly features = new Map<StoredFeature, number>();
@@ -190,16 +192,15 @@ export class PendingPushes {
     this.sessions = new Map([[ownSession, byNonce()]]);
   }
 
-  find({ session, nonce }: PushId): PendingPush | undefined {
-    return this.sessions.get(session)?.find(nonce);
+  find(id: PushId): PendingPush | undefined {
+    return isName(id) ? this.named.get(id.session) : this.sessions.get(id.session)?.find(id.nonce);
   }
 
   /** Adds a push. No other push here may have its id. */
   add(push: PendingPush): void {
     const { session } = push.id;
-    let pushes = this.sessions.get(session);
-    if (pushes === undefined) this.sessions.set(session, (pushes = byNonce()));
-    pushes.add(push);
+    if (isName(push.id)) this.named.set(session, push);
+    else this.sessions.getOrInsertComputed(session, byNonce).add(push);
     this.count++;
     this.countFeature(push, 1);
   }
@@ -207,16 +208,16 @@ export class PendingPushes {
   /** Removes a push. */
   delete(push: PendingPush): void {
     const { session } = push.id;
-    const pushes = this.sessions.get(session);
-    if (pushes?.delete(push) !== true) return;
+    const pushes = isName(push.id) ? undefined : this.sessions.get(session);
+    if (!(pushes?.delete(push) ?? (this.named.get(session) === push && this.named.delete(session)))) return;
     this.count--;
     this.countFeature(push, -1);
-    if (session !== this.ownSession && pushes.length === 0) this.sessions.delete(session);
+    if (session !== this.ownSession && pushes?.length === 0) this.sessions.delete(session);
   }
 
   /** Returns all pushes. Those of one session are in the order of their nonces. */
   list(): PendingPush[] {
-    return [...this.sessions.values()].flatMap((pushes) => pushes.list());
+    return [...this.named.values(), ...this.sessions.values().flatMap((pushes) => pushes.list())];
   }
 
   private countFeature({ feature }: PendingPush, change: 1 | -1): void {

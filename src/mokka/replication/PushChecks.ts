@@ -1,5 +1,5 @@
 import { ENTRY_BYTES_MIN } from '../../entry/Entry';
-import { payloadKey, payloadPairWrite } from '../../entry/payload';
+import { payloadKey, payloadPairWrite, isName } from '../../entry/payload';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { invariant } from '../../shared/errors';
@@ -45,7 +45,8 @@ export class PushChecks {
     if (level.allows(feature)) return true;
     // The level rises for good, so it is not raised for a push that will store nothing.
     const isFirst = this.pairs.isKnown && log.level < feature.level;
-    if (isFirst && (log.pushes.find(push.id) !== undefined || this.refusalOf(push) !== null)) return true;
+    if (isFirst && (log.pushEntries.indexOf(push.id) !== undefined || this.refusalOf(push) !== null))
+      return true;
     level.prepare(feature);
     return !level.isPreparing;
   }
@@ -54,7 +55,11 @@ export class PushChecks {
   refusalOf(push: Proposal): Exclude<ProposalResult, PushedEntry> | null {
     const { log, pairs } = this;
     const { id, since, payload, transaction } = push;
-    if (!log.pushes.wouldKnow(id, since)) {
+    if (isName(id) && !log.names.isComplete) {
+      log.names.hurry();
+      return 'NO_LEADER';
+    }
+    if (!log.pushes.wouldKnow(id, since) && !this.followsItsName(push)) {
       if (log.readBack.remembersAll) return 'STALE_NONCE';
       // Older pushes are still read back from the store. The pusher tries again, until they are known.
       log.readBack.hurry();
@@ -80,6 +85,12 @@ export class PushChecks {
     if (fullness === null) return null;
     if (fullness === 'leader') return 'NO_LEADER';
     return loneDelete !== null && this.takesDelete(loneDelete) ? null : 'STORE_FULL';
+  }
+
+  /** Whether a push without `since` is of a session whose nonce 0 is in the window, and so all later ones. */
+  private followsItsName({ id, since }: Proposal): boolean {
+    const { names, pushes } = this.log;
+    return since === null && (names.find(id.session) ?? 0) >= pushes.firstIndex;
   }
 
   private checkConditions({ condition, payload, transaction }: Proposal): FailedCondition | null {

@@ -311,23 +311,28 @@ export class ReplicatedLog {
 
   /** Whether {@link rebuild} has something to do. */
   get isRebuilding(): boolean {
-    return this.pairs.isBehind || this.localLog.readBack.isUrgent || this.leading?.expiry.isStarting === true;
+    const { readBack, names } = this.localLog;
+    return (
+      this.pairs.isBehind || readBack.isUrgent || names.isUrgent || this.leading?.expiry.isStarting === true
+    );
   }
 
   /**
    * One step of building the state in memory that callers wait for after a start or an election: the index
-   * of pairs, the remembered pushes, and a leader's timers. Call it in each turn of the event loop.
+   * of pairs, the remembered pushes and names, and a leader's timers. Call it in each turn of the event loop.
    */
   rebuild(): void {
     const { pairs, localLog, leading } = this;
     if (pairs.isBehind) pairs.step();
     if (localLog.readBack.isUrgent) localLog.readBack.rememberOlder();
+    if (localLog.names.isUrgent) localLog.names.step();
     if (leading?.expiry.isStarting === true) leading.expiry.startEarlierPairs();
   }
 
   /** Whether the next {@link tick} is needed within a few ms. */
   get needsTicks(): boolean {
-    return !this.localLog.readBack.remembersAll || this.leading?.needsTicks === true;
+    const { readBack, names } = this.localLog;
+    return !readBack.remembersAll || names.isLoading || this.leading?.needsTicks === true;
   }
 
   /** Called every few ms. */
@@ -340,6 +345,8 @@ export class ReplicatedLog {
     this.copyPairs(now);
     this.following.reportRoom(now);
     this.localLog.readBack.rememberOlder();
+    this.localLog.names.step();
+    this.options.store.names?.save();
   }
 
   /** Called every few ms while readers follow the log of this node. */

@@ -31,10 +31,11 @@ import type {
 import type { MemberRegister } from '../MemberRegister';
 import { KeptReceipts } from '../receipts/KeptReceipts';
 import { ReceiptFiles } from '../receipts/ReceiptFiles';
+import { NameFiles } from '../search/NameFiles';
 import type { SegmentArchive } from '../segments/TrimmedSegments';
 import { freeBytes, releaseReserveIfFull, DiskSpaceMonitor } from '../room/DiskSpaceMonitor';
 import { StoreRoom, type DiskLook } from '../room/StoreRoom';
-import { SearchFolder } from '../search/SearchFolder';
+import { NAMES_FOLDER, SEARCH_FOLDER, SearchFolder } from '../search/SearchFolder';
 import { SearchIndexes } from '../search/SearchIndexes';
 import { SEGMENTS_FOLDER } from '../segments/Segments';
 import type { StoreDisk } from '../StoreDisk';
@@ -97,6 +98,8 @@ export class DurableLogStore implements LogStore {
   private readonly searchIndexes: SearchIndexes;
   /** @internal */
   readonly prefixSearch: StoreSearch;
+  /** @internal */
+  readonly names: NameFiles;
   private readonly checkpoint: CheckpointFile;
   readonly receipts: KeptReceipts;
   readonly pairs: PairSupport;
@@ -129,15 +132,17 @@ export class DurableLogStore implements LogStore {
     };
     this.unsynced = new UnsyncedAppends(parts.journal, appending, limits);
     this.entries = new CheckedEntries(parts.segments, loaded.tail, loaded);
-    const indexing = (this.searchIndexes = new SearchIndexes(
-      new SearchFolder(disk, (bytes) => storeRoom.freed(bytes)),
-      {
-        segments: parts.segments,
-        entries: this.entries,
-        floorIndex: () => loaded.floor.index,
-        spareSegments: () => storeRoom.spareOf(this.takenBytes) / limits.SEGMENT_BYTES,
-      },
-    ));
+    const { segments } = parts;
+    const indexed = {
+      segments,
+      entries: this.entries,
+      floorIndex: () => loaded.floor.index,
+      spareSegments: () => storeRoom.spareOf(this.takenBytes) / limits.SEGMENT_BYTES,
+    };
+    const folder = (name: string): SearchFolder =>
+      new SearchFolder(disk, name, (bytes) => storeRoom.freed(bytes));
+    const indexing = (this.searchIndexes = new SearchIndexes(folder(SEARCH_FOLDER), indexed));
+    this.names = new NameFiles(folder(NAMES_FOLDER), segments, indexed);
     this.keys = new KeySearch(parts.segments, this.entries, indexing, loaded);
     this.prefixSearch = {
       indexing,
@@ -382,6 +387,7 @@ export class DurableLogStore implements LogStore {
     this.loaded.floor = floor;
     this.loaded.empties.trimTo(floor);
     this.searchIndexes.trim();
+    this.names.trim();
     this.trimSegments(floor);
     if (this.room !== 'some') this.freeSpace();
   }
@@ -409,6 +415,7 @@ export class DurableLogStore implements LogStore {
     empties.trimTo(floor);
     tail.beginAt(floor.index);
     this.searchIndexes.trim();
+    this.names.trim();
     this.remember(first, commitIndex);
     this.synced(commitIndex);
     for (const piece of rest) this.append(piece, commitIndex);

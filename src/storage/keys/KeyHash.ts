@@ -44,3 +44,11 @@ export class KeyHash {
     return sum;
   }
 }
+
+/** An odd number near 2 ** 32 divided by the golden ratio. A product with it has well mixed upper bits. */
+const MIXER = 0x9e3779b1;
+
+/** Spreads the bits of a hash, above all into its upper ones. */
+export function mix(state: number): number {
+  return Math.imul(state ^ (state >>> 15), MIXER);
+}

@@ -4,7 +4,7 @@ import { open, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorOf } from '../../system/systemErrors';
 import type { Room } from '../LogStore';
-import { SEARCH_FOLDER } from '../search/SearchFolder';
+import { NAMES_FOLDER, SEARCH_FOLDER } from '../search/SearchFolder';
 import { RESERVE_AFTER_MS, RESERVE_STEP_MS, DISK_POLL_MS } from '../StoreLimits';
 import { FILE_MODE, sizeOf } from '../directory/durableFile';
 import { diskSpace, diskSpaceNow } from './diskSpace';
@@ -88,7 +88,8 @@ export function releaseReserveIfFull(directory: string): void {
   const disk = diskSpaceNow(directory);
   if (disk.freeBytes >= reserveOf(disk.sizeBytes)) return;
   new ReserveFile(directory).removeNow();
-  errorOf(() => rmSync(join(directory, SEARCH_FOLDER), { recursive: true, force: true }));
+  for (const folder of [SEARCH_FOLDER, NAMES_FOLDER])
+    errorOf(() => rmSync(join(directory, folder), { recursive: true, force: true }));
 }
 
 /** The name of the file that reserves disk space, in a data directory. */

@@ -1,4 +1,4 @@
-import { KeyHash } from '../keys/KeyHash';
+import { KeyHash, mix } from '../keys/KeyHash';
 
 /** A filter then accepts about one in 3,000 other keys. Each costs a read, and 10 GB have 600 filters. */
 const BITS_A_KEY = 21;
@@ -9,9 +9,6 @@ const BLOCK_BYTES = 32;
 /** A key sets one bit in each part of its block. */
 const PARTS = 8;
 const PART_BYTES = BLOCK_BYTES / PARTS;
-
-/** An odd number near 2 ** 32 divided by the golden ratio. A product with it has well mixed upper bits. */
-const MIXER = 0x9e3779b1;
 
 /** The 64 bits of a key's hash: one half chooses a block, and the other its bits. */
 export interface Fingerprint {
@@ -70,10 +67,6 @@ export class BloomFilter {
   private startOf(block: number): number {
     return BLOCK_BYTES * Math.floor((block >>> 1) * this.scale);
   }
-}
-
-function mix(state: number): number {
-  return Math.imul(state ^ (state >>> 15), MIXER);
 }
 
 /** The upper two bits of a state choose a byte of a part, and the next three a bit of that byte. */

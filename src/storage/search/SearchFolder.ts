@@ -6,21 +6,25 @@ import { inSteps, type Steps } from './steps';
 /** The folder of the search indexes in a data directory. */
 export const SEARCH_FOLDER = 'search';
 
+/** The folder of the tables of names. */
+export const NAMES_FOLDER = 'names';
+
 /** The bytes that one step writes. */
 const STEP_BYTES = 256 * 1024;
 
-/** The files of the search indexes. Each is named by the first index of its segment. */
+/** A folder of files that are derived from segments. Each is named by the first index of its segment. */
 export class SearchFolder {
   /** @param onSpace gets the bytes that a write has taken (negative), or a removal has freed */
   constructor(
     private readonly disk: StoreDisk,
+    private readonly folder: string,
     private readonly onSpace: (bytes: number) => void,
   ) {}
 
   /** The segments that have a file. A folder that cannot be read counts as empty. */
   list(): number[] {
     try {
-      const names = this.disk.names(SEARCH_FOLDER);
+      const names = this.disk.names(this.folder);
       return names.filter((name) => INDEX_NAME.test(name)).map(Number);
     } catch {
       return [];
@@ -29,7 +33,7 @@ export class SearchFolder {
 
   /** Opens a file for one call of `read`. Returns null if it is missing. @throws the system's errors */
   reading<Result>(first: number, read: (file: ReadableFile) => Result): Result | null {
-    const file = this.disk.open(pathOf(first));
+    const file = this.disk.open(this.pathOf(first));
     if (file === null) return null;
     try {
       return read(file);
@@ -59,20 +63,25 @@ export class SearchFolder {
   remove(first: number): void {
     let bytes = 0;
     errorOf(() => (bytes = this.reading(first, ({ size }) => size) ?? 0));
-    if (errorOf(() => this.disk.remove(pathOf(first))) === null) this.onSpace(bytes);
+    if (errorOf(() => this.disk.remove(this.pathOf(first))) === null) this.onSpace(bytes);
+  }
+
+  /** Like {@link remove}, on another thread. The next measurement of the disk finds the space. */
+  removeLater(first: number): void {
+    this.disk.removeLater(this.pathOf(first), () => undefined);
   }
 
   private create(first: number): StoreFile {
     try {
-      return this.disk.create(pathOf(first));
+      return this.disk.create(this.pathOf(first));
     } catch {
       // The folder is made only now, because that takes a sync. A person may have removed it at any time.
-      this.disk.makeFolder(SEARCH_FOLDER);
-      return this.disk.create(pathOf(first));
+      this.disk.makeFolder(this.folder);
+      return this.disk.create(this.pathOf(first));
     }
   }
-}
 
-function pathOf(first: number): string {
-  return `${SEARCH_FOLDER}/${indexName(first)}`;
+  private pathOf(first: number): string {
+    return `${this.folder}/${indexName(first)}`;
+  }
 }

@@ -187,7 +187,7 @@ function* encodeKeys(
 }
 
 /** Reads a part of a file, and returns it without its hash. */
-function readChecked(
+export function readChecked(
   segment: IndexedSegment,
   part: string,
   file: ReadableFile,
@@ -201,7 +201,7 @@ function readChecked(
   return content;
 }
 
-function hashOf({ first, last, hash }: IndexedSegment, part: string, content: Buffer): Buffer {
+export function hashOf({ first, last, hash }: IndexedSegment, part: string, content: Buffer): Buffer {
   return createHash('sha256').update(`${LAYOUT} ${first} ${last} ${hash} ${part}\n`).update(content).digest();
 }
 

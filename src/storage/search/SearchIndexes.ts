@@ -28,7 +28,7 @@ const KEPT_KEY_LISTS = 4;
 const SPARE_SEGMENTS_MIN = 2;
 
 /** A build needs this much spare disk space, in segments. So its own file never causes a removal. */
-const SPARE_SEGMENTS_TO_BUILD = 2 * SPARE_SEGMENTS_MIN;
+export const SPARE_SEGMENTS_TO_BUILD = 2 * SPARE_SEGMENTS_MIN;
 
 /** The store whose segments get the indexes. */
 export interface IndexedStore {

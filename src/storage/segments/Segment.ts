@@ -1,6 +1,5 @@
 import { invariant, MalformedEntryError } from '../../shared/errors';
 import { EntryKind, entryHashHex, isPairEntry, parseEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
-import type { EntryExtent } from '../../entry/EntryExtent';
 import type { LogPoint } from '../../entry/LogPoint';
 import { encodeEntries, LENGTH_BYTES, readEntryLength, entryBounds } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
@@ -14,10 +13,13 @@ import { damagedSegment } from '../storeErrors';
 import type { ReadableFile, StoreFile } from '../StoreDisk';
 import { KeyPagesWriter } from '../keys/KeyPagesWriter';
 import { decodeFooter, encodeFooter, footerBytes, TRAILER_BYTES, type SegmentFooter } from './SegmentFooter';
+import { NameList } from '../keys/NameList';
 
-/** The location of a block of entries in a segment. A whole block is read for one entry. */
-interface BlockLocation {
+/** The location of one or more blocks of entries in a segment. A whole block is read for one entry. */
+export interface BlockLocation {
   readonly first: number;
+  /** The index after the last entry. */
+  readonly next: number;
   readonly start: number;
   readonly end: number;
 }
@@ -33,6 +35,8 @@ type Content = { -readonly [Field in keyof SegmentFooter]: SegmentFooter[Field] 
 export class Segment {
   /** The offset of the last block. The initial value makes the first entry begin a block. */
   private blockStart = -Infinity;
+  /** The names of all entries, if this process has written or read them, until they have a file. */
+  names: NameList | null = null;
 
   private constructor(
     readonly name: string,
@@ -44,7 +48,9 @@ export class Segment {
   static begin(first: number, blockBytes: number): Segment {
     const nothing = { logNumber: 0, hash: '', bytes: 0, blockFirsts: [], blockStarts: [], empties: [] };
     const content = { first, last: first - 1, ...nothing, keySeed: '', keyCount: 0, keyFirsts: [] };
-    return new Segment(segmentName(first), content, blockBytes);
+    const segment = new Segment(segmentName(first), content, blockBytes);
+    segment.names = new NameList(first);
+    return segment;
   }
 
   /**
@@ -174,22 +180,15 @@ export class Segment {
     file.write(bytes, this.bytes, bytes.length);
   }
 
-  /** The block with the entry at an index, which the segment must contain. */
-  blockOf(index: number): BlockLocation {
-    const { blockFirsts, blockStarts, bytes } = this.content;
+  /** The block with an entry of this segment, and the further blocks that begin within `maxBytes`. */
+  blocksFrom(index: number, maxBytes: number): BlockLocation {
+    const { blockFirsts, blockStarts, bytes, last } = this.content;
     const at = countLeading(blockFirsts, (first) => first <= index) - 1;
     const first = blockFirsts[at];
     const start = blockStarts[at];
     invariant(first !== undefined && start !== undefined, () => `${this.name} has no block for ${index}`);
-    return { first, start, end: blockStarts[at + 1] ?? bytes };
-  }
-
-  /** The blocks from the one with an index on, as far as they begin within `maxBytes`. */
-  locate(from: number, maxBytes: number): Omit<EntryExtent, 'directory' | 'name'> {
-    const { blockStarts, bytes } = this.content;
-    const { first, start } = this.blockOf(from);
-    const end = blockStarts[countLeading(blockStarts, (each) => each <= start + maxBytes)] ?? bytes;
-    return { start, end, skipped: from - first };
+    const after = countLeading(blockStarts, (each) => each <= start + maxBytes);
+    return { first, next: blockFirsts[after] ?? last + 1, start, end: blockStarts[after] ?? bytes };
   }
 
   /** Counts a new entry after the last one. */
@@ -197,6 +196,7 @@ export class Segment {
     const { content } = this;
     const end = content.bytes + LENGTH_BYTES + entry.bytes.length;
     content.last++;
+    this.names?.add(content.last, entry.bytes);
     if (end - this.blockStart > this.blockBytes) {
       this.blockStart = content.bytes;
       content.blockFirsts.push(content.last);
@@ -285,6 +285,12 @@ export class EntryBlock {
     if (read(this.bytes) < length) throw new MalformedEntryError('the file ends too early');
     this.bounds = entryBounds(this.bytes);
     this.first = first;
+  }
+
+  addNamesTo(names: NameList): void {
+    const { first, bytes, bounds } = this;
+    for (let at = 1; at < bounds.length; at++)
+      names.add(first + at - 1, bytes, (bounds[at - 1] ?? 0) + LENGTH_BYTES, bounds[at]);
   }
 
   /** A copy of an entry's bytes; undefined when the entry is after the block. */

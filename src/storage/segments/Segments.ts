@@ -8,12 +8,20 @@ import { KeyHash } from '../keys/KeyHash';
 import type { KeyList } from '../keys/KeyList';
 import { RecentKeys } from '../keys/RecentKeys';
 import { damagedSegment } from '../storeErrors';
-import { EntryBlock, Segment, segmentName, SegmentClosing, type StoredExtent } from './Segment';
+import {
+  EntryBlock,
+  Segment,
+  segmentName,
+  SegmentClosing,
+  type BlockLocation,
+  type StoredExtent,
+} from './Segment';
 import { TrimmedSegments, type SegmentArchive } from './TrimmedSegments';
 import type { LogPart } from '../LogStore';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { RECEIPTS_MAX, SEGMENT_FILES_OPEN_MAX, type StoreLimits } from '../StoreLimits';
 import { SegmentKeys } from './SegmentKeys';
+import { type NameList } from '../keys/NameList';
 
 /** The folder of the segments in a data directory. */
 export const SEGMENTS_FOLDER = 'log';
@@ -286,16 +294,32 @@ export class Segments {
     if (index < block.firstIndex || index > block.lastIndex) {
       const segment = this.segmentOf(index);
       if (segment === undefined || index > segment.last) return undefined;
-      this.load(segment, index);
+      this.load(segment, segment.blocksFrom(index, 0));
     }
     return block.bytesAt(index);
   }
 
-  /** See {@link Segment.locate}. Returns null if no segment has the entry. */
+  /**
+   * Reads the names of about `maxBytes` of entries, from the first one of a block on. No hash is checked,
+   * which would take ten times as long. Returns the index after those entries.
+   *
+   * @throws StartError DATA_DAMAGED
+   */
+  readNames(segment: Segment, from: number, maxBytes: number, names: NameList): number {
+    const blocks = segment.blocksFrom(from, maxBytes);
+    this.load(segment, blocks);
+    if (this.block.lastIndex !== blocks.next - 1)
+      throw damagedSegment(this.pathOf(from), `is damaged between bytes ${blocks.start} and ${blocks.end}`);
+    this.block.addNamesTo(names);
+    return blocks.next;
+  }
+
+  /** See {@link Segment.blocksFrom}. Returns null if no segment has the entry. */
   locate(from: number, maxBytes: number): EntryExtent | null {
     const segment = this.segmentOf(from);
     if (segment === undefined || from > segment.last) return null;
-    return { directory: this.disk.place, name: pathOf(segment.name), ...segment.locate(from, maxBytes) };
+    const { first, start, end } = segment.blocksFrom(from, maxBytes);
+    return { directory: this.disk.place, name: pathOf(segment.name), start, end, skipped: from - first };
   }
 
   /**
@@ -418,12 +442,11 @@ export class Segments {
   }
 
   /** The segment with this index, or the last one before it. */
-  private segmentOf(index: number): Segment | undefined {
+  segmentOf(index: number): Segment | undefined {
     return this.list[countLeading(this.list, ({ first }) => first <= index) - 1];
   }
 
-  private load(segment: Segment, index: number): void {
-    const { first, start, end } = segment.blockOf(index);
+  private load(segment: Segment, { first, start, end }: BlockLocation): void {
     const file = this.fileOf(segment.name);
     try {
       this.block.load(first, end - start, (into) => file.read(into, start));

@@ -36,6 +36,18 @@ describe('npm run bench', () => {
     ]);
   });
 
+  test('measures appends with an idempotency key beside plain ones, and after restarts, with --names 1000', async () => {
+    const { status, stdout } = await bench(...TINY, ...ONE_NODE_ONCE, '--seconds', '0.1', '--names', '1000');
+    expect(status).toBe(0);
+    const number = expect.any(Number) as number;
+    expect(rowsOf(stdout)).toMatchObject([
+      { call: 'appends to one key', rate_ratio: number },
+      { call: 'appends to new keys', rate_ratio: number },
+      { call: 'first append after a restart', ms: number },
+      { call: 'first append after a restart without files', ms: number },
+    ]);
+  });
+
   test('measures gets inside a follower that is used as a library', async () => {
     const { status, stdout } = await bench(
       ...TINY,

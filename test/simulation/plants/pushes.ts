@@ -34,6 +34,26 @@ export const indexReachesTooFar: Plant = {
   },
 };
 
+export const nameLeavesWindow: Plant = {
+  name: 'name-leaves-window',
+  story: 'A leader finds a name only among the entries whose pushes it remembers.',
+  scenario: 'late-name',
+  onStart(mokka) {
+    const { names, pushes } = mokka['replicatedLog'].localLog;
+    const find = names.find.bind(names);
+    names.find = (session) => [find(session)].find((index = 0) => index >= pushes.firstIndex);
+  },
+};
+
+export const namesNotLoaded: Plant = {
+  name: 'names-not-loaded',
+  story: 'After a start, a leader takes a name before it has loaded the names of its log.',
+  scenario: 'name-after-start',
+  onStart(mokka) {
+    Object.defineProperty(mokka['replicatedLog'].localLog.names, 'isComplete', { value: true });
+  },
+};
+
 export const storedPushIsStale: Plant = {
   name: 'stored-push-is-stale',
   story: 'A push gets STALE_NONCE when its last try is too old, although its first try was stored.',

@@ -13,6 +13,7 @@ import type {
   OnDurable,
   Room,
   Space,
+  StoredNames,
   StoredReceipts,
   StoreSearch,
 } from '../../../src/storage/LogStore';
@@ -281,6 +282,10 @@ export class SimulatedDisk implements LogStore {
 
   get prefixSearch(): StoreSearch | undefined {
     return this.visible.prefixSearch;
+  }
+
+  get names(): StoredNames | undefined {
+    return this.visible.names;
   }
 
   /** µs that the next sync beside the thread takes. */

@@ -290,7 +290,7 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
       ...(wrongClock === null ? [] : faults('clock faults', { clockJump: 1 })),
     ],
     clientSteps: [
-      ...clientStepsOf(new Random(seed, 'clients'), machines, faultsEndAt, forgets),
+      ...clientStepsOf(new Random(seed, 'clients'), machines, faultsEndAt, { forgets, isTrimmed }),
       ...(lists ? listStepsOf(new Random(seed, 'list steps'), machines, faultsEndAt) : []),
       ...repeatStepsOf(new Random(seed, 'repeat steps'), machines, faultsEndAt),
       ...sequences,

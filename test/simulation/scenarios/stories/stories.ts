@@ -47,6 +47,7 @@ import {
   renewalAfterExpiry,
   stoppedWhileHeld,
 } from './expiry';
+import { lateName, nameAfterStart, nameAtWipedLeader } from './names';
 import { lockBehindManyTimers, namedPushAfterStart, SMALL_STEPS, trimAtLongHeartbeat } from './restarts';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { userDoesNotComeBack } from './groups';
@@ -122,6 +123,13 @@ const stories = {
   'retry-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: retryAfterTrim },
   'resent-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: resentAfterTrim },
   'retry-at-wiped-leader': { size: 3, play: retryAtWipedLeader },
+  'late-name': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: lateName },
+  'name-after-start': {
+    size: 3,
+    limits: { REMEMBERED_PUSHES_MAX: 300, REMEMBER_STEP_ENTRIES: 1 },
+    play: nameAfterStart,
+  },
+  'name-at-wiped-leader': { size: 3, play: nameAtWipedLeader },
   'lost-forward': { size: 3, limits: { FORWARD_PUSHES_MAX: 2 }, play: lostForward },
   'refused-in-sequence': { size: 3, play: refusedInSequence },
   'conflicts-in-sequence': { size: 3, play: conflictsInSequence },

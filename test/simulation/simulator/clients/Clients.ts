@@ -41,6 +41,8 @@ export interface SequencePlan extends Pick<PushPlan, 'nodes' | 'deadline' | 'pat
   readonly session: string;
   readonly pushes: readonly Pick<PushPlan, 'key' | 'value' | 'behind' | 'behindKey' | 'kv' | 'ifIndex'>[];
   readonly skipsConflicts?: boolean;
+  /** Whether each push has a session of its own and the nonce 0, as with an idempotency key. */
+  readonly hasNames?: boolean;
 }
 
 /**
@@ -76,10 +78,11 @@ export class Clients {
     return record;
   }
 
-  pushInOrder({ session, pushes, skipsConflicts = false, ...tries }: SequencePlan): PushRecord[] {
+  pushInOrder({ session, pushes, skipsConflicts = false, hasNames, ...tries }: SequencePlan): PushRecord[] {
     const { cluster } = this;
     const all = pushes.map((push, at) => {
-      const named = { session, nonce: at + 1 };
+      const named =
+        hasNames === true ? { session: `a${at}${session.slice(2)}`, nonce: 0 } : { session, nonce: at + 1 };
       const plan: BegunPush = {
         ...push,
         ...tries,

@@ -41,7 +41,12 @@ export type ClientStep = { readonly at: number } & (
 );
 
 /** Pushes and gets. `forgets`: whether pushes fall out of what is remembered. */
-export function clientStepsOf(random: Random, size: number, endAt: number, forgets: boolean): ClientStep[] {
+export function clientStepsOf(
+  random: Random,
+  size: number,
+  endAt: number,
+  { forgets, isTrimmed }: { forgets: boolean; isTrimmed: boolean },
+): ClientStep[] {
   const steps: ClientStep[] = [];
   const pause = random.pick([20, 60, 150, 300]);
   const lastNonces = [0, 0, 0];
@@ -58,6 +63,8 @@ export function clientStepsOf(random: Random, size: number, endAt: number, forge
       const nonce = (lastNonces[caller] ?? 0) + random.between(1, 3);
       const isNamed = random.perMille(500);
       if (isNamed) lastNonces[caller] = nonce;
+      const isName = nonce % 3 === 0;
+      const session = `${isName ? nonce : ''}${caller}${isName ? 'a' : 0}`.padStart(16, '0');
       steps.push({
         at,
         kind: 'push',
@@ -65,9 +72,10 @@ export function clientStepsOf(random: Random, size: number, endAt: number, forge
           key: KEYS[count % KEYS.length] ?? 'key',
           behindKey: count % 2 === 0,
           value: `v${++count}`,
-          named: isNamed ? { session: `00000000000000${caller}0`.slice(-16), nonce } : null,
-          // A named session that is forgotten, see RememberedPushes, needs its `since`.
-          bringsSince: forgets || random.perMille(500),
+          named: isNamed ? { session, nonce: isName ? 0 : nonce } : null,
+          // A session that is forgotten, see RememberedPushes, needs its `since`. A name needs it after a
+          // trim.
+          bringsSince: forgets ? !isName || isTrimmed || count % 4 === 0 : random.perMille(500),
           behind: random.perMille(200) ? random.pick([0, 0, 0, -1, 1]) : null,
           nodes: Array.from({ length: isNamed ? random.between(1, 5) : 1 }, () => random.below(size)),
           deadline: random.pick([100, 500, 1500, 3000, 6000]),
@@ -118,6 +126,7 @@ export function sequenceStepsOf(random: Random, size: number, endAt: number): Cl
     const skipsConflicts = random.perMille(400);
     const plan = {
       skipsConflicts,
+      hasNames: number % 3 === 2,
       session: String(number).padStart(16, 'c'),
       pushes: Array.from({ length: random.between(2, 9) }, (_, position) => ({
         key: random.pick(KEYS),

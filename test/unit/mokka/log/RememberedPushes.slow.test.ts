@@ -231,14 +231,6 @@ describe('searches between changes', () => {
   );
 });
 
-test('an idempotency key with a fresh since counts as new only once the whole window is read back', () => {
-  const pushes = new RememberedPushes(4);
-  const knows = (nonce: number) => pushes.wouldKnow({ session: '00000000000000aa', nonce }, 9);
-  pushes.restart(10, 1);
-  expect([knows(0), knows(1)]).toEqual([false, true]);
-  for (const index of [9, 8, 7, 6]) pushes.addOlder(index, null);
-  expect(knows(0)).toBe(true);
-});
 
 test('a removed push is not found, even if an earlier search has found it', () => {
   const pushes = new RememberedPushes(80);

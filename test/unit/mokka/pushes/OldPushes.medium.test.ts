@@ -5,7 +5,7 @@ import { INDEX_PART_WINDOWS, INDEX_IDLE_MS, OldPushes } from '../../../../src/mo
 import { INDEX_PARTS_MAX } from '../../../../src/mokka/pushes/PushIndex';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { PendingPush } from '../../../../src/mokka/pushes/PendingPushes';
-import { COMMITTED, follower, IDENTITY, refuseCall } from './follower';
+import { COMMITTED, follower, IDENTITY, NO_NAMES, refuseCall } from './follower';
 import { makePush } from './makePush';
 
 const WINDOW = 128;
@@ -14,7 +14,7 @@ const BATCH = 100;
 /** A row that no log has. */
 const NEW = 1_000_000;
 
-const idOf = (row: number) => ({ session: row.toString(16).padStart(16, '0'), nonce: 0 });
+const idOf = (row: number) => ({ session: row.toString(16).padStart(16, '0'), nonce: 1 });
 const rows = (first: number, count: number) => Array.from({ length: count }, (_, at) => first + at);
 const entryOf = (index: number) =>
   buildEntry(
@@ -29,6 +29,7 @@ function searched(length: number) {
     commitIndex: length,
     floor: GENESIS,
     reads: 0,
+    names: NO_NAMES,
     entryAt(index: number): Entry | null {
       log.reads++;
       return index > log.floor.index ? entryOf(index) : null;
@@ -133,13 +134,13 @@ test('the index is completed for pushes that ended without a result, so their re
 test('a single push builds no index, and an unused index is freed', () => {
   const { searches, search } = searched(3000);
   search([NEW]);
-  expect(searches.covers(0)).toBe(false);
+  expect(searches.covers(idOf(NEW), 0)).toBe(false);
   search(rows(NEW, 2));
   searches.tick(0);
-  expect(searches.covers(0)).toBe(true);
+  expect(searches.covers(idOf(NEW), 0)).toBe(true);
   searches.tick(INDEX_IDLE_MS);
   searches.tick(2 * INDEX_IDLE_MS);
-  expect(searches.covers(0)).toBe(false);
+  expect(searches.covers(idOf(NEW), 0)).toBe(false);
 });
 
 test('new pushes between found ones of a sequence go to the leader together, and the found ones do not', () => {

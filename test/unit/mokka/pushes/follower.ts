@@ -69,6 +69,7 @@ export function follower(
       },
       entryAt: (index) => entries[index - COMMITTED - 1] ?? null,
       lastOfKey: (key, below) => entries.findLast((entry) => entry.index < below && hasKey(entry, key)) ?? 1,
+      names: NO_NAMES,
       pushEntries: {
         answerTo: (_push, index) => entries[index - COMMITTED - 1] ?? null,
         rememberedEntry: ({ payload }) => remembered.find((entry) => entryHasPayload(entry, payload)) ?? null,
@@ -153,3 +154,5 @@ export function entryOf(id: PushId, value: string): Entry {
     null,
   );
 }
+
+export const NO_NAMES = { isComplete: true, hurry: () => undefined, find: () => undefined };

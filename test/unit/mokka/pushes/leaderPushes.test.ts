@@ -9,6 +9,7 @@ import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderAnswers';
 import { PushIntake } from '../../../../src/mokka/pushes/PushIntake';
 import { LogApi } from '../../../../src/mokka/pushes/LogApi';
 import { contextWith } from '../contextWith';
+import { NO_NAMES } from './follower';
 
 const SESSION = '00000000000000aa';
 const CALLERS = { session: '00000000000000bb' };
@@ -49,7 +50,8 @@ class Leader {
       floor: GENESIS,
       entryAt: (index: number): Entry => buildEntry({ index, ...HEADER }, null, null),
       lastOfKey: () => 1,
-      pushEntries: { hasCommitted: () => false, answerTo: () => null, rememberedEntry: () => null },
+      names: NO_NAMES,
+      pushEntries: { answerTo: () => null, rememberedEntry: () => null },
     },
   };
   private now = 0;

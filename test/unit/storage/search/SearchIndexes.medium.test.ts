@@ -295,7 +295,7 @@ test('a shortened key whose first logs are trimmed is still found by a longer pr
 
 test('a file that takes several steps is written whole, and its space is reported as taken and as freed', () => {
   const [disk, onSpace] = [new CrashingDisk(), jest.fn<undefined, [number]>()];
-  const folder = new SearchFolder(disk, onSpace);
+  const folder = new SearchFolder(disk, 'search', onSpace);
   const freed = () => onSpace.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0);
   const content = Buffer.alloc(270_000, 'abcdefg');
   expect([...folder.write(1, content)]).toHaveLength(2);
@@ -308,7 +308,11 @@ test('a file is closed after a write, and after a read that succeeds or fails', 
   const disk = new CrashingDisk();
   const file = disk.create(FIRST);
   const close = jest.spyOn(file, 'close');
-  const folder = new SearchFolder(Object.assign(disk, { create: () => file, open: () => file }), jest.fn());
+  const folder = new SearchFolder(
+    Object.assign(disk, { create: () => file, open: () => file }),
+    'search',
+    jest.fn(),
+  );
   Array.from(folder.write(1, Buffer.from('index')));
   folder.reading(1, ({ size }) => size);
   expect(() =>
