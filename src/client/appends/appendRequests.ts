@@ -144,7 +144,7 @@ export function requestForLines(
     'content-type': NDJSON,
     // Some proxies damage a body whose answer has begun, which `answers=late` avoids. A request stays open
     // only where there is no proxy.
-    prefer: `ordered, return=minimal${staysOpen ? '' : ', answers=late'}${skipsConflicts ? ', conflicts=skip' : ''}`,
+    prefer: `ordered, return=minimal, answers=${staysOpen ? 'early' : 'late'}${skipsConflicts ? ', conflicts=skip' : ''}`,
     'mokka-session': session,
     'mokka-since': since,
   };

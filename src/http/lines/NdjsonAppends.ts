@@ -4,7 +4,6 @@ import { passableIndex, isConflict } from '../../shared/isPassed';
 import { TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import { Deque } from '../../collections/Deque';
 import { RequestError } from '../../shared/requestErrors';
-import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
 import { HTTP_BYTES_OWN, HTTP_IDLE_MS, HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import type { HttpExchange } from '../answers/HttpExchange';
@@ -16,7 +15,6 @@ import { GrowingBody } from '../requests/GrowingBody';
 import { lineNameOf, markedAs, type Preferences } from '../requests/pushHeaders';
 import { checked, isTransaction, parseJson } from '../requests/requestBody';
 import { transactionOf, transactionOptions } from '../requests/transactionBody';
-import { answersEarly, mayLoseBytes, senderOf, type Sender } from './earlyAnswers';
 import { HeldAnswers } from './HeldAnswers';
 import {
   failed,
@@ -26,7 +24,7 @@ import {
   type LineCommand,
   type StoredAnswer,
 } from './lineAnswers';
-import { LinesBody } from './LinesBody';
+import { ARRIVAL_POLL_MS, LinesBody } from './LinesBody';
 import { LineWindow } from './LineWindow';
 import { UnreadAnswers } from './UnreadAnswers';
 
@@ -71,14 +69,19 @@ const UNREAD = new RequestError(
 
 const TOO_MANY_HELD = new RequestError(
   'BUSY',
-  'the answers are held until the end of the body, and there is no memory for more: send fewer lines in one request',
+  'the answers are held until the end of the body, and there is no memory for more: send fewer lines in one request, or Prefer: answers=early',
 );
 
 const STOPS = new RequestError('NODE_UNREACHABLE', 'this node is stopping: send them to another node');
 
 const STALLED = new RequestError(
   'BUSY',
-  `the rest of the body did not arrive within ${HTTP_IDLE_MS} ms: send it again; behind a proxy, use Prefer: answers=last`,
+  `the rest of the body did not arrive within ${HTTP_IDLE_MS} ms: send it again`,
+);
+
+const STALLED_UNANSWERED = new RequestError(
+  'BUSY',
+  `the rest of the body did not arrive within ${HTTP_IDLE_MS} ms, and the answers were held until its end: if you wait for answers while you send, use Prefer: answers=early`,
 );
 
 /**
@@ -87,7 +90,7 @@ const STALLED = new RequestError(
  * no memory for answers that the client has not read. If the client still reads nothing, the remaining lines
  * are refused.
  *
- * Answers are buffered until the request's body is complete, or until {@link answersEarly} allows sending
+ * Answers are buffered until the request's body is complete, or until {@link LinesBody} allows sending
  * them.
  */
 export class NdjsonAppends {
@@ -115,9 +118,7 @@ export class NdjsonAppends {
    */
   private answers: 'held' | 'catching up' | 'live' = 'held';
   private readonly answerOf: StoredAnswer;
-  private readonly sender: Sender;
   private readonly body: LinesBody;
-  private pushed = 0;
   private polls: NodeJS.Timeout | undefined;
   private readonly waiters: (() => void)[] = [];
   /** Ends the wait for more of the body. The answer to a line does not end that wait. */
@@ -133,8 +134,7 @@ export class NdjsonAppends {
     this.unread = new UnreadAnswers(exchange.outgoing, context.unread, this.wake);
     this.answerOf = request.minimal ? minimalAnswer : wholeAnswer(context.node.logApi);
     this.held = new HeldAnswers(context.unread, context.writtenLogs, this.answerOf);
-    this.sender = senderOf(exchange.incoming, request);
-    this.body = new LinesBody(exchange.incoming, this.sender);
+    this.body = new LinesBody(exchange.incoming, request.answers);
   }
 
   /** Resolves when the request has ended and all its lines are answered, or when its client is gone. */
@@ -143,7 +143,7 @@ export class NdjsonAppends {
     const since = this.exchange.sinceHeader();
     this.exchange.sendContinue();
     outgoing.writeHead(200, { ...STREAMED, 'content-type': NDJSON_TYPE, ...since, ...this.request.headers });
-    if (answersEarly(this.sender, this.body.arrival)) this.sendHead();
+    if (this.body.isAnswerDue) this.sendHead();
     else this.polls = setInterval(() => this.poll(), ARRIVAL_POLL_MS);
     const wake = (): void => {
       this.onInput();
@@ -254,7 +254,6 @@ export class NdjsonAppends {
       if (this.skipsRest) throw SKIPPED;
       if (slot.command === 'transaction') this.transact(slot, content);
       else this.push(slot, content);
-      this.pushed++;
     } catch (thrown) {
       this.fail(slot, this.skipsRest ? SKIPPED : thrown);
       // A refusal that lists the prefixes of a token may be many times as long as its line.
@@ -337,15 +336,13 @@ export class NdjsonAppends {
   };
 
   private poll(): void {
-    const { body, sender } = this;
     const { incoming, outgoing, gone } = this.exchange;
-    const bytesBefore = body.arrival.bytes;
-    body.poll(this.pushed);
+    const withholdsMore = this.body.poll();
     if (this.answers === 'held') {
-      if (incoming.complete || answersEarly(sender, body.arrival)) this.sendHead();
-    } else if (this.hasAll || gone || sender.program !== 'client') {
+      if (incoming.complete || this.body.isAnswerDue) this.sendHead();
+    } else if (this.hasAll || gone || this.request.answers !== 'late') {
       clearInterval(this.polls);
-    } else if (body.collectsEnd && body.arrival.bytes > bytesBefore) {
+    } else if (withholdsMore) {
       // The client times out on a silent response, so send a space. JSON allows spaces before the next line.
       outgoing.write(' ');
     }
@@ -365,11 +362,10 @@ export class NdjsonAppends {
    * that more lines are read.
    */
   private holdAnswers(): void {
-    const { held, slots, sender } = this;
-    const mustHold = mayLoseBytes(sender);
-    const compacts = mustHold || sender.proxy !== null;
+    const { held, slots } = this;
+    const mustHold = this.request.answers !== 'early';
     for (let slot = slots.at(0); slot?.answer != null; slot = slots.at(0)) {
-      if (!held.addText(slot.answer) && !(compacts && held.addCompact(slot.answer))) {
+      if (!held.addText(slot.answer) && !(mustHold && held.addCompact(slot.answer))) {
         if (mustHold && this.answers === 'held') this.exchange.refuse(TOO_MANY_HELD);
         this.stopHolding();
         break;
@@ -444,7 +440,7 @@ export class NdjsonAppends {
       this.refusesRest = true;
       this.wake();
     } else if (this.slots.length > 0) return;
-    else if (this.sendsMore) this.exchange.refuse(STALLED);
+    else if (this.sendsMore) this.exchange.refuse(this.answers === 'held' ? STALLED_UNANSWERED : STALLED);
     else this.exchange.end();
   }
 }

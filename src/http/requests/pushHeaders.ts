@@ -244,21 +244,23 @@ export interface Preferences {
   readonly skipsConflicts: boolean;
   /**
    * When lines are answered. `early`: while the body arrives. `last`: only after it. `late`: after the body,
-   * unless that is very slow. Otherwise the node decides.
+   * unless that is very slow. Without a preference, as with `last`.
    */
   readonly answers?: 'early' | 'late' | 'last' | undefined;
 }
 
 /** Parses the header Prefer. @param canOrder whether `ordered` can be applied to this request */
-export function preferencesOf({ prefer }: IncomingHttpHeaders, canOrder: boolean): Preferences {
-  const wanted = String(prefer ?? '')
+export function preferencesOf(headers: IncomingHttpHeaders, canOrder: boolean): Preferences {
+  const wanted = String(headers.prefer ?? '')
     .toLowerCase()
     .replace(/["\s]/g, '')
     .split(',')
     .map((preference) => preference.split(';', 1)[0]);
   // A proxy may add `early` to the preference of its client.
-  const answers = (['last', 'late', 'early'] as const).find((when) => wanted.includes(`answers=${when}`));
+  const asked = (['last', 'late', 'early'] as const).find((when) => wanted.includes(`answers=${when}`));
   const ordered = canOrder && wanted.includes('ordered');
+  // The client of 0.8.0 asks for nothing in an open request, which it makes only where there is no proxy.
+  const answers = asked ?? (ordered && headers['user-agent'] === 'mokka-cluster' ? 'early' : undefined);
   return {
     minimal: wanted.includes('return=minimal'),
     ordered,

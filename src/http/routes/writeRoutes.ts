@@ -105,7 +105,7 @@ export const appendRoute: Route = {
     'Mokka-If-Key-Last':
       'store only if the key’s last log has this index (0: only if the key has no log). After a trim, 0 fails with TRIMMED for a key with no remaining log: give the floor instead',
     Prefer:
-      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. conflicts=skip, with ordered: later lines continue after a CONDITION_FAILED whose lastIndex is above the index in the condition. answers=early, with NDJSON: lines are answered while the body arrives. answers=last: lines are answered after the whole body has arrived. answers=late: like answers=last, but a very slow body gets early answers',
+      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. conflicts=skip, with ordered: later lines continue after a CONDITION_FAILED whose lastIndex is above the index in the condition. answers=early, with NDJSON: lines are answered while the body arrives. answers=last, the default: lines are answered after the whole body has arrived. answers=late: like answers=last, but a very slow body gets early answers',
   },
   body: { [JSON_TYPE]: appendSchema, [NDJSON_TYPE]: appendLineSchema },
   answers: {

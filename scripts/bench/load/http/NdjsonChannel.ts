@@ -14,7 +14,11 @@ export class NdjsonChannel implements LoadedNode {
   ) {
     this.request = request({
       ...{ port, host: '127.0.0.1', path: '/v1/log', method: 'POST' },
-      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/x-ndjson' },
+      headers: {
+        authorization: `Bearer ${token}`,
+        'content-type': 'application/x-ndjson',
+        prefer: 'answers=early',
+      },
     });
     this.request.setNoDelay(true);
     const fail = (error: Error): void => this.consumer?.onEnd(error);

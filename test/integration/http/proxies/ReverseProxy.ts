@@ -49,8 +49,8 @@ const SETUPS = {
   // For any Host, because our files replace it.
   Caddy: (listen, node) => caddy(`{\n}\nhttp://:${listen.split(':')[1]} {\nreverse_proxy ${node}\n}\n`),
   'Caddy with our file': (listen, ...nodes) => caddy(shipped('Caddyfile', listen, nodes)),
-  'Caddy with full duplex alone': (listen, ...nodes) =>
-    caddy(shipped('Caddyfile', listen, nodes).replace(/header_up -.*/g, '')),
+  'Caddy without forwarding headers': (listen, node) =>
+    caddy(`{\n}\nhttp://:${listen.split(':')[1]} {\nreverse_proxy ${node} {\nheader_up -X-Forwarded-For\nheader_up -Via\n}\n}\n`),
   Traefik: (listen, node) => ({
     command: [
       ...['traefik', `--entrypoints.web.address=${listen}`, `--providers.file.filename=${FILE_NAME}`],

@@ -105,7 +105,7 @@ withProxies(...PROXIES)(
   },
 );
 
-withProxies(...PROXIES)('a program that waits for the answer to each line stores all', async () => {
+withProxies(...PROXIES)('with answers=early, a program that waits for each answer stores all', async () => {
   const outcomes: [string, Promise<string>][] = [];
   const add = (name: string, send: Sender, port: number, count = 20) =>
     outcomes.push([name, outcomeOf(send, port, count)]);
@@ -114,7 +114,6 @@ withProxies(...PROXIES)('a program that waits for the answer to each line stores
     add(`${way.join()} with a length`, waiting(true), port);
     add(`${way.join()} without a length`, waiting(false), port);
   }
-  add('full duplex with a length', waiting(true), await wayOf('Caddy with full duplex alone'));
   for (const proxy of ['Caddy', 'Traefik'] as const)
     add(`${proxy} with Expect`, waiting(false, { expect: '100-continue' }), await wayOf(proxy));
   await expectExact(outcomes);
@@ -133,20 +132,6 @@ withProxies('Traefik', 'Caddy')(
     await expectExact(outcomes);
   },
 );
-
-withProxies('Caddy')('through a proxy in Go, a sender’s own answers=early is obeyed', async () => {
-  const port = await wayOf('Caddy with full duplex alone');
-  expect(await outcomeOf(waiting(false, { prefer: 'answers=early' }), port, 20)).toBe('exact');
-});
-
-test('a direct sender with X-Forwarded-For and sorted headers gets the answer to each line', async () => {
-  const sorted = {
-    Authorization: `Bearer ${http.token}`,
-    'Content-Type': 'application/x-ndjson',
-    'X-Forwarded-For': '127.0.0.1',
-  };
-  expect(await outcomeOf(waiting(false, sorted), nodePort, 20)).toBe('exact');
-});
 
 for (const [proxy, send] of [
   ['nginx with our file', SENDERS['curl --data-binary']],

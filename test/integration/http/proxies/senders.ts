@@ -6,7 +6,6 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import type * as Client from '../../../../src/client';
-import { EARLY_AFTER_PAUSE_MS } from '../../../../src/http/lines/earlyAnswers';
 import { MOKKA_CLUSTER } from '../../../support/processes/programs';
 import { clientIn, RELEASED, TODAY, type Release } from '../../../released/Release';
 import { newFolder } from '../../../released/samples';
@@ -18,7 +17,7 @@ export type Sender = (url: string, token: string, logs: readonly Client.NewLog[]
 
 const NDJSON = 'application/x-ndjson';
 /** The pause of a source, ms: long enough to look like a sender that waits for answers. */
-const PAUSE_MS = EARLY_AFTER_PAUSE_MS.long + 1000;
+const PAUSE_MS = 3000;
 
 const linesOf = (logs: readonly Client.NewLog[]): string =>
   logs.map((log) => `${JSON.stringify(log)}\n`).join('');
@@ -52,14 +51,14 @@ function curl(url: string, token: string, ...more: string[]): StartedProgram {
   });
 }
 
-/** Writes three logs, and the others at full speed after a pause. */
+/** Writes one log, and the others at full speed after a pause. */
 async function writeWithPause(
   input: NodeJS.WritableStream | null,
   logs: readonly Client.NewLog[],
 ): Promise<void> {
-  input?.write(linesOf(logs.slice(0, 3)));
+  input?.write(linesOf(logs.slice(0, 1)));
   await pause(PAUSE_MS);
-  input?.end(linesOf(logs.slice(3)));
+  input?.end(linesOf(logs.slice(1)));
 }
 
 function post(url: string, token: string, more: object) {
@@ -102,7 +101,11 @@ export function pausing(hasLength: boolean): Sender {
 /** A program that sends each line only after the answer to the last one. */
 export function waiting(hasLength: boolean, headers: object = {}): Sender {
   return async (url, token, logs) => {
-    const { body, answer } = post(url, token, { ...headers, ...(hasLength && lengthOf(logs)) });
+    const { body, answer } = post(url, token, {
+      prefer: 'answers=early',
+      ...headers,
+      ...(hasLength && lengthOf(logs)),
+    });
     const answers: string[] = [];
     body.write(linesOf(logs.slice(0, 1)));
     for await (const line of createInterface(await answer)) {

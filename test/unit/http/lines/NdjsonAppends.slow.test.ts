@@ -45,6 +45,7 @@ beforeEach(async () => {
       minimal: false,
       ordered: false,
       skipsConflicts: false,
+      answers: 'early' as const,
       session: undefined,
       since: undefined,
       headers: {},

@@ -10,17 +10,14 @@ import { minimalAnswer } from '../../../../src/http/lines/lineAnswers';
 import { LineWindow, NDJSON_WINDOW_STEP_BYTES } from '../../../../src/http/lines/LineWindow';
 import { NdjsonAppends } from '../../../../src/http/lines/NdjsonAppends';
 import { preferencesOf } from '../../../../src/http/requests/pushHeaders';
-import { GO_DISCARD_BYTES } from '../../../../src/limits/earlyAnswers';
-import { EARLY_AFTER_PAUSE_MS } from '../../../../src/http/lines/earlyAnswers';
 import { HTTP_BYTES_MAX, HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX } from '../../../../src/limits/http';
 import { until } from '../../../support/until';
 import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
+import { GO_DISCARD_BYTES, LATE_AFTER_SLOW_MS } from '../../../../src/http/lines/LinesBody';
 
 const MEMORY = NDJSON_WINDOW_STEP_BYTES;
 /** The answers to this many lines are several times that. */
 const MANY = 3000;
-const CADDY = { via: '1.1 Caddy' };
-const CURL_BY_NGINX = { via: '1.1 nginx', 'user-agent': 'curl/8.5.0' };
 
 let node: FakeHttpNode;
 let bytes: MemoryBudget;
@@ -62,7 +59,7 @@ interface Answer {
   error?: { code: string; message: string };
 }
 
-function post(headers: Record<string, string | number>) {
+function post(headers: Record<string, string | number> = {}) {
   const { port } = server.address() as AddressInfo;
   const body = request({
     host: '127.0.0.1',
@@ -89,7 +86,7 @@ async function stored(count: number): Promise<void> {
   await new Promise(setImmediate);
 }
 
-test.each([CADDY, CURL_BY_NGINX, { prefer: 'answers=last, answers=early' }])(
+test.each([{}, { prefer: 'answers=last, answers=early' }])(
   'with %j lines are stored as they come, and all answers follow the body, also beyond the memory',
   async (headers) => {
     const { body, answers } = post(headers);
@@ -112,7 +109,7 @@ test.each([CADDY, CURL_BY_NGINX, { prefer: 'answers=last, answers=early' }])(
 );
 
 test('a held answer whose log was trimmed meanwhile has only the index', async () => {
-  const { body, answers } = post(CADDY);
+  const { body, answers } = post();
   body.write(linesOf(MANY));
   await stored(MANY);
   node.floor = MANY - 1;
@@ -125,8 +122,8 @@ test('a held answer whose log was trimmed meanwhile has only the index', async (
   ]);
 });
 
-test('when errors fill the memory behind Caddy, the rest of the request is refused at once', async () => {
-  const { body, head, answers } = post(CADDY);
+test('when errors fill the memory, the rest of the request is refused at once', async () => {
+  const { body, head, answers } = post();
   body.write('no log\n'.repeat(MANY));
   await head;
   body.write(linesOf(1));
@@ -134,24 +131,20 @@ test('when errors fill the memory behind Caddy, the rest of the request is refus
   expect(node.stored).toEqual([]);
 });
 
-test('when errors fill the memory behind nginx, the answer begins and the request goes on', async () => {
-  const { body, head, answers } = post(CURL_BY_NGINX);
-  body.write('no log\n'.repeat(MANY));
-  await head;
-  body.end(linesOf(1));
-  expect((await answers()).slice(MANY)).toMatchObject([{ result: { index: 1 } }]);
-});
 
-test('a body that stops within a line ends with its answers and an error', async () => {
-  const { body, answers } = post(CADDY);
-  body.write(`${linesOf(1)}{"key":`);
+test('a body that stalls ends with its answers, and an error that names answers=early', async () => {
+  const { body, answers } = post();
+  body.write(linesOf(1));
   await stored(1);
   answering.emit('timeout');
-  expect(await answers()).toMatchObject([{ result: { index: 1 } }, { error: { code: 'BUSY' } }]);
+  expect(await answers()).toMatchObject([
+    { result: { index: 1 } },
+    { error: { code: 'BUSY', message: expect.stringContaining('answers=early') as string } },
+  ]);
 });
 
 test('held answers release their memory when the client is gone', async () => {
-  const { body } = post(CADDY);
+  const { body } = post();
   body.write(linesOf(MANY));
   await stored(MANY);
   expect(unread.tryTake(MEMORY)).toBeNull();
@@ -160,19 +153,8 @@ test('held answers release their memory when the client is gone', async () => {
 });
 
 test('a slow batch of the client gets spaces, and its end is not stored if a part is missing', async () => {
-  const start = `{"key":"k","value":"intact"}\n{"key":"k","value":"begins`;
-  const client = { prefer: 'ordered, return=minimal, answers=late', 'mokka-session': '00000000000000aa' };
-  const { body, head } = post({ ...CADDY, ...client, 'content-length': start.length + GO_DISCARD_BYTES + 1 });
-  body.write(start);
-  const answer = await head;
-  body.write('ends another value"}\n');
-  for await (const piece of answer) if (String(piece).endsWith(' ')) break;
-  await served;
-  expect(node.log.map(({ log }) => log.value.value)).toEqual(['intact']);
-});
-
-test('behind nginx, a sender that waits after a line gets its answer after the short pause', async () => {
   jest.useFakeTimers({
+    advanceTimers: true,
     doNotFake: [
       'nextTick',
       'queueMicrotask',
@@ -183,13 +165,19 @@ test('behind nginx, a sender that waits after a line gets its answer after the s
       'performance',
     ],
   });
-  const { body } = post({ via: '1.1 nginx' });
-  body.write(linesOf(1));
+  const start = `{"key":"k","value":"intact"}\n{"key":"k","value":"begins`;
+  const client = { prefer: 'ordered, return=minimal, answers=late', 'mokka-session': '00000000000000aa' };
+  const { body, head } = post({ ...client, 'content-length': start.length + GO_DISCARD_BYTES + 1 });
+  body.write(start);
   await stored(1);
-  expect(answering.socket?.bytesWritten).toBe(0);
-  jest.advanceTimersByTime(EARLY_AFTER_PAUSE_MS.short);
-  expect(answering.socket?.bytesWritten).toBeGreaterThan(0);
+  jest.advanceTimersByTime(LATE_AFTER_SLOW_MS);
+  const answer = await head;
+  body.write('ends another value"}\n');
+  for await (const piece of answer) if (String(piece).endsWith(' ')) break;
+  await served;
+  expect(node.log.map(({ log }) => log.value.value)).toEqual(['intact']);
 });
+
 
 test('a long line that waits for the window releases its memory when the request is refused', async () => {
   let commit = (): void => undefined;
@@ -247,7 +235,7 @@ describe('HeldAnswers', () => {
 });
 
 test('when the node stops between two lines, held answers end with an error for the rest', async () => {
-  const { body, answers } = post(CADDY);
+  const { body, answers } = post();
   body.write(linesOf(1));
   await stored(1);
   exchange.end();
@@ -256,7 +244,7 @@ test('when the node stops between two lines, held answers end with an error for 
 
 test('held texts leave memory for the indexes of other requests', async () => {
   unread = new MemoryBudget(4 * MEMORY);
-  post(CADDY).body.write(linesOf(MANY));
+  post().body.write(linesOf(MANY));
   await stored(MANY);
   expect(unread.tryTake(MEMORY)).not.toBeNull();
 });
