@@ -1,4 +1,4 @@
-import { contentOf, sinceIn } from './answers/answers';
+import { contentOf, identityIn, sinceIn } from './answers/answers';
 import { clusterIn } from './answers/clusterIn';
 import { isInfo, isTrimmed } from './answers/answerShapes';
 import { NO_APPENDS } from './appends/appendRequests';
@@ -13,7 +13,6 @@ import {
   wrongType,
 } from './arguments/checkArguments';
 import { checkOptions } from './arguments/checkOptions';
-import { identityOfLog } from './arguments/laterOptions';
 import { namedSession, randomSession } from './arguments/sessions';
 import { atCaller } from './atCaller';
 import { ClientCalls } from './calls/ClientCalls';
@@ -26,6 +25,7 @@ import type {
   AppendOptions,
   ConnectArguments,
   EntriesOptions,
+  EntriesPage,
   FollowOptions,
   HistoryOptions,
   NewLog,
@@ -33,7 +33,7 @@ import type {
   ScanOptions,
   TrimOptions,
 } from './contract';
-import type { LogEntry, LogHistory, LogPage, NodeInfo, Trimmed } from '../shared/contract';
+import type { LogEntry, LogHistory, NodeInfo, Trimmed } from '../shared/contract';
 import { DISPOSE } from './dispose';
 import { Locks } from './locks/Locks';
 import { BusyNodes } from './nodes/BusyNodes';
@@ -93,20 +93,16 @@ export class LogClient {
   constructor(options: ConnectArguments, requests: NodeRequests, maker?: ClientMaker);
   constructor(options: ConnectArguments, requests?: NodeRequests, maker: ClientMaker = null) {
     checkOptions('connect', options);
-    const { token, session, fetch: fetcher, trimmedAsMissing = false } = options;
+    const { token, session, fetch: fetcher, trimmedAsMissing } = options;
     const { deadline = CLIENT_DEADLINE_MS, idle = CLIENT_IDLE_MS, underWay = CLIENT_IN_FLIGHT_MAX } = options;
     if (!(deadline > 0) || !(idle > 0)) throw badArgument('deadline and idle must be numbers of ms above 0');
     if (!Number.isSafeInteger(underWay) || underWay < 1)
       throw wrongType('underWay must be a whole number of at least 1', underWay);
     if (session === '') throw badArgument('session must be a non-empty string');
-    if (fetcher !== undefined && typeof fetcher !== 'function')
-      throw wrongType('fetch must be a function', fetcher);
-    if (typeof trimmedAsMissing !== 'boolean')
-      throw wrongType('trimmedAsMissing must be true or false', trimmedAsMissing);
     const endpoints = new Endpoints(options.endpoints);
     const bearer = token === undefined ? undefined : headerText('token', token);
     const byFetch = fetchTransport(fetcher ?? ((input, init) => fetch(input, init)));
-    const direct = fetcher === undefined ? nodeTransport(byFetch) : null;
+    const direct = fetcher == null ? nodeTransport(byFetch) : null;
     endpoints.mayNeedFetch = direct !== null;
     const nodes = requests ?? new NodeRequests(endpoints, bearer, msOf(idle), direct ?? byFetch, busyNodes);
     let made: string | Promise<string> | undefined;
@@ -117,7 +113,7 @@ export class LogClient {
       deadline,
       underWay,
       session,
-      trimmed: new TrimmedReads(trimmedAsMissing, requests === undefined ? 'connect' : maker),
+      trimmed: new TrimmedReads(trimmedAsMissing === true, requests === undefined ? 'connect' : maker),
     });
     this.gets = new GetQueue(this.calls);
     this.transactions = new Transactions(this.calls, this.gets);
@@ -157,10 +153,9 @@ export class LogClient {
     const many = new ManyAppends(this.calls.appends, (log, resolve, reject) => {
       const kv = pairWriteOf(log);
       checkOptions(kv === undefined ? 'a log of appendMany' : 'a put or delete of appendMany', log);
-      const { key, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex, ttlMs } = log;
+      const { key, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex, identity, ttlMs } = log;
       // A delete may omit its value.
       const value = kv === 'delete' ? ((log as Partial<NewLog>).value ?? '') : log.value;
-      const identity = kv === undefined ? undefined : identityOfLog(log);
       const since = log.since ?? ((idempotencyKey ?? nonce) === undefined ? undefined : options.since);
       return this.calls.appendOf(
         { key, value, kv },
@@ -179,7 +174,7 @@ export class LogClient {
    */
   async get(index: number, options: RequestOptions = {}): Promise<LogEntry | null> {
     this.calls.check('get', options);
-    return this.calls.readLog(`/v1/log/${askedIndexOf(index)}`, options);
+    return this.calls.readLog(askedIndexOf(index), options);
   }
 
   /**
@@ -206,9 +201,10 @@ export class LogClient {
     const range = before === undefined ? '' : `&before=${below}`;
     const path = `${keyPathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`;
     try {
-      return await this.calls.request({ path }, options, (answer) =>
-        historyIn(answer, below, this.calls.trimmed),
-      );
+      return await this.calls.request({ path }, options, (answer) => {
+        if (before !== undefined) this.calls.cluster.checkIndexes(identityIn(answer.since));
+        return historyIn(answer, below, this.calls.trimmed);
+      });
     } catch (thrown) {
       throw atCaller(thrown, options.signal, key);
     }
@@ -219,7 +215,7 @@ export class LogClient {
    *
    * @throws TrimmedError when the log at `from` is trimmed; RequestError; the signal's reason.
    */
-  entries(options: EntriesOptions = {}): Promise<LogPage> {
+  entries(options: EntriesOptions = {}): Promise<EntriesPage> {
     return readPage(this.calls, options);
   }
 
@@ -247,7 +243,9 @@ export class LogClient {
     this.calls.check('trim', options);
     if (typeof index !== 'number') throw wrongType('the index of a trim must be a number', index);
     const body = JSON.stringify(options.force === true ? { index, force: true } : { index });
-    return this.calls.request({ ...TRIM, body }, options, (answer) => contentOf(answer, isTrimmed));
+    const { identity } = this.calls.cluster;
+    const headers = { ...TRIM.headers, ...(identity !== null && { 'mokka-if-identity': identity }) };
+    return this.calls.request({ ...TRIM, headers, body }, options, (answer) => contentOf(answer, isTrimmed));
   }
 
   /** The state of the node that answers. @throws RequestError; the signal's reason. */
@@ -258,8 +256,8 @@ export class LogClient {
 
   /**
    * Returns the cluster's identity, which changes when the cluster is restored from a backup. Unlike `info`,
-   * this call waits for a node that knows the identity. Call it before you read a pair, and pass the result
-   * as `identity` to a put or delete with `ifIndex`.
+   * this call waits for a node that knows the identity. To keep an index across restarts, call it before you
+   * read that index, and later pass the result as `identity`.
    *
    * @throws RequestError; the signal's reason.
    */
@@ -271,7 +269,7 @@ export class LogClient {
   /**
    * Returns a text that records the log's present position: the `since` for an append with an
    * `idempotencyKey` or a `nonce`. Call it before the first try, keep the result with the data, and pass the
-   * same `since` with each try. Then no retry stores the data again, however late it comes.
+   * same `since` with each try. Then no retry stores the data again, even after a trim.
    *
    * @throws RequestError; the signal's reason.
    */
@@ -299,11 +297,11 @@ export class LogClient {
    *
    * @throws RequestError BAD_ARGUMENT
    */
-  kv(prefix?: string): Pairs;
+  kv(...prefix: [] | [prefix: string]): Pairs;
   /** The key-value pairs under this prefix. The codec, such as `JSON`, converts their values. */
   kv<Value>(prefix: string, codec: Codec<Value>): Pairs<Value>;
-  kv(prefix = '', codec?: Codec<unknown>): Pairs<unknown> {
-    return new PairClient(this.calls, this.gets, this.locks, new PairCodec(prefix, codec));
+  kv(...given: [prefix?: string, codec?: Codec<unknown>]): Pairs<unknown> {
+    return new PairClient(this.calls, this.gets, this.locks, new PairCodec(...given));
   }
 
   /**
@@ -355,8 +353,7 @@ export class LogClient {
 }
 
 /**
- * The `kv` of a log of `appendMany`, if it is `put` or `delete`. For earlier releases: a `kv` with any other
- * value is the program's own field.
+ * The `kv` of a log of `appendMany`, if it is `put` or `delete`. `checkOptions` refuses any other.
  */
 function pairWriteOf(log: { readonly kv?: unknown } | null | undefined): LogEntry['kv'] {
   return log?.kv === 'put' || log?.kv === 'delete' ? log.kv : undefined;

@@ -60,7 +60,7 @@ export interface FailedEvent extends Omit<ConsumedEvent, 'value'> {
 /** Which events a consumer handles, and how. */
 export interface HandlingOptions<Value = string> {
   /** Only the events whose keys begin with this text. A consumer keeps it for ever. */
-  readonly keyPrefix?: string | undefined;
+  readonly keyPrefix?: string;
   /** `key`, the default, keeps the order of each key; `log` that of all events. A consumer keeps it too. */
   readonly order?: 'key' | 'log' | undefined;
   /**
@@ -76,9 +76,6 @@ export interface HandlingOptions<Value = string> {
   /**
    * An event runs only when its `createdAt` is this old, ms, by the clock of the instance. A date in the
    * future counts as the time when the instance first knew of that index. Each restart begins that wait anew.
-   *
-   * A wrong value, such as NaN, gets a warning, and counts as 0. If the consumer had a `minAgeMs` before,
-   * `done` rejects instead.
    */
   readonly minAgeMs?: number | undefined;
   /**

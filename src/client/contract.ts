@@ -1,6 +1,6 @@
 /** The types of the client's options. */
 
-import type { KeyOptions, LogEntry, PairWrite } from '../shared/contract';
+import type { LogEntry, LogPage, PairWrite } from '../shared/contract';
 
 /** Options of `trim`. */
 export interface TrimOptions extends RequestOptions {
@@ -85,7 +85,7 @@ export interface AppendOptions extends RequestOptions {
   /**
    * Identifies the append, for instance by a UUID or the id of a row: up to 255 bytes, with no control
    * character, and no space at either end. Repeating the append with this idempotency key, from any program,
-   * returns the entry of the first.
+   * returns the entry of the first, for as long as that log is kept.
    */
   readonly idempotencyKey?: string;
   /**
@@ -95,7 +95,7 @@ export interface AppendOptions extends RequestOptions {
   readonly nonce?: number;
   /**
    * With `idempotencyKey` or `nonce`: the result of `since()` from before the first try, the same for each
-   * try. Without it an idempotency key is remembered only until 131,072 more logs are stored.
+   * try. Once the log is trimmed past it, an append that is not found fails with STALE_NONCE, even a new one.
    */
   readonly since?: string;
 }
@@ -112,7 +112,7 @@ export interface NewLog extends Omit<AppendOptions, keyof RequestOptions> {
    */
   readonly ifIndex?: number;
   /**
-   * Only with `ifIndex`: the result of `log.clusterIdentity()` from before that index was read. In any other
+   * Only with `kv`: the result of `log.clusterIdentity()` from before `ifIndex` was read. In any other
    * cluster, the log fails with POSITION_FOREIGN.
    */
   readonly identity?: string | null | undefined;
@@ -137,6 +137,14 @@ export interface Appended {
   readonly last: LogEntry | null;
 }
 
+/** Selects logs by their keys. Give `key` or `keyPrefix`, not both. Neither may be undefined. */
+export interface KeyOptions {
+  /** Only the logs of this key. */
+  readonly key?: string;
+  /** Only the logs whose keys begin with this text. */
+  readonly keyPrefix?: string;
+}
+
 /** Selects the logs to follow. */
 export interface FollowOptions extends RequestOptions, KeyOptions {
   /** Where reading begins: at an index, which need not exist yet, at `'end'`, or at a Date. 1 by default. */
@@ -144,7 +152,7 @@ export interface FollowOptions extends RequestOptions, KeyOptions {
   /**
    * The cluster's identity when the logs before `from` were read, as `info()` returned it. If the identity
    * has changed, following ends with POSITION_FOREIGN: the data were restored or removed, so the logs before
-   * `from` may differ.
+   * `from` may differ. By default, the cluster that this client has met first.
    */
   readonly identity?: string | null | undefined;
 }
@@ -178,4 +186,13 @@ export interface EntriesOptions extends ScanOptions {
    * may be empty. The time is added to the deadline.
    */
   readonly wait?: number;
+}
+
+/** The result of {@link LogClient.entries}. */
+export interface EntriesPage extends LogPage {
+  /**
+   * The identity of the cluster that these logs come from; null if no node has sent it. Save it with `next`,
+   * and pass both to the next call.
+   */
+  readonly identity: string | null;
 }

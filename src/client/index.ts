@@ -49,8 +49,10 @@ export type {
   AppendOptions,
   ConnectOptions,
   EntriesOptions,
+  EntriesPage,
   FollowOptions,
   HistoryOptions,
+  KeyOptions,
   LogStart,
   NewLog,
   RequestOptions,
@@ -58,7 +60,6 @@ export type {
   TrimOptions,
 } from './contract';
 export type {
-  KeyOptions,
   LogEntry,
   LogHistory,
   LogPage,

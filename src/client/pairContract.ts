@@ -58,7 +58,8 @@ export interface PutOptions extends Omit<AppendOptions, 'ifLast' | 'ifKeyLast'> 
   readonly ifIndex?: number;
   /**
    * The cluster that `ifIndex` was read from: the result of `log.clusterIdentity()` from before that read. In
-   * any other cluster, as after a restore, the call fails with POSITION_FOREIGN. null means no such check.
+   * any other cluster, as after a restore, the call fails with POSITION_FOREIGN. By default, the cluster that
+   * this client has met first.
    */
   readonly identity?: string | null | undefined;
   /**
@@ -142,7 +143,7 @@ export interface ListOptions extends ManyPairsOptions {
 /** Which pairs are watched. */
 export interface WatchOptions extends ManyPairsOptions {
   /** Only the pair of this key, which is without the prefix. By default, all pairs under the prefix. */
-  readonly key?: string | undefined;
+  readonly key?: string;
 }
 
 /**

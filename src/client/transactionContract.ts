@@ -18,7 +18,7 @@ export interface Transaction {
    */
   latest(key: string): Promise<LogEntry | null>;
   /** The pairs whose keys begin with this prefix, as with `log.kv`. */
-  kv(prefix?: string): TransactionPairs;
+  kv(...prefix: [] | [prefix: string]): TransactionPairs;
   /** The pairs whose keys begin with this prefix. The codec, such as `JSON`, converts their values. */
   kv<Value>(prefix: string, codec: Codec<Value>): TransactionPairs<Value>;
 }
@@ -42,7 +42,7 @@ export interface TransactionOptions extends RequestOptions {
    * In an outage, the commit is retried until its deadline, even after a loss of the lock.
    * `signal: lock.signal` ends it sooner, but leaves its outcome unknown.
    */
-  readonly holding?: Lock | undefined;
+  readonly holding?: Lock;
 }
 
 /** A transaction that is committed. */

@@ -33,6 +33,7 @@ import { HttpExchange } from './answers/HttpExchange';
 import { problemAnswer, StatusError } from './answers/problemAnswer';
 import { confinedContext } from './confinedContext';
 import { Connections } from './Connections';
+import { refuseIgnored } from './requests/pushHeaders';
 import { RequestTurns } from './RequestTurns';
 import { allowedBy, RouteTable, type RouteMatch } from './RouteTable';
 import { hasLines, refuseUnsupported } from './requests/requestBody';
@@ -230,6 +231,8 @@ export class HttpServer {
     if (route.scope !== null) {
       exchange.isAuthorized = true;
       refuseUnsupported(exchange.incoming);
+      if (route.scope !== 'read' && exchange.incoming.method !== 'GET' && !exchange.isHead)
+        refuseIgnored(exchange.incoming, exchange.query, route.headers);
     }
     const isLive = route.isLive?.(exchange.query) === true;
     const kind = isLive ? this.active.live : this.kindOf(route, exchange.incoming);

@@ -5,7 +5,7 @@ import type { Allowed } from './access/Origins';
 
 /** The route of a request, with the values from its URL. */
 export interface RouteMatch {
-  readonly route: Pick<Route, 'scope' | 'isLive' | 'isUrgent' | 'serve'>;
+  readonly route: Pick<Route, 'scope' | 'headers' | 'isLive' | 'isUrgent' | 'serve'>;
   /** The value of the route's path parameter, such as `index`. */
   readonly path: Readonly<Record<string, string>>;
   /** The parameters of the query. If a name comes twice, its first value counts. */

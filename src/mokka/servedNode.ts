@@ -81,17 +81,11 @@ function withDeadline(api: PushApi): PushApi['push'] {
       identity,
       deadline = PUSH_DEADLINE_MS,
     } = {},
-  ) =>
-    api.push(key, value, {
-      session,
-      since,
-      ifLast,
-      ifKeyLast,
-      kv,
-      ttlMs,
-      ifIndex,
-      ifPresent,
-      identity,
-      deadline,
-    } as PushOptions);
+  ) => {
+    const options = { session, since, kv, ttlMs, ifIndex, ifPresent, identity, deadline } as PushOptions;
+    // A condition that is present must not be undefined.
+    if (ifLast !== undefined) Object.assign(options, { ifLast });
+    if (ifKeyLast !== undefined) Object.assign(options, { ifKeyLast });
+    return api.push(key, value, options);
+  };
 }

@@ -61,12 +61,6 @@ export interface LogPage {
   readonly next: number;
   /** Whether the page reaches `to`, or the end of the log as a quorum confirmed. */
   readonly upToDate: boolean;
-  /**
-   * The identity of the cluster that these logs come from; null if the node has not sent it. Save it with
-   * `next`, and pass both to the next call. It is only present if the call has the option `identity`, even as
-   * null or undefined.
-   */
-  readonly identity?: string | null;
 }
 
 /** A key with the value of its last put, as a node returns it. No prefix is removed from the key. */

@@ -1,4 +1,11 @@
-import { RequestError, TrimmedError, type LogClient, type LogEntry } from '../../client';
+import {
+  RequestError,
+  TrimmedError,
+  type EntriesOptions,
+  type LogClient,
+  type LogEntry,
+  type LogPage,
+} from '../../client';
 import { lastIndex } from '../../client/reads/findIndex';
 import { LIST_BYTES_MAX } from '../../limits/reads';
 import { bytesOf, type LogSource } from '../../prompt/commands/logLists';
@@ -10,7 +17,9 @@ import { bytesOf, type LogSource } from '../../prompt/commands/logLists';
  */
 export class PagedLogs implements LogSource {
   constructor(
-    private readonly client: Pick<LogClient, 'info' | 'get' | 'entries'>,
+    private readonly client: Pick<LogClient, 'info' | 'get'> & {
+      entries(options: EntriesOptions): Promise<LogPage>;
+    },
     private readonly signal: AbortSignal,
   ) {}
 
@@ -74,7 +83,7 @@ export class PagedLogs implements LogSource {
     return logs;
   }
 
-  private page(from: number, limit: number): ReturnType<LogClient['entries']> {
+  private page(from: number, limit: number): Promise<LogPage> {
     return this.client.entries({ from, limit, signal: this.signal });
   }
 }

@@ -26,7 +26,8 @@ export function httpRunner(cluster: RemoteCluster): CommandRunner {
         await (showFirst?.(first) ?? show(first.logs));
         from = first.next;
       }
-      const logs = client.follow({ from: from ?? 'end', identity, key, keyPrefix: prefix, signal });
+      const keys = key === undefined ? { keyPrefix: prefix ?? '' } : { key };
+      const logs = client.follow({ from: from ?? 'end', identity, ...keys, signal });
       for await (const entry of logs) await show([entry]);
     },
   };

@@ -1,4 +1,4 @@
-import { TrimmedError, type LogClient, type LogPage } from '../../client';
+import { TrimmedError, type EntriesOptions, type LogClient, type LogPage } from '../../client';
 import { indexAt, lastIndex, type GetLog } from '../../client/reads/findIndex';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
@@ -7,7 +7,9 @@ import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
 
 /** The calls of the client that an export uses. */
-export type ExportClient = Pick<LogClient, 'entries' | 'get' | 'info'>;
+export type ExportClient = Pick<LogClient, 'get' | 'info'> & {
+  entries(options: EntriesOptions): Promise<LogPage>;
+};
 
 /** The logs that the user wants. */
 export interface Selection {

@@ -1,7 +1,8 @@
 import type { NodeInfo, Pair, PairPage } from '../../api';
-import type { KeyOptions, LogClient } from '../../client';
+import type { LogClient } from '../../client';
 import { PairPages } from '../../client/pairs/PairPages';
 import { RequestError } from '../../shared/requestErrors';
+import { type KeyOptions } from '../../shared/contract';
 
 /**
  * Reads the selected pairs after a key, or the first ones. `identity` is that of the cluster that answered.

@@ -1,4 +1,5 @@
-import { unreachable } from '../answers/answers';
+import { passableIndex } from '../../shared/isPassed';
+import { identityIn, unreachable } from '../answers/answers';
 import { RequestError } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
@@ -111,6 +112,7 @@ export class AppendQueue {
     const appends = this.firstAppends(endpoints.stateOf(node).role === null ? 1 : this.batchLogs);
     const renewed = appends.filter(({ keepsSince, isInDoubt }) => !keepsSince && !isInDoubt);
     for (const append of renewed) append.since = recentSince ?? undefined;
+    if (this.refusesForeign(appends)) return;
     const sendsThem = recentSince !== null || renewed.length === 0;
     const batch = (this.current = { node, appends, waiting: appends.length, sendsThem });
     const outcome = await this.send(batch, signal);
@@ -120,6 +122,22 @@ export class AppendQueue {
     this.lastError = signal.aborted ? this.lastError : (fault?.error ?? null);
     if (fault !== null && this.waiting.count > 0)
       await wait(endpoints.retryAfter() + pauseAfter(this.faults++, this.pauseMsMax), signal);
+  }
+
+  /**
+   * Ends the appends whose conditions have an index of another cluster, and returns whether there are any. A
+   * node stores an append only in the cluster of its `since`, so no later restore gets past this check.
+   */
+  private refusesForeign(appends: readonly Append[]): boolean {
+    const { cluster } = this.endpoints;
+    if (!cluster.hasChanged) return false;
+    const { count } = this.waiting;
+    for (const append of appends) {
+      if (append.logs !== undefined || append.identity !== undefined || !passableIndex(append)) continue;
+      const refusal = cluster.refusalIn(identityIn(append.since ?? null));
+      if (refusal !== null) this.refuse(append, refusal);
+    }
+    return this.waiting.count < count;
   }
 
   private firstAppends(countMax: number): Append[] {

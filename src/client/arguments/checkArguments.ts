@@ -21,10 +21,9 @@ import { conversionAdvice } from '../../shared/conversionAdvice';
  * @throws RequestError BAD_ARGUMENT
  */
 export function msOf(deadline: unknown): number {
-  // `Number` of an unset environment variable is NaN, which means no deadline.
-  if (Number.isNaN(deadline)) return Infinity;
-  const ms = Number(deadline);
-  if (Number.isNaN(ms)) throw wrongType('deadline must be a number of ms', deadline);
+  const ms = typeof deadline === 'string' && deadline.trim() !== '' ? Number(deadline) : deadline;
+  if (typeof ms !== 'number' || Number.isNaN(ms))
+    throw wrongType('deadline must be a number of ms', deadline);
   return ms;
 }
 
@@ -172,14 +171,18 @@ export function idempotencyKeyOf(given: unknown): string {
   return given;
 }
 
-export function isIdentity(given: unknown): given is string {
-  return typeof given === 'string' && IDENTITY.test(given);
+/** Returns the identity of a cluster; null if none is given. @throws RequestError BAD_ARGUMENT */
+export function identityOf(given: unknown): string | null {
+  if (given == null) return null;
+  if (typeof given === 'string' && IDENTITY.test(given)) return given;
+  throw badArgument('identity must be a cluster’s identity, as clusterIdentity() returns it');
 }
 
-/** @throws RequestError BAD_ARGUMENT */
-export function checkIdentity(identity: string | null): void {
-  if (identity !== null && !isIdentity(identity))
-    throw badArgument('identity must be a cluster’s identity, as info() returns it');
+/** Returns an upper bound from `min` on; Infinity if none is given. @throws RequestError BAD_ARGUMENT */
+export function boundOf(name: string, given: unknown, min = 0): number {
+  const bound = given == null || given === Infinity ? Infinity : (wholeNumberIn(given) ?? -1);
+  if (bound >= min) return bound;
+  throw wrongType(`${name} must be a whole number of at least ${min}`, given);
 }
 
 /**
@@ -198,10 +201,4 @@ export function wrongType(rule: string, given: unknown): RequestError {
         ? 'an object'
         : `a ${typeof given}`;
   return badArgument(`${rule}, not ${type}`);
-}
-
-/** Whether a value is meant as a number, even if it is out of range. */
-export function isNumber(value: unknown): boolean {
-  if (typeof value === 'string') return /^\s*\d+\s*$/.test(value);
-  return typeof value === 'number' || typeof value === 'bigint';
 }

@@ -1,6 +1,6 @@
 /**
- * Options of other stores, for features that this one lacks or has under another name. Each gets a warning
- * that says what to use instead.
+ * Options of other stores, for features that this one lacks or has under another name. The refusal of each
+ * says what to use instead.
  */
 
 /** Advice by an option's name, in lower case and without `_` and `-`. */
@@ -16,7 +16,10 @@ const IF_UNCHANGED =
 const GIVE_TTL = 'to let a pair expire, give its put ttlMs, a number of ms';
 const REPEAT_TTL = 'a put without ttlMs makes the pair permanent, so give ttlMs to each put';
 
+const LOCKS = { 'lock holding': 'to write under a lock, use transaction(fn, { holding: lock })' };
+
 export const OF_PAIR_WRITES = featuresOf({
+  ...LOCKS,
   [KEEP_TTL]: REPEAT_TTL,
   [EXPIRY]: GIVE_TTL,
   [IF_ABSENT]: 'to write only if there is no pair, pass ifIndex: 0',
@@ -29,6 +32,8 @@ export const OF_CONNECT = featuresOf({
 });
 
 export const OF_APPENDS = featuresOf({
+  ...LOCKS,
+  session: 'give it to connect',
   [EXPIRY]: 'only a pair can expire, but trim and settings.retain remove the oldest logs',
   [IF_ABSENT]: 'to append only if the key has no log, pass ifKeyLast: 0',
   [IF_UNCHANGED]: 'to append only if the key is unchanged, pass the index of its last log as ifKeyLast',
@@ -41,20 +46,26 @@ export const OF_BATCHES = featuresOf({
 });
 
 export const OF_TRANSACTIONS = featuresOf({
+  lock: 'write holding',
+  'idempotencyKey nonce since ifLast ifKeyLast ifIndex identity':
+    'its reads are its conditions; to act once across restarts, read and put a pair in it',
   [KEEP_TTL]: REPEAT_TTL,
   [`ttlMs ${EXPIRY}`]: GIVE_TTL,
 });
 
 export const OF_READERS = featuresOf({
+  prefix: 'write keyPrefix',
   'group groupId consumerGroup':
     'each reader gets all logs, so divide them by key or keyPrefix, and save each reader’s position yourself',
 });
 
 const OF_CONSUMERS = {
-  'topic topics subject subjects filterSubject keys':
+  'key prefix topic topics subject subjects filterSubject keys':
     'a consumer gets the events of all keys unless you pass keyPrefix',
   filter: 'select keys with keyPrefix, and let the handler return for other events',
   'delay delayMs minAge': 'to let each event wait, pass minAgeMs; to let one wait, throw RetryLater',
+  'attempts maxAttempts retries': 'a handler gives up an event by returning',
+  'signal deadline timeout': 'timeoutMs limits a call, and stop() ends a consumer',
   fromBeginning: "a new consumer begins at the first log, unless you pass from, such as from: 'end'",
 };
 
@@ -66,6 +77,7 @@ export const OF_CONSUME = featuresOf({
 export const OF_CONSUME_BATCHES = featuresOf({
   ...OF_CONSUMERS,
   'batch batchSize maxMessages': 'maxEvents limits a batch',
+  concurrency: 'one batch of up to maxEvents runs at a time',
 });
 
 /** @param adviceByNames each key has names with spaces between them */

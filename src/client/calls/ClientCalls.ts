@@ -1,4 +1,4 @@
-import { contentOf, type NodeAnswer } from '../answers/answers';
+import { contentOf, identityIn, type NodeAnswer } from '../answers/answers';
 import { isEntry } from '../answers/answerShapes';
 import type { Shape } from '../../shared/shapes';
 import { commitOf, type Append, type AppendState } from '../appends/Append';
@@ -8,27 +8,28 @@ import type { AppendSender } from '../appends/AppendSender';
 import {
   headerText,
   idempotencyKeyOf,
+  identityOf,
   keyPathOf,
   msOf,
   textOf,
   ttlMsOf,
   wholeNumber,
 } from '../arguments/checkArguments';
-import { checkOptions, checkSession } from '../arguments/checkOptions';
-import { identityOf } from '../arguments/laterOptions';
+import { checkOptions } from '../arguments/checkOptions';
 import { randomSession } from '../arguments/sessions';
 import { badArgument, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { CLIENT_WAITING_MAX } from '../clientLimits';
 import type { AppendOptions, RequestOptions } from '../contract';
 import type { LogEntry } from '../../shared/contract';
 import { Deadline } from '../nodes/Deadline';
+import { FirstCluster } from '../nodes/FirstCluster';
 import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
 import type { PutOptions } from '../pairContract';
 import type { TimeLimit } from '../WaitingCalls';
 import { NOTHING, onAbort, onTimeout, type Cancel } from '../waits';
 import { atCaller } from '../atCaller';
-import { OwnWrites } from './OwnWrites';
 import { RequestSlots, tooManyWait } from './RequestSlots';
+import { isInFunction, nestedWrite } from './runningFunction';
 import type { TrimmedReads } from './TrimmedReads';
 
 /**
@@ -65,7 +66,7 @@ export class ClientCalls {
   readonly trimmed: TrimmedReads;
   /** A slot for each request in flight, except appends, streams and long polls. */
   readonly slots: RequestSlots;
-  readonly ownWrites = new OwnWrites();
+  readonly cluster: FirstCluster;
   /**
    * Releases all locks, as the last step of `close`. It runs after the last transaction, which may need a
    * lock. It may be called again.
@@ -93,6 +94,7 @@ export class ClientCalls {
     private readonly settings: CallSettings,
   ) {
     this.appends = new AppendQueue(requests.endpoints, sender);
+    this.cluster = requests.endpoints.cluster;
     this.deadline = settings.deadline;
     this.trimmed = settings.trimmed;
     this.slots = new RequestSlots(settings.underWay);
@@ -169,7 +171,6 @@ export class ClientCalls {
   append(key: string, value: string, options: AppendOptions, kv?: LogEntry['kv']): Promise<LogEntry> {
     return new Promise((resolve, reject) => {
       this.check(kv ?? 'append', options);
-      checkSession(options, this.settings.session);
       options.signal?.throwIfAborted();
       this.checkWaiting();
       const stored = (entry: LogEntry): void => {
@@ -287,10 +288,13 @@ export class ClientCalls {
     if (--this.waitingAppends === 0) this.onLastAppend();
   }
 
-  /** Reads one log; null if there is none. */
-  async readLog(path: string, options: RequestOptions): Promise<LogEntry | null> {
+  /** Reads one log; null if there is none. @param isOwn whether the client has found that index itself */
+  async readLog(index: number, options: RequestOptions, isOwn = false): Promise<LogEntry | null> {
     try {
-      return await this.request({ path }, options, logIn);
+      return await this.request({ path: `/v1/log/${index}` }, options, (answer) => {
+        if (!isOwn) this.cluster.checkIndexes(identityIn(answer.since));
+        return logIn(answer);
+      });
     } catch (thrown) {
       throw atCaller(thrown, options.signal);
     }
@@ -365,7 +369,7 @@ export class ClientCalls {
   ): NamedLog & AppendState {
     const { idempotencyKey, nonce, since, ifLast, ifKeyLast, signal, deadline = this.deadline } = options;
     this.checkName(idempotencyKey !== undefined, nonce !== undefined, since !== undefined);
-    this.ownWrites.report(key);
+    if (idempotencyKey === undefined && nonce === undefined && isInFunction(this)) throw nestedWrite();
     const sequence = ++this.lastSequence;
     return {
       key: textOf('key', key),
@@ -382,7 +386,7 @@ export class ClientCalls {
         kv === undefined || options.ifIndex === undefined
           ? undefined
           : wholeNumber('ifIndex', options.ifIndex),
-      identity: identityOf(kv, options),
+      identity: identityOf(options.identity) ?? undefined,
       sequence,
       deadline,
       endsAt: performance.now() + msOf(deadline),

@@ -1,6 +1,7 @@
 import { badArgument } from '../../shared/requestErrors';
 import type { LogStart } from '../contract';
 import type { HeldLock } from '../locks/HeldLock';
+import { LogPages } from '../reads/LogPages';
 import { firstIndex } from '../reads/readers';
 import { removed, trimmedStart } from './consumerErrors';
 import { theConsumer } from '../../shared/consumers/consumerWords';
@@ -46,7 +47,7 @@ export class ConsumerStart {
       controlIn(settings, control);
       this.seenIn = identity;
     }
-    await source.entries({ ...request, keyPrefix, from: Number.MAX_SAFE_INTEGER });
+    await new LogPages(source.calls, { keyPrefix }, request).read(Number.MAX_SAFE_INTEGER, Infinity, 1);
     if (source === log || (await source.clusterIdentity(request)) === identity) return;
     // A restore may have come between the two answers.
     if ((await log.clusterIdentity(request)) === identity)

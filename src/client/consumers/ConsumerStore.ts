@@ -1,6 +1,6 @@
 import type { Shape } from '../../shared/shapes';
 import { randomSession } from '../arguments/sessions';
-import { badArgument, ConditionFailedError, TrimmedError } from '../../shared/requestErrors';
+import { ConditionFailedError, TrimmedError } from '../../shared/requestErrors';
 import type { HeldLock } from '../locks/HeldLock';
 import type { Lock, Pair } from '../pairContract';
 import { WRITER_PLAN } from '../transactions/ReadPlan';
@@ -139,13 +139,7 @@ export class ConsumerStore {
       write(attempt);
     };
     const limit = { deadline, endsAt: performance.now() + deadline, signal };
-    const { logs } = await log.transactions.runWith(
-      (attempt) => attempt,
-      work,
-      limit,
-      this.holding,
-      WRITER_PLAN,
-    );
+    const { logs } = await log.transactions.runWith(work, limit, this.holding, WRITER_PLAN);
     return logs.at(-1)?.index ?? 0;
   }
 
@@ -205,9 +199,5 @@ export function progressIn(settings: Settings, control: Pair, saved: Pair | null
   const record = controlIn(settings, control);
   const progress = saved === null ? 'missing' : parseProgress(saved, record);
   if (typeof progress === 'string') throw unusableRecord(settings, { record: 'progress', flaw: progress });
-  if (progress.minAgeMs !== undefined && settings.minAgeFault !== undefined)
-    throw badArgument(
-      `${settings.minAgeFault}: ${theConsumer(settings)} had ${progress.minAgeMs}, so it runs no event until you correct that`,
-    );
   return progress;
 }

@@ -1,6 +1,7 @@
 import { msOf, wholeNumber } from '../arguments/checkArguments';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import type { RequestOptions } from '../contract';
+import { LogPages } from '../reads/LogPages';
 import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
 import { ENDED, NOTHING, waitAtMost } from '../waits';
 import type { Backlog } from './Backlog';
@@ -135,7 +136,11 @@ export class HandledWaits {
     const to = this.waits.list().reduce((highest, { index }) => Math.max(highest, index), 0);
     try {
       for (let from = first; from <= to;) {
-        const page = await source.entries({ ...request, keyPrefix, from, to, limit: HANDLED_PAGE_LOGS });
+        const page = await new LogPages(source.calls, { keyPrefix }, request).read(
+          from,
+          to,
+          HANDLED_PAGE_LOGS,
+        );
         const { index, createdAt = 0 } = page.logs.find(isEvent) ?? {};
         if (index !== undefined && minAgeMs > 0 && Date.now() - createdAt < minAgeMs)
           return [index, `event ${index} is younger than minAgeMs`];

@@ -30,9 +30,7 @@ export class RetryLater extends Error {
     if (typeof when !== 'number' && !isDate(when))
       throw wrongType('RetryLater takes a number of ms, or a Date', when);
     checkOptions('RetryLater', options);
-    const { allKeys }: { allKeys?: unknown } = options;
-    if (allKeys != null && typeof allKeys !== 'boolean')
-      throw wrongType('allKeys must be true or false', allKeys);
+    const { allKeys } = options;
     super('the event should run again later; only a consumer of mokka-cluster 0.8.0 or newer can do that');
     Object.defineProperty(this, PAUSE, { value: { when, allKeys } });
   }

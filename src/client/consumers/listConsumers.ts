@@ -37,7 +37,7 @@ const isList = objectOf<ConsumerList>({ consumers: listOf(isStatus), unlisted: w
  */
 export async function listConsumers(
   log: LogClient,
-  options: RequestOptions & { readonly name?: string | undefined } = {},
+  options: RequestOptions & { readonly name?: string } = {},
 ): Promise<ConsumerList> {
   checkClient('the first argument of listConsumers', log);
   log.calls.check('listConsumers', options);

@@ -74,7 +74,7 @@ export async function skipEvent(
 export async function skipFailingEvents(
   log: LogClient,
   name: string,
-  options: RequestOptions & { readonly only?: readonly number[] | undefined } = {},
+  options: RequestOptions & { readonly only?: readonly number[] } = {},
 ): Promise<number[]> {
   const request = requestOf('skipFailingEvents', log, name, options);
   const { only } = options;
@@ -174,6 +174,8 @@ export async function findStart(
   request: RequestOptions,
 ): Promise<{ readonly from: number; readonly end: number }> {
   const from = await firstIndex(log.calls, start, request);
+  if (typeof start === 'number' && start > 1)
+    log.calls.cluster.checkIndexes(await log.clusterIdentity(request));
   const end = await firstIndex(log.calls, 'end', request);
   const { floor } = await log.info(request);
   const refusal = `${theConsumer({ name })} cannot begin at log ${from}, and was not changed: give an index from ${floor + 1} to ${end}, or end`;
@@ -207,12 +209,6 @@ function requestOf(
   checkClient(`the first argument of ${call}`, log);
   checkName(name);
   log.calls.check(call, options);
-  // A list of indexes in the place of `{ only }` must not skip all events.
-  if (Symbol.iterator in options)
-    throw badArgument({
-      cause: `${call} takes an object of options, not a list`,
-      outcome: 'nothing was changed',
-    });
   const { deadline = log.calls.deadline, signal } = options;
   return { deadline, ...(signal && { signal }) };
 }

@@ -1,7 +1,6 @@
 /** Checks the arguments of `consume` and `consumeBatches`, and fills in the defaults. */
 import { checkKey, isDate, wholeNumberIn, wrongType } from '../arguments/checkArguments';
-import { checkConsumeOptions } from '../arguments/checkOptions';
-import { warnOnce } from '../arguments/warnOnce';
+import { checkOptions } from '../arguments/checkOptions';
 import { callerContext, type InContext } from '../calls/callerContext';
 import { badArgument } from '../../shared/requestErrors';
 import { TIMER_MS_MAX } from '../clientLimits';
@@ -9,7 +8,6 @@ import type { BatchHandler, EventHandler, HandlingOptions } from '../consumerCon
 import type { LogStart } from '../contract';
 import { LogClient } from '../LogClient';
 import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
-import { describeCause } from '../transports/Transport';
 import {
   BATCH_EVENTS,
   BATCH_EVENTS_MAX,
@@ -50,8 +48,6 @@ export interface Settings {
   readonly ttlMs: number;
   /** 0 if each event is due at once. */
   readonly minAgeMs: number;
-  /** The fault of a wrong `minAgeMs`. It must not replace a saved one, or all waiting events would run. */
-  readonly minAgeFault?: string;
   /** The most events of one call. */
   readonly maxEvents: number;
   readonly handler: { readonly handle: HandleEvent } | { readonly handleBatch: HandleBatch };
@@ -70,10 +66,9 @@ export function settingsOf<Value>(
   handler: EventHandler<Value>,
 ): Settings {
   checkCall('consume', log, name, handler);
-  checkConsumeOptions('consume', options);
+  checkOptions('consume', options);
   return {
     ...sharedSettingsOf(log, name, options),
-    ...minAgeOrFault(options.minAgeMs ?? 0),
     maxEvents: 1,
     handler: { handle: withCodec(handler, options) },
   };
@@ -87,7 +82,7 @@ export function batchSettingsOf<Value>(
   handler: BatchHandler<Value>,
 ): Settings {
   checkCall('consumeBatches', log, name, handler);
-  checkConsumeOptions('consumeBatches', options);
+  checkOptions('consumeBatches', options);
   if ((options.order ?? 'log') !== 'log')
     throw badArgument("consumeBatches keeps the order of the whole log: leave out order, or give 'log'");
   return {
@@ -95,7 +90,6 @@ export function batchSettingsOf<Value>(
     order: 'log',
     concurrency: 1,
     failingKeysMax: 1,
-    minAgeMs: minAgeMsOf(options.minAgeMs ?? 0),
     maxEvents: between(1, BATCH_EVENTS_MAX, 'maxEvents', options.maxEvents ?? BATCH_EVENTS),
     handler: { handleBatch: batchesWithCodec(handler, options) },
   };
@@ -114,12 +108,9 @@ function sharedSettingsOf<Value>(
   log: LogClient,
   name: string,
   options: Options<Value>,
-): Omit<Settings, 'minAgeMs' | 'maxEvents' | 'handler'> {
+): Omit<Settings, 'maxEvents' | 'handler'> {
   const source = options.source ?? log;
   checkClient('source', source);
-  for (const option of ['onError', 'onInvalid'] as const)
-    if (options[option] != null && typeof options[option] !== 'function')
-      throw wrongType(`${option} must be a function`, options[option]);
   const timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
   const { onError } = options;
   const inContext = callerContext();
@@ -136,6 +127,7 @@ function sharedSettingsOf<Value>(
     timeoutMs: timeoutMs === Infinity ? Infinity : between(1, TIMER_MS_MAX, 'timeoutMs', timeoutMs),
     retryMs: retryMsOf(options.retryMs ?? RETRY_MS),
     ttlMs: between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs', options.ttlMs ?? LOCK_TTL_MS),
+    minAgeMs: minAgeMsOf(options.minAgeMs ?? 0),
     onError: onError && ((...report) => inContext(() => onError(...report))),
     inContext,
   };
@@ -174,10 +166,8 @@ function orderOf(given: unknown): Settings['order'] {
 function fromOf(name: string, given: unknown): LogStart {
   const from = startOf(given);
   if (isDate(from) && from.getTime() > Date.now())
-    warnOnce(
-      `consume from of ${name}`,
-      `from of the consumer ${JSON.stringify(name)} is in the future, at ${from.toISOString()}: give a past time, or 'end'`,
-      "A new consumer begins at the log's end, and does not wait for that time",
+    throw badArgument(
+      `from of the consumer ${JSON.stringify(name)} is in the future, at ${from.toISOString()}: give a past time, or 'end'; to let events wait, pass minAgeMs`,
     );
   return from;
 }
@@ -193,21 +183,6 @@ function minAgeMsOf(given: unknown): number {
   const ms = typeof given === 'number' ? given : (wholeNumberIn(given) ?? NaN);
   if (ms >= 0) return Math.min(Math.ceil(ms), RECORD_NUMBER_MAX);
   throw wrongType('minAgeMs must be a number of ms, from 0 on', given);
-}
-
-/** For earlier releases: `consume` of 0.7.0 ignored this option, so a wrong value only gets a warning. */
-function minAgeOrFault(given: unknown): Pick<Settings, 'minAgeMs' | 'minAgeFault'> {
-  try {
-    return { minAgeMs: minAgeMsOf(given) };
-  } catch (thrown) {
-    const minAgeFault = describeCause(thrown);
-    warnOnce(
-      'consume minAgeMs value',
-      minAgeFault,
-      'It counts as 0, so events run at once. If the consumer has saved a minAgeMs, it ends instead',
-    );
-    return { minAgeMs: 0, minAgeFault };
-  }
 }
 
 function retryMsOf(given: unknown): Settings['retryMs'] {

@@ -1,6 +1,5 @@
 import { describeOneOfMany } from '../answers/answers';
 import { wrongType } from '../arguments/checkArguments';
-import { markLock } from '../arguments/misplacedLocks';
 import { RequestError } from '../../shared/requestErrors';
 import { CLIENT_LOCK_LIVE_SHARE } from '../clientLimits';
 import { DISPOSE } from '../dispose';
@@ -127,7 +126,6 @@ export class HeldLock {
     const release = (): Promise<void> => this.release();
     const lock = { key, index: this.index, signal: this.signal, release, [DISPOSE]: release };
     given.set(lock, this);
-    markLock(release);
     return lock;
   }
 

@@ -1,5 +1,4 @@
 import { wrongType } from '../arguments/checkArguments';
-import { badArgument } from '../../shared/requestErrors';
 import type { KeepHoldingOptions, Lock, Pairs } from '../pairContract';
 import { KEEP_HOLDING, type PairClient } from '../pairs/PairClient';
 
@@ -24,11 +23,8 @@ export async function keepHolding<Value>(
     throw wrongType('the first argument of keepHolding must be the result of log.kv(…)', pairs);
   if (typeof work !== 'function')
     throw wrongType('keepHolding(pairs, key, value, options, work) takes a function as its work', work);
-  const { graceMs, onError, deadline } = Object(options) as Record<string, unknown>;
+  const { graceMs } = Object(options) as Record<string, unknown>;
   if (graceMs != null && !(typeof graceMs === 'number' && graceMs >= 0))
     throw wrongType('graceMs must be a number of ms', graceMs);
-  if (onError != null && typeof onError !== 'function')
-    throw wrongType('onError must be a function', onError);
-  if (deadline != null) throw badArgument('deadline is not an option of keepHolding: stop it by its signal');
   await (pairs as unknown as PairClient)[KEEP_HOLDING](key, value, options, work);
 }

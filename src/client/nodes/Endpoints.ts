@@ -2,6 +2,7 @@ import { wrongType } from '../arguments/checkArguments';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import type { Fault } from '../clientErrors';
 import { CLIENT_SINCE_MS } from '../clientLimits';
+import { FirstCluster } from './FirstCluster';
 
 /**
  * How long, in ms, a node's NO_LEADER is named in later errors. A node waits 10 s for a leader before each
@@ -37,6 +38,7 @@ export class Endpoints {
   readonly urls: readonly string[];
   /** Whether requests pass by the global `fetch`, and none has had a response yet. */
   mayNeedFetch = false;
+  readonly cluster = new FirstCluster();
   private at: number;
   /** When a node last answered NO_LEADER, monotonic ms. */
   private noLeaderAt = -Infinity;

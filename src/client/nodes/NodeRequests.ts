@@ -1,4 +1,4 @@
-import { answerOf, keepOpenMsOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
+import { answerOf, identityIn, keepOpenMsOf, type AnswerHead, type NodeAnswer } from '../answers/answers';
 import { outcomeOf, RequestError, type RequestErrorCode } from '../../shared/requestErrors';
 import { CLIENT_LOST_MS } from '../clientLimits';
 import type { Doubt } from '../clientErrors';
@@ -153,7 +153,9 @@ export class NodeRequests {
     const state = this.endpoints.stateOf(request.node);
     const now = performance.now();
     // An answer to GET may come from a cache, and its Mokka-Since header is as old as that answer.
-    const since = method === 'POST' ? head.header('mokka-since') : null;
+    const given = head.header('mokka-since');
+    const since = method === 'POST' ? given : null;
+    this.endpoints.cluster.met(identityIn(given));
     if (since !== null) Object.assign(state, { since, sinceAt: now });
     if (since !== null && path === '/v1/log') state.keepOpenMs = keepOpenMsOf(head);
     // A proxy may hold keep-alives back until the answer is whole. A refusal never has any.

@@ -1,5 +1,4 @@
-import { checkKey, lockMsOf, wrongType } from '../arguments/checkArguments';
-import { limitOf, onInvalidOf } from '../arguments/laterOptions';
+import { boundOf, checkKey, lockMsOf, wrongType } from '../arguments/checkArguments';
 import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../../shared/requestErrors';
@@ -99,11 +98,11 @@ export class PairClient implements Pairs<unknown> {
     const { calls } = this;
     calls.check('list', options);
     const { signal, deadline = calls.deadline } = options;
-    const valid = new ValidPairs(this.codec, onInvalidOf('list', options));
+    const valid = new ValidPairs(this.codec, options.onInvalid ?? undefined);
     const stop = new AbortController();
     const pages = new PairPages(calls, { keyPrefix: this.codec.prefix }, { deadline, signal: stop.signal });
     let after = this.wholeAfter(options.after);
-    let left = limitOf(options);
+    let left = boundOf('limit', options.limit, 1);
     do {
       // A program may abandon a list between two pairs. To leak no listener, the list has abort listeners
       // only while it waits.
@@ -150,8 +149,8 @@ export class PairClient implements Pairs<unknown> {
     const { prefix } = this.codec;
     calls.check('watch', options);
     const { key, deadline = calls.deadline } = options;
-    const keys = key == null ? { keyPrefix: prefix } : { key: this.codec.wholeKey(key) };
-    const valid = new ValidPairs(this.codec, onInvalidOf('watch', options));
+    const keys = key === undefined ? { keyPrefix: prefix } : { key: this.codec.wholeKey(key) };
+    const valid = new ValidPairs(this.codec, options.onInvalid ?? undefined);
     const { signal } = stop;
     const unlink = calls.link(stop, options.signal);
     try {

@@ -8,12 +8,16 @@ import { describeCause } from '../transports/Transport';
  * strings as values.
  */
 export class PairCodec {
-  /** @throws RequestError BAD_ARGUMENT */
-  constructor(
-    readonly prefix: string,
-    private readonly codec: Codec<unknown> | undefined,
-  ) {
-    if (typeof prefix !== 'string') throw wrongType('the prefix of kv must be a string', prefix);
+  readonly prefix: string;
+  private readonly codec: Codec<unknown> | undefined;
+
+  /** Takes the arguments of `kv`. A prefix that is undefined is a slip. @throws RequestError BAD_ARGUMENT */
+  constructor(...given: [prefix?: string, codec?: Codec<unknown>]) {
+    const [prefix, codec] = given.length === 0 ? [''] : given;
+    if (typeof prefix !== 'string')
+      throw wrongType("the prefix of kv must be a string, '' for all keys", prefix);
+    this.prefix = prefix;
+    this.codec = codec;
     if (!prefix.isWellFormed()) throw badArgument('the prefix of kv has half a surrogate pair');
     if (codec !== undefined && !isCodec(codec))
       throw badArgument('the codec of kv must have the functions parse and stringify, as JSON has');

@@ -1,7 +1,7 @@
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
-import type { RequestOptions } from '../contract';
-import type { KeyOptions, LogEntry } from '../../shared/contract';
+import type { KeyOptions, RequestOptions } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { pauseAfter } from '../nodes/Deadline';
 import type { Pair, PairChange } from '../pairContract';
 import { followTogether } from '../reads/readers';

@@ -1,11 +1,11 @@
 import { contentOf, identityIn, refusalOf, unreachable, type NodeAnswer } from '../answers/answers';
 import { isHistory, isPage, type PageAnswer } from '../answers/answerShapes';
-import { checkIdentity } from '../arguments/checkArguments';
+import { identityOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { TrimmedReads } from '../calls/TrimmedReads';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import type { RequestOptions, FollowOptions } from '../contract';
-import type { LogHistory, LogPage } from '../../shared/contract';
+import type { KeyOptions, LogHistory, LogPage } from '../../shared/contract';
 import type { RequestContent } from '../nodes/NodeRequests';
 import { PAGE_WAIT_S_MAX } from '../../shared/limits';
 import { KeyFilter } from './KeyFilter';
@@ -29,11 +29,12 @@ export class LogPages {
   /** @throws RequestError BAD_ARGUMENT */
   constructor(
     private readonly calls: ClientCalls,
-    selection: FollowOptions,
+    selection: KeyOptions & Pick<FollowOptions, 'identity'>,
     private readonly options: RequestOptions,
+    /** Whether the program has given an index. Without an identity, that is of the client's first cluster. */
+    private readonly hasIndex = false,
   ) {
-    this.identity = selection.identity ?? null;
-    checkIdentity(this.identity);
+    this.identity = identityOf(selection.identity);
     this.filter = new KeyFilter(selection);
   }
 
@@ -103,6 +104,7 @@ export class LogPages {
   private request(query: string, seconds: number): Promise<PageAnswer> {
     const identity = this.identity === null ? '' : `&identity=${this.identity}`;
     return this.calls.request(pageRequest(`/v1/log?${query}${identity}`, seconds), this.options, (answer) => {
+      if (this.hasIndex && this.identity === null) this.calls.cluster.checkIndexes(identityIn(answer.since));
       const page = contentOf(answer, isPage);
       this.url = answer.url;
       this.checkCluster(answer);

@@ -34,6 +34,8 @@ interface Position {
   readonly next: number;
   /** The cluster that the logs before `next` were read from; null: not known. */
   readonly identity: string | null;
+  /** Whether the program has given `next`. Without an identity, it is of the client's first cluster. */
+  readonly hasIndex?: boolean;
   /** Only if the caller gave no `from`: says where to begin if `next` is trimmed. */
   readonly trimmed?: TrimmedReads | null;
 }
@@ -81,10 +83,10 @@ export class LogStream {
     private readonly deadline: Deadline,
     private readonly signal: AbortSignal | undefined,
     private readonly filter: KeyFilter,
-    { next, identity, trimmed = null }: Position,
+    { next, identity, hasIndex = false, trimmed = null }: Position,
   ) {
     this.next = next;
-    this.identity = identity;
+    this.identity = identity ?? (hasIndex ? requests.endpoints.cluster.identity : null);
     this.isNamed = identity !== null;
     this.trimmed = trimmed;
   }

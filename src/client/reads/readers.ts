@@ -1,12 +1,11 @@
 /** The calls that read logs in order: `entries`, `scan` and `follow`. */
 import { contentOf } from '../answers/answers';
 import { isInfo } from '../answers/answerShapes';
-import { checkIdentity, isDate, wholeNumber, wrongType } from '../arguments/checkArguments';
-import { toOf } from '../arguments/laterOptions';
+import { boundOf, identityOf, isDate, wholeNumber, wrongType } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { badArgument } from '../../shared/requestErrors';
-import type { EntriesOptions, RequestOptions, ScanOptions, FollowOptions } from '../contract';
-import type { LogEntry, LogPage } from '../../shared/contract';
+import type { EntriesOptions, EntriesPage, FollowOptions, RequestOptions, ScanOptions } from '../contract';
+import type { LogEntry } from '../../shared/contract';
 import { Deadline } from '../nodes/Deadline';
 import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../../shared/limits';
 import { NOTHING } from '../waits';
@@ -18,23 +17,20 @@ import { LogStream } from './LogStream';
 type Logs = AsyncGenerator<LogEntry, void, undefined>;
 
 /** Implements {@link LogClient.entries}: reads one page of logs. */
-export async function readPage(calls: ClientCalls, options: EntriesOptions): Promise<LogPage> {
+export async function readPage(calls: ClientCalls, options: EntriesOptions): Promise<EntriesPage> {
   calls.check('entries', options);
   const { from, limit = PAGE_LOGS_DEFAULT, wait = 0, identity, deadline = calls.deadline } = options;
   if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait must be a number of ms', wait);
   const count = wholeNumber('limit', limit);
-  const to = toOf('entries', options);
-  // For earlier releases: only a call with the option `identity` gets a page with that field. The options may
-  // be `false`.
-  const hasIdentity = 'identity' in Object(options);
-  const read = async (signal: AbortSignal | undefined): Promise<LogPage> => {
+  const to = boundOf('to', options.to);
+  const read = async (signal: AbortSignal | undefined): Promise<EntriesPage> => {
     const request = { deadline, ...(signal && { signal }) };
-    const pages = new LogPages(calls, options, request);
+    const pages = new LogPages(calls, options, request, hasIndex(options));
     const page =
       from === undefined
         ? await pages.readFromStart(to, count, wait)
         : await pages.read(await firstIndex(calls, from, request), to, count, wait);
-    return hasIdentity ? { ...page, identity: identity ?? pages.cluster } : page;
+    return { ...page, identity: identity ?? pages.cluster ?? calls.cluster.identity };
   };
   if (wait === 0) return read(options.signal);
   const stop = new AbortController();
@@ -50,9 +46,9 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
   const { from, signal, deadline = calls.deadline } = options;
   const stop = new AbortController();
   const request = { deadline, signal: stop.signal };
-  const pages = new LogPages(calls, options, request);
+  const pages = new LogPages(calls, options, request, hasIndex(options));
   if (from === 'end') return;
-  let to = toOf('scan', options);
+  let to = boundOf('to', options.to);
   // A program may abandon a scan between two logs. To leak no listener, the scan has abort listeners only
   // while it waits for a node.
   let page = await calls.linked(stop, signal, async () => {
@@ -120,10 +116,10 @@ async function streamOf(
   stop: AbortController,
 ): Promise<LogStream | null> {
   calls.check('follow', options);
-  const { from = 1, identity = null, deadline = calls.deadline } = options;
+  const { from = 1, deadline = calls.deadline } = options;
   if (from !== 'end' && !isDate(from) && !(Number.isSafeInteger(from) && from >= 1))
     throw wrongType("from must be 'end', a Date, or the index of a log (1 or more)", from);
-  checkIdentity(identity);
+  const identity = identityOf(options.identity);
   const filter = new KeyFilter(options);
   const { signal } = stop;
   try {
@@ -133,6 +129,7 @@ async function streamOf(
     return new LogStream(calls.requests, new Deadline(deadline, signal), signal, filter, {
       next,
       identity,
+      hasIndex: hasIndex(options),
       trimmed: options.from === undefined ? calls.trimmed : null,
     });
   } catch (thrown) {
@@ -160,6 +157,11 @@ export function interruptible<Item>(
     return fail(error);
   };
   return logs;
+}
+
+/** Whether a read begins or ends at an index, other than the log's first. */
+function hasIndex({ from, to }: ScanOptions): boolean {
+  return (to ?? Infinity) !== Infinity || (!isDate(from) && Number(from) > 1);
 }
 
 /** The index that the option `from` stands for. */
@@ -194,5 +196,5 @@ async function searchOf(
     pages?.checkCluster(answer);
     return contentOf(answer, isInfo);
   });
-  return [committedIndex, (index) => calls.readLog(`/v1/log/${index}`, request)];
+  return [committedIndex, (index) => calls.readLog(index, request, true)];
 }

@@ -7,11 +7,11 @@ import {
   TrimmedError,
 } from '../../shared/requestErrors';
 import type { LogEntry } from '../../shared/contract';
+import { nestedWrite } from '../calls/runningFunction';
 import type { HeldLock } from '../locks/HeldLock';
 import type { Pair } from '../pairContract';
 import type { TimeLimit, WaitingCall } from '../WaitingCalls';
 import { NOTHING } from '../waits';
-import type { NestedWrites } from './NestedWrites';
 import type { Condition, Conditions, Read } from './Read';
 import { checksReadAhead, type ReadPlan } from './ReadPlan';
 import { RepeatedReads } from './RepeatedReads';
@@ -34,6 +34,8 @@ export class TransactionAttempt implements WaitingCall {
   hasThrown = false;
   /** Whether {@link discardIfOutOfTurn} has kept its commit from being sent. */
   isDiscarded = false;
+  /** Whether the function of another transaction has begun this one. It may then only read. */
+  isNested = false;
   readonly writes: LogContent[] = [];
   /** Each call of `get` and `latest` passes through this. */
   readonly repeats = new RepeatedReads(this);
@@ -64,7 +66,6 @@ export class TransactionAttempt implements WaitingCall {
     readonly source: TransactionReads,
     limit: TimeLimit,
     readonly lock: HeldLock | null,
-    readonly nested: NestedWrites | null,
   ) {
     if (lock !== null) this.require(lock.condition);
     this.identity = lock?.identity;
@@ -169,6 +170,7 @@ export class TransactionAttempt implements WaitingCall {
   write(log: LogContent): void {
     this.checkOpen();
     if (this.repeats.isStoppedLoop) return;
+    if (this.isNested) throw nestedWrite();
     this.size.addWrite(log);
     this.writes.push(log);
   }
@@ -291,7 +293,7 @@ export class TransactionAttempt implements WaitingCall {
 
   private lateError(): RequestError {
     const cause = `the function of the transaction did not end within ${this.deadline} ms`;
-    return new RequestError('BUSY', this.nested?.explain(cause) ?? { cause, outcome: 'nothing was stored' });
+    return new RequestError('BUSY', { cause, outcome: 'nothing was stored' });
   }
 }
 

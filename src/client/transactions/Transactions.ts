@@ -2,6 +2,7 @@ import { msOf, wrongType } from '../arguments/checkArguments';
 import { atCaller } from '../atCaller';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { ConditionFailedError, RequestError, TransactionRefusedError } from '../../shared/requestErrors';
+import { isInFunction, runFunction } from '../calls/runningFunction';
 import {
   CLIENT_LAST_SHARE_OF_DEADLINE,
   CLIENT_READ_CONFLICTS,
@@ -13,7 +14,6 @@ import type { Transaction, TransactionResult } from '../transactionContract';
 import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
 import { isPromise, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
 import { ContendedKeys } from './ContendedKeys';
-import { NestedWrites } from './NestedWrites';
 import { FIRST_PLAN, planAfterConflict, WRITER_PLAN, type ReadPlan } from './ReadPlan';
 import { RetryQueues } from './RetryQueues';
 import { TransactionReads, type Reader } from './TransactionReads';
@@ -65,32 +65,37 @@ export class Transactions {
 
   /** Implements {@link LogClient.transaction}. */
   run<Result>(work: Work<Result>, limit: TimeLimit, holding: unknown): Promise<TransactionResult<Result>> {
-    return this.runWith(txOf, work, limit, holding, FIRST_PLAN);
+    if (typeof work !== 'function')
+      return Promise.reject(
+        wrongType('transaction takes a function, as in transaction(async (tx) => { … })', work),
+      );
+    const isNested = isInFunction(this.calls);
+    const inFunction = (attempt: TransactionAttempt): Result | PromiseLike<Result> => {
+      attempt.isNested = isNested;
+      return runFunction({ client: this.calls, attempt }, () => work(txOf(attempt)));
+    };
+    return this.runWith(inFunction, limit, holding, FIRST_PLAN);
   }
 
-  /** Makes attempts until one has no conflict. @param viewOf makes the function's argument for an attempt */
-  async runWith<Result, Tx>(
-    viewOf: (attempt: TransactionAttempt) => Tx,
-    work: Work<Result, Tx>,
+  /** Makes attempts until one has no conflict. */
+  async runWith<Result>(
+    work: Work<Result, TransactionAttempt>,
     limit: TimeLimit,
     holding: unknown,
     firstPlan: ReadPlan,
   ): Promise<TransactionResult<Result>> {
-    if (typeof work !== 'function')
-      throw wrongType('transaction takes a function, as in transaction(async (tx) => { … })', work);
     const lock = holding === undefined ? null : heldLockOf(holding);
     const calledAt = performance.now();
     let freeSlot = NOTHING;
     let plan = firstPlan;
-    let nested: NestedWrites | null = null;
     for (let attempts = 1; ; attempts++) {
       const begunAt = performance.now();
       const reader = { contended: this.contended, calledAt, plan };
       const reads = new TransactionReads(this.calls, this.gets, limit, reader);
-      const attempt: TransactionAttempt = new TransactionAttempt(reads, limit, lock, nested);
+      const attempt = new TransactionAttempt(reads, limit, lock);
       let outcome: Outcome<Result>;
       try {
-        outcome = await this.attemptOnce(() => work(viewOf(attempt)), attempt, reader);
+        outcome = await this.attemptOnce(() => work(attempt), attempt, reader);
       } catch (thrown) {
         throw atCaller(thrown, limit.signal, attempt.firstKey);
       } finally {
@@ -103,8 +108,6 @@ export class Transactions {
         plan = WRITER_PLAN;
         continue;
       }
-      nested ??= new NestedWrites(this.calls.ownWrites);
-      nested.conflicted(attempt.readKeys);
       const isFirstConflict = plan.changedKeys === null;
       plan = planAfterConflict(plan, attempt);
       // A function without writes refuses no other commit, so it need not wait behind their retries.
@@ -113,7 +116,7 @@ export class Transactions {
       // A first conflict needs no pause if the next attempt avoids its cause by taking a turn.
       const isAvoided = this.openTurns(outcome.key, plan) && isFirstConflict && reads.turn === null;
       const slot = await this.retrySlot(outcome.key, isAvoided ? 0 : pauseAfter(attempt, begunAt), limit);
-      if (slot === null) throw keptChanging(outcome, attempts, limit, nested);
+      if (slot === null) throw keptChanging(outcome, attempts, limit);
       freeSlot = slot;
     }
   }
@@ -134,7 +137,7 @@ export class Transactions {
   ): Promise<Outcome<Result>> {
     return new Promise((resolve, reject) => {
       const { gone } = this.calls;
-      const { lock, nested, signal } = attempt;
+      const { lock, signal } = attempt;
       signal?.throwIfAborted();
       gone.throwIfAborted();
       lock?.signal.throwIfAborted();
@@ -145,7 +148,6 @@ export class Transactions {
         unlisten();
         cancelTimer();
         attempt.source.end();
-        nested?.endWatch();
         return true;
       };
       const refuse: (reason: unknown) => void = reject;
@@ -161,15 +163,14 @@ export class Transactions {
         cancelTimer = onTimeout(CLIENT_LOOP_END_MS, () => ended({ thrown: attempt.conflict }));
       };
       this.running.add(attempt);
-      if (nested === null) whenEnded(work, ended);
-      else nested.watch(() => whenEnded(work, ended));
+      whenEnded(work, ended);
     });
   }
 
   private async finish<Result>(
     attempt: TransactionAttempt,
     given: Ending<Result>,
-    { calledAt, plan }: Reader,
+    { plan }: Reader,
   ): Promise<Outcome<Result>> {
     const { lock, writes, source } = attempt;
     lock?.signal.throwIfAborted();
@@ -181,7 +182,6 @@ export class Transactions {
     source.turn?.functionEnded(isCommit ? attempt.changedKeys : []);
     try {
       if (isCommit) {
-        for (const { key } of writes) this.calls.ownWrites.report(key, calledAt);
         const { conditions } = attempt;
         const logs = await (attempt.commit?.() ?? this.calls.commit(writes, conditions, attempt));
         this.contended.committed(conditions.conditions, logs);
@@ -269,15 +269,11 @@ function keptChanging(
   { key, lastIndex }: TransactionRefusedError,
   attempts: number,
   { deadline }: TimeLimit,
-  nested: NestedWrites,
 ): Error {
   const cause = `what the transaction had read was changed in each of its runs, last the key ${JSON.stringify(key)} (runs: ${attempts}, within ${deadline} ms)`;
-  return new ConditionFailedError(
-    lastIndex,
-    nested.explain(cause) ?? {
-      cause,
-      outcome: 'nothing was stored through tx',
-      advice: `if many transactions wait for that key, raise the deadline, or spread the work over more keys; if the function writes it through a client, use tx instead`,
-    },
-  );
+  return new ConditionFailedError(lastIndex, {
+    cause,
+    outcome: 'nothing was stored through tx',
+    advice: `if many transactions wait for that key, raise the deadline, or spread the work over more keys; if the function writes it through a client, use tx instead`,
+  });
 }

@@ -18,9 +18,9 @@ export function txOf(attempt: TransactionAttempt): Transaction {
       attempt.write({ key: textOf('key', key), value: textOf('value', value) });
     },
     latest: (key: string, options?: unknown) => attempt.repeats.pass(() => latest(key, options)),
-    kv<Value>(prefix = '', codec?: Codec<Value>) {
+    kv<Value>(...given: [prefix?: string, codec?: Codec<Value>]) {
       attempt.checkOpen();
-      return pairsOf(attempt, new PairCodec(prefix, codec)) as TransactionPairs<Value>;
+      return pairsOf(attempt, new PairCodec(...given)) as TransactionPairs<Value>;
     },
   };
 }

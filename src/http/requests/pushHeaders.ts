@@ -58,34 +58,51 @@ export function withoutRepeats(incoming: Incoming): IncomingHttpHeaders {
 }
 
 /**
- * Matches the names of headers and parameters that are meant as a push's condition or id. Remove hyphens and
- * underscores first.
+ * Matches the name of a header or parameter that begins as a condition does, as in `If-Index` or `ifIndex`.
+ */
+const CONDITION = /^([xX][-_])?([mM]okka[-_]?)?[iI]f([-_A-Z]|$)/;
+
+/**
+ * Matches the further names that are meant as a push's condition or id. Remove hyphens and underscores first.
  */
 const OF_A_PUSH =
-  /^(mokka)?(if(key)?last|idempotencykey)$|^mokka(session|nonce|since|(key)?last)$|^mokkaif($|key|last|index|match|none)/i;
+  /^x?(mokka)?(if(key|last|index|identity|match|no|exists)|idempotencykey$)|^x?mokka(session|nonce|since|(key)?last)$/i;
+
+/** These conditions are only about reads, and a write must ignore them (RFC 9110, 13.1). */
+const OF_READS = ['if-modified-since', 'if-range'];
 
 function isOfAPush(name: string): boolean {
-  return /^mokka-if-/i.test(name) || OF_A_PUSH.test(name.replace(/[-_]/g, ''));
+  return CONDITION.test(name) || OF_A_PUSH.test(name.replace(/[-_]/g, ''));
 }
 
 /**
- * Refuses a push's condition or id that would be ignored: in a misspelt header, or in the query. Other
+ * Refuses a condition or id of a write that its route would ignore, in a header or in the query. Other
  * headers and parameters are the caller's own.
  *
+ * @param applied the headers that the route describes
  * @throws RequestError BAD_ARGUMENT
  */
-export function refuseIgnored({ headers }: Incoming, query: Readonly<Record<string, string>>): void {
-  const known: readonly string[] = PUSH_HEADERS;
+export function refuseIgnored(
+  { headers }: Incoming,
+  query: Readonly<Record<string, string>>,
+  applied: Readonly<Record<string, string>> = {},
+): void {
+  const ours: readonly string[] = PUSH_HEADERS;
+  const isKnown = (name: string): boolean =>
+    ours.includes(name) ? 'Idempotency-Key' in applied || !CONDITION.test(name) : OF_READS.includes(name);
+  const isApplied = (name: string): boolean =>
+    Object.keys(applied).some((each) => each.toLowerCase() === name);
   const header = Object.keys(headers).find(
-    (name) => name.startsWith('mokka') && !known.includes(name) && isOfAPush(name),
+    (name) => /if|mokka|idem/.test(name) && !isKnown(name) && isOfAPush(name) && !isApplied(name),
   );
   const name = header ?? ignoredParameter(query);
   if (name === undefined) return;
   const kind = header === undefined ? 'query parameter' : 'header';
+  const taken = Object.keys(applied).filter(isOfAPush);
   throw new UnknownFieldsError([name], {
-    cause: `the ${kind} ${name} is not supported`,
+    cause: `the ${kind} ${name} is not supported here`,
     outcome: 'nothing was stored',
-    advice: `use ${PUSH_HEADERS.join(', ')}`,
+    advice: taken.length === 0 ? 'leave it out' : `use the headers ${taken.join(', ')}`,
   });
 }
 

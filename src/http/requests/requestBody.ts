@@ -224,8 +224,7 @@ export function refuseUnsupported({ method, headers }: Incoming): void {
       },
       { 'accept-encoding': 'identity' },
     );
-  // `If-Match: *` only requires that the log exists. For the put of a pair, the route checks that header
-  // itself.
+  // The put of a pair applies `If-Match: *`. `refuseIgnored` refuses all other conditions of a write.
   const condition = tagsOf(headers['if-match']).some((tag) => tag !== '*')
     ? 'If-Match'
     : tagsOf(headers['if-none-match']).includes('*')

@@ -3,7 +3,6 @@ import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
 import type { Route } from '../contract/Route';
 import { putSchema } from '../contract/schemas';
 import { ONE_PAIR, pairKeyIn } from '../requests/pairPath';
-import { refuseIgnored } from '../requests/pushHeaders';
 import { parseBody, requireJson } from '../requests/requestBody';
 import { appendOne, STORED, WRITE_HEADERS } from './writeRoutes';
 
@@ -25,7 +24,6 @@ const putRoute: Route = {
   body: { [JSON_TYPE]: putSchema },
   serve: (exchange, context) => {
     const key = pairKeyIn(exchange);
-    refuseIgnored(exchange.incoming, exchange.query);
     requireJson(exchange, '{"value":"…"}');
     const needsPair = tagsOf(exchange.incoming.headers['if-match']).includes('*');
     return appendOne(
@@ -45,7 +43,6 @@ const deleteRoute: Route = {
   summary: 'Appends a log that deletes the pair of a key. A missing pair is no error.',
   serve: (exchange, context) => {
     const key = pairKeyIn(exchange);
-    refuseIgnored(exchange.incoming, exchange.query);
     return appendOne(exchange, context, (body) => {
       if (['', '{}'].includes(body.trim())) return { key, value: '', kv: 'delete' };
       throw badArgument({

@@ -29,15 +29,14 @@ import {
 import { NdjsonAppends } from '../lines/NdjsonAppends';
 import {
   appliedHeader,
-  preferencesOf,
-  type Preferences,
-  type PushName,
   headerOf,
   markedAs,
+  preferencesOf,
   PUSH_HEADERS,
   pushNameOf,
-  refuseIgnored,
   withoutRepeats,
+  type Preferences,
+  type PushName,
 } from '../requests/pushHeaders';
 import {
   checked,
@@ -51,6 +50,7 @@ import {
 import { transactionIn, transactionOptions } from '../requests/transactionBody';
 import { keepOpenHeader } from './keepOpenHeader';
 import { roleHeader } from './roleHeader';
+import { checkIdentity } from '../requests/position';
 
 /** The headers that the lines of an ordered request may share. */
 const SHARED_HEADERS: readonly string[] = ['mokka-session', 'mokka-since'];
@@ -67,9 +67,9 @@ const NAME_HEADERS = {
     '16 hex digits that the caller chooses; with Mokka-Nonce, a retried append is stored only once',
   'Mokka-Nonce': 'a whole number that rises with each append of a session',
   'Mokka-Since':
-    'the Mokka-Since of an earlier response; send the same value with each try of an append, so that even a late retry is never stored twice',
+    'the Mokka-Since of an earlier response; send the same value with each try of an append, so that a retry is not stored twice even after a trim. Once the log is trimmed past it, a new append gets STALE_NONCE too',
   'Idempotency-Key':
-    'a unique text for each append, so that a retry is stored only once; replaces session and nonce. Send Mokka-Since too, or a late retry may be stored twice',
+    'a unique text for each append, so that a retry is not stored while the first log is kept; replaces session and nonce',
 };
 
 /** The headers that appends share with puts and deletes. */
@@ -161,6 +161,10 @@ export const trimRoute: Route = {
   scope: 'admin',
   summary: 'Permanently removes the logs up to an index, on every node. It is safe to repeat the request.',
   querySchema: noQuerySchema,
+  headers: {
+    'Mokka-If-Identity':
+      'the identity (see /v1/info) of the cluster that the index is of; any other answers POSITION_FOREIGN',
+  },
   body: { [JSON_TYPE]: trimSchema },
   answers: {
     200: { description: 'The log is trimmed on this node', content: { [JSON_TYPE]: trimmedSchema } },
@@ -168,6 +172,8 @@ export const trimRoute: Route = {
   serve: async (exchange, { node, bytes }) => {
     requireJson(exchange, 'a trim');
     const { index, force } = parseBody(await readBody(exchange, bytes), trimSchema);
+    const { identity } = pushNameOf(exchange.incoming.headers).options;
+    if (identity !== undefined) await checkIdentity(node, identity);
     exchange.answer(jsonAnswer(200, await (force === true ? node.trim(index, { force }) : node.trim(index))));
   },
 };
@@ -183,7 +189,6 @@ async function write(
   transacts: (content: unknown) => boolean,
 ): Promise<void> {
   const { incoming } = exchange;
-  refuseIgnored(incoming, exchange.query);
   if (hasLines(incoming)) return appendLines(exchange, context);
   requireJson(exchange, 'a log', `, or one log per line with ${NDJSON_TYPE}`);
   const name = pushNameOf(withoutRepeats(incoming));

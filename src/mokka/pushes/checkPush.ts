@@ -6,6 +6,12 @@ import { IDENTITY_BYTES } from '../../entry/LogPoint';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import { isEntryNumber } from '../messages/LogMessage';
 
+/** Those after the first row are for puts, deletes and transactions. */
+const PUSH_OPTIONS: ReadonlySet<string> = new Set([
+  ...['session', 'deadline', 'since', 'ifLast', 'ifKeyLast'],
+  ...['kv', 'ifIndex', 'ifPresent', 'identity', 'ttlMs', 'nonce'],
+]);
+
 /**
  * Checks the types of the arguments of `push`, for programs in plain JavaScript or with casts. Their contents
  * are checked by payloadBytes.
@@ -45,9 +51,14 @@ function badValue(given: unknown): RequestError {
 
 function checkCondition(options: Record<string, unknown>): void {
   const { ifLast, ifKeyLast } = options;
-  if (ifLast !== undefined && !isEntryNumber(ifLast))
+  for (const name in options)
+    if (!PUSH_OPTIONS.has(name) && options[name] != null)
+      throw badArgument(
+        `${name} is not an option of push: it takes session, deadline, since, ifLast, ifKeyLast`,
+      );
+  if ('ifLast' in options && !isEntryNumber(ifLast))
     throw wrongArgument('ifLast must be the index of a log, 0 for none', ifLast);
-  if (ifKeyLast !== undefined && !isEntryNumber(ifKeyLast))
+  if ('ifKeyLast' in options && !isEntryNumber(ifKeyLast))
     throw wrongArgument('ifKeyLast must be the index of a log, 0 for none', ifKeyLast);
   if (ifLast !== undefined && ifKeyLast !== undefined)
     throw badArgument('give ifLast or ifKeyLast, not both');

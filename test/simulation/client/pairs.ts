@@ -66,7 +66,9 @@ function watch(program: Program): Promise<boolean> {
   const key = random.perMille(300) ? '1' : undefined;
   const checks = new WatchChecks(program, PREFIX, key);
   const read = async (): Promise<void> => {
-    for await (const change of program.client.kv(PREFIX).watch(program.closes ? { key } : { key, signal })) {
+    for await (const change of program.client
+      .kv(PREFIX)
+      .watch({ ...(key && { key }), ...(!program.closes && { signal }) })) {
       checks.got(change);
       if (change.type !== 'ready') continue;
       program.follows++;

@@ -286,8 +286,8 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
     story: 'The first run of a function waits behind the writers of a busy key.',
     rule: 'Transactions',
     plant: () =>
-      wrap(Transactions.prototype, 'runWith', (runWith, _, viewOf, work, limit, holding) =>
-        runWith(viewOf, work, limit, holding, WRITER_PLAN),
+      wrap(Transactions.prototype, 'runWith', (runWith, _, work, limit, holding) =>
+        runWith(work, limit, holding, WRITER_PLAN),
       ),
   },
   {

@@ -1,6 +1,6 @@
 /** The activities that read the log. */
 import { RequestError } from '../../../src/shared/requestErrors';
-import type { KeyOptions } from '../../../src/shared/contract';
+import type { KeyOptions } from '../../../src/client';
 import { ReaderChecks } from './checks/ReaderChecks';
 import type { Activity, Program } from './Program';
 import { codesOf, KEYS, QUIET_KEY } from './writers';

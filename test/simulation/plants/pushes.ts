@@ -50,7 +50,7 @@ export const namesNotLoaded: Plant = {
   story: 'After a start, a leader takes a name before it has loaded the names of its log.',
   scenario: 'name-after-start',
   onStart(mokka) {
-    Object.defineProperty(mokka['replicatedLog'].localLog.names, 'isComplete', { value: true });
+    mokka['replicatedLog'].localLog.names.load(0);
   },
 };
 

@@ -1,7 +1,6 @@
 import type { LogEntry } from '../../../src/client';
 import type { LogContent } from '../../../src/client/appends/appendRequests';
 import type { ClientCalls } from '../../../src/client/calls/ClientCalls';
-import { OwnWrites } from '../../../src/client/calls/OwnWrites';
 import { TransactionRefusedError } from '../../../src/shared/requestErrors';
 import type { NodePair } from '../../../src/shared/contract';
 import type { GetQueue } from '../../../src/client/pairs/GetQueue';
@@ -19,9 +18,8 @@ export class TransactionStore {
   private readonly logs: LogEntry[] = [];
 
   connect(): Transactions {
-    const calls: Pick<ClientCalls, 'gone' | 'ownWrites' | 'commit' | 'requestWithin'> = {
+    const calls: Pick<ClientCalls, 'gone' | 'commit' | 'requestWithin'> = {
       gone: new AbortController().signal,
-      ownWrites: new OwnWrites(),
       commit: async (writes, conditions) => {
         await this.send('commit');
         this.check(conditions as Conditions);

@@ -63,18 +63,6 @@ test.each([0, 999, 1000.5, '1h', 315_619_200_001])('a put with the ttlMs %j is r
     expect((await errorOf(call())).message).toMatch(/^ttlMs must be a whole number of ms from 1000 to/);
 });
 
-test('an append, a delete and a misspelt put ignore ttlMs, with a warning', async () => {
-  const warn = jest.spyOn(console, 'warn').mockReturnValue();
-  const options: object = { ttlMs: 'any' };
-  const entries = [
-    await log.append('a', '', options),
-    await log.kv().delete('a', options),
-    await log.kv().put('a', '', { ttl_ms: 5000 } as object),
-    (await log.appendMany([{ key: 'a', value: '', ...options }])).last,
-  ];
-  expect([entries.filter((entry) => entry?.ttlMs), warn.mock.calls.length]).toEqual([[], 4]);
-});
-
 test('a watch marks an expiry', async () => {
   const cluster = new LockCluster();
   cluster.write('a', '', 'put');

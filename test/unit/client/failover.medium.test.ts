@@ -192,7 +192,7 @@ describe('a bad node', () => {
   test('behind a balancer is left by the first long poll within 2 s', async () => {
     const page = { logs: [entry(1)], next: 2, upToDate: true };
     const log = clientOf({ a: withRole(answering(SILENT, { text: JSON.stringify(page) })) });
-    expect(await within(2000, log.entries({ wait: 8000 }))).toEqual(page);
+    expect(await within(2000, log.entries({ wait: 8000 }))).toMatchObject(page);
   });
 
   test('is left by a stream whose keep-alives stop', async () => {

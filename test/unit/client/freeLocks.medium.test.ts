@@ -129,8 +129,8 @@ describe('a hold on a link whose answers take 50 ms', () => {
     return outcome;
   }
 
-  test.each([0, null])('takes a free lock with the deadline %j', async (deadline) => {
-    expect(await outcomeOf(hold(cluster.client(), { deadline } as object))).toMatchObject({ index: 1 });
+  test('takes a free lock with the deadline 0', async () => {
+    expect(await outcomeOf(hold(cluster.client(), { deadline: 0 }))).toMatchObject({ index: 1 });
   });
 
   test.each(['its own', 'another'])('fails with the deadline 0 behind %s client', async (whose) => {

@@ -138,25 +138,6 @@ describe.each(CALLS)('%s', (call) => {
       await node.log.info();
     },
   );
-
-  test('ignores an onInvalid that is no function, as 0.5.0 did, and warns once', async () => {
-    const warn = jest.spyOn(console, 'warn').mockImplementation();
-    for (const given of ['skip', false, true, {}]) {
-      const items = node.log.kv(prefix)[call]({ onInvalid: given } as object);
-      expect((await items.next()).value).toMatchObject({ key: 'a' });
-      await items.return();
-    }
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('must be a function')]]);
-    warn.mockRestore();
-  });
-
-  test('only warns of a misspelt onInvalid', async () => {
-    const warn = jest.spyOn(console, 'warn').mockImplementation();
-    const items = node.log.kv(prefix)[call]({ oninvalid: onInvalid } as object);
-    expect((await items.next()).value).toMatchObject({ key: 'a' });
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('write onInvalid')]]);
-    await items.return();
-  });
 });
 
 test('onInvalid: null is as no onInvalid', async () => {

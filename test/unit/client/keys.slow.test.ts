@@ -1,5 +1,6 @@
 import { request } from 'node:http';
-import { connect, type KeyOptions, type LogClient, type LogEntry } from '../../../src/client';
+import { connect, type LogClient, type LogEntry } from '../../../src/client';
+import type { KeyOptions } from '../../../src/client/contract';
 import { FOLLOW_SKIPPED_MAX } from '../../../src/http/routes/FollowStream';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';

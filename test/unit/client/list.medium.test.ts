@@ -62,15 +62,6 @@ test.each([
   expect((await errorOf(keysOf(node.log.kv('l/'), options as object))).code).toBe('BAD_ARGUMENT');
 });
 
-test('list only warns of fields that release 0.5.0 ignored: a limit that is no number, and a similar name', async () => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation();
-  expect(await keysOf(node.log.kv('l/'), { limit: 'none', afters: 'c' } as object)).toHaveLength(5);
-  expect(warn.mock.calls).toEqual([
-    [expect.stringContaining('write after')],
-    [expect.stringContaining('the limit of list must be')],
-  ]);
-});
-
 test('the manual’s copying loop copies each pair once, although one is overwritten and the log is trimmed between pages', async () => {
   const own = node.log.kv('config/');
   await Promise.all(['a', 'b', 'c', 'x', 'y'].map((key) => own.put(key, 'old')));

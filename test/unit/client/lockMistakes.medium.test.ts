@@ -24,13 +24,7 @@ test.each<[string, (options: object) => Promise<unknown>]>([
   ['appendMany', (options) => log.appendMany([{ key: 'k', value: 'v' }], options)],
 ])('%s that would ignore a lock among its options is refused', async (_, write) => {
   for (const options of [lock, { ...lock }, { lock }, { locks: [lock] }])
-    await expect(write(options)).rejects.toThrow('use transaction(fn, { holding: lock })');
-});
-
-test('a read takes a lock for its signal, and a transaction with holding takes one in another field', async () => {
-  const context = { lock, holding: lock };
-  await log.transaction((tx) => tx.kv().put('fenced', 'v'), context);
-  expect(await log.kv().get('fenced', lock)).toMatchObject({ value: 'v' });
+    await expect(write(options)).rejects.toThrow('is not an option of');
 });
 
 test.each([5000, '1h'])('a put of a transaction with %j as its options is refused', async (options) => {
@@ -38,13 +32,7 @@ test.each([5000, '1h'])('a put of a transaction with %j as its options is refuse
   await expect(call).rejects.toThrow('put takes an object with { ttlMs }');
 });
 
-test('a transaction with ttlMs among its own options warns', async () => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined);
-  await log.transaction((tx) => tx.kv().put('k', 'v'), MINUTE as object);
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('give its put ttlMs'));
-});
-
 test.each(['timeout', 'wait'])('a hold with %s in place of deadline is refused', async (name) => {
   const error = await errorOf(log.kv().hold(name, '', { ...MINUTE, [name]: 500 }));
-  expect(error.message).toBe(`${name} is not an option of hold, which takes ttlMs, signal, deadline`);
+  expect(error.message).toBe(`${name} is not an option of hold: it takes ttlMs, signal, deadline`);
 });

@@ -705,9 +705,9 @@ describe('holding', () => {
     });
   });
 
-  test('refuses null, a copy and a promise of a lock, and a lock in any other call', async () => {
+  test('refuses a copy and a promise of a lock, and a lock in any other call', async () => {
     const lock = await hold();
-    for (const holding of [null, { ...lock }, Promise.resolve(lock)])
+    for (const holding of [{ ...lock }, Promise.resolve(lock)])
       await expect(log.transaction(write, { holding: holding as Lock })).rejects.toThrow('holding must be');
     await expect(log.append('k', 'v', { holding: lock } as object)).rejects.toThrow('use transaction');
   });

@@ -23,7 +23,7 @@ test.each<[keyof LogClient, unknown[], string]>([
   ['append', ['k', { a: 1 }], 'the value of a log must be a string, not an object'],
   ['append', [undefined, 'v'], 'the key of a log must be a string, not undefined'],
   ['append', ['k', 'v', { ifLast: -1 }], 'ifLast must be a whole number'],
-  ['append', ['k', 'v', { ifLast: null }], 'not null'],
+  ['append', ['k', 'v', { ifLast: null }], 'ifLast of append is null'],
   ['append', ['k', 'v', { idempotencyKey: 17 }], 'not the number 17'],
   ['append', ['k', 'v', { idempotencyKey: 'a\nb' }], 'no control character'],
   ['append', ['k', 'v', { idempotencyKey: 'é'.repeat(128) }], '1 to 255 bytes'],
@@ -57,51 +57,22 @@ test.each<[keyof LogClient, unknown[], string]>([
 });
 
 test.each<[keyof LogClient, unknown[]]>([
-  ['append', ['k', 'v', { traceId: 'a', limit: 3, ifKeylast: undefined }]],
-  ['append', ['k', 'v', { ifLast: '3', iflast: 3 }]],
+  ['append', ['k', 'v', { ifKeylast: undefined }]],
+  ['append', ['k', 'v', { ifLast: '3' }]],
   ['append', ['k', new Date(0)]],
   ['append', ['k', 'v', false]],
-  ['append', ['k', 'v', { deadline: NaN }]],
-  ['entries', [{ from: '3', limit: 10n, label: 'mine' }]],
+  ['entries', [{ from: '3', limit: 10n }]],
   ['get', ['3', 0]],
-  ['latest', [17, { limit: 1 }]],
+  ['latest', [17]],
   ['latest', [Buffer.from('k')]],
   ['history', ['k', 0]],
   ['history', ['k', '']],
-  ['append', ['k', 'v', { session: { user: 'ann' }, identity: { id: 1 }, once: true, signals: [] }]],
-  ['entries', [{ form: { name: 'ann' }, limits: { daily: 3 }, before: (): void => undefined }]],
-  ['history', ['k', { from: 'ann@a.test' }]],
   ['latest', [{ toString: () => 'k' }]],
   ['get', [{ toString: () => '3' }]],
-])('%s with harmless arguments of earlier programs works: case %#', async (call, args) => {
+])('%s with arguments that have one meaning works: case %#', async (call, args) => {
   const { node, log } = await untyped();
   await log[call](...args);
   expect(node.requests).toHaveLength(1);
-});
-
-test.each<[keyof LogClient, unknown[], string]>([
-  ['follow', [{ prefix: 'a' }], 'prefix is not an option of follow: write keyPrefix'],
-  ['entries', [{ prefix: 'a' }], 'write keyPrefix'],
-  ['follow', [{ keys: ['a'] }], 'write key'],
-  ['follow', [{ limit: 3 }], 'limit is not an option of follow'],
-  ['get', [1, { identity: 'ab' }], 'identity is not an option of get'],
-  ['append', ['k', 'v', { session: 'of a user' }], 'give it to connect'],
-])('%s with %j works, and warns once', async (call, args, words) => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation();
-  const line = `${JSON.stringify({ ...entry(1), logs: [], next: 9 })}\n`;
-  const log = clientOf([await fake((_, answer) => answer.end(line))]) as unknown as Untyped;
-  const run = (): Promise<unknown> => (call === 'follow' ? log.follow(...args).next() : log[call](...args));
-  await run();
-  await run();
-  expect(warn.mock.calls).toEqual([[expect.stringContaining(words)]]);
-});
-
-test('a saved append with the session of its client works as the options', async () => {
-  const { node } = await untyped();
-  const saved = { key: 'k', value: 'v', session: 'billing', nonce: 1, since: 'kept' };
-  expect(await clientOf([node], { session: 'billing' }).append(saved.key, saved.value, saved)).toMatchObject({
-    index: 1,
-  });
 });
 
 test('a client in a Proxy works, and its JSON has no token', async () => {

@@ -64,30 +64,6 @@ test.each(['', 'alice', OTHER.toUpperCase()])('a put refuses the identity %j', a
   expect((await errorOf(node.log.kv().put('a', '', { identity: given }))).code).toBe('BAD_ARGUMENT');
 });
 
-test('a field that release 0.5.0 ignored is not refused, and gets a warning if it may be meant as the identity', async () => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation();
-  const { log } = node;
-  const row = { key: 'own', value: '', kv: 'put' } as const;
-  await log.kv().put('own', '', { identity: null });
-  await log.appendMany([
-    { ...row, identity: 'alice' },
-    { key: 'own', value: '', identity: OTHER },
-  ]);
-  expect(warn).not.toHaveBeenCalled();
-  await log.appendMany([
-    { ...row, identity: OTHER },
-    { ...row, key: 'new', ifIndex: 0, identity: 'alice' },
-  ]);
-  await log.kv().put('own', '', { identity: Promise.resolve(OTHER), identify: 'alice' } as never);
-  await log.kv().put('own', '', { ifIdentity: OTHER } as never);
-  await log.append('own', '', { identity: OTHER } as never);
-  expect(warn.mock.calls.flat()).toEqual(
-    ['needs ifIndex', 'await log.clusterIdentity()', 'pass identity', 'not an option of append'].map(
-      (text) => expect.stringContaining(text) as string,
-    ),
-  );
-});
-
 test('a put whose first answer is lost, and whose retry meets another cluster, ends with UNKNOWN_OUTCOME', async () => {
   const restored = await fake(
     inOrder(

@@ -75,7 +75,7 @@ test.each<[string, (log: LogClient) => unknown]>([
 
 test('appendMany takes puts and deletes, and stops at a failed ifIndex', async () => {
   const put = (key: string): NewLog => ({ key: `many/${key}`, value: '', kv: 'put' });
-  const own = { ...put('own'), kv: 400, k: 1 } as never;
+  const own = { key: 'many/own', value: '', k: 1 };
   const logs: NewLog[] = [
     own,
     put('a'),
@@ -128,14 +128,8 @@ test.each<[string, string, (options: object) => Promise<unknown>]>([
   ['if_not_exists', 'ifKeyLast: 0', (options) => node.log.append('lock', 'mine', options)],
   ['atomic', 'in a transaction', (options) => node.log.appendMany([], options)],
   ['group', 'each reader gets all logs', (options) => node.log.follow(options).next()],
-])('a call with the option %s of another store works, and warns once with "%s"', async (name, way, call) => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation();
-  await node.log.append('k', 'v');
-  await call({ [name]: false });
-  expect(warn).not.toHaveBeenCalled();
-  await call({ [name]: 1 });
-  await call({ [name]: 1 });
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(`${name} is not an option of .*${way}`)]]);
+])('a call with the option %s of another store is refused with "%s"', async (name, way, call) => {
+  await expect(call({ [name]: 1 })).rejects.toThrow(new RegExp(`${name} is not an option of .*${way}`));
 });
 
 test.each([

@@ -163,10 +163,3 @@ test('a lock is waited for, guards a transaction, and passes on', async () => {
   await holding.release();
   expect(await log.kv('own/').get('lock')).toBeNull();
 });
-
-test('connect warns that it takes no prefix', () => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined);
-  node.connect({ keyPrefix: 'own/' } as object);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('keyPrefix is not an option of connect')]]);
-  warn.mockRestore();
-});

@@ -73,7 +73,6 @@ test.each([
   [{ from: 'end' as const }, [], 6],
   [{ from: new Date(1), to: 1 }, [1], 2],
   [{ from: new Date(2) }, [], 6],
-  [{ from: 5, ts: 1, top: 1, To: 1 }, [5], 6],
 ])('scan and entries with %j return %j', async (options, indexes, next) => {
   add(4);
   server.node.add('other', 'value');
@@ -89,14 +88,6 @@ test('entries does not wait for a key if the log has passed to', async () => {
   add(3);
   expect(await log.entries({ key: 'other', to: 2, wait: Infinity })).toMatchObject({ next: 3 });
   expect(server.node.follows).toBe(0);
-});
-
-test('a to that is no index is ignored with one warning', async () => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation();
-  add(2);
-  for (const to of ['alice', new Date(0)])
-    expect(await indexesOf(log.scan({ to } as object))).toEqual([1, 2]);
-  expect(warn).toHaveBeenCalledTimes(1);
 });
 
 test.each([new Date(NaN), 'start' as never])('each reader refuses the from %p', async (from) => {

@@ -1,11 +1,9 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError, type LogClient, type Transaction } from '../../../src/client';
 import { GetSender } from '../../../src/client/pairs/GetSender';
 import { CLIENT_LOOP_MS_MAX, CLIENT_LOOP_READS } from '../../../src/client/transactions/RepeatedReads';
 import { ContendedKeys } from '../../../src/client/transactions/ContendedKeys';
 import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
-import { NestedWrites } from '../../../src/client/transactions/NestedWrites';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { errorOf } from '../../support/fakes/clientFixture';
@@ -197,68 +195,6 @@ describe('the second attempt', () => {
       tx.append('done', await get(tx, 'b'));
     };
     expect(await afterSwap(work)).toEqual([undefined, 3]);
-  });
-});
-
-describe('a function whose key is written by its own client', () => {
-  const charge = () => log.transaction(async (tx) => tx.kv().put('a', `${await get(tx, 'a')}-`));
-
-  /**
-   * Makes this many attempts with a conflict. Then it moves the clock to this time of the deadline of 60 s.
-   */
-  async function afterConflicts(count: number, write: () => Promise<unknown>, laterMs = 59_000) {
-    const [warn, run, disable] = [
-      jest.spyOn(console, 'warn').mockReturnValue(),
-      jest.spyOn(AsyncLocalStorage.prototype, 'run'),
-      jest.spyOn(AsyncLocalStorage.prototype, 'disable'),
-    ];
-    const [now, from] = [performance.now.bind(performance), performance.now()];
-    jest.spyOn(Math, 'random').mockReturnValue(0);
-    const work = async (tx: Transaction) => {
-      await get(tx, 'b');
-      await get(tx, 'a');
-      await write();
-      tx.append('order', '');
-      if (++runs === count)
-        jest.spyOn(performance, 'now').mockReturnValue(Math.max(now(), from + laterMs + 500));
-    };
-    const { code, message } = await errorOf(log.transaction(work));
-    const traces = run.mock.calls.filter(([store]) => store instanceof NestedWrites).length;
-    expect(disable).toHaveBeenCalledTimes(traces);
-    return { error: `${code} ${message}`, warnings: warn.mock.calls.length, traces };
-  }
-
-  test('in another task gets no warning, and the usual error', async () => {
-    const wanted: (() => void)[] = [];
-    const task = setInterval(() => wanted.splice(0).forEach((done) => void charge().then(done)), 1);
-    const seen = await afterConflicts(8, () => new Promise<void>((resolve) => wanted.push(resolve)));
-    clearInterval(task);
-    expect(seen).toMatchObject({ warnings: 0, traces: 1 });
-    expect(seen.error).toMatch(/^CONDITION_FAILED what/);
-  });
-
-  test('in the function warns once for the process, and the error begins with the repeated writes', async () => {
-    const seen = [await afterConflicts(4, charge)];
-    jest.restoreAllMocks();
-    runs = 0;
-    seen.push(await afterConflicts(8, () => Promise.all([set({ b: '' }), log.kv().put('a', '')]), 61_000));
-    expect(seen).toMatchObject([1, 0].map((warnings) => ({ warnings, traces: 1 })));
-    const words = `the function writes "a" through the client,.* may have been stored at each attempt`;
-    expect(seen[0]?.error).toMatch(new RegExp(`^CONDITION_FAILED ${words}`));
-    expect(seen[1]?.error).toMatch(new RegExp(`^BUSY ${words}`));
-  });
-
-  test('a few times is not traced, and the error names the doubt', async () => {
-    const seen = await afterConflicts(3, charge);
-    expect([seen.traces, seen.error]).toEqual([
-      0,
-      expect.stringMatching(/^CONDITION_FAILED if the function/),
-    ]);
-  });
-
-  test('never, but by another client, is not traced', async () => {
-    const seen = await afterConflicts(8, () => set({ a: '' }));
-    expect([seen.traces, seen.error]).toEqual([0, expect.stringMatching(/^CONDITION_FAILED what/)]);
   });
 });
 

@@ -47,7 +47,7 @@ async function call(work: Work, deadline = 60_000, signal?: AbortSignal) {
   const limit = { deadline, endsAt: calledAt + deadline, signal };
   const counted = (tx: Transaction) => work(tx, ++runs);
   const running = isKnownWriter
-    ? client.runWith(txOf, counted, limit, undefined, WRITER_PLAN)
+    ? client.runWith((attempt) => counted(txOf(attempt)), limit, undefined, WRITER_PLAN)
     : client.run(counted, limit, undefined);
   const { result } = await running.catch((error: unknown) => ({ result: error }));
   return { result, runs, ms: performance.now() - calledAt };

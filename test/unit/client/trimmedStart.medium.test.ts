@@ -105,7 +105,7 @@ test('a call whose signal is aborted with a TrimmedError rejects with that very 
   }
 });
 
-test.each(['true', 1, null])('connect refuses trimmedAsMissing: %j with BAD_ARGUMENT', (value) => {
+test.each(['true', 1])('connect refuses trimmedAsMissing: %j with BAD_ARGUMENT', (value) => {
   expect(() => clientOf([], { trimmedAsMissing: value as never })).toThrow(
     'trimmedAsMissing must be true or false, not ',
   );

@@ -27,7 +27,10 @@ async function upTo(last: string, watch: AsyncGenerator<PairChange, void>): Prom
   return words.join(' ');
 }
 
-/** Has pages of two pairs. Before the first request with this text it calls `step`, which returns the node for all further ones. */
+/**
+ * Has pages of two pairs. Before the first request with this text it calls `step`, which returns the node for
+ * all further ones.
+ */
 function interrupted(text: string, step: () => Promise<ServedNode>): Pairs {
   let later: Promise<ServedNode> | undefined;
   const send: typeof fetch = async (url, init) => {
@@ -73,12 +76,6 @@ describe('watch with a key', () => {
     await watch.return();
   });
 
-  test.each([undefined, null])('of %p yields all pairs, as in earlier releases', async (key) => {
-    const watch = pairs.watch({ key: key as undefined });
-    expect(await upTo('ready', watch)).toBe('a=1 b=1 c=1 d=1 ready');
-    await watch.return();
-  });
-
   test.each([
     ['is empty', '', 'BAD_ARGUMENT', /must not be empty/],
     ['is a number', 7, 'BAD_ARGUMENT', /must be a string, not the number 7/],
@@ -91,15 +88,6 @@ describe('watch with a key', () => {
       code,
       message: expect.stringMatching(message) as string,
     });
-  });
-
-  test('in a field with a similar name only warns, as that field may be the program’s own', async () => {
-    const warn = jest.spyOn(console, 'warn').mockReturnValue();
-    const watch = pairs.watch({ keys: ['a'] } as object);
-    expect(await upTo('ready', watch)).toBe('a=1 b=1 c=1 d=1 ready');
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('keys is not an option of watch: write key')]]);
-    warn.mockRestore();
-    await watch.return();
   });
 });
 

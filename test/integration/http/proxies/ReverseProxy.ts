@@ -8,7 +8,10 @@ import { SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
 import { until } from '../../../support/until';
 import { REPOSITORY } from '../../../support/repository';
 
-/** How a proxy is started. Its configuration is the file `proxy.yaml` in its folder: Traefik needs that ending. */
+/**
+ * How a proxy is started. Its configuration is the file `proxy.yaml` in its folder: Traefik needs that
+ * ending.
+ */
 interface Setup {
   readonly command: readonly string[];
   readonly file: string;
@@ -50,7 +53,9 @@ const SETUPS = {
   Caddy: (listen, node) => caddy(`{\n}\nhttp://:${listen.split(':')[1]} {\nreverse_proxy ${node}\n}\n`),
   'Caddy with our file': (listen, ...nodes) => caddy(shipped('Caddyfile', listen, nodes)),
   'Caddy without forwarding headers': (listen, node) =>
-    caddy(`{\n}\nhttp://:${listen.split(':')[1]} {\nreverse_proxy ${node} {\nheader_up -X-Forwarded-For\nheader_up -Via\n}\n}\n`),
+    caddy(
+      `{\n}\nhttp://:${listen.split(':')[1]} {\nreverse_proxy ${node} {\nheader_up -X-Forwarded-For\nheader_up -Via\n}\n}\n`,
+    ),
   Traefik: (listen, node) => ({
     command: [
       ...['traefik', `--entrypoints.web.address=${listen}`, `--providers.file.filename=${FILE_NAME}`],
@@ -111,7 +116,10 @@ export class ReverseProxy {
     return new ReverseProxy(port, program, folder);
   }
 
-  /** How many answers a proxy in Go has cut off by itself, according to its log (docs/consensus.md, proxies 4). */
+  /**
+   * How many answers a proxy in Go has cut off by itself, according to its log (docs/consensus.md, proxies
+   * 4).
+   */
   get cutAnswers(): number {
     return this.program.printed.match(/read tcp \S+ use of closed network connection/g)?.length ?? 0;
   }

@@ -30,8 +30,8 @@ export function refusedInSequence(scenario: Scenario): boolean {
 }
 
 /**
- * A sequence at a follower skips 200 conflicts in a few messages. It ends at a condition that the log has not reached. The push
- * after that one would meet its own condition.
+ * A sequence at a follower skips 200 conflicts in a few messages. It ends at a condition that the log has not
+ * reached. The push after that one would meet its own condition.
  */
 export function conflictsInSequence(scenario: Scenario): boolean {
   const leader = scenario.leader();
@@ -49,13 +49,16 @@ export function conflictsInSequence(scenario: Scenario): boolean {
   return forwards < 10 && records.flatMap(({ index }, at) => (index === null ? [] : [at])).join() === '0,201';
 }
 
-/** Many pushes with one `since` are all made again under the next leader, at each node, and the last one first. */
+/**
+ * Many pushes with one `since` are all made again under the next leader, at each node, and the last one
+ * first.
+ */
 export function repeatedLoad(scenario: Scenario): boolean {
   const leader = scenario.leader();
   scenario.push(leader);
   scenario.expectEqualLogs();
   const records = Array.from({ length: 60 }, (_, at) =>
-    scenario.beginRetriedPush([leader], { session: String(at).padStart(16, 'd'), nonce: 0 }, 20_000),
+    scenario.beginRetriedPush([leader], { session: String(at).padStart(16, 'd'), nonce: 1 }, 20_000),
   );
   scenario.until('all are stored', () => records.every(({ index }) => index !== null), 20_000);
   scenario.crash(leader);

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { keepHolding } from '../../../../src/client';
-import { awaited, containing, fail, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+import { awaited, fail, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
 
@@ -91,31 +91,9 @@ describe('an instance that waits for its own process', () => {
 
 describe('consume', () => {
   test.each([
-    ['topic', 'orders', 'keyPrefix'],
-    ['keys', ['a'], 'keyPrefix'],
-    ['filter', () => false, 'keyPrefix'],
-    ['fromBeginning', false, "from: 'end'"],
-    ['colour', 'red', 'it takes keyPrefix, order'],
-  ])('warns once of the option %s, and works', async (name, value, advice) => {
-    await node.append('a1');
-    const { runs } = await node.start({ [name]: value });
-    await node.start({ name: 'other', [name]: value, [`no ${name}`]: undefined });
-    expect(runs).toEqual(['a1']);
-    expect(node.warnings).toEqual([
-      expect.stringMatching(`${name} is not an option of consume: .*${advice}`),
-    ]);
-  });
-
-  test.each([
     ['timeout', 100, 'timeoutMs limits a call'],
     ['key', 'a', 'keyPrefix selects events'],
   ])('refuses the option %s, and names the right one', (name, value, advice) => {
     expect(() => node.startAtOnce({ [name]: value })).toThrow(advice);
-  });
-
-  test('warns of a from in the future, and not of the present', async () => {
-    await node.start({ name: 'now', from: new Date() });
-    await node.start({ from: new Date(Date.now() + 60_000) });
-    expect(node.warnings).toEqual([containing('from of the consumer "c" is in the future')]);
   });
 });

@@ -35,7 +35,7 @@ test('a start without answers is reported after 10 s, and repeated a second late
 test('a source that answers no reader is reported after a minute, and read when it answers again', async () => {
   const source = node.newClient().log;
   const reads = jest.spyOn(source.calls.requests, 'failOver');
-  jest.spyOn(source, 'entries').mockImplementation((options) => node.log.entries(options));
+  jest.spyOn(source.calls, 'request').mockImplementation((...given) => node.log.calls.request(...given));
   jest.spyOn(source, 'clusterIdentity').mockImplementation(() => node.log.clusterIdentity());
   reads.mockRejectedValue(new Fault(unreachable, false));
   await node.append('a1');

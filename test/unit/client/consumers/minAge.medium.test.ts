@@ -1,5 +1,5 @@
 import { listConsumers, resetConsumer, retryConsumer, skipEvent } from '../../../../src/client';
-import { awaited, containing, fail, pass, sleep, TestedNode } from './TestedNode';
+import { awaited, fail, pass, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
 const DAY = 86_400_000;
@@ -163,28 +163,6 @@ describe('a node', () => {
 });
 
 describe('consume', () => {
-  test.each([
-    [{ delay: 1 }, 'pass minAgeMs'],
-    [{ delayMs: 1 }, 'pass minAgeMs'],
-    [{ minAge: 1 }, 'pass minAgeMs'],
-    [{ minAgeMS: 1 }, 'write minAgeMs'],
-    [{ batch: 1 }, 'use consumeBatches'],
-    [{ maxEvents: 1 }, 'use consumeBatches'],
-    [{ minAgeMs: NaN }, 'not the number NaN'],
-  ])('with %j warns once, and runs as 0.7.0 did', async (options, advice) => {
-    await node.append('a1');
-    const { runs } = await node.start(options as object);
-    expect([runs, node.warnings]).toEqual([['a1'], [containing(advice)]]);
-  });
-
-  test('with a wrong minAgeMs runs no event of a consumer that had a right one', async () => {
-    await (await node.start({ minAgeMs: DAY })).stop();
-    await node.append('a1');
-    const { runs, done } = await node.start({ minAgeMs: -1 });
-    expect([runs, done.outcome]).toEqual([[], containing(`had ${DAY}, so it runs no event`)]);
-    expect(await node.record('progress')).toMatchObject({ minAgeMs: DAY });
-  });
-
   test.each([
     [0.5, 1],
     ['60000', 60_000],

@@ -223,7 +223,7 @@ describe('a node', () => {
   test.each([
     ['/v1/log', { 'mokka-if-last': '0' }],
     ['/v1/log', { 'mokka-if-index': '1' }],
-    ['/v1/log?ifNoLogAfter=1', {}],
+    ['/v1/log?index=1', {}],
   ])('refuses a transaction at %s with %j, whose condition would be ignored', async (path, headers) => {
     expect(await post(path, { logs: [LOG] }, headers)).toEqual([400, expect.stringContaining('in the body')]);
   });

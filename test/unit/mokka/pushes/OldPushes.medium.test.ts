@@ -151,7 +151,7 @@ test('new pushes between found ones of a sequence go to the leader together, and
     for (const row of batch)
       void sequence.push(
         'k',
-        { value: 'v', nonce: 0 },
+        { value: 'v', nonce: 1 },
         { session: idOf(row).session, since: `${IDENTITY}-${COMMITTED}` },
       );
   };
