@@ -5,36 +5,42 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { connect, consume, type ConsumedEvent, type Transaction } from 'mokka-cluster/client';
+import { connect, consume, RequestError, type ConsumedEvent } from 'mokka-cluster/client';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '', PORT = '8080', REMIND_MS = '1800000' } = process.env;
 if (!MOKKA_URL || !MOKKA_TOKEN) throw new Error('set MOKKA_URL and MOKKA_TOKEN');
 if (!/^\d+$/.test(REMIND_MS)) throw new Error('REMIND_MS must be a number of ms');
 
 const ORDERS = 'shop/orders/';
+const PAYMENTS = 'shop/payments/';
 const BODY_BYTES_MAX = 1024;
 const WAIT_MS_MAX = 5000;
-/** Pairs are limited, so those of an order expire. Until then, it can be repeated and paid. */
-const FOR_A_MONTH = { ttlMs: 30 * 86_400_000 };
 
 type Order = Readonly<{ item: string; customer: number }>;
 type Reply = readonly [status: number, text: string];
 
-const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: WAIT_MS_MAX });
+const log = connect({
+  endpoints: MOKKA_URL,
+  token: MOKKA_TOKEN,
+  deadline: WAIT_MS_MAX,
+  trimmedAsMissing: true,
+});
 
-/** The pair `placed` is stored together with the event, so a repeated request finds it. */
-async function place(tx: Transaction, id: string, order: string): Promise<Reply> {
-  const placed = await tx.kv('shop/placed/').get(id);
-  if (placed) return placed.value === order ? [200, 'ordered before'] : [409, 'another order has this id'];
-  tx.kv('shop/placed/').put(id, order, FOR_A_MONTH);
-  tx.kv('shop/unpaid/').put(id, '', FOR_A_MONTH);
-  tx.append(ORDERS + id, order);
-  return [201, 'ordered'];
+/** The key is also the append's name, so a repeated request stores nothing. */
+async function place(id: string, order: string): Promise<Reply> {
+  try {
+    await log.append(ORDERS + id, order, { idempotencyKey: ORDERS + id });
+    return [201, 'ordered'];
+  } catch (error) {
+    if (error instanceof RequestError && error.code === 'NONCE_REUSED')
+      return [409, 'another order has this id'];
+    throw error;
+  }
 }
 
-async function pay(tx: Transaction, id: string): Promise<Reply> {
-  if (!(await tx.kv('shop/placed/').get(id))) return [404, 'there is no such order'];
-  tx.kv('shop/unpaid/').delete(id);
+async function pay(id: string): Promise<Reply> {
+  if ((await log.latest(ORDERS + id)) === null) return [404, 'there is no such order'];
+  await log.append(PAYMENTS + id, '', { idempotencyKey: PAYMENTS + id });
   return [200, 'paid'];
 }
 
@@ -47,14 +53,13 @@ function isOrder(body: unknown): body is Order {
 async function route(request: IncomingMessage): Promise<Reply> {
   const [, id, payment] = /^\/orders\/([\w-]{1,64})(\/payment)?$/.exec(request.url ?? '') ?? [];
   if (request.method !== 'PUT' || id === undefined) return [404, 'use PUT /orders/ID or /orders/ID/payment'];
-  if (payment !== undefined) return (await log.transaction((tx) => pay(tx, id))).result;
+  if (payment !== undefined) return pay(id);
 
   const bytes = Number(request.headers['content-length'] ?? Infinity);
   if (bytes > BODY_BYTES_MAX) return [400, `send a Content-Length of at most ${BODY_BYTES_MAX}`];
   const body = await json(request).catch(() => null);
   if (!isOrder(body)) return [400, 'send JSON in UTF-8, such as {"item":"tea","customer":7}'];
-  const order = JSON.stringify({ item: body.item, customer: body.customer });
-  return (await log.transaction((tx) => place(tx, id, order))).result;
+  return place(id, JSON.stringify({ item: body.item, customer: body.customer }));
 }
 
 function unavailable(error: unknown): Reply {
@@ -70,7 +75,7 @@ function sendMail(subject: string, { id, key, value }: ConsumedEvent<Order>): vo
 }
 
 async function remind(event: ConsumedEvent<Order>): Promise<void> {
-  if (await log.kv('shop/unpaid/').get(event.key.slice(ORDERS.length))) sendMail('reminder', event);
+  if ((await log.latest(PAYMENTS + event.key.slice(ORDERS.length))) === null) sendMail('reminder', event);
 }
 
 async function main(): Promise<void> {

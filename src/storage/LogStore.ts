@@ -7,7 +7,7 @@ import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { StartError } from '../shared/errors';
 import type { MemberRegister } from './MemberRegister';
-import { type NameList } from './keys/NameList';
+import { type NameList } from './NameList';
 
 /** The level of a cluster that has pairs. A store saves it before its first put, delete or copy. */
 export const PAIRS_LEVEL = 2;

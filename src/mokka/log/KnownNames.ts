@@ -2,7 +2,7 @@ import { entryPushId, nameOffset, type Entry } from '../../entry/Entry';
 import { halvesOf, isName, SESSION_BYTES, type PushId } from '../../entry/payload';
 import { MiB } from '../../limits/bytes';
 import { StartError } from '../../shared/errors';
-import { NAME_BYTES, type NameList } from '../../storage/keys/NameList';
+import { NAME_BYTES, type NameList } from '../../storage/NameList';
 import type { LogStore } from '../../storage/LogStore';
 import { inSteps, type Steps } from '../../storage/search/steps';
 import type { LogLimits } from '../context';

@@ -1,6 +1,6 @@
 import { invariant } from '../../shared/errors';
 import { errorOf } from '../../system/systemErrors';
-import { NameList } from '../keys/NameList';
+import { NameList } from '../NameList';
 import type { StoredNames } from '../LogStore';
 import type { Segment } from '../segments/Segment';
 import type { Segments } from '../segments/Segments';

@@ -13,7 +13,7 @@ import { damagedSegment } from '../storeErrors';
 import type { ReadableFile, StoreFile } from '../StoreDisk';
 import { KeyPagesWriter } from '../keys/KeyPagesWriter';
 import { decodeFooter, encodeFooter, footerBytes, TRAILER_BYTES, type SegmentFooter } from './SegmentFooter';
-import { NameList } from '../keys/NameList';
+import { NameList } from '../NameList';
 
 /** The location of one or more blocks of entries in a segment. A whole block is read for one entry. */
 export interface BlockLocation {

@@ -21,7 +21,7 @@ import type { LogPart } from '../LogStore';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { RECEIPTS_MAX, SEGMENT_FILES_OPEN_MAX, type StoreLimits } from '../StoreLimits';
 import { SegmentKeys } from './SegmentKeys';
-import { type NameList } from '../keys/NameList';
+import { type NameList } from '../NameList';
 
 /** The folder of the segments in a data directory. */
 export const SEGMENTS_FOLDER = 'log';

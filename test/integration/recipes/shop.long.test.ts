@@ -70,7 +70,7 @@ test('the commands of the page print the lines in their comments', async () => {
 test('a request that is repeated at two instances stores one order, and its id takes no other', async () => {
   const [a, b] = await Promise.all([startShop(), startShop()]);
   const replies = await Promise.all([a, b, a, b].map((shop) => shop.put('twice', TEA)));
-  expect(replies.sort()).toEqual([...Array<string>(3).fill('200 ordered before'), '201 ordered']);
+  expect(replies).toEqual(Array<string>(4).fill('201 ordered'));
   expect(await a.put('twice', '{"item":"milk","customer":7}')).toBe('409 another order has this id');
   expect(await eventsOf('twice')).toMatchObject([{ log: { value: { value: TEA } } }]);
 });
@@ -98,14 +98,14 @@ test('bad input gets its reason, and stores nothing', async () => {
   expect(await eventsOf('bad')).toMatchObject([{ log: { value: { value: TEA } } }]);
 });
 
-test('the pairs of an order expire after a month, and its payment needs PUT and can be repeated', async () => {
+test('an order needs no pair, and its payment needs PUT and can be repeated', async () => {
   const shop = await startShop();
   await shop.put('bill', TEA);
   const response = await fetch(`http://${shop.host}/orders/bill/payment`);
   expect(`${response.status} ${await response.text()}`).toMatch(/^404 use PUT/);
-  for (const prefix of ['shop/placed/', 'shop/unpaid/'])
-    expect(await log.kv(prefix).get('bill')).toMatchObject({ ttlMs: 30 * 86_400_000 });
   expect([await shop.put('bill/payment'), await shop.put('bill/payment')]).toEqual(['200 paid', '200 paid']);
+  expect(await all(log.scan({ key: 'shop/payments/bill' }))).toHaveLength(1);
+  expect(await all(log.kv('shop/').list())).toEqual([]);
 });
 
 test('with a refused token, the shop ends and says why', async () => {
@@ -140,7 +140,7 @@ test('after kill -9, each order is stored once and mailed, and only the unpaid o
 
   // The new age also applies to the orders that wait.
   const second = await startShop({ REMIND_MS: '1' });
-  for (const id of ['paid', 'unpaid']) expect(await second.put(id, TEA)).toBe('200 ordered before');
+  for (const id of ['paid', 'unpaid']) expect(await second.put(id, TEA)).toBe('201 ordered');
   const [last] = await eventsOf('unpaid');
   await eventually('both consumers have passed the orders', async () => {
     const { consumers } = await listConsumers(log);

@@ -104,7 +104,7 @@ describe('inside the function of a transaction', () => {
       () =>
         log
           .appendMany([{ key: 'k', value: 'v' }])
-          .catch(({ cause }: Error) => Promise.reject(cause as Error)),
+          .catch((error: unknown) => Promise.reject((error as Error).cause as Error)),
     ],
     ['transaction', () => log.transaction((tx) => tx.append('k', 'v'))],
   ])('%s through the client is refused', (_, write) =>

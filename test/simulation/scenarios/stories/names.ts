@@ -16,6 +16,8 @@ export function nameAfterStart(scenario: Scenario): boolean {
   const leader = scenario.leader();
   scenario.pushMany(leader, 200);
   const index = scenario.push(leader, NAME, 'once');
+  scenario.pushMany(leader, 12);
+  scenario.wait(2000);
   scenario.expectEqualLogs();
   scenario.crash(...scenario.nodes);
   scenario.start(...scenario.nodes);

@@ -92,7 +92,7 @@ describe('an instance that waits for its own process', () => {
 describe('consume', () => {
   test.each([
     ['timeout', 100, 'timeoutMs limits a call'],
-    ['key', 'a', 'keyPrefix selects events'],
+    ['key', 'a', 'unless you pass keyPrefix'],
   ])('refuses the option %s, and names the right one', (name, value, advice) => {
     expect(() => node.startAtOnce({ [name]: value })).toThrow(advice);
   });

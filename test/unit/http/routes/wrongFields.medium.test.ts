@@ -43,3 +43,21 @@ test.each([
     `${field} must be a number, not a string: leave out its quotes`,
   );
 });
+
+test.each<[string, string, Record<string, string>]>([
+  ['POST', '/v1/log', { 'If-Last': '0' }],
+  ['POST', '/v1/log', { 'If-Match': '*' }],
+  ['POST', '/v1/log', { 'X-Idempotency-Key': 'a' }],
+  ['POST', '/v1/log?ifIndex=0', {}],
+  ['PUT', '/v1/kv/k', { 'If-Index': '0' }],
+  ['PUT', '/v1/kv/k', { 'X-Mokka-If-Index': '0' }],
+  ['PUT', '/v1/kv/k', { 'If-Unmodified-Since': 'Sat, 01 Jan 2000 00:00:00 GMT' }],
+  ['DELETE', '/v1/kv/k', { 'If-Match': '*' }],
+  ['POST', '/v1/trim', { 'Mokka-If-Last': '0' }],
+])('%s %s with %j is refused, since the route would ignore that condition', async (method, path, headers) => {
+  const { index } = await node.log.kv().put('k', 'good');
+  const content = { PUT: { value: 'bad' }, POST: path === '/v1/trim' ? { index } : LOG }[method];
+  const answer = await node.fetch(path, { method, headers, body: JSON.stringify(content ?? {}) });
+  expect(await answer.json()).toMatchObject({ status: 400, unknownFields: [expect.any(String)] });
+  expect(await node.log.info()).toMatchObject({ committedIndex: index, floor: 0 });
+});

@@ -1,5 +1,5 @@
-import { nameOffset } from '../../entry/Entry';
-import { SESSION_BYTES } from '../../entry/payload';
+import { nameOffset } from '../entry/Entry';
+import { SESSION_BYTES } from '../entry/payload';
 
 /** A name's session, and then its entry's distance from the first entry of the list. */
 export const NAME_BYTES = SESSION_BYTES + 4;
