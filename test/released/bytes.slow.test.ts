@@ -268,8 +268,8 @@ describe('a closed segment', () => {
       empties: [41],
     });
     expect([25, 47].map((index) => segment.blocksFrom(index, 0))).toEqual([
-      { first: 25, start: 0, end: 890 },
-      { first: 44, start: 3382, end: 4076 },
+      { first: 25, next: 30, start: 0, end: 890 },
+      { first: 44, next: 48, start: 3382, end: 4076 },
     ]);
     expect(segment.keys).toMatchObject({
       keySeed: 'ca406ccf3e84cacf72b45fb03724fa94',

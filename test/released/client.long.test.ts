@@ -47,7 +47,7 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
     expect(await log.latest('color')).toEqual(third);
     expect(await log.latest('nowhere')).toBeNull();
     expect(await log.history('color', { limit: 2 })).toEqual({ logs: [third, second], next: second.index });
-    expect(await log.entries({ from: first.index })).toEqual({
+    expect(await log.entries({ from: first.index })).toMatchObject({
       ...{ logs: [first, second, third], next: third.index + 1 },
       upToDate: true,
     });

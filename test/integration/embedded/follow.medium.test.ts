@@ -132,6 +132,11 @@ test('entries and follow return the logs of a key or a prefix, across segments, 
     return [...logs.map(({ index }) => index), ...(upToDate ? [] : await scan({ ...options, from: next }))];
   };
   expect(store.trimmable().length).toBeGreaterThan(0);
+  await until(
+    30_000,
+    'the names are loaded',
+    () => mokka['replicatedLog'].localLog.names.isComplete || undefined,
+  );
   const read = jest.spyOn(store, 'read');
   expect(await scan({ key: 'order-1' })).toEqual([1, 11, 21, 31, 41]);
   expect(read).not.toHaveBeenCalled();

@@ -147,7 +147,12 @@ describe.each([
     test('reads of an empty log find nothing', async () => {
       expect([await log.get(1), await log.latest('key'), await all(log.scan())]).toEqual([null, null, []]);
       expect(await log.history('key')).toStrictEqual({ logs: [], next: null });
-      expect(await log.entries()).toStrictEqual({ logs: [], next: 1, upToDate: true });
+      expect(await log.entries()).toStrictEqual({
+        identity: await log.clusterIdentity(),
+        logs: [],
+        next: 1,
+        upToDate: true,
+      });
     });
 
     test('append returns the entry that get, latest and info then show', async () => {
@@ -352,6 +357,7 @@ describe.each([
     test('entries and scan select by from, to, limit, key and keyPrefix', async () => {
       const [a, b, c] = await add('page-a', 'page-b', 'other');
       expect(await log.entries({ from, limit: 2 })).toStrictEqual({
+        identity: await log.clusterIdentity(),
         logs: [a, b],
         next: from + 2,
         upToDate: false,
@@ -366,7 +372,12 @@ describe.each([
         [{ from: new Date(0), to: 1 }, [await log.get(1)], 2],
         [{ from: new Date('2200-01-01') }, [], from + 3],
       ] as const) {
-        expect(await log.entries(options)).toStrictEqual({ logs, next, upToDate: true });
+        expect(await log.entries(options)).toStrictEqual({
+          identity: await log.clusterIdentity(),
+          logs,
+          next,
+          upToDate: true,
+        });
         expect(await all(log.scan(options))).toStrictEqual(logs);
       }
     });
@@ -379,7 +390,12 @@ describe.each([
 
     test('a long poll returns the first selected log, or an empty page after its wait', async () => {
       const waiting = log.entries({ from, key: 'awaited', wait: LONG_MS });
-      expect(await log.entries({ from, wait: 1 })).toStrictEqual({ logs: [], next: from, upToDate: true });
+      expect(await log.entries({ from, wait: 1 })).toStrictEqual({
+        identity: await log.clusterIdentity(),
+        logs: [],
+        next: from,
+        upToDate: true,
+      });
       await add('other');
       const logs = await add('awaited');
       expect(await waiting).toMatchObject({ logs, next: from + 2 });

@@ -1,4 +1,5 @@
 /** The activities that run transactions. They share their keys with the other writers. */
+import { AsyncResource } from 'node:async_hooks';
 import { TrimmedError, type Transaction } from '../../../src/client';
 import { CLIENT_LOOP_READS } from '../../../src/client/transactions/RepeatedReads';
 import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
@@ -60,12 +61,13 @@ async function getAfterWrite(program: Program): Promise<void> {
   const runs = world.transactions.newCall();
   const ownError = new Error('of the function');
   let writing: Promise<unknown> = Promise.resolve();
+  // These are the writes of another task. The client would refuse those of the function.
+  const writeBoth = AsyncResource.bind(() => Promise.all([write(program, '3'), write(program, '4')]));
   const work = async (tx: Transaction): Promise<never> => {
     const run: Run = { reads: [], gets: new Map(), tags: [] };
     runs.push(run);
     await readPair(program, tx, run, '3');
-    if (runs.length <= 2 && !roundSignal.aborted)
-      await (writing = Promise.all([write(program, '3'), write(program, '4')]));
+    if (runs.length <= 2 && !roundSignal.aborted) await (writing = writeBoth());
     await readPair(program, tx, run, '4');
     throw ownError;
   };

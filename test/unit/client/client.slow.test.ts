@@ -265,7 +265,7 @@ describe('reads', () => {
       respond(answer, 200, url === '/v1/info' ? { ...CALM_INFO, committedIndex: 9 } : page),
     );
     const log = clientOf([node]);
-    expect(await log.entries({ from: 5, limit: 1 })).toEqual({ ...page, upToDate: false });
+    expect(await log.entries({ from: 5, limit: 1 })).toMatchObject({ ...page, upToDate: false });
     expect((await log.info()).committedIndex).toBe(9);
     expect(node.requests.map(({ url }) => url)).toEqual(['/v1/log?from=5&limit=1', '/v1/info']);
   });

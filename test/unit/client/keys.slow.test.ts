@@ -65,6 +65,7 @@ describe.each(['applies', 'ignores'])('a node that %s the filter', (behaviour) =
       logs: indexes.map((index) => server.node.log[index - 1]),
       next: 8,
       upToDate: true,
+      identity: await log.clusterIdentity(),
     });
     expect(await indexesOf(log.scan(keys))).toEqual(indexes);
     expect(await indexesOf(log.follow(keys), indexes.length)).toEqual(indexes);
@@ -103,7 +104,11 @@ test('history has the floor only if the log is trimmed', async () => {
 
 test('a wait that ends without a log returns the position after the skipped logs, and does not scan them again', async () => {
   addOthers(50);
-  expect(await log.entries({ keyPrefix: 'none', wait: 1 })).toEqual({ logs: [], next: 51, upToDate: true });
+  expect(await log.entries({ keyPrefix: 'none', wait: 1 })).toMatchObject({
+    logs: [],
+    next: 51,
+    upToDate: true,
+  });
   expect(server.node.pagesFrom).toEqual([51]);
 });
 
@@ -190,13 +195,13 @@ describe('follow after a position line', () => {
   );
 });
 
-test('a page has the identity of its own answer if the call has the field identity, even as undefined', async () => {
+test('a page has the identity of its own answer', async () => {
   const identity = 'a'.repeat(32);
   const page = { logs: [], next: 1, upToDate: true };
   const node = await fake((_, answer) =>
     answer.writeHead(200, { 'mokka-since': `${identity}-1` }).end(JSON.stringify(page)),
   );
-  expect(await clientOf([node]).entries()).toEqual(page);
+  expect(await clientOf([node]).entries()).toEqual({ ...page, identity });
   for (const given of [undefined, null, identity])
     expect(await clientOf([node]).entries({ identity: given })).toEqual({ ...page, identity });
 });

@@ -134,7 +134,7 @@ describe('the reads of a transaction', () => {
     const seen: unknown[] = [];
     await own.log.transaction(async (tx) => {
       seen.push(await tx.latest('key').catch((error: unknown) => error));
-      if (seen.length === 1) await own.log.append('key', 'new');
+      if (seen.length === 1) await own.log.append('key', 'new', { idempotencyKey: 'new' });
       tx.append('event', '');
     });
     await own.stop();

@@ -43,7 +43,7 @@ describe('with trimmedAsMissing', () => {
   test('reads of a log that is all trimmed are empty, or wait for the next log', async () => {
     const log = await trimmedLog();
     await log.trim(4);
-    expect(await log.entries()).toEqual({ logs: [], next: 5, upToDate: true });
+    expect(await log.entries()).toMatchObject({ logs: [], next: 5, upToDate: true });
     expect(await indexesOf(log.scan())).toEqual([]);
     const [followed, page] = [indexesOf(log.follow(), 5), log.entries({ wait: 60_000 })];
     const next = await log.append('next', '');
@@ -65,7 +65,7 @@ describe('with trimmedAsMissing', () => {
     const seen: (number | null)[] = [];
     const { logs } = await log.transaction(async (tx) => {
       seen.push((await tx.latest('old'))?.index ?? null);
-      if (gets && seen.length === 1) await log.append('old', 'meanwhile');
+      if (gets && seen.length === 1) await log.append('old', 'meanwhile', { idempotencyKey: 'meanwhile' });
       tx.append('result', '');
     });
     expect([seen, logs.length]).toEqual([runs, 1]);

@@ -86,7 +86,7 @@ behindNginx('nginx with the shipped file passes the longest value, and a key wit
 behindNginx(
   'nginx with the shipped file passes the response to an NDJSON line before the request ends',
   async () => {
-    const lines = ask('ours', 'POST', '/v1/log', 'application/x-ndjson');
+    const lines = ask('ours', 'POST', '/v1/log', 'application/x-ndjson').setHeader('prefer', 'answers=early');
     lines.write('{"key":"a","value":"the first"}\n');
     const answer = await answerTo(lines);
     await read(answer, 'the first');

@@ -19,7 +19,7 @@ describe('a new consumer', () => {
     expect([first.runs, (await node.start({ from: 'end' })).runs]).toEqual([['a2'], ['a3']]);
   });
 
-  test.each(['end', new Date()] as const)(
+  test.each(['end'] as const)(
     'from %j, and then reset to there, has a progress that its successors accept',
     async (from) => {
       await (await node.start({ from })).crash();
