@@ -11,6 +11,7 @@ import {
 import { PAGE_LOGS_MAX } from '../../../src/shared/limits';
 import { freePort } from '../../support/ports';
 import { temporaryFolder } from '../../support/temporaryFolder';
+import { until } from '../../support/until';
 
 /** A program's own node, a cluster of one, that reads its log in order. */
 

@@ -65,7 +65,7 @@ describe.each(['applies', 'ignores'])('a node that %s the filter', (behaviour) =
       logs: indexes.map((index) => server.node.log[index - 1]),
       next: 8,
       upToDate: true,
-      identity: await log.clusterIdentity(),
+      identity: page.identity,
     });
     expect(await indexesOf(log.scan(keys))).toEqual(indexes);
     expect(await indexesOf(log.follow(keys), indexes.length)).toEqual(indexes);

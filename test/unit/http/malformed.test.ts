@@ -147,19 +147,20 @@ describe('an append with a header or parameter that the node does not read', () 
   test.each([
     'Mokka-Trace-Id: 1',
     'Mokka-Iface: eth0',
-    'Idempotency_Key: a',
-    'If-Match: *',
-    'If-Match: *\r\nIf-Match: *',
-    'If-Match:',
+    'If-Modified-Since: 0',
     '?session=web',
     '?session=web&nonce=1',
     '?session=00c0ffee00c0ffee',
     '?mokka-trace=1',
-  ])('%s is stored, as by 0.2.0', async (extra) => {
+  ])('%s is stored', async (extra) => {
     expect(await append(extra)).toMatch(/^HTTP\/1.1 201/);
   });
 
   test.each([
+    'Idempotency_Key: a',
+    'If-Match: *',
+    'If-Match: *\r\nIf-Match: *',
+    'If-Match:',
     'Mokka-If-Lats: 0',
     'Mokka_If_Last: 0',
     'Mokka-IfKeyLast: 0',
