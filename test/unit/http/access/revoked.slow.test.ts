@@ -28,7 +28,12 @@ async function restrict(scopes: Scope[]): Promise<void> {
 }
 
 function post(type: string): { body: ClientRequest; answer: Promise<string> } {
-  const headers = { authorization: 'Bearer token-of-admin', 'content-type': type, expect: '100-continue', prefer: 'answers=early' };
+  const headers = {
+    authorization: 'Bearer token-of-admin',
+    'content-type': type,
+    expect: '100-continue',
+    prefer: 'answers=early',
+  };
   const body = request(`${opened.server.address}/v1/log`, { method: 'POST', headers });
   body.on('error', () => undefined);
   return { body, answer: once(body, 'response').then(([answer]) => text(answer as IncomingMessage)) };

@@ -131,7 +131,6 @@ test('when errors fill the memory, the rest of the request is refused at once', 
   expect(node.stored).toEqual([]);
 });
 
-
 test('a body that stalls ends with its answers, and an error that names answers=early', async () => {
   const { body, answers } = post();
   body.write(linesOf(1));
@@ -177,7 +176,6 @@ test('a slow batch of the client gets spaces, and its end is not stored if a par
   await served;
   expect(node.log.map(({ log }) => log.value.value)).toEqual(['intact']);
 });
-
 
 test('a long line that waits for the window releases its memory when the request is refused', async () => {
   let commit = (): void => undefined;

@@ -231,7 +231,6 @@ describe('searches between changes', () => {
   );
 });
 
-
 test('a removed push is not found, even if an earlier search has found it', () => {
   const pushes = new RememberedPushes(80);
   const ids = [1, 2, 3].map((nonce) => ({ session: '000000000000000a', nonce }));
