@@ -287,6 +287,12 @@ export interface HistoryOptions {
   readonly limit?: number;
 }
 
+/** For the package's own readers. */
+export interface WithReserved {
+  /** @internal Keeps the keys under `_mokka/`, although no key or prefix names them. */
+  readonly withReserved?: boolean | undefined;
+}
+
 /** Selects the logs to follow. */
 export interface FollowOptions extends KeyOptions {
   /** Index of the first log; 1 by default. That log need not exist yet. */
@@ -339,7 +345,7 @@ export interface StoredHistory extends Omit<LogHistory, 'logs'> {
 }
 
 /** How pages of stored logs are followed. */
-export interface PageFollowOptions extends FollowOptions {
+export interface PageFollowOptions extends FollowOptions, WithReserved {
   /**
    * The caller has already called {@link StoredLogs.takePlace}. Otherwise one of the node's slots for live
    * readers is taken while the generator runs.
@@ -367,7 +373,7 @@ export interface StoredPages extends AsyncGenerator<readonly Entry[], void, unde
  */
 export interface StoredLogs {
   get(index: number): Promise<Entry | null>;
-  page(options?: PageOptions): Promise<StoredPage>;
+  page(options?: PageOptions & WithReserved): Promise<StoredPage>;
   history(key: string, options?: HistoryOptions): Promise<StoredHistory>;
   follow(options?: PageFollowOptions): StoredPages;
   /**
@@ -410,7 +416,7 @@ export interface RenewalApi {
 }
 
 /** Selects pairs. */
-export interface PairPageOptions {
+export interface PairPageOptions extends WithReserved {
   /** Only the pairs whose keys begin with this text. */
   readonly keyPrefix?: string | undefined;
   /** Only the pairs whose keys come after this one. */

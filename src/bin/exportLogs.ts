@@ -10,7 +10,7 @@ import { stdoutJson } from '../cli/process/stdoutJson';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { indexOrTime, TIME_FORMS } from '../cli/shell/indexOrTime';
 import { exportPages, type Selection } from '../cli/transfer/exportPages';
-import { pairsOverHttp, type ExportedLog } from '../cli/transfer/exportPairs';
+import { pairsOverHttp, type ExportedLog, controlPairs } from '../cli/transfer/exportPairs';
 import { exportPresentPairs } from '../cli/transfer/exportPresentPairs';
 import { withEnding } from '../cli/transfer/transferErrors';
 import type { LogClient } from '../client';
@@ -78,7 +78,9 @@ function keysOf({
 
 function writeLogs(client: LogClient, selection: Selection, progress: Shell['progress']): Promise<void> {
   const { key, keyPrefix } = selection;
-  return exportPages(client, pairsOverHttp(client, { key, keyPrefix }), selection, {
+  const keys = { key, keyPrefix };
+  const pairs = { read: pairsOverHttp(client, keys), controls: () => controlPairs(client, keys) };
+  return exportPages(client, pairs, selection, {
     write,
     onProgress: (done, total) => {
       // If the logs go to the terminal, they show the progress themselves.
@@ -91,16 +93,23 @@ function writeLogs(client: LogClient, selection: Selection, progress: Shell['pro
 
 async function writePairs(client: LogClient, keys: KeyOptions, progress: Shell['progress']): Promise<void> {
   // This first request has a short deadline, so that a wrong address is reported soon.
-  await client.info({ deadline: TRANSFER_FIRST_DEADLINE_MS }).catch((thrown: unknown) => {
-    throw withEnding(thrown, 'nothing was exported');
-  });
-  await exportPresentPairs(new PairPages(client.calls, keys, {}), {
-    write,
-    onProgress: (text) => {
-      if (!process.stdout.isTTY) progress.show(text);
+  const controls = await client
+    .info({ deadline: TRANSFER_FIRST_DEADLINE_MS })
+    .then(() => controlPairs(client, keys))
+    .catch((thrown: unknown) => {
+      throw withEnding(thrown, 'nothing was exported');
+    });
+  const pages = new PairPages(client.calls, keys, {});
+  await exportPresentPairs(
+    { read: (after) => pages.read(after), logs: pages.logs, controls },
+    {
+      write,
+      onProgress: (text) => {
+        if (!process.stdout.isTTY) progress.show(text);
+      },
+      note: (text) => progress.note(text),
     },
-    note: (text) => progress.note(text),
-  });
+  );
 }
 
 /** Resolves when stdout has taken the logs. If it fails, watchOutput ends the process. */

@@ -1,4 +1,4 @@
-import { RESERVED_PREFIX } from '../shared/consumers/records';
+import { isReserved } from '../shared/consumers/records';
 import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
 import { PrefixMap } from '../collections/PrefixMap';
 import { entryPairWrite, KEY_AT, keyEnd, type Entry } from '../entry/Entry';
@@ -144,5 +144,5 @@ function eventOf(entry: Entry): ScannedEvent | null {
   if (entryPairWrite(entry) !== null) return null;
   const { logNumber: index, createdAt, bytes } = entry;
   const key = bytes.toString('utf8', KEY_AT, keyEnd(bytes));
-  return key.startsWith(RESERVED_PREFIX) ? null : { index, key, createdAt };
+  return isReserved(key) ? null : { index, key, createdAt };
 }

@@ -22,6 +22,7 @@ import {
 } from './payload';
 import { sha256 } from './sha256';
 import { decodeTrim, type Trim } from './trim';
+import { RESERVED_PREFIX } from '../shared/consumers/records';
 
 /**
  * An entry of the replicated log and its canonical bytes. The same bytes are hashed, stored and sent. An
@@ -307,6 +308,13 @@ export function hasKeyPrefix({ kind, bytes }: Entry, prefix: Buffer): boolean {
   // Prefixes are short, so this is quicker than a call of Buffer's `compare`.
   for (let at = prefix.length - 1; at >= 0; at--) if (bytes[KEY_AT + at] !== prefix[at]) return false;
   return true;
+}
+
+const RESERVED = Buffer.from(RESERVED_PREFIX);
+
+/** Whether an entry is a log of this package, such as a consumer's record. */
+export function isReservedLog(entry: Entry): boolean {
+  return hasKeyPrefix(entry, RESERVED);
 }
 
 /** The key of a log, and its value as UTF-8 bytes. Only for entries of kind Log. */

@@ -6,7 +6,7 @@ import { ProtocolError } from '../shared/errors';
  * The highest version of the protocol between nodes that this release supports. A link uses the highest
  * version that both ends support. So releases with a common version can run in one cluster.
  */
-export const PROTOCOL_VERSION = 11;
+export const PROTOCOL_VERSION = 12;
 
 /** The lowest version of the protocol between nodes that this release supports. */
 export const PROTOCOL_VERSION_LOWEST = 11;

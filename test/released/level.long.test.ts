@@ -1,9 +1,9 @@
-import { connect } from '../../src/client';
+import { connect, consume } from '../../src/client';
 import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { HttpCluster } from '../support/cluster/HttpCluster';
 import { healthy } from '../support/cluster/onCluster';
 import { until } from '../support/until';
-import { BOTH_ORDERS, RELEASED, TODAY } from './Release';
+import { BOTH_ORDERS, clientIn, RELEASED, TODAY } from './Release';
 
 const NODES = [0, 1, 2];
 
@@ -47,6 +47,51 @@ test.each(BOTH_ORDERS.map(([leader, followers]) => ({ leader, followers })))(
     }
   },
 );
+
+test('only a new consumer raises level 4, once no member is of 0.8.0, and that release then refuses the data', async () => {
+  const http = await HttpCluster.calm({}, RELEASED.node);
+  const { cluster } = http;
+  const options = {
+    endpoints: `http://127.0.0.1:${http.portOf(0)}`,
+    token: http.token,
+    deadline: SERVES_WITHIN_MS,
+  };
+  const [log, earlier] = [connect(options), clientIn(RELEASED).connect(options)];
+
+  /** Lets a consumer handle a new log. Returns the level, and whether `ifLast` ignores its records. */
+  async function afterConsumer(start: typeof consume, client: typeof log) {
+    const { index } = await log.append('event', '');
+    const consumer = start(client, 'c', {}, () => undefined);
+    await consumer.handled(index);
+    await consumer.stop();
+    const holds = await log.append('next', '', { ifLast: index }).then(Boolean, () => false);
+    const keys = [
+      ...(await Array.fromAsync(log.kv().list())),
+      ...(await log.entries()).logs.map((each) => each.log),
+    ];
+    expect(keys.filter(({ key }) => key.startsWith('_'))).toEqual([]);
+    return [(await log.info()).level, holds];
+  }
+
+  try {
+    for (const node of NODES) {
+      expect(await afterConsumer(consume, log)).toEqual([3, false]);
+      await cluster.node(node).kill();
+      http.start(node, TODAY.node);
+      await healthy(cluster);
+    }
+    expect(await afterConsumer(clientIn(RELEASED).consume, earlier)).toEqual([3, false]);
+    expect(await afterConsumer(consume, log)).toEqual([4, true]);
+    expect(await afterConsumer(clientIn(RELEASED).consume, earlier)).toEqual([4, true]);
+    await cluster.node(0).kill();
+    const refused = http.start(0, RELEASED.node);
+    await refused.exited;
+    expect(refused.lastWords).toContain('uses features of a later release');
+  } finally {
+    await Promise.all([log.close(), earlier.close()]);
+    await cluster.end();
+  }
+});
 
 /** Logs that the last member lacks while the others change their release. */
 const BEHIND = 20_000;

@@ -1,12 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { NodeInfo } from '../../api';
+import type { KeyOptions, NodeInfo } from '../../api';
 import { indexAt, type GetLog } from '../../client/reads/findIndex';
 import type { LogEntry } from '../../entry/Entry';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { escapeControls } from '../../text/escapeControls';
 import type { TailedLog } from '../../prompt/commands/logLists';
 import type { LogList } from '../../prompt/render/renderTables';
-import { keyPageLine } from '../../prompt/socket/keyPageCommand';
+import { pageLine } from '../../prompt/socket/keyPageCommand';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
 import { otherNodesAdvice } from './runningNodes';
 
@@ -22,8 +22,9 @@ interface Position {
   readonly from: number | Date | null;
   /** The identity of the cluster that the logs before `from` were read from; null: not known. */
   readonly identity: string | null;
-  /** Only the logs of this key are read. */
+  /** Only the logs of this key, or with this prefix, are read. */
   readonly key?: string | undefined;
+  readonly prefix?: string | undefined;
 }
 
 /**
@@ -34,7 +35,7 @@ export class FollowedNode implements TailedLog {
   private client: NodeClient | null = null;
   private hasAnswered = false;
   private hasNotified = false;
-  private readonly key: string | undefined;
+  private readonly keys: KeyOptions;
   /** The identity of the cluster that the logs are read from; null until the user or a node has given it. */
   private identity: string | null;
   /** Whether the user gave the cluster's identity. */
@@ -53,9 +54,9 @@ export class FollowedNode implements TailedLog {
     private readonly directory: string,
     private readonly notify: (text: string) => void,
     private readonly signal: AbortSignal,
-    { from, identity, key }: Position = { from: null, identity: null },
+    { from, identity, key, prefix }: Position = { from: null, identity: null },
   ) {
-    this.key = key;
+    this.keys = { key, keyPrefix: prefix };
     this.identity = identity;
     this.isNamed = identity !== null;
     this.last = { index: typeof from === 'number' ? from - 1 : 0, hash: null };
@@ -69,14 +70,14 @@ export class FollowedNode implements TailedLog {
   /** The index at which following begins. @throws TrimmedError if logs of that time may be trimmed */
   async indexOf(from: number | Date): Promise<number> {
     if (typeof from === 'number') return from;
-    const get: GetLog = async (index) => ((await this.request(`list ${index} 1`)) as LogList).logs[0] ?? null;
+    const get: GetLog = (index) => logAt(this, index);
     const first = await indexAt(from.getTime(), await this.committedIndex(), get);
     this.last = { index: first - 1, hash: null };
     return first;
   }
 
   list(from: number, count: number): Promise<LogList> {
-    return this.logsOf(this.key === undefined ? `list ${from} ${count}` : keyPageLine(this.key, from));
+    return this.logsOf(pageLine(this.keys, from, count));
   }
 
   /** The result of a command that lists logs. */
@@ -98,7 +99,7 @@ export class FollowedNode implements TailedLog {
   }
 
   /** The result of a reading command. Waits until the node answers. */
-  private async request(line: string): Promise<unknown> {
+  async request(line: string): Promise<unknown> {
     for (;;) {
       try {
         // A node closes a connection that is idle, as it is while a slow reader takes the logs.
@@ -154,11 +155,10 @@ export class FollowedNode implements TailedLog {
   private async hasLast(client: NodeClient, isOther: boolean): Promise<boolean> {
     const { index, hash } = this.last;
     try {
-      const found = (await client.request(`get_log ${index}`)) as LogEntry;
-      return hash === null || found.hash === hash;
+      const found = await logAt(client, index);
+      return found !== null && (hash === null || found.hash === hash);
     } catch (thrown) {
       if (thrown instanceof TrimmedError) return !isOther;
-      if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return false;
       throw thrown;
     }
   }
@@ -179,6 +179,15 @@ export class FollowedNode implements TailedLog {
     if (this.hasAnswered) return 'the node does not answer; waiting for it to come back';
     const others = error instanceof NodeUnreachableError ? await otherNodesAdvice(this.directory) : '';
     return escapeControls(`${error.message}; waiting for the node${others} (Ctrl-C to stop)`);
+  }
+}
+
+async function logAt(node: Pick<NodeClient, 'request'>, index: number): Promise<LogEntry | null> {
+  try {
+    return (await node.request(`get_log ${index}`)) as LogEntry;
+  } catch (thrown) {
+    if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
+    throw thrown;
   }
 }
 

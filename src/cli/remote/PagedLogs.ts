@@ -31,33 +31,36 @@ export class PagedLogs implements LogSource {
   }
 
   async *upwards(from: number, count: number): AsyncGenerator<LogEntry> {
-    for (let next = from; next - from < count;) {
-      const page = await this.page(next, count - (next - from)).catch((thrown: unknown) => {
+    for (let next = from, left = count; left > 0;) {
+      const page = await this.page(next, left).catch((thrown: unknown) => {
         if (thrown instanceof TrimmedError && next > from) return null;
         throw thrown;
       });
       if (page === null) return;
       yield* page.logs;
-      if (page.upToDate || page.logs.length === 0) return;
+      if (page.upToDate) return;
       next = page.next;
+      left -= page.logs.length;
     }
   }
 
   /**
    * Yields logs from an index backwards. Pages only go forwards, so it reads ranges and reverses them. A
-   * range with more bytes than a list may have is halved, so that few logs are read in vain.
+   * range with more than a list may have is halved, so that few logs are read in vain. After a range with
+   * only hidden logs, the next one is twice as long.
    */
   async *downwards(from: number, count: number): AsyncGenerator<LogEntry> {
-    let lowest = Math.max(1, from - count + 1);
+    let lowest = 1;
     let size = count;
     for (let last = from; last >= lowest;) {
       const first = Math.max(lowest, last - size + 1);
       try {
-        const logs = await this.range(first, last);
+        const logs = await this.range(first, last, count);
         if (logs === null) size = Math.ceil((last - first + 1) / 2);
         else {
           yield* logs.reverse();
           last = first - 1;
+          if (logs.length === 0) size *= 2;
         }
       } catch (thrown) {
         if (!(thrown instanceof TrimmedError)) throw thrown;
@@ -67,16 +70,16 @@ export class PagedLogs implements LogSource {
   }
 
   /**
-   * Reads the committed logs from `first` to `last`; null if they exceed LIST_BYTES_MAX before the last page.
+   * Reads the committed logs from `first` to `last`; null if they fill a list before the last page.
    */
-  private async range(first: number, last: number): Promise<LogEntry[] | null> {
+  private async range(first: number, last: number, count: number): Promise<LogEntry[] | null> {
     const logs: LogEntry[] = [];
     let bytes = 0;
     for (let next = first; next <= last;) {
-      if (bytes > LIST_BYTES_MAX) return null;
-      const page = await this.page(next, last - next + 1);
-      if (page.logs.length === 0) throw lostLog(next);
-      logs.push(...page.logs);
+      if (bytes > LIST_BYTES_MAX || logs.length >= count) return null;
+      const page = await this.page(next, Math.min(count, last - next + 1));
+      if (page.next <= next) throw lostLog(next);
+      logs.push(...page.logs.filter(({ index }) => index <= last));
       for (const entry of page.logs) bytes += bytesOf(entry);
       next = page.next;
     }

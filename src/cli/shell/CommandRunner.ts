@@ -1,7 +1,6 @@
 import type { NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { Command } from '../../prompt/commands/Command';
-import type { LogList } from '../../prompt/render/renderTables';
 
 /** A command, with its line for a node's socket, and its parsed arguments. */
 export interface ParsedCommand {
@@ -22,8 +21,6 @@ export interface Following {
   readonly prefix?: string | undefined;
   /** Prints logs. Resolves when the output can take more. */
   readonly show: (logs: readonly LogEntry[]) => Promise<void>;
-  /** Prints the result of the `tail` itself. If left out, `show` does. */
-  readonly showFirst?: (first: LogList) => Promise<void>;
   /** Gets the reason when no node answers, and the note that logs of the key may be trimmed. */
   readonly notify: (text: string) => void;
 }

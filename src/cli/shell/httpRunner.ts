@@ -16,14 +16,14 @@ export function httpRunner(cluster: RemoteCluster): CommandRunner {
       return await command.run(shared.context, given);
     },
     info: (signal) => new ClusterOverHttp(cluster, signal).getDb().getState().getInfo(),
-    follow: async ({ command, given }, { from, identity, key, prefix, show, showFirst, notify }, signal) => {
+    follow: async ({ command, given }, { from, identity, key, prefix, show, notify }, signal) => {
       const { client, context } = new ClusterOverHttp(cluster, signal, (why) =>
         notify(escapeControls(`${why}; waiting for a node (Ctrl-C to stop)`)),
       );
       if (from === null && prefix === undefined) {
         const first = (await command.run(context, given)) as TailedList;
         trimmedNote(first.floor).forEach((note) => notify(note));
-        await (showFirst?.(first) ?? show(first.logs));
+        await show(first.logs);
         from = first.next;
       }
       const keys = key === undefined ? { keyPrefix: prefix ?? '' } : { key };

@@ -39,7 +39,7 @@ import { pairCommand, printPairs, readPairWords } from './shellPairs';
 import { readTransaction } from './shellTransaction';
 import type { OneShot } from './shellWords';
 import { socketRunner } from './socketRunner';
-import { terminalRunner, warnOfRecordChange } from './terminalRunner';
+import { warnOfRecordChange } from './warnOfRecordChange';
 import { checkedNode } from './urlVariable';
 import { valueFromInput } from './valueFromInput';
 
@@ -49,7 +49,7 @@ const ENDED_READ = 'interrupted before the node answered';
 interface OneShotEnvironment extends Shell {
   /** Ends a `tail` that follows, and every wait. */
   readonly signal: AbortSignal;
-  /** Whether the result is text for a terminal. Only then are the records of consumers hidden and guarded. */
+  /** Whether the result is text for a terminal. Only then are the records of consumers guarded. */
   readonly isForPerson: boolean;
 }
 
@@ -68,10 +68,9 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   const environment = { ...shell, isForPerson, signal: shell.catchSignals() };
   // Wrong options are reported before an add waits for its value on stdin.
   const deletedPrefix = name === 'kv delete' ? shot.prefix : undefined;
-  const direct = await runnerFor(chosen, shot, name === 'trim' || deletedPrefix !== undefined, environment);
+  const runner = await runnerFor(chosen, shot, name === 'trim' || deletedPrefix !== undefined, environment);
   if (deletedPrefix !== undefined)
-    return new PrefixDeletion(direct, deletedPrefix, shell, environment.signal).run(shot);
-  const runner = environment.isForPerson ? terminalRunner(direct) : direct;
+    return new PrefixDeletion(runner, deletedPrefix, shell, environment.signal).run(shot);
   if (transaction !== null) return answer(runner, transaction, shot, environment);
   if (isPairCommand(name)) return answerOfPairs(runner, name, shot, environment);
   const parsed = plain ?? (await parseAdd(shot, environment));

@@ -11,7 +11,6 @@ import {
 } from '../../prompt/commands/pairWords';
 import { stdoutJson } from '../process/stdoutJson';
 import { requireOwnStdin } from '../remote/remoteCluster';
-import type { WithHidden } from '../../prompt/render/renderTables';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import type { Shell } from './Program';
 import { ResultPrinter } from './ResultPrinter';
@@ -49,17 +48,13 @@ export async function printPairs(
 ): Promise<void> {
   const { json, out, drained } = shell;
   const printer = new ResultPrinter(shell, kvList.name);
-  let hidden: string | undefined;
   for (let { after } = given; ;) {
-    const result = (await runner.run(pairCommand('kv list', { ...given, after }), signal)) as PairPage &
-      WithHidden;
+    const result = (await runner.run(pairCommand('kv list', { ...given, after }), signal)) as PairPage;
     if (json) out(stdoutJson({ command: kvList.name, ok: true, result }));
     else if (result.pairs.length > 0 || after === given.after)
       printer.print((style) => kvList.render(result, style));
-    hidden ??= result.hidden;
     if (result.next === null) break;
     after = result.next;
     await drained(signal);
   }
-  if (hidden !== undefined) shell.err(hidden);
 }

@@ -33,15 +33,13 @@ export function socketRunner(directory: string): CommandRunner {
       return (await client.request('info')) as NodeInfo;
     },
     follow: async ({ line }, following, signal) => {
-      const { from, prefix, show, showFirst, notify } = following;
+      const { from, prefix, show, notify } = following;
       using node = new FollowedNode(directory, notify, signal, following);
       const first: TailedList =
         from === null ? await node.logsOf(line) : { logs: [], next: await node.indexOf(from) };
       trimmedNote(first.floor).forEach((note) => notify(note));
-      if (prefix === undefined) await (showFirst?.(first) ?? show(first.logs));
-      const showSelected: typeof show = (logs) =>
-        show(logs.filter(({ log }) => log.key.startsWith(prefix ?? '')));
-      await followLogs(node, first.next, showSelected, signal);
+      if (prefix === undefined) await show(first.logs);
+      await followLogs(node, first.next, show, signal);
     },
   };
 }

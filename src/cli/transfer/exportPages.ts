@@ -2,9 +2,10 @@ import { TrimmedError, type EntriesOptions, type LogClient, type LogPage } from 
 import { indexAt, lastIndex, type GetLog } from '../../client/reads/findIndex';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
-import { exportPairs, type ExportedLog, type ReadPairs } from './exportPairs';
+import { exportPairs, putOf, type ExportedLog, type ReadPairs } from './exportPairs';
 import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
+import { type Pair } from '../../api';
 
 /** The calls of the client that an export uses. */
 export type ExportClient = Pick<LogClient, 'get' | 'info'> & {
@@ -39,14 +40,14 @@ export interface ExportOutput {
 
 /**
  * Writes the selected logs among those that are committed when it begins, oldest first, and all from one
- * cluster. Without a range, the pairs whose puts are trimmed come first, and the logs go on to the moment at
+ * cluster. The consumers' control pairs of the range come first. Without a range, the pairs whose puts are trimmed come next, and the logs go on to the moment at
  * which the last of these pairs was read.
  *
  * @throws RequestError, whose message says how far the export has come
  */
 export async function exportPages(
   client: ExportClient,
-  readPairs: ReadPairs,
+  pairs: { readonly read: ReadPairs; readonly controls: () => Promise<readonly Pair[]> },
   selection: Selection,
   output: ExportOutput,
 ): Promise<void> {
@@ -75,9 +76,13 @@ export async function exportPages(
       const content = isWhole ? 'the later logs, and any pairs that were put before' : 'only later logs';
       output.note(`the logs up to ${from - 1} are trimmed: the export has ${content}`);
     }
+    const controls = (await pairs.controls()).filter(
+      ({ index }) => index >= (range.from ?? (isWhole ? 1 : from)) && index <= range.to,
+    );
+    if (controls.length > 0) await output.write(controls.map(putOf));
     let { upToDate } = first;
     if (from > 1 && isWhole) {
-      const needed = await exportPairs(readPairs, { ...info, identity, floor: from - 1 }, (puts) => {
+      const needed = await exportPairs(pairs.read, { ...info, identity, floor: from - 1 }, (puts) => {
         outcome = 'the export is incomplete: it has only some pairs';
         return output.write(puts);
       });

@@ -3,6 +3,7 @@ import type { LogClient } from '../../client';
 import { PairPages } from '../../client/pairs/PairPages';
 import { RequestError } from '../../shared/requestErrors';
 import { type KeyOptions } from '../../shared/contract';
+import { CONSUMERS_PREFIX, parseRecordKey } from '../../shared/consumers/records';
 
 /**
  * Reads the selected pairs after a key, or the first ones. `identity` is that of the cluster that answered.
@@ -46,6 +47,23 @@ export async function exportPairs(
     if (page.next === null) return page.index;
     page = await read(page.next);
   }
+}
+
+/**
+ * The control pairs of the consumers, which an export of all keys has too. After an import they keep each
+ * consumer from starting anew (ConsumerRecords).
+ */
+export async function controlPairs(client: LogClient, { key, keyPrefix }: KeyOptions): Promise<Pair[]> {
+  if ((key ?? keyPrefix) !== undefined) return [];
+  const pages = new PairPages(client.calls, { keyPrefix: CONSUMERS_PREFIX }, {});
+  const controls: Pair[] = [];
+  let after: string | null = null;
+  do {
+    const { pairs, next }: PairPage = await pages.read(after);
+    controls.push(...pairs.filter((pair) => parseRecordKey(pair.key)?.kind === 'control'));
+    after = next;
+  } while (after !== null);
+  return controls;
 }
 
 /** The line of an export that puts this pair. */

@@ -15,9 +15,10 @@ import { withEnding } from './transferErrors';
  */
 export const EXPORT_PAIRS_TRIES_MAX = 10;
 
-/** The selected pairs and their logs, all of one cluster. */
+/** The selected pairs and their logs, all of one cluster. `controls` are pairs that `read` leaves out. */
 export interface PairSource {
   read(after: string | null): Promise<PairPage>;
+  readonly controls?: readonly Pair[];
   readonly logs: { read(from: number, to: number, limit: number): Promise<LogPage> };
 }
 
@@ -74,7 +75,7 @@ async function readAll(
   spool: PairSpool,
   output: PairOutput,
 ): Promise<{ readonly index: number; readonly changes: Changes }> {
-  const changes: Changes = new Map();
+  const changes: Changes = new Map(source.controls?.map((pair) => [pair.key, pair]));
   let page = await source.read(null);
   await spool.add(page.pairs);
   for (let count = page.pairs.length; page.next !== null; count += page.pairs.length) {
@@ -108,8 +109,7 @@ async function* logsBetween(
 }
 
 /**
- * Merges the changes into the pages. Both are sorted by the UTF-8 bytes of their keys, and no change is after
- * the last page.
+ * Merges the changes into the pages. Both are sorted by the UTF-8 bytes of their keys.
  */
 async function* corrected(pages: AsyncIterable<readonly Pair[]>, changes: Changes): AsyncGenerator<Pair[]> {
   // The lowest key is last.
@@ -130,6 +130,7 @@ async function* corrected(pages: AsyncIterable<readonly Pair[]>, changes: Change
     }
   }
   for await (const page of pages) yield* inPages(merged(page));
+  yield* inPages(puts.reverse().map(({ pair }) => pair));
 }
 
 /** Splits pairs into pages again. The merged changes may have made a page far too long for one write. */

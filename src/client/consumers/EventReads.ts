@@ -11,7 +11,7 @@ import { unusableRecord } from './consumerErrors';
 import { IDLE_LOGS_MAX, READ_DEADLINE_MS } from './consumerLimits';
 import type { ConsumerStore } from './ConsumerStore';
 import type { DueTimes } from './DueTimes';
-import { CONSUMERS_PREFIX, isEvent } from '../../shared/consumers/records';
+import { isEvent } from '../../shared/consumers/records';
 import type { Settings } from './settings';
 
 /** Gets what the main reader reads. */
@@ -148,7 +148,7 @@ export class EventReads {
     try {
       for (this.checkedTo = Math.max(this.checkedTo, saved - 1); this.mayReadAll && this.checkedTo < to;) {
         const { logs, next, upToDate } = await this.page({}, this.checkedTo + 1, to, PAGE_LOGS_DEFAULT);
-        if (logs.some(({ log }) => !log.key.startsWith(CONSUMERS_PREFIX))) return true;
+        if (logs.length > 0) return true;
         this.checkedTo = upToDate ? to : next - 1;
       }
     } catch (thrown) {

@@ -10,7 +10,7 @@ import { GenerationEnded } from './ConsumerStore';
 import { ConsumerWork } from './ConsumerWork';
 import { DueTimes } from './DueTimes';
 import { OwnLocks } from './OwnLocks';
-import { formatRecord } from '../../shared/consumers/records';
+import { formatRecord, ASKS_FOR_LEVEL } from '../../shared/consumers/records';
 import { reportOf, type Report } from './reports';
 import type { Settings } from './settings';
 
@@ -84,7 +84,11 @@ export class Instance {
     const { settings, report } = this;
     const { log, keys, ttlMs } = settings;
     const { signal } = this.stopping;
-    const put = { key: keys.lock, value: formatRecord({ instance: processName() }), ttlMs };
+    const put = {
+      key: keys.lock,
+      value: formatRecord({ ...ASKS_FOR_LEVEL, instance: processName() }),
+      ttlMs,
+    };
     const onError = (error: unknown): void => report(explainLoss(settings, error));
     while (!signal.aborted)
       try {

@@ -14,7 +14,7 @@ import {
 } from './consumerLimits';
 import type { ConsumerStore } from './ConsumerStore';
 import type { FailureRecords, FailureWrite } from './FailureRecords';
-import { formatRecord } from '../../shared/consumers/records';
+import { formatRecord, ASKS_FOR_LEVEL } from '../../shared/consumers/records';
 import type { Report } from './reports';
 import type { Rounds } from './Rounds';
 import type { Settings } from './settings';
@@ -193,7 +193,8 @@ export class Saves {
     this.change = 'none';
     this.unmarked.clear();
     this.progressDueAt = Infinity;
-    await this.write([{ key: settings.keys.progress, value: formatRecord(progress), kv: 'put' }]);
+    const value = formatRecord({ ...ASKS_FOR_LEVEL, ...progress });
+    await this.write([{ key: settings.keys.progress, value, kv: 'put' }]);
     this.savedNext = progress.next;
     this.savedNeeded = progress.needed;
     this.hasSaved = true;

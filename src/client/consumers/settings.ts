@@ -28,6 +28,7 @@ import {
   recordKeysOf,
   RESERVED_PREFIX,
   type RecordKeys,
+  isReserved,
 } from '../../shared/consumers/records';
 import { batchesWithCodec, withCodec, type HandleBatch, type HandleEvent } from './withCodec';
 
@@ -153,7 +154,7 @@ export function checkName(name: unknown): void {
 function keyPrefixOf(given: unknown): string {
   if (typeof given !== 'string') throw wrongType('keyPrefix must be a string', given);
   if (given !== '') checkKey(given);
-  if (given.startsWith(RESERVED_PREFIX))
+  if (isReserved(given))
     throw badArgument(`no handler gets a key under ${RESERVED_PREFIX}: give another keyPrefix`);
   return given;
 }

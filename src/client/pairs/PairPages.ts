@@ -38,7 +38,7 @@ export class PairPages {
       if (page.pairs.some(({ key }) => key === after || !filter.selectsKey(key))) throw noAnswer(answer);
       if (page.next !== null && page.pairs.length === 0) throw noAnswer(answer);
       this.logs.checkCluster(answer);
-      return page;
+      return { ...page, pairs: page.pairs.filter(({ key }) => !filter.isHidden(key)) };
     });
   }
 }

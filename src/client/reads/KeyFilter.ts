@@ -1,6 +1,7 @@
 import { askedKeyOf, checkKey } from '../arguments/checkArguments';
 import { badArgument } from '../../shared/requestErrors';
 import type { KeyOptions, LogEntry } from '../../shared/contract';
+import { isReserved } from '../../shared/consumers/records';
 
 /** The `key` or `keyPrefix` of a read. Nodes apply it. A proxy may drop it, so readers check each log too. */
 export class KeyFilter {
@@ -8,6 +9,7 @@ export class KeyFilter {
   readonly query: string;
   private readonly text: string;
   private readonly isPrefix: boolean;
+  private readonly hides: boolean;
 
   /** @throws RequestError BAD_ARGUMENT */
   constructor({ key, keyPrefix }: KeyOptions) {
@@ -16,6 +18,7 @@ export class KeyFilter {
     this.isPrefix = key === undefined;
     this.text = this.isPrefix && keyPrefix === undefined ? '' : askedKeyOf(this.isPrefix ? keyPrefix : key);
     if (!this.isPrefix || this.text !== '') checkKey(this.text);
+    this.hides = !isReserved(this.text);
     const name = this.isPrefix ? 'keyPrefix' : 'key';
     this.query = this.text === '' ? '' : `&${name}=${encodeURIComponent(this.text)}`;
   }
@@ -25,7 +28,12 @@ export class KeyFilter {
   }
 
   selects({ log }: LogEntry): boolean {
-    return this.selectsAll || this.selectsKey(log.key);
+    return this.selectsKey(log.key) && !this.isHidden(log.key);
+  }
+
+  /** Whether a key is of this package, and not asked for. A stream and a node of 0.8.0 send such keys. */
+  isHidden(key: string): boolean {
+    return this.hides && isReserved(key);
   }
 
   selectsKey(key: string): boolean {

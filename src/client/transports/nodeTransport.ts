@@ -25,7 +25,7 @@ const CLIENT_IDLE_CONNECTIONS_MAX = 1100;
 type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'globalAgent' | 'request'>;
 
 /** Some gateways refuse a request without a User-Agent. `fetch` sends its own. */
-const USER_AGENT = { 'user-agent': 'mokka-cluster' };
+const USER_AGENT = { 'user-agent': 'mokka-cluster-client' };
 
 const REDIRECTS = [301, 302, 303, 307, 308];
 

@@ -130,7 +130,7 @@ export class HeldAnswers {
     try {
       while (first > this.unreadableTo && logs.length < min) {
         const limit = Math.min(max - logs.length, PAGE_LOGS_MAX);
-        const { entries } = await this.logs.page({ from: first + logs.length, limit });
+        const { entries } = await this.logs.page({ from: first + logs.length, limit, withReserved: true });
         if (entries.length === 0) break;
         logs.push(...entries.map(toLogEntry));
       }

@@ -171,8 +171,8 @@ export function logPage(keyPrefix, from, limit, signal) {
  * @param {AbortSignal} signal
  * @returns {Promise<import('./pairWords.js').PairPage>}
  */
-export function pairPage(keyPrefix, after, signal, limit = PAIRS_MAX) {
-  return requestJson(`/v1/kv?${query({ keyPrefix, after, limit })}`, { signal });
+export function pairPage(keyPrefix, after, signal) {
+  return requestJson(`/v1/kv?${query({ keyPrefix, after, limit: PAIRS_MAX })}`, { signal });
 }
 
 /**

@@ -5,9 +5,7 @@ import { lookUpKey } from './keyHistory.js';
 import { whole } from './logLookUp.js';
 import { LOGS_SHOWN_MAX, showLogs } from './logRows.js';
 import { SEARCHED_LOGS_MAX, searchLast } from './prefixSearch.js';
-import { isReserved, selectsBoth } from './records.js';
 import { repeat } from './repeat.js';
-import { searchShown } from './shownSearch.js';
 import { isInView } from './views.js';
 import { searchSentence } from './words.js';
 
@@ -18,8 +16,6 @@ const ACTIONS = { whole, ofKey: (key) => void lookUpKey(key) };
 
 /** The list has only logs whose keys begin with this. */
 let prefix = '';
-/** Whether the prefix selects records of consumers that nobody has asked for. */
-let hidesReserved = false;
 /** Index of the next log to show; 0: not known yet. */
 let next = 0;
 /** The number of logs that came since the last poll of the node's state. */
@@ -35,12 +31,10 @@ let listing = new AbortController();
 let following = new AbortController();
 
 export function listenForFilters() {
-  const filter = () => {
+  onSubmit('logs-form', () => {
     setPaused(false);
     followLogs(field('logs-prefix').value);
-  };
-  onSubmit('logs-form', filter);
-  part('logs-reserved').addEventListener('change', filter);
+  });
 }
 
 /** @param {boolean} isPaused */
@@ -68,8 +62,8 @@ function isWatched() {
 
 /** Ends a stream that is far behind. @param {number} committedIndex */
 export function skipIfBehind(committedIndex) {
-  // A quiet stream of a prefix only seems to lag, since it seldom reports the logs that it skips.
-  const lagMax = prefix === '' || received > LOGS_SHOWN_MAX ? SKIP_LOGS : SEARCHED_LOGS_MAX;
+  // A quiet stream only seems to lag, since it seldom reports the logs that it skips.
+  const lagMax = received > (prefix === '' ? 0 : LOGS_SHOWN_MAX) ? SKIP_LOGS : SEARCHED_LOGS_MAX;
   received = 0;
   if (isStreaming && next !== 0 && committedIndex - next > lagMax) following.abort();
 }
@@ -91,8 +85,6 @@ function empty() {
 export function followLogs(keyPrefix) {
   forgetLogs();
   field('logs-prefix').value = prefix = keyPrefix;
-  part('logs-reserved-label').hidden = !selectsBoth(prefix);
-  hidesReserved = selectsBoth(prefix) && !field('logs-reserved').checked;
   listing = new AbortController();
   void repeat(listing.signal, followOnce, (thrown) =>
     say('logs-note', `Cannot receive new logs: ${api.reason(thrown)}.`, 'bad'),
@@ -119,40 +111,38 @@ async function followOnce() {
 
 /** Sets the index at which the next stream begins. @param {AbortSignal} signal */
 async function findPosition(signal) {
-  const { committedIndex: last, floor, identity } = await api.info();
+  const { committedIndex: last, floor, identity, leader } = await api.info();
   signal.throwIfAborted();
   // After a restore, or after the data were removed, this is another cluster with other logs.
   if (identity !== cluster || next > last + 1) empty();
   cluster = identity;
   if (next !== 0 && last - next <= SKIP_LOGS) return;
-  const { from, isComplete, logs } = await search(Math.max(floor + 1, next), last, signal);
+  const { from, isComplete } = await search(Math.max(floor + 1, next), last, leader !== null, signal);
   signal.throwIfAborted();
   if (next !== 0 && from > next) say('logs-note', 'Logs arrive too fast to show them all.', 'hint');
   if (next === 0 && !isComplete) say('logs-searched', searchSentence(from), 'hint');
-  if (logs !== undefined) showLogs(logs, ACTIONS);
-  next = logs === undefined ? from : last + 1;
+  next = from;
 }
 
 /**
- * Finds where the list begins. The result has the logs up to `last` if the search had to read them.
+ * Finds where the list begins.
  *
  * @param {number} first
  * @param {number} last
+ * @param {boolean} hasLeader without one, a node sends no page that reaches the end of its log
  * @param {AbortSignal} signal
- * @returns {Promise<{ from: number, isComplete: boolean, logs?: import('./words.js').Entry[] }>}
  */
-async function search(first, last, signal) {
+async function search(first, last, hasLeader, signal) {
   const count = LOGS_SHOWN_MAX;
   /** @param {number} from */
-  const pageFrom = (from, limit = count) => api.logPage(prefix, from, limit, signal);
-  if (hidesReserved) return searchShown({ first, last, count }, pageFrom, isShown);
-  if (prefix !== '') return searchLast({ first, last, count }, pageFrom);
-  return { from: Math.max(first, last - count + 1), isComplete: true };
-}
-
-/** @param {import('./words.js').Entry} entry */
-function isShown({ log }) {
-  return !hidesReserved || !isReserved(log.key);
+  const pageFrom = (from) => api.logPage(prefix, from, count, signal);
+  if (prefix === '') {
+    const from = Math.max(first, last - count + 1);
+    const page = hasLeader ? await pageFrom(from) : null;
+    // Unless records of consumers were left out, the last logs fill the list.
+    if (page === null || page.logs.length === page.next - from) return { from, isComplete: true };
+  }
+  return searchLast({ first, last, count }, pageFrom);
 }
 
 /** Shows new logs as they come, once a frame. @param {AbortSignal} signal */
@@ -172,7 +162,6 @@ async function showComing(signal) {
     }
     next = item.index + 1;
     received++;
-    if (!isShown(item)) continue;
     if (coming.length === 0) requestAnimationFrame(draw);
     coming.push(item);
     if (coming.length > LOGS_SHOWN_MAX) coming.shift();

@@ -9,7 +9,6 @@ import { lookUpKey } from './keyHistory.js';
 import { createPair, listenToDialog, openPair } from './pairDialog.js';
 import { showPairs } from './pairRows.js';
 import { pairPageSentence } from './pairWords.js';
-import { selectsBoth, withoutRecords } from './records.js';
 import { isInView, showView } from './views.js';
 import { counted } from './words.js';
 
@@ -46,7 +45,6 @@ const ACTIONS = {
 
 export function listenForPairs() {
   onSubmit('prefix-form', () => listPairs(field('prefix').value));
-  part('pairs-reserved').addEventListener('change', () => listPairs(field('prefix').value));
   part('pairs-previous').addEventListener('click', () => {
     if (wanted.afters.length > 0) turnTo({ ...wanted, afters: wanted.afters.slice(0, -1) });
   });
@@ -61,7 +59,6 @@ export function listenForPairs() {
 /** Shows the first page of a prefix. @param {string} prefix */
 export function listPairs(prefix) {
   field('prefix').value = prefix;
-  part('pairs-reserved-label').hidden = !selectsBoth(prefix);
   turnTo({ prefix, afters: [] });
 }
 
@@ -101,7 +98,7 @@ async function read() {
   // wrongly.
   const { identity } = state;
   try {
-    const page = await pageAt(place, mine.signal);
+    const page = await api.pairPage(place.prefix, place.afters.at(-1) ?? '', mine.signal);
     if (reading !== mine) return;
     shown = { place, page, identity };
     say('pairs-problem', '');
@@ -113,13 +110,6 @@ async function read() {
   }
   reading = null;
   draw();
-}
-
-/** @param {Place} place @param {AbortSignal} signal */
-async function pageAt({ prefix, afters }, signal) {
-  const page = await api.pairPage(prefix, afters.at(-1) ?? '', signal);
-  if (!selectsBoth(prefix) || field('pairs-reserved').checked) return page;
-  return withoutRecords(page, (after, limit) => api.pairPage(prefix, after, signal, limit));
 }
 
 function draw() {

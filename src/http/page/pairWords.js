@@ -2,7 +2,7 @@
 import { counted, number, shortKey } from './words.js';
 
 /** @typedef {{ key: string, value: string, index: number, createdAt: number, ttlMs?: number }} Pair */
-/** @typedef {{ pairs: Pair[], next: string | null, index: number, hidesRecords?: true }} PairPage */
+/** @typedef {{ pairs: Pair[], next: string | null, index: number }} PairPage */
 
 /** The longest `ttlMs` that can be renewed, as in src/shared/limits.ts. */
 const RENEWABLE_MS_MAX = 300_000;
@@ -33,12 +33,11 @@ export function holderWarning(pair) {
  * @param {string} prefix
  * @param {number} pageNumber from 1
  */
-export function pairPageSentence({ pairs, next, index, hidesRecords }, prefix, pageNumber) {
+export function pairPageSentence({ pairs, next, index }, prefix, pageNumber) {
   const which = prefix === '' ? '' : ` with the prefix ${shortKey(prefix)}`;
   const count = pairs.length > 0 ? counted(pairs.length, 'pair') : `No ${pageNumber > 1 ? 'more ' : ''}pairs`;
   const place = pageNumber === 1 && next === null ? '' : `Page ${number(pageNumber)}. `;
-  const hidden = hidesRecords ? ' Records of consumers are hidden.' : '';
-  return `${place}${count}${which}${index === 0 ? '' : `, as of #${number(index)}`}.${hidden}`;
+  return `${place}${count}${which}${index === 0 ? '' : `, as of #${number(index)}`}.`;
 }
 
 /**

@@ -7,6 +7,7 @@ import { badArgument, UnknownFieldsError } from '../../shared/requestErrors';
 import type { Conditions, PushOptions, TransactionLog } from '../../api';
 import { identitySchema, isWholeNumber } from '../contract/schemas';
 import type { Incoming } from '../answers/messages';
+import { isEarlierClient } from './earlierClient';
 
 /** Identifies the push of a request, and holds its conditions. */
 export interface PushName {
@@ -277,7 +278,7 @@ export function preferencesOf(headers: IncomingHttpHeaders, canOrder: boolean): 
   const asked = (['last', 'late', 'early'] as const).find((when) => wanted.includes(`answers=${when}`));
   const ordered = canOrder && wanted.includes('ordered');
   // The client of 0.8.0 asks for nothing in an open request, which it makes only where there is no proxy.
-  const answers = asked ?? (ordered && headers['user-agent'] === 'mokka-cluster' ? 'early' : undefined);
+  const answers = asked ?? (ordered && isEarlierClient(headers) ? 'early' : undefined);
   return {
     minimal: wanted.includes('return=minimal'),
     ordered,

@@ -160,7 +160,7 @@ export class FollowStream {
       if (!this.exchange.gone && !this.exchange.isHead) throw stops();
     } catch (thrown) {
       if (!outgoing.headersSent) throw thrown;
-      this.sendPosition();
+      this.reportProgress();
       if (!this.exchange.gone) this.write(this.format.problem(problemOf(thrown)));
     } finally {
       clearInterval(comments);
@@ -176,6 +176,8 @@ export class FollowStream {
     const pages = this.context.node.storedLogs.follow({
       from: this.next,
       ...this.keys,
+      // Our clients take a gap in a stream of all keys for a fault, and drop these logs themselves.
+      withReserved: this.keepAlive !== null,
       signal,
       hasPlace: true,
       onSkip: this.skipped,
@@ -208,7 +210,8 @@ export class FollowStream {
   private readonly skipped = (next: number): void => {
     this.next = next;
     const passesRunEnd = this.readersNext <= this.runEnd && next > this.runEnd;
-    if (passesRunEnd || next - this.readersNext >= FOLLOW_SKIPPED_MAX) this.sendPosition();
+    if (passesRunEnd) this.sendPosition();
+    else if (next - this.readersNext >= FOLLOW_SKIPPED_MAX) this.reportProgress();
   };
 
   /**
@@ -221,6 +224,14 @@ export class FollowStream {
 
   private updateNext(): void {
     this.pages?.reportSkipped?.();
+  }
+
+  /**
+   * Sends a position that only saves the reader a search. A stream of all keys skips just the logs under
+   * `_mokka/`, and gets none, so that its lines are logs wherever they can be.
+   */
+  private reportProgress(): boolean {
+    return (this.keys.key ?? this.keys.keyPrefix ?? '') !== '' && this.sendPosition();
   }
 
   /**
@@ -341,7 +352,7 @@ export class FollowStream {
     const isQuiet = this.next === this.keptAliveAt;
     this.keptAliveAt = this.next;
     if (isQuiet && !isServing) refuseReader(this.exchange);
-    else if (!this.sendPosition()) this.probeClient();
+    else if (!this.reportProgress()) this.probeClient();
   };
 
   private probeClient(): void {
@@ -364,7 +375,7 @@ export class FollowStream {
     this.checksWithoutLeader = info?.leader === null ? this.checksWithoutLeader + 1 : 0;
     if (this.checksWithoutLeader >= FOLLOW_CHECKS_WITHOUT_LEADER_MAX) this.exchange.end();
     else if (this.checksWithoutLeader > 0) outgoing.write(this.format.noLeader);
-    else if (!this.sendPosition()) outgoing.write(this.format.comment);
+    else if (!this.reportProgress()) outgoing.write(this.format.comment);
   }
 }
 

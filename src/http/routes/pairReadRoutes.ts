@@ -53,11 +53,11 @@ const listRoute: Route = {
   serve: (exchange, context) => {
     const { after, limit = PAGE_LOGS_DEFAULT } = checked(exchange.query, pairQuerySchema);
     requireEncoded(exchange.incoming.url);
-    const { key, keyPrefix } = keyOptionsIn(exchange);
+    const { key, keyPrefix, withReserved } = keyOptionsIn(exchange);
     if (key !== undefined && (keyPrefix ?? after) !== undefined)
       throw badArgument('key cannot be combined with keyPrefix or after');
     return respond(exchange, context, (pairs) =>
-      key === undefined ? pairs.page({ keyPrefix, after, limit }) : pageOfKey(pairs, key),
+      key === undefined ? pairs.page({ keyPrefix, after, limit, withReserved }) : pageOfKey(pairs, key),
     );
   },
 };

@@ -5,6 +5,7 @@ import { StartError } from '../../shared/errors';
 import { PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../../storage/LogStore';
 import { PacketType, type ElectionPacket } from '../messages/ElectionPacket';
 import { hasQuorum, type Report, type Voters } from './Members';
+import { ASKS_FOR_LEVEL } from '../../shared/consumers/records';
 
 /** A feature that nodes of an earlier release do not know, so that its data must never reach them. */
 export interface Feature {
@@ -55,6 +56,15 @@ export const TRANSACTIONS: StoredFeature = {
  */
 export const EXPIRY: StoredFeature = { ...TRANSACTIONS, name: 'pairs that expire' };
 
+/** `ifLast` ignores the logs under `_mokka/`. A leader of an earlier release would count them. */
+export const HIDDEN_RECORDS: StoredFeature = {
+  ...TRANSACTIONS,
+  name: 'hidden records',
+  level: ASKS_FOR_LEVEL.level,
+  protocolVersion: 12,
+  release: '0.9.0',
+};
+
 /**
  * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0.
  *
@@ -62,7 +72,7 @@ export const EXPIRY: StoredFeature = { ...TRANSACTIONS, name: 'pairs that expire
  * That ends with the first use of a feature that is listed here: {@link ClusterLevel} then raises the
  * cluster's level for good.
  */
-export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS, TRANSACTIONS];
+export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS, TRANSACTIONS, HIDDEN_RECORDS];
 
 /** The highest level that this release knows. */
 export function highestLevel(): number {
@@ -78,7 +88,7 @@ export function lowestVersionAt(level: number): number {
 /** The highest level whose entries a store can keep. */
 export function storeLevel({ pairs, keepsRuns }: Pick<LogStore, 'pairs' | 'keepsRuns'>): number {
   if (pairs === undefined) return PAIRS.level - 1;
-  return keepsRuns === true ? TRANSACTIONS.level : PAIRS.level;
+  return keepsRuns === true ? highestLevel() : PAIRS.level;
 }
 
 /** @throws StartError DATA_FOREIGN when the store cannot keep the entries of this level */

@@ -40,6 +40,15 @@ export class FeatureLevels {
     return unfit.length === 0 ? null : this.refusal(feature, unfit, feature.storeAdvice);
   }
 
+  /** Whether the cluster has a feature's level, or all members are running and able to take it. */
+  isOpenToAll(feature: StoredFeature): boolean {
+    const { level, members, protocolVersionOf } = this.parts;
+    if (level.level >= feature.level) return true;
+    return (
+      members.peers.every((peer) => protocolVersionOf(peer) !== null) && this.obstacleTo(feature) === null
+    );
+  }
+
   /** On the leader: raises the level. Calls `done(true)` once a quorum has saved it. */
   raise(feature: StoredFeature, done: (isSaved: boolean) => void): void {
     this.parts.level.use(feature, (refusal) => done(refusal === null));

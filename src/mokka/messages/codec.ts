@@ -8,12 +8,15 @@ import { PUSH_CODECS } from './pushCodecs';
 import { REPLICATION_CODECS } from './replicationCodecs';
 import { REQUEST_CODECS } from './requestCodecs';
 
+const ALL = { ...REPLICATION_CODECS, ...PUSH_CODECS, ...REQUEST_CODECS };
+
 /**
  * The codecs of each protocol version. The latest has a codec for every message: the compiler reports a
  * missing one.
  */
 const CODECS: Record<typeof PROTOCOL_VERSION_LOWEST, Codecs> & Record<typeof PROTOCOL_VERSION, AllCodecs> = {
-  11: { ...REPLICATION_CODECS, ...PUSH_CODECS, ...REQUEST_CODECS },
+  11: ALL,
+  12: ALL,
 };
 
 /** Decodes a message from an array that starts with the tag of its codec. */

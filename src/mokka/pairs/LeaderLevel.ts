@@ -20,13 +20,17 @@ export class LeaderLevel {
   private wanted: StoredFeature | null = null;
 
   constructor(
-    private readonly features: Pick<FeatureLevels, 'obstacleTo' | 'raise'>,
+    private readonly features: Pick<FeatureLevels, 'obstacleTo' | 'isOpenToAll' | 'raise'>,
     private readonly pairs: Pick<LeaderPairs, 'isKnown'>,
     private readonly committed: Pick<CommittedPairs, 'unread'>,
   ) {}
 
   allows({ level }: StoredFeature): boolean {
     return this.saved >= level && this.pairs.isKnown;
+  }
+
+  isOpenToAll(feature: StoredFeature): boolean {
+    return this.features.isOpenToAll(feature);
   }
 
   /** Whether a push waits for its feature, and will be taken in a moment. */

@@ -15,9 +15,10 @@ import { LeaderPairs } from '../pairs/LeaderPairs';
 import { PairCopies } from '../pairs/PairCopies';
 import { LeaderSends } from './LeaderSends';
 import { Progress } from './Progress';
-import { featureOf, type Proposal, type ProposalResult } from './Proposal';
+import { type Proposal, type ProposalResult } from './Proposal';
 import { PushChecks } from './PushChecks';
 import { QuorumRoom } from './QuorumRoom';
+import { HIDDEN_RECORDS } from '../members/ClusterLevel';
 
 export interface LeaderOptions {
   readonly outbox: Outbox;
@@ -28,7 +29,7 @@ export interface LeaderOptions {
   readonly onCommit: () => void;
   readonly savedRegisters: Pick<SavedRegisters, 'mayReadmit'>;
   readonly store: LogStore;
-  readonly features: Pick<FeatureLevels, 'obstacleTo' | 'raise'>;
+  readonly features: Pick<FeatureLevels, 'obstacleTo' | 'isOpenToAll' | 'raise'>;
 }
 
 /** The members of the cluster, as its leader counts them. */
@@ -190,8 +191,10 @@ export class Leader {
     const found = log.pushEntries.indexOf(push.id);
     const refused = found === undefined ? this.checks.refusalOf(push) : null;
     if (refused !== null) return refused;
-    const feature = found === undefined ? featureOf(push) : null;
+    const feature = found === undefined ? this.checks.featureOf(push) : null;
     if (feature !== null && !this.level.allows(feature)) return 'NO_LEADER';
+    const border = feature === HIDDEN_RECORDS ? this.checks.borderBefore(push) : null;
+    if (border !== null) this.stagePush(border);
     const entry = found === undefined ? this.stagePush(push) : log.pushEntries.answerTo(push, found);
     if (entry === null) return 'NONCE_REUSED';
     if (pusher !== null && entry.index > log.commitIndex)

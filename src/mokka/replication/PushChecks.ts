@@ -11,6 +11,8 @@ import type { LeaderPairs } from '../pairs/LeaderPairs';
 import { LeaderConditions } from './LeaderConditions';
 import { featureOf, type FailedCondition, type Proposal, type ProposalResult } from './Proposal';
 import { spareOf, type QuorumRoom } from './QuorumRoom';
+import { asksForBorder, CountedLogs } from './CountedLogs';
+import { HIDDEN_RECORDS, type StoredFeature } from '../members/ClusterLevel';
 
 /**
  * On a leader, for one term: decides whether a push may become the next entry (docs/consensus.md,
@@ -18,6 +20,7 @@ import { spareOf, type QuorumRoom } from './QuorumRoom';
  */
 export class PushChecks {
   private readonly conditions: LeaderConditions;
+  private readonly counted: CountedLogs;
 
   constructor(
     private readonly log: LocalLog,
@@ -26,6 +29,20 @@ export class PushChecks {
     private readonly room: QuorumRoom,
   ) {
     this.conditions = new LeaderConditions(log, pairs);
+    this.counted = new CountedLogs(log, pairs);
+  }
+
+  /** The feature that a push uses. A consumer's record uses HIDDEN_RECORDS only once all members can. */
+  featureOf(push: Proposal): StoredFeature | null {
+    const feature = featureOf(push);
+    const asks = feature !== null && asksForBorder(push) && this.level.isOpenToAll(HIDDEN_RECORDS);
+    return asks ? HIDDEN_RECORDS : feature;
+  }
+
+  /** The put of the border, if it is to be appended before this push of HIDDEN_RECORDS. */
+  borderBefore(push: Proposal): Proposal | null {
+    const border = this.counted.missingBorder();
+    return border !== null && this.pairs.fits([border.payload, ...payloadsOf(push)]) ? border : null;
   }
 
   /**
@@ -35,11 +52,13 @@ export class PushChecks {
    */
   prepare(push: Proposal): boolean {
     const { log, level } = this;
-    const feature = featureOf(push);
+    const { condition } = push;
+    if (condition?.kind === 'ifLast' && condition.logNumber < log.lastLogNumber && !this.counted.search())
+      return false;
+    const feature = this.featureOf(push);
     if (feature === null)
       return (
-        push.condition?.kind !== 'ifKeyLast' ||
-        (log.watchKey(push.payload, true) && log.readBack.findOlderTrims())
+        condition?.kind !== 'ifKeyLast' || (log.watchKey(push.payload, true) && log.readBack.findOlderTrims())
       );
     if (push.transaction !== undefined && !this.conditions.search(push.transaction)) return false;
     if (level.allows(feature)) return true;
@@ -93,7 +112,11 @@ export class PushChecks {
     return since === null && (names.find(id.session) ?? 0) >= pushes.firstIndex;
   }
 
-  private checkConditions({ condition, payload, transaction }: Proposal): FailedCondition | null {
+  private checkConditions({
+    condition,
+    payload,
+    transaction,
+  }: Proposal): FailedCondition | 'NO_LEADER' | null {
     if (transaction !== undefined) return this.conditions.failedBy(transaction);
     if (condition === null) return null;
     switch (condition.kind) {
@@ -129,9 +152,14 @@ export class PushChecks {
     );
   }
 
-  private failedByLast(wanted: number): FailedCondition | null {
+  /** Checks the condition that a log exists, and that no later one counts. */
+  private failedByLast(wanted: number): FailedCondition | 'NO_LEADER' | null {
     const { lastLogNumber } = this.log;
-    return lastLogNumber === wanted ? null : this.failedCondition(wanted, lastLogNumber);
+    if (wanted === lastLogNumber) return null;
+    if (wanted > lastLogNumber) return this.failedCondition(wanted, lastLogNumber);
+    const { last } = this.counted;
+    if (last === null) return 'NO_LEADER';
+    return last <= wanted ? null : this.failedCondition(wanted, last);
   }
 
   /**

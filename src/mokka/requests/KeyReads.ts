@@ -12,7 +12,7 @@ import type { Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
 import type { LogPoint } from '../../entry/LogPoint';
 import { checkIndex, checkLimit, checkObject } from './checkRead';
-import { searchPrefix, type KeyFilter, type Selected } from './keyFilter';
+import { searchPrefix, withoutReserved, type KeyFilter, type Selected } from './keyFilter';
 import type { FollowedLogs } from './FollowedPages';
 import { KiB } from '../../limits/bytes';
 
@@ -55,12 +55,17 @@ interface Searched {
   readonly index: number;
 }
 
-/** Where a page begins, and when it ends. */
-interface PageBounds {
+export interface PageRequest {
   readonly from: number;
+  readonly limit: number;
+  /** Whether the logs under `_mokka/` are left out. */
+  readonly hides: boolean;
+}
+
+/** Where a page begins, and when it ends. */
+interface PageBounds extends PageRequest {
   /** The number of the last log that was committed before the request. */
   readonly end: number;
-  readonly limit: number;
   /** The time at which the search for the page stops, monotonic ms. */
   readonly endsAt: number;
 }
@@ -127,14 +132,20 @@ export class KeyReads {
    *
    * @throws TrimmedError where `from` is trimmed
    */
-  page(filter: KeyFilter, from: number, limit: number): Promise<StoredPage> {
+  page(filter: KeyFilter, request: PageRequest): Promise<StoredPage> {
     return this.withinReadLimit(async () => {
       await this.logs.confirmed();
       // The page's time limit includes its wait for other pages, so that long scans do not add up.
       const endsAt = performance.now() + FILTERED_PAGE_MS_MAX;
       const end = this.logs.committedLogNumber;
-      return this.withinPageLimit(() => this.firstLogs(filter, { from, end, limit, endsAt }));
+      return this.withinPageLimit(() => this.firstLogs(filter, { ...request, end, endsAt }));
     });
+  }
+
+  /** A page of the logs that this node knows, of all keys. No leader confirms its `upToDate`. */
+  knownPage(request: PageRequest): Promise<StoredPage> {
+    const endsAt = performance.now() + FILTERED_PAGE_MS_MAX;
+    return this.firstLogs(null, { ...request, end: this.logs.committedLogNumber, endsAt });
   }
 
   /** Runs a read, or refuses it if KEY_READS_MAX are in flight. */
@@ -166,15 +177,18 @@ export class KeyReads {
   }
 
   /** Collects logs until the page is full, `endsAt` has passed, or the search has passed the log `end`. */
-  private async firstLogs(filter: KeyFilter, { from, end, limit, endsAt }: PageBounds): Promise<StoredPage> {
+  private async firstLogs(filter: KeyFilter | null, bounds: PageBounds): Promise<StoredPage> {
+    const { from, end, limit, hides, endsAt } = bounds;
     const entries: Entry[] = [];
     let bytes = 0;
     let next = from;
     do {
       await this.logs.turn();
-      const step = filter.isPrefix
-        ? this.ofPrefix(filter.bytes, next)
-        : this.logs.readOfKey(filter.bytes, next);
+      const read =
+        filter === null
+          ? this.ofAllKeys(next, LIST_BYTES_MAX - bytes, next === from ? limit : PAGE_LOGS_MAX)
+          : this.ofFilter(filter, next);
+      const step = hides ? withoutReserved(read) : read;
       for (const entry of step.entries) {
         bytes += entry.bytes.length;
         if (entries.length > 0 && bytes > LIST_BYTES_MAX)
@@ -185,13 +199,21 @@ export class KeyReads {
         if (entries.length === limit) return { entries, next: entry.logNumber + 1, upToDate: false };
       }
       next = step.next;
+      // Without a filter, only hidden logs are made up for.
+      if (filter === null && step === read) break;
     } while (next <= end && performance.now() < endsAt);
     return { entries, next, upToDate: next > end };
   }
 
-  private ofPrefix(prefix: Buffer, from: number): Selected {
+  private ofAllKeys(from: number, maxBytes: number, maxCount: number): Selected {
+    const entries = this.logs.readFrom(from, maxBytes, maxCount);
+    return { entries, next: from + entries.length };
+  }
+
+  private ofFilter({ bytes, isPrefix }: KeyFilter, from: number): Selected {
     const { logs } = this;
-    return searchPrefix(logs, prefix, from, (first) =>
+    if (!isPrefix) return logs.readOfKey(bytes, from);
+    return searchPrefix(logs, bytes, from, (first) =>
       logs.readFrom(first, SCAN_TURN_BYTES_MAX, SCAN_TURN_ENTRIES_MAX),
     );
   }

@@ -1,7 +1,7 @@
 import { StartError, toError } from '../../shared/errors';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
-import { CANDIDATES_MAX, FOLLOW_TURN_BYTES_MAX, LIST_BYTES_MAX } from '../../limits/reads';
+import { CANDIDATES_MAX, FOLLOW_TURN_BYTES_MAX } from '../../limits/reads';
 import { BACKUP_EXTENT_BYTES } from '../../limits/backups';
 import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
@@ -14,13 +14,14 @@ import type {
   PageOptions,
   StoredLogs,
   StoredPage,
+  WithReserved,
 } from '../../api';
 import type { Candidates } from '../../storage/LogStore';
 import { checkIndex, checkLimit, checkObject, noNumber } from './checkRead';
 import { ConditionReads } from './ConditionReads';
 import { Subscriptions } from './Subscriptions';
 import { KeyReads, type SearchedLogs } from './KeyReads';
-import { keyFilterOf, searchForwards, type Selected } from './keyFilter';
+import { isHiding, keyFilterOf, searchForwards, type Selected } from './keyFilter';
 import { PairReads, type ConfirmedLogs } from './PairReads';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
@@ -259,28 +260,20 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     return { logs: entries.map(toLogEntry), next, upToDate };
   }
 
-  private async storedPage(options: PageOptions = {}): Promise<StoredPage> {
+  private async storedPage(options: PageOptions & WithReserved = {}): Promise<StoredPage> {
     checkObject(options);
     const { from = 1, limit = PAGE_LOGS_MAX } = options;
     checkIndex('from', from);
     checkLimit(limit);
     const filter = keyFilterOf(options);
-    if (filter !== null) return this.byKey.page(filter, from, limit);
-    const read = async (): Promise<Entry[]> => {
-      await this.subscriptions.turn();
-      return this.readFrom(from, LIST_BYTES_MAX, limit);
-    };
-    const { localLog } = this.parts.log;
-    let entries = await read();
+    const request = { from, limit, hides: isHiding(options) };
+    if (filter !== null) return this.byKey.page(filter, request);
+    const page = await this.byKey.knownPage(request);
+    if (!page.upToDate) return page;
     // If the page ends with the last log that this node knows, there may be more. The leader confirms that
     // there are none.
-    const isConfirmed = entries.length < limit && from + entries.length > localLog.committedLogNumber;
-    if (isConfirmed) {
-      await this.confirmed();
-      entries = await read();
-    }
-    const next = from + entries.length;
-    return { entries, next, upToDate: isConfirmed && next > localLog.committedLogNumber };
+    await this.confirmed();
+    return this.byKey.knownPage(request);
   }
 
   /** The node's present state, without a request to another. @throws RequestError NODE_UNREACHABLE */

@@ -12,12 +12,17 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { checkLimit, checkObject } from './checkRead';
 import type { KeyReads, SearchedLogs } from './KeyReads';
 import { KiB } from '../../limits/bytes';
+import { isReserved, RESERVED_PREFIX } from '../../shared/consumers/records';
+import { isHiding } from './keyFilter';
 
 /** Bytes that a page of pairs reads from the log in one turn of the event loop: about a ms of work. */
 export const PAIR_TURN_BYTES_MAX = 64 * KiB;
 
 /** The estimated memory, in bytes, of a cached pair beside its key and value. */
 const CACHED_PAIR_BYTES_OWN = 128;
+
+/** Sorts right after all keys under `_mokka/`, since UTF-8 has no such byte. */
+const AFTER_RESERVED = `${RESERVED_PREFIX}\xff`;
 
 /** The parts of a node's reads that pairs need. */
 export interface ConfirmedLogs extends Pick<SearchedLogs, 'confirmed' | 'turn'> {
@@ -97,7 +102,9 @@ export class PairReads implements NodePairs {
     return this.slots.withinReadLimit(async () => {
       // A trim during the read can empty the page. The pairs are then selected again, in their copies.
       for (;;) {
-        const { locations, hasMore, index } = await this.whenComplete(() => this.select(prefix, last, limit));
+        const { locations, hasMore, index } = await this.whenComplete(() =>
+          this.select(this.pairsAfter(prefix, last, isHiding(options)), limit),
+        );
         const read = (): Promise<Pair[]> => this.pairsAt(locations);
         const pairs = await (locations.length <= 1 ? read() : this.slots.withinPageLimit(read));
         if (pairs.length === locations.length && !hasMore) return { pairs, next: null, index };
@@ -156,14 +163,20 @@ export class PairReads implements NodePairs {
     return { found, locations, bytes, index: localLog.logNumberAt(pairs.indexedTo) };
   }
 
-  private select(prefix: string, after: string, limit: number): Selection {
+  private *pairsAfter(prefix: string, after: string, hides: boolean): Generator<PairLocation> {
+    for (const [keyText, location] of this.log.pairs.index.from(after > prefix ? after : prefix)) {
+      if (!keyText.startsWith(prefix)) return;
+      if (hides && isReserved(keyText)) return yield* this.pairsAfter(prefix, AFTER_RESERVED, false);
+      if (keyText !== after) yield location;
+    }
+  }
+
+  private select(found: Iterable<PairLocation>, limit: number): Selection {
     const { pairs, localLog } = this.log;
     const index = localLog.logNumberAt(pairs.indexedTo);
     const locations: PairLocation[] = [];
     let bytes = 0;
-    for (const [keyText, location] of pairs.index.from(after > prefix ? after : prefix)) {
-      if (!keyText.startsWith(prefix)) break;
-      if (keyText === after) continue;
+    for (const location of found) {
       bytes += location.bytes;
       if (locations.length === limit || (locations.length > 0 && bytes > LIST_BYTES_MAX))
         return { locations, hasMore: true, index };

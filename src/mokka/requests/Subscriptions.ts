@@ -9,7 +9,7 @@ import { wrongArgument } from '../pushes/checkPush';
 import { checkIndex, checkObject } from './checkRead';
 import { FilterIndex, type FollowedFilters, type Matches } from './FilterIndex';
 import { FollowedPages, type FollowedLogs } from './FollowedPages';
-import { keyFilterOf } from './keyFilter';
+import { isHiding, keyFilterOf, withoutReserved } from './keyFilter';
 import { WaitingReaders, type WaitingReader } from './WaitingReaders';
 
 /**
@@ -207,6 +207,7 @@ export class Subscriptions {
   private async *pagesOf(subscriber: Subscriber): AsyncGenerator<readonly Entry[], void, undefined> {
     const leave = this.join(subscriber);
     const { matches } = subscriber;
+    const hides = isHiding(subscriber.options);
     try {
       for (let isFirst = true; ; isFirst = false) {
         const turn = this.pages.turn();
@@ -217,7 +218,8 @@ export class Subscriptions {
         }
         // A trimmed `from` is refused, whatever the FilterIndex knows from other readers.
         if (!isFirst) subscriber.skipKnown();
-        const { entries, next } = this.pages.select(subscriber.next, matches?.filter ?? null);
+        const selected = this.pages.select(subscriber.next, matches?.filter ?? null);
+        const { entries, next } = hides ? withoutReserved(selected) : selected;
         const last = entries.at(-1);
         if (last !== undefined) {
           yield entries;

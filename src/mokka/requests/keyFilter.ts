@@ -1,12 +1,13 @@
 /** Forward reads that return only the logs of a key, or of the keys with a prefix. */
-import type { KeyOptions } from '../../api';
-import { hasKeyPrefix, type Entry } from '../../entry/Entry';
+import type { KeyOptions, WithReserved } from '../../api';
+import { hasKeyPrefix, isReservedLog, type Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
 import { CANDIDATES_MAX, KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits/reads';
 import { badArgument } from '../../shared/requestErrors';
 import type { Candidates } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import { wrongArgument } from '../pushes/checkPush';
+import { hidesReserved } from '../../shared/consumers/records';
 
 /** Checked {@link KeyOptions}. */
 export interface KeyFilter {
@@ -30,6 +31,21 @@ export function keyFilterOf({ key, keyPrefix }: KeyOptions): KeyFilter | null {
   if (keyPrefix === undefined || keyPrefix === '') return null;
   if (typeof keyPrefix !== 'string') throw wrongArgument('keyPrefix must be a string', keyPrefix);
   return { bytes: keyBytes(keyPrefix), isPrefix: true };
+}
+
+/** Whether a read leaves out the keys under `_mokka/`. Check its options with {@link keyFilterOf} first. */
+export function isHiding(options: KeyOptions & WithReserved): boolean {
+  return options.withReserved !== true && hidesReserved(options);
+}
+
+/** The results of {@link withoutReserved}. Live readers share a page, and must share its text too. */
+const shownOf = new WeakMap<readonly Entry[], readonly Entry[]>();
+
+export function withoutReserved(selected: Selected): Selected {
+  const { entries, next } = selected;
+  if (!entries.some(isReservedLog)) return selected;
+  const shown = shownOf.getOrInsertComputed(entries, () => entries.filter((entry) => !isReservedLog(entry)));
+  return { entries: shown, next };
 }
 
 /**

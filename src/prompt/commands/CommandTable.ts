@@ -8,7 +8,7 @@ import { LIST_ENTRIES_DEFAULT } from '../../limits/reads';
 import type { NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { paint, renderEntry, renderHelp, renderInfo, wrap, type HelpResult } from '../render/render';
-import { hiddenNote, renderList, renderStatus, type LogList } from '../render/renderTables';
+import { renderList, renderStatus, type LogList } from '../render/renderTables';
 import { entryJson, listJson } from './entryJson';
 import { parseErrorHelp } from './errorHelp';
 import { exactKeyCommands, get, history } from './keyCommands';
@@ -113,7 +113,6 @@ const list: Command<{ from: number; count: number }, LogList> = {
   run: ({ node, logs }, { from, count }) => listLogs(node, from, count, logs),
   json: listJson,
   render: renderList,
-  caveats: hiddenNote,
 };
 
 const info: Command<undefined, NodeInfo> = {

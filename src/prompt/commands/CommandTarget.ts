@@ -2,6 +2,8 @@ import type { NodeInfo } from '../../api';
 import type { LogList } from '../render/renderTables';
 import type { Command, CommandContext } from './Command';
 import { listLogs, type TailedLog } from './logLists';
+import { isReserved } from '../../shared/consumers/records';
+import { badArgument } from '../../shared/requestErrors';
 
 /** The node that runs a prompt's commands, in this process or in another one. */
 export interface CommandTarget extends Pick<CommandContext, 'commands' | 'load'> {
@@ -35,6 +37,7 @@ export function sourceOf(target: CommandTarget, key?: string): TailedLog {
   return {
     committedIndex: async () => (await target.info()).committedIndex,
     list: async (from, count) => {
+      if (isReserved(key ?? '')) throw badArgument('follow this key at a shell, with tail --follow --key');
       const { logs, next } = await target.list(from, count);
       return { logs: logs.filter(({ log }) => key === undefined || log.key === key), next };
     },

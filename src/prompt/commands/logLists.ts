@@ -1,4 +1,4 @@
-import { setTimeout as pause } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { LIST_BYTES_MAX } from '../../limits/reads';
 import { badArgument, RequestError } from '../../shared/requestErrors';
@@ -6,6 +6,7 @@ import type { LogEntry } from '../../entry/Entry';
 import type { ClusterNode } from '../../api';
 import type { LogList } from '../render/renderTables';
 import { wholeNumber } from './wholeNumber';
+import { isReserved } from '../../shared/consumers/records';
 
 /**
  * How often a `tail` that follows polls for new logs, ms: immediate for a person, and next to no work for the
@@ -18,17 +19,20 @@ export const FOLLOW_POLL_MS = 100;
  */
 const NO_INDEX = Number.MAX_SAFE_INTEGER;
 
-/** The committed logs, as `list` and `tail` read them. */
+/** Logs under `_mokka/` that a list passes in one turn of the event loop: about a ms of work. */
+const HIDDEN_TURN_LOGS = 128;
+
+/** The committed logs, as `list` and `tail` read them. Those under `_mokka/` may be missing. */
 export interface LogSource {
   /** Index of a committed log, or 0. No later log was committed before the call. */
   lastIndex(): Promise<number>;
   /**
-   * At most `count` logs from an index on. They end at a trimmed log.
+   * The logs from an index on, of which the caller wants `count`. They end at a trimmed log.
    *
    * @throws TrimmedError if the log at `from` is trimmed
    */
   upwards(from: number, count: number): AsyncIterable<LogEntry>;
-  /** At most `count` logs from a committed one back. They end at a trimmed log. */
+  /** The logs from a committed one back, of which the caller wants `count`. They end at a trimmed log. */
   downwards(from: number, count: number): AsyncIterable<LogEntry>;
 }
 
@@ -45,8 +49,8 @@ export async function listLogs(
   count: number,
   source = oneByOne(node),
 ): Promise<LogList> {
-  const logs = await fittingLogs(source.upwards(from, count));
-  return { logs, next: from + logs.length };
+  const { logs, last = from - 1 } = await fittingLogs(source.upwards(from, count), count);
+  return { logs, next: last + 1 };
 }
 
 /**
@@ -57,7 +61,7 @@ export async function listLogs(
  */
 export async function tailLogs(node: ClusterNode, count: number, source = oneByOne(node)): Promise<LogList> {
   const last = await source.lastIndex();
-  const logs = await fittingLogs(source.downwards(last, count));
+  const { logs } = await fittingLogs(source.downwards(last, count), count);
   return { logs: logs.reverse(), next: last + 1 };
 }
 
@@ -102,10 +106,11 @@ export async function followLogs(
   let next = from;
   while (!ended()) {
     const committed = await source.committedIndex();
-    if (committed < next) await pause(FOLLOW_POLL_MS);
+    // It requests only existing logs. After hidden ones, a leader must still confirm the end of the log.
+    const count = Math.min(PAGE_LOGS_MAX, committed - next + 1);
+    const list = count > 0 ? await source.list(next, count).catch(nullWithoutLeader) : null;
+    if (list === null) await pause(FOLLOW_POLL_MS);
     else {
-      // Only requests existing logs. Otherwise a leader would have to confirm the end of the log.
-      const list = await source.list(next, Math.min(PAGE_LOGS_MAX, committed - next + 1));
       if (ended()) return;
       if (list.logs.length > 0) await show(list.logs);
       next = list.next;
@@ -113,16 +118,32 @@ export async function followLogs(
   }
 }
 
-/** The first logs, as many as fit into LIST_BYTES_MAX, but at least one. */
-export async function fittingLogs(all: AsyncIterable<LogEntry>): Promise<LogEntry[]> {
+function nullWithoutLeader(thrown: unknown): null {
+  if (thrown instanceof RequestError && thrown.code === 'NO_LEADER') return null;
+  throw thrown;
+}
+
+/**
+ * The first `count` logs that are not under `_mokka/`, as many as fit into LIST_BYTES_MAX, but at least one.
+ * `last` is the index of the last log that was taken or passed.
+ */
+async function fittingLogs(
+  all: AsyncIterable<LogEntry>,
+  count: number,
+): Promise<{ logs: LogEntry[]; last: number | undefined }> {
   const logs: LogEntry[] = [];
+  let last: number | undefined;
   let bytes = 0;
   for await (const entry of all) {
-    bytes += bytesOf(entry);
+    const isHidden = isReserved(entry.log.key);
+    if (!isHidden) bytes += bytesOf(entry);
     if (logs.length > 0 && bytes > LIST_BYTES_MAX) break;
-    logs.push(entry);
+    last = entry.index;
+    if (!isHidden && logs.push(entry) === count) break;
+    // A node's own reads do not wait, and its heartbeats must go out.
+    if (isHidden && last % HIDDEN_TURN_LOGS === 0) await nextTurn();
   }
-  return logs;
+  return { logs, last };
 }
 
 /** The logs of a node in this process, where a call for each log costs little. */
@@ -132,22 +153,17 @@ export function oneByOne(node: ClusterNode): LogSource {
       await node.getDb().getEntry().get(NO_INDEX);
       return (await node.getDb().getState().getInfo()).committedIndex;
     },
-    upwards: (from, count) => readLogs(node, from, 1, count),
-    downwards: (from, count) => readLogs(node, from, -1, count),
+    upwards: (from) => readLogs(node, from, 1),
+    downwards: (from) => readLogs(node, from, -1),
   };
 }
 
-async function* readLogs(
-  node: ClusterNode,
-  from: number,
-  step: 1 | -1,
-  count: number,
-): AsyncGenerator<LogEntry> {
+async function* readLogs(node: ClusterNode, from: number, step: 1 | -1): AsyncGenerator<LogEntry> {
   const entries = node.getDb().getEntry();
-  for (let index = from, read = 0; index > 0 && read < count; index += step, read++) {
+  for (let index = from; index > 0; index += step) {
     const entry = await entries.get(index).catch((thrown: unknown) => {
       const isTrimmed = thrown instanceof RequestError && thrown.code === 'TRIMMED';
-      if (isTrimmed && (step < 0 || read > 0)) return null;
+      if (isTrimmed && (step < 0 || index > from)) return null;
       throw thrown;
     });
     if (entry === null) return;

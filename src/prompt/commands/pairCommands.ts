@@ -6,7 +6,7 @@ import { RequestError } from '../../shared/requestErrors';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { DURATION_FORMS } from '../../text/duration';
 import { renderEntry, renderPair } from '../render/render';
-import { hiddenNote, renderPairs, type WithHidden } from '../render/renderTables';
+import { renderPairs } from '../render/renderTables';
 import { toBase64 } from './addWords';
 import type { Command, CommandNode, LineOptions } from './Command';
 import { entryJson } from './entryJson';
@@ -65,7 +65,7 @@ export const kvDelete: Command<PairWords, LogEntry> = {
   render: renderEntry,
 };
 
-export const kvList: Command<PairWords, PairPage & WithHidden> = {
+export const kvList: Command<PairWords, PairPage> = {
   name: 'kv list',
   usage: 'kv list [PREFIX]',
   summary: 'show the pairs, sorted by key',
@@ -77,10 +77,7 @@ export const kvList: Command<PairWords, PairPage & WithHidden> = {
     node.pairs.page({ keyPrefix: key === '' ? undefined : key, after, limit }),
   render: ({ pairs, index }, style) =>
     pairs.length === 0 ? 'no pairs found' : renderPairs(pairs, index, style),
-  caveats: (page) => [
-    ...hiddenNote(page),
-    ...(page.next === null ? [] : [`more pairs follow: ${afterOption(page.next)}`]),
-  ],
+  caveats: ({ next }) => (next === null ? [] : [`more pairs follow: ${afterOption(next)}`]),
 };
 
 function write(

@@ -4,7 +4,7 @@ import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { LIST_ENTRIES_DEFAULT } from '../../limits/reads';
 import { badArgument } from '../../shared/requestErrors';
 import type { Style } from '../render/render';
-import { hiddenNote, NO_OTHER_LOGS, renderLogs, type LogList } from '../render/renderTables';
+import { renderLogs, type LogList } from '../render/renderTables';
 import { readKey, toBase64 } from './addWords';
 import type { Command, CommandContext } from './Command';
 import { listJson } from './entryJson';
@@ -42,7 +42,7 @@ export const tail: Command<TailWords, TailedList> = {
     key === null ? tailLogs(context.node, count, context.logs) : tailOfKey(context, key, count),
   json: listJson,
   render: renderTail,
-  caveats: (list) => [...trimmedNote(list.floor), ...hiddenNote(list)],
+  caveats: ({ floor }) => trimmedNote(floor),
   follow: ({ next, key }) => ({ from: next, key }),
 };
 
@@ -111,8 +111,7 @@ async function historyBefore(
   }
 }
 
-function renderTail({ logs, key, hidden }: TailedList, style: Style): string {
+function renderTail({ logs, key }: TailedList, style: Style): string {
   if (logs.length > 0) return renderLogs(logs, style);
-  if (hidden !== undefined) return NO_OTHER_LOGS;
   return key === undefined ? 'no log yet' : 'no logs found for this key';
 }

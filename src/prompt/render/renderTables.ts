@@ -9,30 +9,16 @@ import { fitColumns, hostAndPort, levelWords, localTime, paint, wrap, type Style
 /** The least terminal width, in columns, at which a log's time is shown. */
 const TIME_COLUMNS_MIN = 60;
 
-/** A list that may lack the records of consumers. */
-export interface WithHidden {
-  /** Only at a terminal: the note that records are hidden. */
-  readonly hidden?: string;
-}
-
-export function hiddenNote({ hidden }: WithHidden): string[] {
-  return hidden === undefined ? [] : [hidden];
-}
-
-/** The text for a list that has only hidden records. */
-export const NO_OTHER_LOGS = 'no other logs found';
-
 /** The result of `list` and `tail`. */
-export interface LogList extends WithHidden {
+export interface LogList {
   readonly logs: readonly LogEntry[];
   /** The index after these logs, from which to list on. That log need not exist yet. */
   readonly next: number;
 }
 
 /** Formats logs, with one line for each. */
-export function renderList({ logs, next, hidden }: LogList, style: Style): string {
-  if (logs.length > 0) return renderLogs(logs, style);
-  return hidden === undefined ? `no log ${next} yet` : NO_OTHER_LOGS;
+export function renderList({ logs, next }: LogList, style: Style): string {
+  return logs.length > 0 ? renderLogs(logs, style) : `no log ${next} yet`;
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { LogReader } from '../../api';
+import type { KeyOptions, LogReader, PageOptions } from '../../api';
 import { badArgument } from '../../shared/requestErrors';
 import { toBase64 } from '../commands/addWords';
 import type { Command } from '../commands/Command';
@@ -8,20 +8,19 @@ import { wholeNumber } from '../commands/wholeNumber';
 import { renderList, type LogList } from '../render/renderTables';
 
 const NAME = 'key_page';
-const USAGE = `${NAME} FROM KEY`;
+const USAGE = `${NAME} FROM KEY [prefix]`;
 
-/** The line that requests the next logs of a key. */
-export function keyPageLine(key: string, from: number): string {
-  return `${NAME} ${from} ${toBase64(key)}`;
+/** The line that requests the next logs of a key or a prefix, or else at most `count` of all logs. */
+export function pageLine({ key, keyPrefix }: KeyOptions, from: number, count: number): string {
+  if (key !== undefined) return `${NAME} ${from} ${toBase64(key)}`;
+  return keyPrefix ? `${NAME} ${from} ${toBase64(keyPrefix)} prefix` : `list ${from} ${count}`;
 }
 
 /**
- * The command that reads a page of one key's logs, from an index on. Prompts do not have it, and help does
+ * The command that reads a page of the logs of a key or a prefix, from an index on. Prompts do not have it, and help does
  * not show it.
  */
-export function keyPageCommand(
-  log: Pick<LogReader, 'entries'>,
-): Command<{ from: number; key: string }, LogList> {
+export function keyPageCommand(log: Pick<LogReader, 'entries'>): Command<PageOptions, LogList> {
   return {
     name: NAME,
     usage: USAGE,
@@ -29,10 +28,11 @@ export function keyPageCommand(
     effect: 'read',
     internal: true,
     parse: (text) => {
-      const [index = '', key = '', ...rest] = text.split(' ');
+      const [index = '', key = '', kind, ...rest] = text.split(' ');
       const from = wholeNumber(index);
-      if (from === null || rest.length > 0) throw badArgument(`write ${USAGE}, with the key in base64`);
-      return { from, key: decodedKey(key) };
+      if (from === null || (kind ?? 'prefix') !== 'prefix' || rest.length > 0)
+        throw badArgument(`write ${USAGE}, with the key in base64`);
+      return { from, [kind === undefined ? 'key' : 'keyPrefix']: decodedKey(key) };
     },
     run: (_, options) => log.entries(options),
     json: listJson,

@@ -11,14 +11,13 @@ import { CommandQueue, type CommandAnswer } from '../lines/CommandQueue';
 import { sourceOf, type CommandTarget } from '../commands/CommandTarget';
 import { complete, RecentKeys } from './completion';
 import { followLogs } from '../commands/logLists';
-import { RecordFilter, withoutRecords, type RunCommand } from '../commands/hiddenRecords';
 import { changeWarning } from './changedRecord';
 import { keyWarning } from './quotedKey';
 import { RefusedLine, type InputLine } from '../../text/LineReader';
 import type { Prompt, PromptEnd } from '../lines/Prompt';
 import type { PromptHistory } from './PromptHistory';
 import { paint, renderError, SHORTENED, wrap, type Style } from '../render/render';
-import { renderLogs, type WithHidden } from '../render/renderTables';
+import { renderLogs } from '../render/renderTables';
 import { WaitingWrites } from '../commands/WaitingWrites';
 import { PromptTurns } from '../answers/CommandLoad';
 import { COMMANDS } from '../commands/CommandTable';
@@ -106,11 +105,8 @@ export class TerminalPrompt implements Prompt {
     this.turns = target.load?.turns ?? new PromptTurns();
     this.pasted = new PastedCommands(target.commands ?? COMMANDS);
     this.writes = new WaitingWrites(target.info, (text) => this.notify(text));
-    const runFurther: RunCommand = (command, given, text) => target.prepare(command, given, text)();
     const prepare: CommandTarget['prepare'] = (command, given, text) => {
       const run = target.prepare(command, given, text);
-      if (command.effect === 'lookup')
-        return async () => withoutRecords(command, given, await run(), runFurther);
       return command.effect === 'write' ? () => this.writes.wait(run()) : run;
     };
     this.queue = new CommandQueue(
@@ -286,27 +282,20 @@ export class TerminalPrompt implements Prompt {
     for (const caveat of command.caveats?.(result) ?? []) this.notify(caveat);
     const note = answer.warning ?? command.note?.(result) ?? null;
     if (note !== null) this.notify(note);
-    if (command.follow !== undefined) void this.follow(command.follow(result), result as WithHidden);
+    if (command.follow !== undefined) void this.follow(command.follow(result));
   }
 
   /**
    * Shows logs as they are committed, until a key is pressed. Does nothing if the user has already begun a
    * line, or lines are waiting.
    */
-  private async follow(
-    { from, key }: { from: number; key: string | undefined },
-    { hidden }: WithHidden,
-  ): Promise<void> {
+  private async follow({ from, key }: { from: number; key: string | undefined }): Promise<void> {
     const hasMore = this.lines.length > 0 || this.input.hasInput || !this.editor.isEmpty;
     if (!this.open || !this.queue.idle || hasMore) return;
     const following: State = { is: 'following', end: new AbortController() };
     this.enter(following);
     this.notify('new logs appear here as they arrive; press any key to stop');
-    const filter = new RecordFilter(key, (text) => this.notify(text), hidden !== undefined);
-    const show = (all: readonly LogEntry[]): void => {
-      const logs = filter.others(all);
-      if (logs.length > 0) this.write(renderLogs(logs, this.style));
-    };
+    const show = (logs: readonly LogEntry[]): void => this.write(renderLogs(logs, this.style));
     try {
       await followLogs(sourceOf(this.target, key), from, show, following.end.signal);
     } catch (thrown) {

@@ -3,7 +3,7 @@
  * A release that changes the meaning of any record raises the version of the control record.
  */
 import { parse, flag, listOf, objectOf, optional, text, whole, type Shape } from '../shapes';
-import type { LogEntry, NodePair } from '../contract';
+import type { KeyOptions, LogEntry, NodePair } from '../contract';
 import { KEY_BYTES_MAX } from '../limits';
 import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX, RECORD_NUMBER_MAX, RECORD_PARTS_MAX } from './recordLimits';
 
@@ -14,6 +14,21 @@ export const CONSUMERS_PREFIX = `${RESERVED_PREFIX}consumers/`;
 export const NAME_END = '#';
 
 const VERSION = 1;
+
+/**
+ * A field of this release's locks and progresses. It asks the leader for the level at which `ifLast` ignores
+ * records (docs/consensus.md, Conditions).
+ */
+export const ASKS_FOR_LEVEL = { level: 4 } as const;
+
+export function isReserved(key: string): boolean {
+  return key.startsWith(RESERVED_PREFIX);
+}
+
+/** Whether a read leaves out the keys of this package. It does unless its key or prefix names them. */
+export function hidesReserved({ key, keyPrefix }: KeyOptions): boolean {
+  return !isReserved(key ?? keyPrefix ?? '');
+}
 
 interface OfGeneration {
   /** A random text. A record of another generation than the control record's is ignored. */
@@ -257,5 +272,5 @@ function hasTooManyParts(value: string): boolean {
 
 /** Whether a log is for handlers: a plain append that this package has not made. */
 export function isEvent({ kv, log }: LogEntry): boolean {
-  return kv === undefined && !log.key.startsWith(RESERVED_PREFIX);
+  return kv === undefined && !isReserved(log.key);
 }

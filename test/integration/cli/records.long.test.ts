@@ -12,7 +12,6 @@ import { until } from '../../support/until';
 import { inTerminal, PromptTerminal } from './PromptTerminal';
 
 const { control, marks, failing } = recordKeysOf('mailer');
-const HIDDEN = 'records of consumers are hidden';
 const DELETION = JSON.stringify({ logs: [{ key: control, value: '', kv: 'delete' }] });
 
 const withScript = unless(
@@ -54,34 +53,41 @@ describe.each(['the socket', 'HTTP'])('at a shell, over %s', (way) => {
   const printed = async (words: string): Promise<string> => (await start(words).ended).stdout;
   const keysIn = (text: string) => text.match(/user\/\w+|_mokka\/consumers/gi);
 
-  withScript('lists have the other logs and pairs in place of records, and say so', async () => {
-    for (const words of ['tail', 'tail 2', 'list 2 2', 'kv list', 'kv list --limit 2']) {
-      const text = await printed(words);
-      expect([words, keysIn(text), text.split(HIDDEN).length]).toEqual([words, ['User/1', 'user/2'], 2]);
-    }
-  });
-
-  withScript('a pipe, JSON, and a key or prefix of records show them', async () => {
+  withScript('lists have the other logs and pairs in place of records', async () => {
     for (const words of [
+      'tail',
+      'tail 2',
+      'list 2 2',
+      'kv list',
+      'kv list --limit 2',
       'tail | cat',
-      'kv list | cat',
-      'tail --json',
-      'kv list _mokka/',
-      `tail --key '${failing}1'`,
-    ]) {
+      'kv list --json',
+    ])
+      expect([words, keysIn(await printed(words))]).toEqual([words, ['User/1', 'user/2']]);
+  });
+
+  withScript('a key, a prefix or an index of records shows them', async () => {
+    for (const words of ['get_log 3', 'kv list _mokka/', `tail --key '${failing}1'`]) {
       const text = await printed(words);
-      expect([words, text.includes(failing), text.includes(HIDDEN)]).toEqual([words, true, false]);
+      expect([words, text.includes(failing)]).toEqual([words, true]);
     }
   });
 
-  withScript('tail --follow hides old and new records, and says so once', async () => {
+  withScript('tail --follow hides old and new records', async () => {
     const tail = start('tail --follow');
     await tail.shows('user/2');
     for (const key of [marks, 'user/3']) await log.append(key, 'v');
     await tail.shows('user/3');
     tail.type('\x03');
     const { stdout } = await tail.ended;
-    expect([keysIn(stdout), stdout.split(HIDDEN).length]).toEqual([['User/1', 'user/2', 'user/3'], 2]);
+    expect(keysIn(stdout)).toEqual(['User/1', 'user/2', 'user/3']);
+  });
+
+  withScript('tail --follow shows the records of a prefix that names them', async () => {
+    const tail = start('tail --follow --from 2 --prefix _mokka/');
+    await tail.shows(marks);
+    tail.type('\x03');
+    expect((await tail.ended).stdout).not.toMatch(/user\//i);
   });
 
   withScript('each change of a record warns, and Ctrl-C keeps the record', async () => {
@@ -105,7 +111,7 @@ describe.each(['the socket', 'HTTP'])('at a shell, over %s', (way) => {
   withScript('the question about a prefix warns of its records', async () => {
     await log.kv().put(control, 'old');
     for (const typed of ['\n', 'y\n']) {
-      const change = start('kv delete --prefix _');
+      const change = start('kv delete --prefix _mokka/');
       await change.shows('[y/N]');
       change.type(typed);
       const { status, stdout } = await change.ended;

@@ -75,6 +75,27 @@ export const restartHidesTrim: Plant = {
   },
 };
 
+export const borderIgnored: Plant = {
+  name: 'border-ignored',
+  story: '`ifLast` also ignores the records before the border, for which a leader has refused it for good.',
+  scenario: 'record-before-border',
+  onStart(mokka) {
+    plantInLeaders(mokka, ({ checks }) => {
+      const counted = checks['counted'];
+      Object.defineProperty(counted, 'last', { get: () => counted['found'].logNumber });
+    });
+  },
+};
+
+export const trimmedIsHidden: Plant = {
+  name: 'trimmed-is-hidden',
+  story: '`ifLast` takes a trimmed log for a record.',
+  scenario: 'trimmed-before-records',
+  onStart(mokka) {
+    Object.defineProperty(localLogOf(mokka), 'comingFloor', { get: () => 0 });
+  },
+};
+
 export const sinceRises: Plant = {
   name: 'since-rises',
   story:

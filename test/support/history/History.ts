@@ -4,6 +4,7 @@ import { toLogEntry, type Entry, type LogEntry } from '../../../src/entry/Entry'
 import { RequestError } from '../../../src/shared/requestErrors';
 import { listFault, missedBy, type ListRecord } from './lists';
 import { nameOfLog, pairReadFault, pairWriteFault, type PairReadRecord, type PairWriteRecord } from './pairs';
+import { BORDER_KEY } from '../../../src/mokka/replication/CountedLogs';
 
 /** The log up to which a trim removes logs, and the last log before the trim's own entry. */
 export interface CommittedTrim {
@@ -193,17 +194,23 @@ export class History {
     const { wanted, ofKey } = condition;
     const isCounted = ({ log }: LogEntry): boolean => !ofKey || log.key === key;
     if (at !== undefined) {
-      const last = logs.slice(0, at - 1).findLast(isCounted)?.index ?? 0;
-      // For a key without a later log, the floor of the trims before the push counts as its last log.
-      const floors = this.trims.filter(({ afterLog }) => ofKey && afterLog < at).map(({ floor }) => floor);
+      const earlier = logs.slice(0, at - 1);
+      const last =
+        (ofKey ? earlier.findLast(isCounted) : earlier.findLast(countsForLast(earlier)))?.index ?? 0;
+      // If no later log counts, the floor of the trims before the push counts as the last log.
+      const floors = this.trims.filter(({ afterLog }) => afterLog < at).map(({ floor }) => floor);
       const before = Math.max(last, ...floors);
-      if (before !== wanted) return `${value} stands at index ${at} behind ${before}, not behind ${wanted}`;
+      if (ofKey ? before !== wanted : before > wanted || wanted >= at)
+        return `${value} stands at index ${at} behind ${before}, not behind ${wanted}`;
     }
     for (const { lastIndex } of failedConditions) {
       if (lastIndex === wanted) return `${value} was refused, though the last log was ${wanted} as it wants`;
       const last = logs[lastIndex - 1];
       if (last !== undefined && !isCounted(last))
         return `${value} was told of log ${lastIndex}, of another key`;
+      const isHidden = last !== undefined && !countsForLast(logs)(last);
+      if (!ofKey && isHidden && lastIndex > wanted && !this.trims.some(({ floor }) => floor >= lastIndex))
+        return `${value} was refused because of the hidden log ${lastIndex}`;
     }
     return null;
   }
@@ -243,7 +250,7 @@ export class History {
     const pushesOf = new Map<string, TimedLog[]>();
     for (const push of [...this.pushes, ...this.transactionLogs])
       pushesOf.set(push.value, [...(pushesOf.get(push.value) ?? []), push]);
-    for (const log of logs.filter(({ expired }) => expired !== true)) {
+    for (const log of logs.filter(({ expired, log }) => expired !== true && log.key !== BORDER_KEY)) {
       const { index } = log;
       const pushes = pushesOf.get(nameOfLog(log));
       if (pushes === undefined) return `index ${index} holds ${nameOfLog(log)}, which nobody pushed`;
@@ -266,6 +273,12 @@ export class History {
     }
     return firstDisorder(lower, upper);
   }
+}
+
+/** Tells whether one of these logs counts for `ifLast`, if it is not trimmed. */
+function countsForLast(logs: readonly LogEntry[]): (entry: LogEntry) => boolean {
+  const border = logs.findLast(({ log }) => log.key === BORDER_KEY)?.index ?? Infinity;
+  return ({ index, log }) => index < border || !log.key.startsWith('_mokka/');
 }
 
 /** The log behind which a push was to stand, where its key is the one that is meant; else 0. */

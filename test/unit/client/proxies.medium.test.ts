@@ -99,5 +99,5 @@ test('a node that has answered once, and then dies, causes no advice to pass fet
 test('a direct request has a User-Agent', async () => {
   const node = await fake((_, answer) => respond(answer, 200, entry(1)));
   await clientOf([node]).get(1);
-  expect(node.requests[0]?.headers['user-agent']).toBe('mokka-cluster');
+  expect(node.requests[0]?.headers['user-agent']).toBe('mokka-cluster-client');
 });

@@ -140,12 +140,9 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
     expect(polls).toBe(0);
   });
 
-  test('the log shows the records only with the checkbox or their prefix, and a filter ends a pause', async () => {
+  test('the log shows the records only with their prefix, and a filter ends a pause', async () => {
     await says('logs', 'item/1');
     expect((await keys()).join()).not.toContain('_mokka/');
-    await page.check('#logs-reserved');
-    await says('logs', '_mokka/consumers/');
-    await page.uncheck('#logs-reserved');
     await filter('_mokka/');
     await says('logs', '_mokka/consumers/');
     await page.click('#pause');
@@ -169,22 +166,18 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
     expect(await keys()).toEqual(expected.slice(0, -1));
   });
 
-  test('the pairs have full pages without records, and show those with the checkbox or their prefix', async () => {
+  test('the pairs have full pages without records, and show those with their prefix', async () => {
     const names = Array.from({ length: 120 }, (_, at) => `${100 + at}`);
     const own = ['A', ...names.slice(0, 60).map((name) => `a${name}`)];
     const records = names.map((name) => `_mokka/consumers/old#failing/${name}`);
     await Promise.all([...own, ...records].map((key) => log.kv().put(key, '{}')));
     const listed = (): Promise<string[]> => page.locator('#pair-rows .key').allTextContents();
     await page.click('#pairs-link');
-    await says('pairs-note', /^Page 1\. 50 pairs.*Records of consumers are hidden/);
+    await says('pairs-note', /^Page 1\. 50 pairs/);
     expect(await listed()).toEqual(own.slice(0, 50));
     await page.click('#pairs-next');
     await says('pairs-note', 'Page 2');
     expect(await listed()).toEqual(own.slice(50));
-    await page.check('#pairs-reserved');
-    await says('pair-rows', 'mailer#control');
-    await page.uncheck('#pairs-reserved');
-    await says('pairs-note', 'hidden');
     await page.fill('#prefix', '_mokka/');
     await page.keyboard.press('Enter');
     await says('pair-rows', 'mailer#control');

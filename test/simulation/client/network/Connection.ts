@@ -60,7 +60,7 @@ export class Connection {
     const length = staysOpen
       ? { 'transfer-encoding': 'chunked' }
       : { 'content-length': String(Buffer.byteLength(body)) };
-    const headers = { host: url.host, 'user-agent': 'mokka-cluster', ...length, ...request.headers };
+    const headers = { host: url.host, 'user-agent': 'mokka-cluster-client', ...length, ...request.headers };
     const incoming = new SimulatedRequest(this.socket, method, target, headers);
     const push = (piece: Buffer | null): void => this.atNode(() => incoming.push(piece));
     const write = (text: string | null): void => {

@@ -87,8 +87,8 @@ export function resentAfterTrim(scenario: Scenario): boolean {
  * A trimmed push is repeated at a leader that had lost its disk. That leader can find the first try only in
  * its receipts.
  */
-export function retryAtWipedLeader(scenario: Scenario): boolean {
-  const named = { session: '00000000000000aa', nonce: 1 };
+export function retryAtWipedLeader(scenario: Scenario, nonce: number): boolean {
+  const named = { session: '00000000000000aa', nonce };
   const [leader, followers] = [scenario.leader(), scenario.followers()];
   scenario.push(leader, named, 'once');
   scenario.pushMany(leader, 3);

@@ -26,19 +26,3 @@ export function nameAfterStart(scenario: Scenario): boolean {
   expect(scenario.push(next, NAME, 'once')).toBe(index);
   return isComplete === false;
 }
-
-/** A trimmed name is repeated at a leader that had lost its disk, and has only the receipt. */
-export function nameAtWipedLeader(scenario: Scenario): boolean {
-  const [leader, followers] = [scenario.leader(), scenario.followers()];
-  scenario.push(leader, NAME, 'once');
-  scenario.pushMany(leader, 3);
-  scenario.trim(leader, 2);
-  for (const node of followers) {
-    scenario.wipe(node);
-    scenario.start(node);
-    scenario.until(`node ${node} is a member again`, () => scenario.membership(node) === 'voter');
-  }
-  scenario.crash(leader);
-  expect(scenario.push(scenario.leader(followers), NAME, 'once')).toBe(1);
-  return true;
-}

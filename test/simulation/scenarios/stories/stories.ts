@@ -47,7 +47,7 @@ import {
   renewalAfterExpiry,
   stoppedWhileHeld,
 } from './expiry';
-import { lateName, nameAfterStart, nameAtWipedLeader } from './names';
+import { lateName, nameAfterStart } from './names';
 import { lockBehindManyTimers, namedPushAfterStart, SMALL_STEPS, trimAtLongHeartbeat } from './restarts';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { userDoesNotComeBack } from './groups';
@@ -78,6 +78,13 @@ import {
 import { conflictsInSequence, lostForward, refusedInSequence, repeatedLoad } from './sequences';
 import { getsOutOfFullDisks, oneSmallPair, otherFilesFillDisks, SMALL_DISKS } from './smallDisks';
 import { story, type Scenario, type ScenarioOptions } from '../Scenario';
+import {
+  borderAwaitsMember,
+  recordBeforeBorder,
+  recordsAfterStart,
+  recordsAtRandom,
+  trimmedBeforeRecords,
+} from './records';
 
 /** A named story that planted bugs are played against. */
 interface NamedStory extends ScenarioOptions {
@@ -122,14 +129,19 @@ const stories = {
   'retry-with-since': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: retryWithSince },
   'retry-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: retryAfterTrim },
   'resent-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: resentAfterTrim },
-  'retry-at-wiped-leader': { size: 3, play: retryAtWipedLeader },
+  'retry-at-wiped-leader': { size: 3, play: (scenario: Scenario) => retryAtWipedLeader(scenario, 1) },
   'late-name': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: lateName },
   'name-after-start': {
     size: 3,
     limits: { REMEMBERED_PUSHES_MAX: 300, REMEMBER_STEP_ENTRIES: 1 },
     play: nameAfterStart,
   },
-  'name-at-wiped-leader': { size: 3, play: nameAtWipedLeader },
+  'name-at-wiped-leader': { size: 3, play: (scenario: Scenario) => retryAtWipedLeader(scenario, 0) },
+  'record-before-border': { size: 3, play: recordBeforeBorder },
+  'records-after-start': { size: 3, play: recordsAfterStart },
+  'trimmed-before-records': { size: 3, play: trimmedBeforeRecords },
+  'border-awaits-member': { size: 3, play: borderAwaitsMember },
+  'records-at-random': { size: 3, play: recordsAtRandom },
   'lost-forward': { size: 3, limits: { FORWARD_PUSHES_MAX: 2 }, play: lostForward },
   'refused-in-sequence': { size: 3, play: refusedInSequence },
   'conflicts-in-sequence': { size: 3, play: conflictsInSequence },

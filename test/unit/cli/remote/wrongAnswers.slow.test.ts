@@ -80,7 +80,7 @@ function exportOf(client: LogClient, written: unknown[] = []): Promise<void> {
   const write = (logs: readonly unknown[]): Promise<void> => Promise.resolve(void written.push(...logs));
   return exportPages(
     client,
-    pairsOverHttp(client, {}),
+    { read: pairsOverHttp(client, {}), controls: () => Promise.resolve([]) },
     { from: undefined, to: 5, key: undefined },
     { write, onProgress: jest.fn(), note: jest.fn() },
   );

@@ -70,7 +70,7 @@ async function exported(
   const result = { indexes: [] as number[], notes: [] as string[] };
   await exportPages(
     log,
-    log.pairs,
+    { read: log.pairs, controls: () => Promise.resolve([]) },
     { from: undefined, to: undefined, key: undefined, ...selection },
     {
       write: async (logs) => {

@@ -76,53 +76,6 @@ describe('the search for the last logs of a prefix', () => {
   });
 });
 
-describe('the search for the last logs that are not hidden', () => {
-  interface Log {
-    index: number;
-  }
-  const { searchShown } = loadScript('shownSearch.js') as {
-    searchShown: (
-      range: { first: number; last: number; count: number },
-      pageFrom: (from: number, limit: number) => Promise<{ logs: Log[]; next: number }>,
-      isShown: (log: Log) => boolean,
-    ) => Promise<{ logs: Log[]; isComplete: boolean }>;
-  };
-  const last = 100_000;
-
-  test.each([
-    { hidden: 0, first: 1, fitting: 1000, found: 50, requestsMax: 1, isComplete: true },
-    { hidden: 15_000, first: 1, fitting: 1000, found: 50, requestsMax: 20, isComplete: true },
-    { hidden: 3000, first: 1, fitting: 300, found: 50, requestsMax: 25, isComplete: true },
-    { hidden: 15_000, first: 1, fitting: 'one too few', found: 50, requestsMax: 40, isComplete: true },
-    { hidden: 0, first: 1, fitting: 1, found: 50, requestsMax: 51, isComplete: true },
-    { hidden: 3000, first: 96_998, fitting: 1000, found: 3, requestsMax: 7, isComplete: true },
-    { hidden: 19_990, first: 1, fitting: 1000, found: 10, requestsMax: 24, isComplete: false },
-    { hidden: 3000, first: 1, fitting: 1, found: 0, requestsMax: 60, isComplete: false },
-  ])(
-    'before $hidden hidden logs, with $fitting in a page, finds $found in at most $requestsMax requests',
-    async ({ hidden, first, fitting, found, requestsMax, isComplete }) => {
-      const logsFrom = (from: number, length: number): Log[] =>
-        Array.from({ length }, (_, at) => ({ index: from + at }));
-      const pageFrom = jest.fn((from: number, limit: number) => {
-        // The entry of an election or a trim counts towards the limit of a page.
-        const logs = logsFrom(
-          from,
-          typeof fitting === 'number' ? Math.min(limit, fitting) : Math.max(1, limit - 1),
-        );
-        return Promise.resolve({ logs, next: from + logs.length });
-      });
-      const result = await searchShown(
-        { first, last, count: 50 },
-        pageFrom,
-        ({ index }) => index <= last - hidden,
-      );
-      expect(result.logs.slice(-50)).toEqual(logsFrom(last - hidden - found + 1, found));
-      expect(result.isComplete).toBe(isComplete);
-      expect(pageFrom.mock.calls.length).toBeLessThanOrEqual(requestsMax);
-    },
-  );
-});
-
 test.each([
   [{ waiting: 0 }, { events: 'all keys', 'runs on': 'nobody', waiting: '0', oldest: '–' }],
   [

@@ -4,7 +4,11 @@ import { LeaderLevel } from '../../../../src/mokka/pairs/LeaderLevel';
 test('a leader allows a feature only once a quorum has saved its level, and tries again after a failure', () => {
   const outcomes = [false, true];
   const level = new LeaderLevel(
-    { obstacleTo: () => null, raise: (_feature, done) => done(outcomes.shift() ?? false) },
+    {
+      obstacleTo: () => null,
+      isOpenToAll: () => true,
+      raise: (_feature, done) => done(outcomes.shift() ?? false),
+    },
     { isKnown: true },
     { unread: 0 },
   );

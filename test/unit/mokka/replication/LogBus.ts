@@ -56,6 +56,7 @@ export class LogBus {
       new ReplicatedLog({
         features: {
           obstacleTo: () => null,
+          isOpenToAll: () => true,
           raise: ({ level }, done) => {
             store.setLevel(Math.max(level, store.level));
             done(true);

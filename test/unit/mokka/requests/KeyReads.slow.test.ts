@@ -315,7 +315,7 @@ describe('a page with a filter', () => {
           const found: number[] = [];
           let page = { next: from, upToDate: false, entries: [] as readonly Entry[] };
           while (!page.upToDate) {
-            page = await reads.page(filterOf(text, isPrefix), page.next, limit);
+            page = await reads.page(filterOf(text, isPrefix), { from: page.next, limit: limit, hides: true });
             expect(page.entries.length).toBeLessThanOrEqual(limit);
             found.push(...numbersOf(page));
           }
@@ -334,7 +334,7 @@ describe('a page with a filter', () => {
         .spyOn(performance, 'now')
         .mockImplementation(() => (node.turns * FILTERED_PAGE_MS_MAX) / 2);
       const page = await new KeyReads(node)
-        .page(filterOf('a', isPrefix), 1, 10)
+        .page(filterOf('a', isPrefix), { from: 1, limit: 10, hides: true })
         .finally(() => now.mockRestore());
       const turnLogs = isPrefix ? SCAN_TURN_ENTRIES_MAX : KEY_STEPS_A_TURN * KEY_STEP_ENTRIES;
       expect(page).toEqual({ entries: [], next: 2 * turnLogs + 1, upToDate: false });
@@ -344,7 +344,7 @@ describe('a page with a filter', () => {
   test('has at most a mebibyte, and continues with the log that did not fit', async () => {
     const long = { term: 1, key: 'a', valueBytes: LIST_BYTES_MAX / 2 };
     const node = new FakeLogs([long, ...logs(3), long], 5);
-    const page = await new KeyReads(node).page(filterOf('a'), 1, 10);
+    const page = await new KeyReads(node).page(filterOf('a'), { from: 1, limit: 10, hides: true });
     expect([numbersOf(page), page.next, page.upToDate, node.turns]).toEqual([[1], 5, false, 2]);
   });
 
@@ -354,19 +354,29 @@ describe('a page with a filter', () => {
       SCAN_TURN_ENTRIES_MAX + 1,
     );
     const now = jest.spyOn(performance, 'now').mockImplementation(() => node.turns * FILTERED_PAGE_MS_MAX);
-    const page = await new KeyReads(node).page(filterOf('a', true), 1, 10).finally(() => now.mockRestore());
+    const page = await new KeyReads(node)
+      .page(filterOf('a', true), { from: 1, limit: 10, hides: true })
+      .finally(() => now.mockRestore());
     expect(page).toEqual({ entries: [], next: SCAN_TURN_ENTRIES_MAX + 1, upToDate: false });
   });
 
   test('has its first log, even if that is larger than a mebibyte', async () => {
-    const page = await new KeyReads(new FakeLogs(logs(2, 1, LIST_BYTES_MAX), 2)).page(filterOf('key'), 1, 10);
+    const page = await new KeyReads(new FakeLogs(logs(2, 1, LIST_BYTES_MAX), 2)).page(filterOf('key'), {
+      from: 1,
+      limit: 10,
+      hides: true,
+    });
     expect([numbersOf(page), page.next]).toEqual([[1], 2]);
   });
 
   test('has no log whose key and value only begin with the prefix together', async () => {
     const node = new FakeLogs([{ term: 1, key: 'a', valueBytes: 5 }], 1);
     const { key, value } = logParts(node.store.entryAt(1) as Entry);
-    const page = await new KeyReads(node).page(filterOf(key + value.toString(), true), 1, 10);
+    const page = await new KeyReads(node).page(filterOf(key + value.toString(), true), {
+      from: 1,
+      limit: 10,
+      hides: true,
+    });
     expect(numbersOf(page)).toEqual([]);
   });
 
@@ -380,7 +390,11 @@ describe('a page with a filter', () => {
       await turn();
       collecting--;
     };
-    await Promise.all(Array.from({ length: 2 * KEY_PAGES_MAX }, () => reads.page(filterOf('key'), 1, 10)));
+    await Promise.all(
+      Array.from({ length: 2 * KEY_PAGES_MAX }, () =>
+        reads.page(filterOf('key'), { from: 1, limit: 10, hides: true }),
+      ),
+    );
     expect(most).toBe(KEY_PAGES_MAX);
   });
 
@@ -389,7 +403,9 @@ describe('a page with a filter', () => {
     const turn = node.turn.bind(node);
     node.turn = () => (node.add(logs(2 * SCAN_TURN_ENTRIES_MAX)), turn());
     const now = jest.spyOn(performance, 'now').mockImplementation(() => (node.turns < 10 ? 0 : Infinity));
-    const page = await new KeyReads(node).page(filterOf('a', true), 1, 10).finally(() => now.mockRestore());
+    const page = await new KeyReads(node)
+      .page(filterOf('a', true), { from: 1, limit: 10, hides: true })
+      .finally(() => now.mockRestore());
     expect(page.upToDate).toBe(true);
   });
 });

@@ -33,7 +33,7 @@ class Follower {
     if (floor > 0) this.store.trimTo(point(LOG, floor));
     this.store.saveHardState({ term: 3, votedFor: 'leader' });
     this.log = new ReplicatedLog({
-      features: { obstacleTo: () => null, raise: (_feature, done) => done(true) },
+      features: { obstacleTo: () => null, isOpenToAll: () => true, raise: (_feature, done) => done(true) },
       limits: LOG_LIMITS,
       store: this.store,
       incarnation: run(1),
