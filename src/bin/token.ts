@@ -55,6 +55,7 @@ export const program = defineProgram(USAGE, {
       value: 'PREFIX',
       help: 'allow only the keys that begin with this, such as billing/; may be repeated',
     },
+    'open-ended': { type: 'boolean', help: 'allow a prefix that ends in a letter or digit' },
     file: {
       type: 'string',
       value: 'FILE',
@@ -62,12 +63,13 @@ export const program = defineProgram(USAGE, {
     },
   },
   takesWords: true,
-  run: async ({ scope, name, prefix, file }, [action, ...words], { env }) => {
+  run: async ({ scope, name, prefix, file, 'open-ended': isOpenEnded }, [action, ...words], { env }) => {
     if (prefix !== undefined && action !== 'create')
       throw badArgument('--prefix is only for token create: to change the prefixes, create another token');
     const path = file === undefined ? await fileOfCluster(env) : resolve(file);
     if (action === 'create' && words.length === 0) {
       const grant = grantOf(scopesOf(scope), prefix);
+      if (isOpenEnded !== true) refuseOpenEnds(grant);
       return { lines: [await createToken(path, grant, name)], warnings: warningsOf(grant) };
     }
     if (prefix !== undefined)
@@ -86,6 +88,14 @@ function grantOf(scopes: readonly Scope[], prefixes: readonly string[] | undefin
   const fault = prefixFault(grant);
   if (fault !== null) throw badArgument(fault);
   return grant;
+}
+
+function refuseOpenEnds({ prefixes = [] }: Grant): void {
+  const open = prefixes.find((prefix) => /[\p{L}\p{M}\p{N}]$/u.test(prefix));
+  if (open !== undefined)
+    throw badArgument(
+      `the prefix ${quote(open)} also allows ${quote(`${open}2`)}: end it with a separator such as /, or add --open-ended`,
+    );
 }
 
 function warningsOf({ prefixes = [] }: Grant): string[] {

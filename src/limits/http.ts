@@ -144,6 +144,12 @@ export const READY_BEHIND_ENTRIES = 10_000;
  */
 export const TOKENS_POLL_MS = 1000;
 
+/**
+ * How long the tokens of a file stay valid when it has changed and cannot be parsed, ms. That is time to mend
+ * a typing error. The change may have removed a stolen token.
+ */
+export const TOKENS_GRACE_MS = 60_000;
+
 /** Tokens in one file. The token of a request is compared with all of them. */
 export const TOKENS_MAX = 256;
 

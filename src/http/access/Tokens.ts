@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
-import { TOKENS_POLL_MS } from '../../limits/http';
-import { SCOPES, type Grant, hashToken, readTokenFile } from './tokenFile';
+import { TOKENS_GRACE_MS, TOKENS_POLL_MS } from '../../limits/http';
+import { SCOPES, type Grant, hashToken, readTokenFile, type StoredToken } from './tokenFile';
 import { WatchedFiles } from './WatchedFiles';
 
 interface KnownToken {
@@ -10,13 +10,18 @@ interface KnownToken {
 
 /**
  * The tokens that a node accepts: those in a file, and one that the constructor gets. The file is read again
- * when it changes. If it cannot be read then, the previous tokens stay valid until it is readable again. If
- * it is removed, its tokens become invalid.
+ * when it changes. A file that is open to other users can only remove tokens. If it cannot be parsed, its
+ * tokens become invalid after TOKENS_GRACE_MS. If it is removed, they do at once.
  */
 export class Tokens {
   /** Called after the tokens have changed. */
   onChange: () => void = () => undefined;
   private known: readonly KnownToken[];
+  /** The tokens of the last file that could be trusted, without those that were removed since. */
+  private trusted: readonly StoredToken[] = [];
+  /** Since when the file cannot be parsed, monotonic ms; Infinity if it can. */
+  private unparsedSince = Infinity;
+  private isSuspended = false;
   private readonly given: readonly KnownToken[];
   private readonly file: WatchedFiles;
   private editions = 0;
@@ -51,7 +56,12 @@ export class Tokens {
   get problem(): string | null {
     const { failure } = this.file;
     if (failure === null) return null;
-    return `This node still accepts the tokens that it read last, removed ones too: ${failure.message}. Remove the cause before a restart. The node then reads the file by itself.`;
+    const effect = this.isSuspended
+      ? 'refuses all tokens of its file'
+      : this.unparsedSince === Infinity
+        ? 'takes no new or changed tokens'
+        : `will refuse all tokens of its file after ${TOKENS_GRACE_MS / 1000} s`;
+    return `This node ${effect}: ${failure.message}. Remove the cause before a restart. The node then reads the file by itself.`;
   }
 
   /** Changes whenever the tokens change. */
@@ -70,13 +80,40 @@ export class Tokens {
     return grant;
   }
 
-  private poll(): Promise<void> {
-    return this.file.poll((exists) => this.read(exists), this.unreadable);
+  private async poll(): Promise<void> {
+    await this.file.poll((exists) => this.read(exists), this.unreadable);
+    if (this.file.failure !== null) this.readRemovals();
   }
 
   private read(exists: boolean): void {
-    const stored = exists && this.path !== null ? readTokenFile(this.path) : [];
-    const hashed = stored.map(({ sha256, scopes, prefixes }) => ({
+    this.accept(exists && this.path !== null ? readTokenFile(this.path) : []);
+  }
+
+  /** Keeps only the tokens that a file which cannot be trusted still has, with the same rights. */
+  private readRemovals(): void {
+    let listed: ReadonlySet<string>;
+    try {
+      listed = new Set(readTokenFile(this.path ?? '', true).map(rightsOf));
+    } catch {
+      this.unparsedSince = Math.min(this.unparsedSince, performance.now());
+      if (performance.now() - this.unparsedSince < TOKENS_GRACE_MS || this.isSuspended) return;
+      this.isSuspended = true;
+      this.use([]);
+      return;
+    }
+    const kept = this.trusted.filter((token) => listed.has(rightsOf(token)));
+    if (kept.length < this.trusted.length || this.unparsedSince < Infinity) this.accept(kept);
+  }
+
+  private accept(tokens: readonly StoredToken[]): void {
+    this.trusted = tokens;
+    this.unparsedSince = Infinity;
+    this.isSuspended = false;
+    this.use(tokens);
+  }
+
+  private use(tokens: readonly StoredToken[]): void {
+    const hashed = tokens.map(({ sha256, scopes, prefixes }) => ({
       hash: Buffer.from(sha256, 'hex'),
       grant: { scopes, prefixes },
     }));
@@ -84,4 +121,8 @@ export class Tokens {
     this.editions++;
     this.onChange();
   }
+}
+
+function rightsOf({ sha256, scopes, prefixes }: StoredToken): string {
+  return JSON.stringify([sha256, scopes, prefixes]);
 }

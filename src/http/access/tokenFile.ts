@@ -86,12 +86,15 @@ export function formatTokenFile(tokens: readonly StoredToken[]): string {
 /**
  * Reads a token file.
  *
+ * @param mayBeOpen whether a file that is open to other users is read too
  * @throws StartError BAD_KEY when it does not exist, is open to other users, or is malformed.
  */
-export function readTokenFile(path: string): readonly StoredToken[] {
+export function readTokenFile(path: string, mayBeOpen = false): readonly StoredToken[] {
   const name = `token file ${JSON.stringify(path)}`;
   const refuse: Refuse = (reason) => new StartError('BAD_KEY', escapeControls(`${name} ${reason}`));
-  const text = readTextFile(path, refuse, (stats) => requireOwnersAlone(path, stats, refuse));
+  const text = readTextFile(path, refuse, (stats) => {
+    if (!mayBeOpen) requireOwnersAlone(path, stats, refuse);
+  });
   const parsed = fileSchema.safeParse(parseJson(text, refuse, { isSecret: true }));
   if (!parsed.success)
     throw refuse(

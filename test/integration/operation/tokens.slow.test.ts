@@ -102,9 +102,14 @@ describe('token create --prefix', () => {
     expect((await token('list')).stdout).toBe('plain  read\nbilling  read  "billing/"  "é \\u202e"\n');
   });
 
+  test('takes a prefix that ends in a letter with --open-ended', async () => {
+    await token('create', '--scope', 'read', '--prefix', 'billing', '--open-ended');
+    expect(readTokenFile(file)).toMatchObject([{ prefixes: ['billing'] }]);
+  });
+
   test('refuses a token that makes the file too long together with the others', async () => {
     await create('a'.repeat(64_500));
-    expect((await confine('b'.repeat(1024))).stderr).toContain('at most 65536 bytes');
+    expect((await confine('/'.repeat(1024))).stderr).toContain('at most 65536 bytes');
     expect(readTokenFile(file)).toHaveLength(1);
   });
 
@@ -122,6 +127,8 @@ describe('token create --prefix', () => {
       '2048 bytes together',
     ],
     [['create', '--scope', 'read', '--name', 'a'.repeat(65_536)], 'at most 65536 bytes'],
+    [['create', '--scope', 'read', '--prefix', 'a/', '--prefix', 'café'], 'also allows "café2"'],
+    [['create', '--scope', 'read', '--prefix', 'team7'], '--open-ended'],
     [['create', '--scope', 'read', '--prefix', 'a', 'b'], 'repeat --prefix'],
     [['remove', 'a', '--prefix', 'a'], 'create another token'],
   ])('refuses case %#, and writes no file', async (args, reason) => {
@@ -268,7 +275,7 @@ test('a token file that a running node cannot read is a problem in info, until i
     writeFileSync(`${file}.next`, '{"tokens":[]}');
     chmodSync(`${file}.next`, 0o644);
     renameSync(`${file}.next`, file);
-    await problemIs(/still accepts the tokens .*tokens\.json" is open to other users/);
+    await problemIs(/takes no new or changed tokens.*tokens\.json" is open to other users/);
     chmodSync(file, 0o600);
     await problemIs(/^null$/);
   } finally {

@@ -1,4 +1,4 @@
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { TOKENS_MAX } from '../../../../src/limits/http';
@@ -63,6 +63,50 @@ describe('a token file that a node polls', () => {
     expect(tokens.grantOf('token-of-read')).toBeNull();
     expect(tokens.grantOf('token-of-append')?.scopes).toEqual(['append']);
   });
+});
+
+test('a token file that is open to other users removes tokens, and adds or widens none', async () => {
+  const stored = (token: string, scope: Scope) => ({
+    sha256: hashToken(token).toString('hex'),
+    scopes: [scope],
+  });
+  const valid = () => ['kept', 'stolen', 'widened', 'added'].filter((token) => tokens.grantOf(token));
+  const before = ['kept', 'stolen', 'widened'].map((token) => stored(token, 'read'));
+  writeFileSync(path, formatTokenFile(before), { mode: 0o600 });
+  await tokens.open();
+  chmodSync(path, 0o644);
+  for (const listed of [
+    [stored('kept', 'read'), stored('widened', 'admin'), stored('added', 'read')],
+    before,
+  ]) {
+    writeFileSync(path, formatTokenFile(listed));
+    await tokens['poll']();
+    expect([valid(), tokens.problem]).toEqual([['kept'], expect.stringContaining('takes no new')]);
+  }
+  chmodSync(path, 0o600);
+  await tokens['poll']();
+  expect([valid(), tokens.problem]).toEqual([['kept', 'stolen', 'widened'], null]);
+});
+
+test('a changed token file that does not parse loses its tokens after a minute, until it is mended', async () => {
+  const now = jest.spyOn(performance, 'now');
+  const stateAt = async (ms: number) => {
+    now.mockReturnValue(ms);
+    await tokens['poll']();
+    return [tokens.grantOf('token-of-read') !== null, tokens.problem?.split(':')[0]];
+  };
+  writeTokens(path, ['read']);
+  await tokens.open();
+  writeFileSync(path, '{');
+  const warned = [true, 'This node will refuse all tokens of its file after 60 s'];
+  expect([await stateAt(0), await stateAt(59_999)]).toEqual([warned, warned]);
+  expect(await stateAt(60_000)).toEqual([false, 'This node refuses all tokens of its file']);
+  expect(tokens.grantOf('given')).not.toBeNull();
+  writeTokens(path, ['read']);
+  expect(await stateAt(61_000)).toEqual([true, undefined]);
+  writeFileSync(path, '[');
+  expect(await stateAt(62_000)).toEqual(warned);
+  now.mockRestore();
 });
 
 test('a token file that is replaced by one of the same length is read again', async () => {
