@@ -369,6 +369,13 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   }
 
   /** @internal */
+  protected override get isLessFit(): boolean {
+    const isFit = (peer: string): boolean =>
+      this.protocolVersionOf(peer) !== null && !this.memberReports.loadsPairs(peer);
+    return this.pairLoading.isLoading && this.nodes.keys().some(isFit);
+  }
+
+  /** @internal */
   protected override senderState(): SenderState {
     const state = Object.assign(super.senderState(), this.clockJumps.report, this.keptLogs.report);
     if (this.pairLoading.isLoading) state.loadsPairs = true;

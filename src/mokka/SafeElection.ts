@@ -167,6 +167,7 @@ export abstract class SafeElection extends Mokka {
       lateAppends: this.lateAppends,
       timing: this.timing,
       clock: performance,
+      isLessFit: () => this.isLessFit,
       wakeTicks: () => this.nodeTicks.wake(),
       random: () => Math.random(),
       incarnation: this.incarnation,
@@ -347,6 +348,9 @@ export abstract class SafeElection extends Mokka {
     this.nodeTicks.wake();
     this.election.stateChanged();
   }
+
+  /** @internal See {@link ElectionParts.isLessFit}. */
+  protected abstract get isLessFit(): boolean;
 
   /** @internal Whether anything but the election waits for the next ticks. */
   protected abstract get needsTicks(): boolean;

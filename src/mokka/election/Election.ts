@@ -13,6 +13,9 @@ import { Leadership } from './Leadership';
 import { MemberUpdates } from './MemberUpdates';
 import { PreVote } from './PreVote';
 
+/** The election timeouts by which a less fit node stands later. Another's timer runs for two at most. */
+const LESS_FIT_TIMEOUTS = 2;
+
 /**
  * A follower that requests a confirmation from its leader, and its {@link Election.votesInTerm} when it sent
  * the request.
@@ -60,8 +63,14 @@ export class Election {
       this.leadership.contact.stalled(stalledMs, now);
       this.leadership.tick(now);
     } else if (!this.joining.hasJoined) this.joining.tick(now);
-    else if (this.node.role === 'follower' && this.timer.hasExpired(this.node.leader, now))
-      this.beginPreVote();
+    else if (this.node.role === 'follower' && this.mayStand(now)) this.beginPreVote();
+  }
+
+  /** A leader that loads its pairs renews no lock. So such a node lets the others' timers expire first. */
+  private mayStand(now: number): boolean {
+    const { isLessFit, timing } = this.parts;
+    const hasExpired = (at: number): boolean => this.timer.hasExpired(this.node.leader, at);
+    return hasExpired(now) && (!isLessFit() || hasExpired(now - LESS_FIT_TIMEOUTS * timing.electionTimeout));
   }
 
   /**

@@ -72,6 +72,8 @@ export interface ElectionParts {
   readonly lateAppends: Pick<LateAppends, 'silentMs'>;
   readonly timing: ElectionTiming;
   readonly clock: Clock;
+  /** Whether this node still loads its pairs, and a linked member does not. */
+  readonly isLessFit: () => boolean;
   /** Ends the time without ticks that `Election.sleep` has allowed. */
   readonly wakeTicks: () => void;
   /** Returns a random number from 0 to below 1, like Math.random. */

@@ -5,7 +5,7 @@ import type { SenderState } from '../messages/ElectionPacket';
 
 /**
  * The latest reports of the other members, about themselves and about a leader. `info` and `status` show
- * them. No rule of consensus depends on them. Times are monotonic, in ms. Reports of whether a member may
+ * them. No rule of safety depends on them. Times are monotonic, in ms. Reports of whether a member may
  * vote, and of who leads, expire after MEMBER_REPORT_MS. Those of a member's release and store do not.
  */
 export class MemberReports {

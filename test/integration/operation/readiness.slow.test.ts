@@ -72,3 +72,31 @@ test('a restarted node is not ready until it has its pairs, and stays ready when
     { pairs: 1, problem: null },
   ]);
 });
+
+test('a node that still loads its pairs leaves the election to the other one', async () => {
+  const own = await HttpCluster.calm();
+  const { cluster } = own;
+  const file = join(cluster.dataDirectory, 'wait');
+  const preload = `--require=${JSON.stringify(require.resolve('../../support/processes/slowPairs.cjs'))}`;
+  try {
+    await (await cluster.leader()).expectOk('kv put a 1');
+    await cluster.converged();
+    const { index } = (await cluster.follower()).options;
+    await cluster.node(index).kill();
+    writeFileSync(file, '');
+    cluster.start(index, { NODE_OPTIONS: preload, PAIRS_WAIT_FOR: file });
+    for (let round = 0; round < 5; round++) {
+      const leader = await cluster.leader();
+      await cluster.converged();
+      await leader.kill();
+      expect((await cluster.leader()).options.index).not.toBe(index);
+      own.start(leader.options.index);
+      await until(SERVES_WITHIN_MS, 'the old leader is back', async () => {
+        const { pairs, leader: followed } = await cluster.node(leader.options.index).info();
+        return (pairs === 1 && followed !== null) || undefined;
+      });
+    }
+  } finally {
+    await cluster.end();
+  }
+});

@@ -38,6 +38,7 @@ export class LoneElection extends SafeElection {
   readonly failures: Error[] = [];
   readonly blamed: Error[] = [];
   protected override readonly needsTicks = false;
+  protected override readonly isLessFit = false;
   private readonly sent: Buffer[] = [];
 
   constructor(store: MemoryLogStore) {

@@ -73,6 +73,7 @@ class ScriptedNode implements ElectionNode {
 }
 
 let now: number;
+let isLessFit: boolean;
 let store: MemoryLogStore;
 let node: ScriptedNode;
 let writeTimes: WriteTimes;
@@ -80,12 +81,14 @@ let election: Election;
 
 beforeEach(() => {
   now = 1000;
+  isLessFit = false;
   store = new MemoryLogStore();
   store.setMembership('voter');
   store.append(buildLog(logs(3)), 0);
   node = new ScriptedNode(store);
   writeTimes = new WriteTimes(TIMEOUT / 2);
   election = new Election({
+    isLessFit: () => isLessFit,
     node,
     outbox: { send: silent, supports: () => true },
     store,
@@ -124,6 +127,14 @@ function pass(ms: number): void {
     election.tick(now);
   }
 }
+
+test('a node that still loads its pairs stands only after the longest timeout of the others', () => {
+  isLessFit = true;
+  pass(3 * TIMEOUT - 10);
+  expect(node.last(PacketType.PRE_VOTE)).toBeUndefined();
+  pass(10);
+  expect(node.last(PacketType.PRE_VOTE)).toBeDefined();
+});
 
 describe('a vote', () => {
   const ask = (from: string, term: number, log = {}): Sent | undefined => {

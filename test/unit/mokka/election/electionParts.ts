@@ -87,6 +87,7 @@ export function partsOf(node: ElectionNode, store: MemoryLogStore): ElectionPart
     lateAppends: { silentMs: () => 0 },
     timing: { heartbeat: HEARTBEAT, electionTimeout: TIMEOUT },
     clock: { now: () => NOW },
+    isLessFit: () => false,
     wakeTicks: silent,
     random: () => 0,
     incarnation: INCARNATION,
