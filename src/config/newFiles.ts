@@ -8,6 +8,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { join } from 'node:path';
 
 /** A file that does not exist yet. */
 export interface NewFile {
@@ -19,7 +20,8 @@ export interface NewFile {
 const DIRECTORY_MODE = 0o700;
 
 /**
- * Writes files into a directory, which is created (mode 0700) if it is missing. Its parent must exist. Either
+ * Writes files into a directory, which is created (mode 0700) if it is missing, with a .gitignore for
+ * key files. Its parent must exist. Either
  * all files are written or none. Existing files are never changed.
  *
  * @throws Error when a file exists already or cannot be written.
@@ -32,6 +34,7 @@ export function writeNewFiles(directory: string, files: readonly NewFile[]): voi
     if (!isPresent(directory)) {
       mkdirSync(directory, DIRECTORY_MODE);
       undo.push(() => rmdirSync(directory));
+      files = [...files, { path: join(directory, '.gitignore'), text: '*.key\n', mode: 0o644 }];
     }
     for (const { path, text, mode } of files) {
       // 'wx' fails if another process has created the file since the check above.

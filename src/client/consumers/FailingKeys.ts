@@ -7,7 +7,7 @@ import type { EventReads } from './EventReads';
 import type { OwnLocks } from './OwnLocks';
 import { Probes } from './Probes';
 import type { Recovery } from './Recovery';
-import { describeError, type Report } from './reports';
+import { describeError, type Report, describeForRecord } from './reports';
 import { pauseMsAfter, Retries, spread } from './Retries';
 import type { Saves } from './Saves';
 import type { Settings } from './settings';
@@ -86,7 +86,7 @@ export class FailingKeys {
     const now = performance.now();
     const last = backlog.failures.get(key.first);
     const dueAt = isEarly ? this.retries.dueAtOf(key) : now + pauseMsAfter(attempts, settings.retryMs);
-    const failure = { attempts, error: describeError(thrown), failedAt: Date.now() };
+    const failure = { attempts, error: describeForRecord(thrown), failedAt: Date.now() };
     backlog.failed(key, isEarly ? (last ?? failure) : failure);
     if (last === undefined) saves.progressChanged();
     else saves.failuresChanged();

@@ -5,6 +5,7 @@ import { WARNINGS_INTERVAL_MS, WARNINGS_MAX } from './consumerLimits';
 import { ERROR_LENGTH_MAX } from '../../shared/consumers/recordLimits';
 import type { Settings } from './settings';
 import { shortened } from '../../shared/consumers/shortened';
+import { RefusedValueError } from '../pairs/RefusedValueError';
 
 /**
  * Passes an error to `onError`, or prints it. It never throws.
@@ -33,6 +34,12 @@ export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>):
       (thrown: unknown) => warn(error, event, what, `; onError has failed too: ${describeError(thrown)}`),
     );
   };
+}
+
+/** As {@link describeError}, for a consumer's records. Their readers may have no right to the value. */
+export function describeForRecord(thrown: unknown): string {
+  const refusal = [thrown, fieldsOf(thrown).cause].find((each) => each instanceof RefusedValueError);
+  return refusal === undefined ? describeError(thrown) : shortened(refusal.withoutValue, ERROR_LENGTH_MAX);
 }
 
 /** A short text for anything that a handler may throw. */

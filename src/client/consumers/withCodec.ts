@@ -1,5 +1,5 @@
 /** Turns logs into the events that a handler gets. */
-import { badArgument, RequestError } from '../../shared/requestErrors';
+import { badArgument } from '../../shared/requestErrors';
 import type {
   BatchContext,
   BatchHandler,
@@ -9,9 +9,9 @@ import type {
   HandlingOptions,
 } from '../consumerContract';
 import type { LogEntry } from '../../shared/contract';
-import { describeCause } from '../transports/Transport';
 import { isPromise } from '../waits';
 import { pauseIn } from './RetryLater';
+import { RefusedValueError } from '../pairs/RefusedValueError';
 
 /** Parses an event's value, and calls the handler or `onInvalid`. */
 export type HandleEvent = (entry: LogEntry, context: HandlerContext) => unknown;
@@ -100,8 +100,7 @@ function parserOf<Value>({ codec, onInvalid }: CodecOptions<Value>): Parser<Valu
       // A codec may fetch its schema from a target with a rate limit. The value is not invalid then.
       if (pauseIn(cause) !== null) throw cause;
       const advice = onInvalid == null ? ': change the codec, or pass over such values with onInvalid' : '';
-      const message = `parse refused the value of log ${entry.index} (${describeCause(cause)})${advice}`;
-      const error = new RequestError('BAD_ARGUMENT', message, { cause });
+      const error = new RefusedValueError(`parse refused the value of log ${entry.index}`, cause, advice);
       if (onInvalid == null) throw error;
       return onInvalid(entry.log.key, error, entry);
     },

@@ -1,7 +1,7 @@
 import { textOf, wrongType } from '../arguments/checkArguments';
-import { badArgument, RequestError } from '../../shared/requestErrors';
+import { badArgument } from '../../shared/requestErrors';
 import type { Codec, Pair } from '../pairContract';
-import { describeCause } from '../transports/Transport';
+import { RefusedValueError } from './RefusedValueError';
 
 /**
  * Applies the prefix and the codec of `kv`. The layers below see whole keys, which include the prefix, and
@@ -77,10 +77,6 @@ function namingKey(name: keyof Codec<unknown>, key: string, ending: string, run:
   try {
     return run();
   } catch (cause) {
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      `${name} refused the value of ${JSON.stringify(key)} (${describeCause(cause)}): ${ending}`,
-      { cause },
-    );
+    throw new RefusedValueError(`${name} refused the value of ${JSON.stringify(key)}`, cause, `: ${ending}`);
   }
 }

@@ -1,4 +1,4 @@
-import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import type { NodeConfig } from '../../config/ClusterConfig';
 import { foundersOf } from '../../config/members/clusterFingerprint';
 import { listByNumber, memberNumbers } from '../../config/members/Member';
@@ -6,6 +6,7 @@ import { DirectoryArchive, unusable } from '../archive/DirectoryArchive';
 import type { ConversionListener } from '../earlier/convertEarlier';
 import type { LogStore } from '../LogStore';
 import { DurableLogStore } from './DurableLogStore';
+import { makeDemoDirectory } from '../directory/makeDemoDirectory';
 
 /**
  * Opens or creates the store of a configured node in its data directory, and the archive for trimmed logs.
@@ -24,6 +25,7 @@ export async function openStore(config: NodeConfig, conversion?: ConversionListe
     publicKey: keys.publicKey,
     members: listByNumber(memberNumbers(config), publicKeys, ''),
   };
+  if (demo) makeDemoDirectory(dirname(resolve(directory)));
   const store = await DurableLogStore.open({ directory, ...owner, archive, room, conversion });
   if (!demo || changed !== null) store.clusterFile = { members, changed };
   archive?.watch();

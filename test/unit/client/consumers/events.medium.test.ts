@@ -221,6 +221,18 @@ describe('a value that the codec refuses', () => {
     ]);
   });
 
+  test('leaves the words of the codec out of the records, which other tokens read', async () => {
+    const codec = { parse: () => JSON.parse('secret') as string, stringify: String };
+    await awaited(node.log.kv().put('pair', ''));
+    const { errors } = await node.start({ codec });
+    await node.start({ name: 'd' }, () => node.log.kv('', codec).get('pair'));
+    await pass(2000);
+    const records = (await node.values('_mokka/consumers/')).filter((value) => value.includes('"error"'));
+    expect(errors[0]).toContain('secret');
+    expect(records).toEqual(expect.arrayContaining([containing('of log 1:'), containing('pair')]));
+    expect(records.join()).not.toContain('secret');
+  });
+
   test('fails too if the codec is asynchronous', async () => {
     await node.appendMany([{ key: 'b', value: '3' }]);
     const { runs, errors } = await node.start({
