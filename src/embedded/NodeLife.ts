@@ -19,8 +19,6 @@ export class NodeLife {
     this.closed = new Promise((resolve, reject) => {
       this.settle = () => (this.failure === null ? resolve() : reject(this.failure));
     });
-    // An unhandled rejection would end a program that does not await `closed`.
-    this.closed.catch(() => undefined);
   }
 
   /** Adds a callback for the shutdown. It runs before those that were added earlier. */

@@ -21,6 +21,7 @@ import {
   type ClientOptions,
   type StartOptions,
 } from './startOptions';
+import { avoidFastApiCalls } from '../system/v8Flags';
 
 /** A node that runs inside a program. */
 export interface EmbeddedNode {
@@ -29,7 +30,7 @@ export interface EmbeddedNode {
   readonly mokka: TCPMokka;
   /**
    * Resolves after {@link stop}, or rejects with the error that ended the node. In both cases its ports and
-   * files are free.
+   * files are free. If nothing handles that rejection, Node.js ends the process.
    */
   readonly closed: Promise<void>;
   /**
@@ -47,13 +48,14 @@ export interface EmbeddedNode {
 
 /**
  * Starts a node in this process, with its store, its command socket, and HTTP if that is configured. It does
- * not wait for other members. The node changes no setting of the process, and never ends it: see
+ * not wait for other members. Of the process's settings it changes only one flag of V8: see
  * docs/library.md.
  *
  * @throws StartError with the code that `cluster_node` would print. Nothing stays open then.
  */
 export async function startNode(options: StartOptions = {}): Promise<EmbeddedNode> {
   checkStartOptions(options);
+  avoidFastApiCalls();
   let life: NodeLife | undefined;
   try {
     const config = options.memory === true ? null : configOf(options);
@@ -64,6 +66,8 @@ export async function startNode(options: StartOptions = {}): Promise<EmbeddedNod
     const mokka = config === null ? inMemory(logger, life) : await onDisk(config, logger, life);
     return await serve(mokka, config, options.client ?? {}, logger, life);
   } catch (thrown) {
+    // The caller gets this error, and never sees `closed`.
+    life?.closed.catch(() => undefined);
     await life?.stop();
     throw namingOptions(withCode(thrown), options);
   }

@@ -152,7 +152,12 @@ export class ManyAppends {
     const stored = this.count;
     const why = cause instanceof RequestError ? describeOneOfMany(cause) : describeCause(cause);
     const advice = stored + uncertain === 0 ? '' : '; a repeat of the whole call can store logs twice';
-    const message = `${storedInWords(stored, uncertain)}: ${why}${advice}`;
+    const { length } = taken.unconfirmed;
+    const left =
+      length > 1
+        ? `; ${length} logs were taken from the source and not confirmed: find them in the error's unconfirmed`
+        : '';
+    const message = `${storedInWords(stored, uncertain)}: ${why}${advice}${left}`;
     this.reject(new AppendManyError(code, message, { stored, uncertain, last: this.last }, cause, taken));
   }
 

@@ -140,7 +140,8 @@ describe('a failed appendMany', () => {
       [REFUSED, THIRD, invalid],
       null,
     ]);
-    expect(inspect(error)).not.toContain('unconfirmed');
+    expect(error.message).toContain('3 logs were taken from the source and not confirmed');
+    expect(inspect(error)).not.toContain('unconfirmed:');
   });
 
   test.each([
