@@ -63,7 +63,7 @@ ${ANY_KEY}`,
 "ifIndex"         the key’s pair must have this index, which kv get shows
 "ifNoLogAfter"    the key must have no log after this index
 "idempotencyKey"  beside "logs": a unique text, with which a repeated command stores the logs once
-"since"           beside "idempotencyKey": a late repeat needs it (docs/guarantees.md#once)
+"since"           beside "idempotencyKey": it makes a repeat after a trim fail (docs/guarantees.md#once)
 Without logs, the conditions are only checked. So {"conditions":[]} shows the last index.
 Take that index before you read a missing pair or a key’s last log, and give it as "ifNoLogAfter".`,
   trim: `Without --yes, nothing is removed.

@@ -40,8 +40,8 @@ export interface ExportOutput {
 
 /**
  * Writes the selected logs among those that are committed when it begins, oldest first, and all from one
- * cluster. The consumers' control pairs of the range come first. Without a range, the pairs whose puts are trimmed come next, and the logs go on to the moment at
- * which the last of these pairs was read.
+ * cluster. The consumers' control pairs of the range come first. Without a range, the pairs whose puts are
+ * trimmed come next, and the logs go on to the moment at which the last of these pairs was read.
  *
  * @throws RequestError, whose message says how far the export has come
  */

@@ -163,7 +163,7 @@ export class PairReads implements NodePairs {
     return { found, locations, bytes, index: localLog.logNumberAt(pairs.indexedTo) };
   }
 
-  private *pairsAfter(prefix: string, after: string, hides: boolean): Generator<PairLocation> {
+  private *pairsAfter(prefix: string, after: string, hides: boolean): Generator<PairLocation, void> {
     for (const [keyText, location] of this.log.pairs.index.from(after > prefix ? after : prefix)) {
       if (!keyText.startsWith(prefix)) return;
       if (hides && isReserved(keyText)) return yield* this.pairsAfter(prefix, AFTER_RESERVED, false);

@@ -81,7 +81,7 @@ const ROWS: Rows = {
   STALE_NONCE: [
     null,
     'a repeated append is too old for the log to show whether it was stored',
-    'look for it in a backup; send since with new appends',
+    'look for it in a backup; give new appends an idempotency key',
   ],
   NONCE_REUSED: [
     null,

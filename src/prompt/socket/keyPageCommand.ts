@@ -17,8 +17,8 @@ export function pageLine({ key, keyPrefix }: KeyOptions, from: number, count: nu
 }
 
 /**
- * The command that reads a page of the logs of a key or a prefix, from an index on. Prompts do not have it, and help does
- * not show it.
+ * The command that reads a page of the logs of a key or a prefix, from an index on. Prompts do not have it,
+ * and help does not show it.
  */
 export function keyPageCommand(log: Pick<LogReader, 'entries'>): Command<PageOptions, LogList> {
   return {

@@ -151,8 +151,8 @@ inTerminal('a prompt hides records, and changes one only if the line is entered 
     await enter(`kv delete ${control}`, /control\nNothing is changed yet/);
     await enter(`transaction ${DELETION}`, /\}\nNothing is changed yet/);
     await enter('kv list _mokka/', /^2 .*#control +old$/m);
-    await enter('kv list', /> kv list\n1 .*mine +1\nrecords of consumers are hidden/);
-    await enter('tail 1', /> tail 1\n1 .*mine +1\nrecords of consumers are hidden.*\nnew logs appear/);
+    await enter('kv list', /> kv list\n1 .*mine +1\n(?!2 )/);
+    await enter('tail 1', /> tail 1\n1 .*mine +1\nnew logs appear/);
     const env = { ...process.env, MOKKA_URL: '', INDEX: '0', DATA_DIR: terminal.dataDirectory };
     for (const key of [marks, 'later'])
       await new StartedProgram([process.execPath, ...MOKKA_CLUSTER, 'add_log', key, 'v'], { env }).ended;

@@ -28,13 +28,17 @@ beforeAll(async () => {
 });
 afterAll(() => http.cluster.end());
 
-/** Makes three payments, and returns their indexes. */
+/** Makes four payments, and returns their results. */
 async function pay(): Promise<unknown[]> {
   const { index } = await clientOf(http).append('pay/1', '100', { idempotencyKey: 'pay-1' });
   const pushed = await http.push(1, 'pay/2', '100', { 'idempotency-key': 'pay-2' });
   const headers = { 'idempotency-key': 'pay-3', 'content-type': 'application/json' };
   const committed = await http.fetch(2, '/v1/transaction', { method: 'POST', headers, body: TRANSACTION });
-  return [index, await pushed.json(), await committed.json()];
+  const logs = [{ key: 'pay/4', value: '100' }];
+  const typed = await http.cluster
+    .node(0)
+    .expectOk(`transaction ${JSON.stringify({ logs, idempotencyKey: 'pay-4' })}`);
+  return [index, await pushed.json(), await committed.json(), typed];
 }
 
 async function expectOnce(): Promise<void> {
@@ -43,7 +47,7 @@ async function expectOnce(): Promise<void> {
   await expect(log.append('refund/1', '100', { idempotencyKey: 'pay-1' })).rejects.toMatchObject({
     code: 'NONCE_REUSED',
   });
-  expect(await all(log.scan({ keyPrefix: 'pay/' }))).toHaveLength(3);
+  expect(await all(log.scan({ keyPrefix: 'pay/' }))).toHaveLength(4);
 }
 
 test('a late repeat gets its first result, and a reuse under another key is refused', expectOnce);
@@ -67,3 +71,17 @@ test.each<[string, (folder: string) => void]>([
     await expectOnce();
   },
 );
+
+test('a trim removes the files of its segments, and a late repeat of a kept name still stores nothing', async () => {
+  const log = clientOf(http);
+  const files = () => NODES.flatMap((node) => readdirSync(join(http.cluster.directoryOf(node), 'names')));
+  await until(
+    SERVES_WITHIN_MS,
+    'the files are written anew',
+    () => files().length >= NODES.length || undefined,
+  );
+  const kept = await log.append('kept', 'v', { idempotencyKey: 'kept' });
+  await log.trim(kept.index - 1);
+  await until(SERVES_WITHIN_MS, 'no file is left', () => files().length === 0 || undefined);
+  expect(await log.append('kept', 'v', { idempotencyKey: 'kept' })).toEqual(kept);
+});

@@ -35,7 +35,10 @@ const removal = (name: string): object => ({ key: recordKeysOf(name).control, kv
 async function imported(file: string, token?: string): Promise<Ending & { keys: string[] }> {
   const { index } = await log.append('before', '');
   const ending = await run(['import', file, '--json'], token);
-  const { logs } = await log.entries({ from: index + 1 });
+  const pages = await Promise.all(
+    ['', '_mokka/'].map((keyPrefix) => log.entries({ from: index + 1, keyPrefix })),
+  );
+  const logs = pages.flatMap((page) => page.logs).sort((one, other) => one.index - other.index);
   return { ...ending, keys: logs.map((entry) => entry.log.key.replace('_mokka/consumers/', '')) };
 }
 

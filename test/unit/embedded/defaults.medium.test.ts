@@ -1,11 +1,12 @@
-import { startNode } from '../../../src';
+import { startNode, type TCPMokka } from '../../../src';
 import { consume, listConsumers, skipFailingEvents, type LogClient } from '../../../src/client';
 
 /** Slips of a program that 0.8.0 took in silence. Each is refused, and stores nothing. */
 
 let log: LogClient;
+let mokka: TCPMokka;
 let stop: () => Promise<void>;
-beforeAll(async () => ({ log, stop } = await startNode({ memory: true })));
+beforeAll(async () => ({ log, mokka, stop } = await startNode({ memory: true })));
 afterAll(() => stop());
 
 const ignore = () => undefined;
@@ -124,3 +125,11 @@ describe('inside the function of a transaction', () => {
     expect(await lastIndex()).toBe(before + 2);
   });
 });
+
+test.each([
+  [{ ifLast: undefined }, 'ifLast must be'],
+  [{ ifKeyLast: null }, 'ifKeyLast must be'],
+  [{ ifNotExists: true }, 'ifNotExists is not an option'],
+])('logApi.push refuses the options %p', (options, words) =>
+  expectRefused(() => mokka.logApi.push('k', { value: 'v' }, options as never), 'BAD_ARGUMENT', words),
+);

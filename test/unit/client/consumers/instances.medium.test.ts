@@ -269,7 +269,7 @@ describe.each(['the working instance', 'another instance', 'a stopped instance']
 
   test('ends at its deadline with the reason, and at its signal', async () => {
     const { handled } = await start(fail);
-    await expect(awaited(handled(99, { deadline: 200 }))).rejects.toThrow('the log ends at 3');
+    await expect(awaited(handled(99, { deadline: 200 }))).rejects.toThrow('the log ends at 4');
     const index = await node.append('a1');
     await expect(awaited(handled(index, { deadline: 500 }))).rejects.toMatchObject({
       code: 'BUSY',

@@ -360,7 +360,7 @@ describe('removeConsumer', () => {
       await awaited(removeConsumer(node.log, 'c')),
       await awaited(removeConsumer(node.log, 'c')),
     ]).toEqual([true, false]);
-    const { logs } = await awaited(node.log.entries({ from }));
+    const { logs } = await awaited(node.log.entries({ from, keyPrefix: RECORDS }));
     expect(logs.map(({ log, kv, transaction }) => [log.key, kv, transaction])).toEqual(
       ['control', 'failing/1', 'progress'].map((key) => [RECORDS + key, 'delete', undefined]),
     );

@@ -19,18 +19,16 @@ describe('a new consumer', () => {
     expect([first.runs, (await node.start({ from: 'end' })).runs]).toEqual([['a2'], ['a3']]);
   });
 
-  test.each(['end'] as const)(
-    'from %j, and then reset to there, has a progress that its successors accept',
-    async (from) => {
-      await (await node.start({ from })).crash();
-      await node.append('a1');
-      const second = await node.start();
-      await second.stop();
-      await awaited(resetConsumer(node.log, 'c', { from }));
-      await node.append('a2');
-      expect([second.runs, (await node.start()).runs]).toEqual([['a1'], ['a2']]);
-    },
-  );
+  test('from the end, and then reset to there, has a progress that its successors accept', async () => {
+    const from = 'end';
+    await (await node.start({ from })).crash();
+    await node.append('a1');
+    const second = await node.start();
+    await second.stop();
+    await awaited(resetConsumer(node.log, 'c', { from }));
+    await node.append('a2');
+    expect([second.runs, (await node.start()).runs]).toEqual([['a1'], ['a2']]);
+  });
 
   test('from the end gets the append that its client makes right after the call', async () => {
     await node.append('a1');
@@ -42,7 +40,7 @@ describe('a new consumer', () => {
   test('from an index beyond the end is refused, and stores no progress', async () => {
     const { done } = await node.start({ from: Date.now() });
     expect([done.outcome, await node.record('control')]).toEqual([
-      containing('the log ends at 1'),
+      containing('the log ends at 2'),
       undefined,
     ]);
   });

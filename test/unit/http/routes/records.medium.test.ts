@@ -95,14 +95,7 @@ test('the held answers of an upload include those of records', async () => {
   const body = ['a', MARKS, 'b'].map((key) => `${JSON.stringify({ key, value: '' })}\n`).join('');
   const headers = { 'content-type': 'application/x-ndjson' };
   const text = await (await node.fetch('/v1/log', { method: 'POST', body, headers })).text();
-  expect(
-    keysOf(
-      text
-        .trim()
-        .split('\n')
-        .map((line) => JSON.parse(line)),
-    ),
-  ).toEqual(['a', MARKS, 'b']);
+  expect(text.match(/(?<="key":")[^"]+/g)).toEqual(['a', MARKS, 'b']);
 });
 
 test('a program reads the same after a consumer has run, and a handler’s transaction ends', async () => {
