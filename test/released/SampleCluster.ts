@@ -163,7 +163,9 @@ export class SampleCluster {
   /** All pairs of a node. The client's `list` would leave out `createdAt`. */
   async pairsAt(node: number, after?: string): Promise<ReturnType<typeof hashed>[]> {
     const query = after === undefined ? '' : `?after=${encodeURIComponent(after)}`;
-    const answer = await this.send(node, { method: 'GET', path: `/v1/kv${query}` });
+    // The client of 0.8.0 gets the records of consumers too.
+    const headers = { 'user-agent': 'mokka-cluster' };
+    const answer = await this.send(node, { method: 'GET', path: `/v1/kv${query}`, headers });
     expect(answer.status).toBe(200);
     const { pairs, next } = contentOf(answer) as PairPage;
     return [...pairs.map(hashed), ...(next === null ? [] : await this.pairsAt(node, next))];

@@ -1,6 +1,5 @@
 /** All data of release 0.7.0, with today's nodes, client and command line. */
 import { listConsumers, resetConsumer, skipTrimmedEvents, type LogClient } from '../../src/client';
-import { all } from '../support/all';
 import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { until } from '../support/until';
 import { Comparison } from './Comparison';
@@ -15,6 +14,7 @@ import {
   type SampleConsumer,
 } from './sampleConsumers';
 import { foundersOf, keysOf, readCompressed, readJson } from './samples';
+import { everyLog } from '../support/withRecords';
 
 const VERSION = '0.7.0';
 
@@ -70,11 +70,11 @@ describe.each([
 
   test('each node has the logs and pairs, and the lock of the killed instance expires', async () => {
     const lock = '_mokka/consumers/marks#lock';
-    const { logs } = await log.entries({ from: lastLog + 1, wait: SERVES_WITHIN_MS });
+    const { logs } = await log.entries({ from: lastLog + 1, keyPrefix: '_mokka/', wait: SERVES_WITHIN_MS });
     expect(logs).toMatchObject([{ log: { key: lock }, expired: true }]);
     const pairs = (readCompressed('pairs.json', VERSION) as SamplePair[]).filter(({ key }) => key !== lock);
     for (const node of nodes.cluster.members.keys()) {
-      expect(await all(nodes.clientOf(node).scan({ from: floor + 1, to: lastLog }))).toEqual(
+      expect(await everyLog(nodes.clientOf(node), { from: floor + 1, to: lastLog })).toEqual(
         readCompressed('logs.json', VERSION),
       );
       expect(await nodes.pairsAt(node)).toEqual(pairs.map(hashed));

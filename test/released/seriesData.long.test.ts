@@ -1,7 +1,6 @@
 /** All data of release 0.8.0, with today's nodes, client and command line. */
 import { join } from 'node:path';
 import { listConsumers, type AppendOptions, type LogEntry } from '../../src/client';
-import { all } from '../support/all';
 import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { refusalOf } from '../support/refusalOf';
 import { until } from '../support/until';
@@ -10,6 +9,7 @@ import { contentOf } from './httpAnswers';
 import { isUsersKey, SampleCluster, sha256, type SamplePair } from './SampleCluster';
 import { expectRemaining, startInstance, type SampleConsumer } from './sampleConsumers';
 import { foundersOf, newFolder, readCompressed, readJson, unpack } from './samples';
+import { everyLog } from '../support/withRecords';
 
 const VERSION = '0.8.0';
 
@@ -70,7 +70,7 @@ let nodes: SampleCluster;
 async function expectHeld(from: number, to: number): Promise<void> {
   const expected = LOGS.filter(({ index }) => index >= from && index <= to).map(withHash);
   for (const node of nodes.cluster.members.keys()) {
-    const logs = await all(nodes.clientOf(node).scan({ from, to }));
+    const logs = await everyLog(nodes.clientOf(node), { from, to });
     expect(logs).toHaveLength(to - from + 1);
     expect(logs.filter(({ log }) => isUsersKey(log)).map(withHash)).toEqual(expected);
     await nodes.expectPairs(node, pairsUpTo(to), to);

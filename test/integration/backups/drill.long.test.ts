@@ -10,6 +10,7 @@ import { freeStartPort } from '../../support/ports';
 import { Random } from '../../support/Random';
 import { until } from '../../support/until';
 import { BackupShell } from '../../support/cluster/BackupShell';
+import { everyLog, everyPair } from '../../support/withRecords';
 
 /** A shop runs through leader kills and retention, with a backup each second. Then it is restored to many points. */
 jest.setTimeout(1_400_000);
@@ -66,7 +67,7 @@ async function runShop(shell: BackupShell, random: Random): Promise<LogEntry[]> 
       });
     }
     if (leader.hasEnded) http.start(leader.options.index);
-    history.push(...(await all(log.scan({ from: history.length + 1 }))));
+    history.push(...(await everyLog(log, { from: history.length + 1 })));
     await backUp();
     if (round === 5) await backUp('--full');
   }
@@ -75,17 +76,17 @@ async function runShop(shell: BackupShell, random: Random): Promise<LogEntry[]> 
   await Promise.all([timer, ...consumers.map((consumer) => consumer.stop())]);
   await until(WITHIN_MS, 'retention has trimmed', async () => (await log.info()).floor > 0 || undefined);
   await backUp();
-  return [...history, ...(await all(log.scan({ from: history.length + 1 })))];
+  return [...history, ...(await everyLog(log, { from: history.length + 1 }))];
 }
 
 /** The restored node has these logs, and their pairs. Only a consumer's lock may have expired since. */
 async function expectMoment(log: LogClient, logs: readonly LogEntry[], floor: number): Promise<void> {
-  const restored = await all(log.scan({ from: floor + 1 }));
+  const restored = await everyLog(log, { from: floor + 1 });
   const kept = restored.filter(({ index, expired }) => index <= logs.length || expired !== true);
   expect(kept.map(({ hash }) => hash)).toEqual(logs.slice(floor).map(({ hash }) => hash));
   const writes = new Map(logs.filter(({ kv }) => kv !== undefined).map((each) => [each.log.key, each]));
   const lasting = [...writes.values()].filter(({ kv, ttlMs }) => kv === 'put' && ttlMs === undefined);
-  const pairs = (await all(log.kv().list())).filter(({ key }) => writes.get(key)?.ttlMs === undefined);
+  const pairs = (await everyPair(log)).filter(({ key }) => writes.get(key)?.ttlMs === undefined);
   expect(pairs.map(({ key, index, value }) => `${key} ${index} ${value}`).sort()).toEqual(
     lasting.map(({ log: { key, value }, index }) => `${key} ${index} ${value.value}`).sort(),
   );

@@ -221,7 +221,7 @@ test('a refused trim asks only the running consumers that need its logs', async 
   await started('ahead');
   const from = await append('other');
   const asked = async (): Promise<string[]> =>
-    (await log.entries({ from })).logs
+    (await log.entries({ from, keyPrefix: CONSUMERS_PREFIX })).logs
       .map((entry) => entry.log.key)
       .filter((key) => key.endsWith('#control'));
   expect(await run(line)).toMatchObject({ status: 18 });

@@ -28,7 +28,7 @@ async function prints(program: StartedProgram, text: string): Promise<void> {
 }
 
 test.each(['in memory', 'on disk'])(
-  'a node %s changes nothing in its process, and leaves nothing',
+  'a node %s changes nothing in its process but a flag of V8, and leaves nothing',
   async (kind) => {
     const options =
       kind === 'in memory'
@@ -38,7 +38,8 @@ test.each(['in memory', 'on disk'])(
     const program = run(`
     import assert from 'node:assert/strict';
     import { createHook } from 'node:async_hooks';
-    import { cachedDataVersionTag } from 'node:v8';
+    import { cachedDataVersionTag, setFlagsFromString } from 'node:v8';
+    setFlagsFromString('--no-turbo-fast-api-calls');
     const settings = () => ({
       listeners: [process, process.stdin, process.stdout, process.stderr].map((each) => each.eventNames().map((name) => [name, each.listenerCount(name)])),
       flagsOfV8: cachedDataVersionTag(),
@@ -63,12 +64,13 @@ test.each(['in memory', 'on disk'])(
   },
 );
 
-test('after a failed sync the program goes on, although it ignores closed, and can start its node again', async () => {
+test('after a failed sync the program that handles closed goes on, and can start its node again', async () => {
   const program = run(`
     import fs from 'node:fs';
     import { startNode } from 'mokka-cluster';
     const options = ${JSON.stringify((await loneMember()).options)};
     const node = await startNode(options);
+    node.closed.catch(() => {});
     await node.log.append('a', 'kept');
     const { fdatasyncSync } = fs;
     fs.fdatasyncSync = () => { throw Object.assign(new Error('EIO: i/o error'), { code: 'EIO' }); };

@@ -245,7 +245,8 @@ test('an append with an old since returns its first index if it was stored, and 
     code: 'NONCE_REUSED',
   });
   await log.trim(first.index);
-  expect(await refusalOf(log.append('late', 'stored', { idempotencyKey: 'first', since }))).toMatchObject({
+  expect(await log.append('late', 'stored', { idempotencyKey: 'first', since })).toEqual(first);
+  expect(await refusalOf(log.append('late', 'new', { idempotencyKey: 'third', since }))).toMatchObject({
     code: 'STALE_NONCE',
   });
 });
@@ -270,7 +271,7 @@ test('appendMany with one since goes on past the remembered pushes, and a shuffl
   expect(repeated).toMatchObject({ count: repeat.length, last: { index: (last?.index ?? 0) + 2000 } });
 });
 
-test('a forwarded append that was resent gets STALE_NONCE when it is repeated after a trim past its since', async () => {
+test('a forwarded append that was resent gets its receipt when it is repeated after a trim past its since', async () => {
   const log = client();
   const leader = await cluster.leader();
   const follower = client([(leader.options.index + 1) % 3]);
@@ -282,9 +283,7 @@ test('a forwarded append that was resent gets STALE_NONCE when it is repeated af
     .finally(() => leader.signalGroup('SIGCONT'));
   await log.appendMany(Array.from({ length: REMEMBERED_PUSHES_MAX + 100 }, () => ({ key: 'k', value: '' })));
   await follower.trim(first.index);
-  expect(await refusalOf(follower.append('resent', 'stored', options))).toMatchObject({
-    code: 'STALE_NONCE',
-  });
+  expect(await follower.append('resent', 'stored', options)).toEqual(first);
 });
 
 test('1,000 live readers of one node each get every log', async () => {

@@ -71,7 +71,7 @@ for (const { name, command } of RUNTIMES) {
         let runs = 0;
         const { logs } = await log.transaction(async (tx) => {
           await tx.kv().get('key');
-          if (++runs < 8) await log.kv().put('key', '');
+          if (++runs < 8) await log.kv().put('key', '', { idempotencyKey: 'run-' + runs });
           tx.append('done', '');
         });
         console.log('result: ' + runs + ' ' + logs[0].log.key);

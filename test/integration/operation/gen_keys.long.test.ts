@@ -90,7 +90,7 @@ describe('gen-keys --out', () => {
     );
     expect(run).toMatchObject({ status: 0, stderr: '' });
     const files = ['cluster.json', 'node-0.key', 'node-1.key', 'node-2.key', 'node-3.key'];
-    expect(readdirSync(out).sort()).toEqual(files);
+    expect(readdirSync(out).sort()).toEqual(['.gitignore', ...files]);
     expect(statSync(out).mode & 0o777).toBe(0o700);
     const CLUSTER_CONFIG = join(out, 'cluster.json');
     for (const index of [0, 1, 2, 3]) {

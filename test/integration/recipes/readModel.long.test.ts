@@ -407,6 +407,7 @@ async function emptyModelAsOnPage(): Promise<void> {
     const before = [await position(), await balances()];
 
     await http.restore(file);
+    log = clientOf(http);
     ({ expected, lastIndex } = backedUp);
     await deposit(40);
     expect((await failing('the cluster was restored')).error).toContain(REBUILD);
@@ -418,6 +419,7 @@ async function emptyModelAsOnPage(): Promise<void> {
 
   test('a cluster that is restored to before the consumer ends the program, and the page’s steps give a right new model', async () => {
     await http.restore(backupBeforeConsumer());
+    log = clientOf(http);
     [expected, lastIndex] = [new Map<string, number>(), 0];
     expect(await start().ended).toMatchObject({
       status: 1,

@@ -67,7 +67,7 @@ test('an imported export keeps the writes of handlers, and its consumer starts o
   const { keys, stdout, stderr } = await imported(fileWith(whole));
   expect(keys).toEqual(['mailer#control', 'order/1', 'sent']);
   expect(JSON.parse(stdout)).toMatchObject({ result: { logs: 2, leftOut: logsIn(whole).length - 2 } });
-  expect(stderr).toMatch(/^note: the consumer "mailer" refuses.*\nnote: \d+ records .*partial export.*\n$/);
+  expect(stderr).toMatch(/^note: the consumer "mailer" refuses.*\nnote: 1 record .*partial export.*\n$/);
   await expect(mailer().done).rejects.toThrow(/reset/);
   const reset = await run(['consumers', 'reset', 'mailer', '--from', 'end', '--yes']);
   expect(reset.stdout).toContain('3 earlier events will not');

@@ -115,7 +115,7 @@ export class ChangingCluster {
         const current = answers.find(({ members }) => members.some(({ leads }) => leads));
         return current?.waitsFor === null ? current : undefined;
       },
-      () => JSON.stringify(seen),
+      () => JSON.stringify([seen, this.numbers.map((number) => this.cluster.nodes[number]?.lastWords)]),
     );
     const left = this.numbers.filter((number) => !settled.members.some(({ node }) => node === number));
     for (const number of left) {

@@ -63,7 +63,7 @@ export class HttpCluster {
 
   /** Runs `token create` with these options. Resolves with the token when the running members accept it. */
   async createToken(...options: string[]): Promise<string> {
-    const token = (await this.run(0, 'token', 'create', ...options)).trim();
+    const token = (await this.run(0, 'token', 'create', '--open-ended', ...options)).trim();
     const init = { headers: { authorization: `Bearer ${token}` } };
     for (const {
       options: { index },

@@ -22,6 +22,7 @@ import {
 import { prepareReleases } from './releases';
 import { Service, type ProgramName } from './Service';
 import { Supervisor } from './Supervisor';
+import { followEveryLog } from '../../support/withRecords';
 
 /** The nodes, the programs, the backups, and an observer of their log. */
 export class Application {
@@ -64,7 +65,7 @@ export class Application {
     nodes.segmentBytes = history.segmentBytes;
     for (const index of MEMBERS) nodes.start(index);
     await nodes.healthy();
-    observer.read(this.log.follow()).catch((error: unknown) => supervisor.fail(error));
+    observer.read(followEveryLog(this.log)).catch((error: unknown) => supervisor.fail(error));
     await history.write();
     await supervisor.untilLogIsRead(
       'the observer reads the history',

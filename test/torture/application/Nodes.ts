@@ -11,6 +11,7 @@ import type { Cluster } from '../../support/cluster/Cluster';
 import type { MemberState } from './compare';
 import type { Releases, Version } from './releases';
 import { MEASURED, type Supervisor } from './Supervisor';
+import { everyPair } from '../../support/withRecords';
 
 export const MEMBERS = [0, 1, 2];
 
@@ -121,7 +122,7 @@ export class Nodes {
   async stateOf(index: number): Promise<MemberState> {
     const log = connect({ endpoints: [this.endpointOf(index)], token: this.token });
     const pairs = new Map<string, string>();
-    for await (const { key, value } of log.kv().list()) pairs.set(key, value);
+    for (const { key, value } of await everyPair(log)) pairs.set(key, value);
     const { hash } = await log.info();
     await log.close();
     return { lastHash: hash, pairs };

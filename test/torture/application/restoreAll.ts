@@ -10,6 +10,7 @@ import { Cluster } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import type { Application } from './Application';
 import type { BackupOutcome, KeptLog, RestoredSeries } from './backupChecks';
+import { everyPair } from '../../support/withRecords';
 
 export async function restoreAll(application: Application): Promise<BackupOutcome> {
   const { nodes, backups, supervisor, log } = application;
@@ -53,13 +54,14 @@ async function restore(application: Application, name: string, isLast: boolean):
 async function keptLogOf(log: LogClient): Promise<KeptLog> {
   const { floor, index: lastIndex, hash: lastHash } = await log.info();
   const digest = createHash('sha256');
-  for await (const entry of log.scan({ from: floor + 1 })) digest.update(JSON.stringify(entry));
+  for (const keyPrefix of ['', '_mokka/'])
+    for await (const entry of log.scan({ from: floor + 1, keyPrefix })) digest.update(JSON.stringify(entry));
   return { floor, lastIndex, lastHash, digest: digest.digest('hex'), pairs: await pairsOf(log, 'all') };
 }
 
 async function pairsOf(log: LogClient, which: 'all' | 'lasting'): Promise<Map<string, string>> {
   const pairs = new Map<string, string>();
-  for await (const { key, value, ttlMs } of log.kv().list())
+  for (const { key, value, ttlMs } of await everyPair(log))
     if (which === 'all' || ttlMs === undefined) pairs.set(key, value);
   return pairs;
 }

@@ -17,7 +17,7 @@ test('every bug that docs/consensus.md names is planted', () => {
 
 test('every file and folder named in the pages on architecture, storage and consensus exists', () => {
   const text = ['architecture', 'storage', 'consensus'].map((name) => textOf(`docs/${name}.md`)).join('\n');
-  const named = [...text.matchAll(/`((?:\w+\/)+\w*)`/g)].map(([, name = '']) => name);
+  const named = [...text.matchAll(/`(?!_mokka)((?:\w+\/)+\w*)`/g)].map(([, name = '']) => name);
   expect(named.length).toBeGreaterThan(40);
   const exists = (name: string): boolean =>
     ['src', 'src/mokka', '.'].some((folder) =>
