@@ -291,9 +291,18 @@ export function readSession(bytes: Buffer, at: number): string {
 
 /** A session, 16 hex digits, as two signed numbers of 32 bits. */
 export function halvesOf(name: string): { readonly high: number; readonly low: number } {
-  if (name !== lastSession.name)
-    lastSession = { name, high: parseInt(name.slice(0, 8), 16) | 0, low: parseInt(name.slice(8), 16) | 0 };
+  if (name !== lastSession.name) lastSession = { name, high: halfAt(name, 0), low: halfAt(name, 8) };
   return lastSession;
+}
+
+/** Reads 8 hex digits. `parseInt` of a slice would slow each named append. */
+function halfAt(name: string, from: number): number {
+  let half = 0;
+  for (let at = from; at < from + 8; at++) {
+    const code = name.charCodeAt(at);
+    half = (half << 4) | ((code & 15) + 9 * (code >> 6));
+  }
+  return half;
 }
 
 /** Writes a session, 16 hex digits, at an offset. */

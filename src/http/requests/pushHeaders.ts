@@ -1,7 +1,7 @@
 /** Reads the headers of an append: the id that makes a retry safe, the conditions, and the preferences. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../shared/limits';
-import { SESSION } from '../../entry/payload';
+import { SESSION, readSession, SESSION_BYTES } from '../../entry/payload';
 import { sha256OfText } from '../../entry/sha256';
 import { badArgument, UnknownFieldsError } from '../../shared/requestErrors';
 import type { Conditions, PushOptions, TransactionLog } from '../../api';
@@ -223,6 +223,8 @@ function namedBy({
   return { nonce, options };
 }
 
+const sessionBytes = Buffer.alloc(SESSION_BYTES);
+
 /**
  * Derives a session from an idempotency key, so that each key has its own session. The IETF's draft puts the
  * key in quotes, which are not part of it.
@@ -231,7 +233,9 @@ function sessionOf(idempotencyKey: string): string {
   const key = /^"(.*)"$/.exec(idempotencyKey)?.[1] ?? idempotencyKey;
   if (key === '' || key.length > IDEMPOTENCY_KEY_BYTES_MAX)
     throw badArgument(`an Idempotency-Key must have 1 to ${IDEMPOTENCY_KEY_BYTES_MAX} bytes`);
-  return sha256OfText(`idempotency-key:${key}`).slice(0, 16);
+  // A slice of the hex digits would be slow as the key of a Map.
+  sessionBytes.write(sha256OfText(`idempotency-key:${key}`), 'hex');
+  return readSession(sessionBytes, 0);
 }
 
 export function headerOf(headers: IncomingHttpHeaders, name: string): string | undefined {

@@ -10,8 +10,8 @@ import { NameTables } from './NameTables';
 import { firstRemembered, type IndexedEntries } from './PushEntries';
 
 /**
- * A table covers this many times REMEMBERED_PUSHES_MAX entries: 2 million, in up to 12 MiB. A look-up misses
- * the processor's cache once for each table, and reads a wrong entry once in 400 tables.
+ * A table covers this many times REMEMBERED_PUSHES_MAX entries: 2 million, in up to 15 MiB. A look-up misses
+ * the processor's cache once for each table, and reads a wrong entry once in 100,000 tables.
  */
 const TABLE_WINDOWS = 16;
 

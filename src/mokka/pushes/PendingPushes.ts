@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { RecentMap } from '../../collections/RecentMap';
 import type { LogEntry } from '../../entry/Entry';
-import { encodePayload, type PairWrite, type PushId, isName } from '../../entry/payload';
+import { encodePayload, halvesOf, type PairWrite, type PushId, isName } from '../../entry/payload';
 import { SortedList } from '../../collections/SortedList';
 import { PUSH_CHECK_MS, PUSH_DEADLINE_MS, UNANSWERED_PUSHES_MAX } from '../../limits/pushes';
 import type { StoredFeature } from '../members/ClusterLevel';
@@ -10,6 +10,7 @@ import type { PushCondition } from '../messages/pushCondition';
 import { featureFor, type Proposal } from '../replication/Proposal';
 import type { PushSequence } from './PushSequence';
 import type { OwnTransaction } from './transactions';
+import { NamedPushes } from './NamedPushes';
 
 /** Settles the promise of one call. */
 export interface PushAnswers {
@@ -50,6 +51,7 @@ export interface PushContent {
  */
 export class PendingPush implements Proposal {
   readonly id: PushId;
+  nextNamed: PendingPush | null = null;
   readonly key: string;
   readonly value: string;
   readonly kv: PairWrite | null;
@@ -182,7 +184,7 @@ export class PendingPushes {
    */
   private readonly sessions: Map<string, SortedList<PendingPush>>;
   /** The pushes with a name, by session. A list for each of them would be slow. */
-  private readonly named = new Map<string, PendingPush>();
+  private readonly named: NamedPushes<PendingPush>;
   /** The number of all pushes. */
   count = 0;
   /** The features that pending pushes use, each with the number of its pushes. */
@@ -190,16 +192,17 @@ export class PendingPushes {
 
   constructor(private readonly ownSession: string) {
     this.sessions = new Map([[ownSession, byNonce()]]);
+    this.named = new NamedPushes(halvesOf(ownSession).low);
   }
 
   find(id: PushId): PendingPush | undefined {
-    return isName(id) ? this.named.get(id.session) : this.sessions.get(id.session)?.find(id.nonce);
+    return isName(id) ? this.named.find(id.session) : this.sessions.get(id.session)?.find(id.nonce);
   }
 
   /** Adds a push. No other push here may have its id. */
   add(push: PendingPush): void {
     const { session } = push.id;
-    if (isName(push.id)) this.named.set(session, push);
+    if (isName(push.id)) this.named.add(push);
     else this.sessions.getOrInsertComputed(session, byNonce).add(push);
     this.count++;
     this.countFeature(push, 1);
@@ -209,7 +212,7 @@ export class PendingPushes {
   delete(push: PendingPush): void {
     const { session } = push.id;
     const pushes = isName(push.id) ? undefined : this.sessions.get(session);
-    if (!(pushes?.delete(push) ?? (this.named.get(session) === push && this.named.delete(session)))) return;
+    if (!(pushes?.delete(push) ?? (isName(push.id) && this.named.delete(push)))) return;
     this.count--;
     this.countFeature(push, -1);
     if (session !== this.ownSession && pushes?.length === 0) this.sessions.delete(session);
@@ -217,7 +220,10 @@ export class PendingPushes {
 
   /** Returns all pushes. Those of one session are in the order of their nonces. */
   list(): PendingPush[] {
-    return [...this.named.values(), ...this.sessions.values().flatMap((pushes) => pushes.list())];
+    return [
+      ...this.named.list().sort((one, other) => one.serial - other.serial),
+      ...this.sessions.values().flatMap((pushes) => pushes.list()),
+    ];
   }
 
   private countFeature({ feature }: PendingPush, change: 1 | -1): void {
