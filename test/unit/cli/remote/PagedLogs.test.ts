@@ -18,6 +18,8 @@ class FakeClient {
   /** Logs that others add during each request. */
   growth = 0;
   valueOf: (index: number) => string = () => 'v';
+  /** Whether pages leave a log out. */
+  isHidden: (index: number) => boolean = () => false;
 
   constructor(public last: number) {}
 
@@ -33,13 +35,14 @@ class FakeClient {
     const from = Number(start);
     return this.answer(() => {
       const logs: LogEntry[] = [];
-      for (let bytes = 0; logs.length < limit;) {
-        const entry = this.logAt(from + logs.length);
+      let next = from;
+      for (let bytes = 0; logs.length < limit; next++) {
+        const entry = this.logAt(next);
+        if (entry !== null && this.isHidden(next)) continue;
         bytes += entry?.log.value.value.length ?? 0;
         if (entry === null || (logs.length > 0 && bytes > LIST_BYTES_MAX)) break;
         logs.push(entry);
       }
-      const next = from + logs.length;
       return { logs, next, upToDate: logs.length < limit && next > this.last };
     });
   }
@@ -120,4 +123,23 @@ test('a list ends with its first page if the next one is trimmed meanwhile', asy
   expect((await logs.next()).value).toMatchObject({ index: 1 });
   client.floor = 5;
   expect((await logs.next()).done).toBe(true);
+});
+
+test('a list of several pages does not count the hidden logs between its logs', async () => {
+  const client = Object.assign(new FakeClient(10), {
+    valueOf: () => 'x'.repeat(LIST_BYTES_MAX),
+    isHidden: (index: number) => index % 2 === 0,
+  });
+  expect((await Array.fromAsync(sourceOf(client).upwards(1, 3))).map(({ index }) => index)).toEqual([
+    1, 3, 5,
+  ]);
+});
+
+test('tail passes long runs of hidden logs in few requests, and has each other log once', async () => {
+  const shown = [1, 2, 5000];
+  const client = Object.assign(new FakeClient(10_000), {
+    isHidden: (index: number) => !shown.includes(index),
+  });
+  expect(await tail(client, 3)).toEqual(shown);
+  expect(client.requests).toBeLessThan(30);
 });

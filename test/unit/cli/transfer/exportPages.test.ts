@@ -11,12 +11,16 @@ import { exportPairs, type ReadPairs } from '../../../../src/cli/transfer/export
 
 const PAGE = 10;
 
+const pairAt = (index: number) => ({ key: String(index), value: '', index, createdAt: 1 });
+
 /** A log whose node may lag, and which may change with each request. */
 class ChangingLog implements ExportClient {
   floor = 0;
   lag = 0;
   /** The indexes of the pairs, which are their keys too; null: the node's release has none. */
   puts: number[] | null = [];
+  /** The indexes of the consumers' control pairs. */
+  controls: number[] = [];
   identity = 'a';
   pages = 0;
   onRequest: () => void = () => undefined;
@@ -47,7 +51,7 @@ class ChangingLog implements ExportClient {
   pairs: ReadPairs = (after) => {
     if (this.puts === null) return Promise.reject(new RequestError('BAD_COMMAND', 'no pairs'));
     const rest = this.puts.filter((index) => index > Number(after));
-    const pairs = rest.slice(0, 1).map((index) => ({ key: String(index), value: '', index, createdAt: 1 }));
+    const pairs = rest.slice(0, 1).map(pairAt);
     return Promise.resolve({
       pairs,
       next: rest.length > 1 ? String(rest[0]) : null,
@@ -70,7 +74,7 @@ async function exported(
   const result = { indexes: [] as number[], notes: [] as string[] };
   await exportPages(
     log,
-    { read: log.pairs, controls: () => Promise.resolve([]) },
+    { read: log.pairs, controls: () => Promise.resolve(log.controls.map(pairAt)) },
     { from: undefined, to: undefined, key: undefined, ...selection },
     {
       write: async (logs) => {
@@ -174,6 +178,14 @@ describe('an export of a trimmed log with pairs', () => {
     [{ to: 21 }, [21]],
   ])('with %j has the indexes %j', async (selection, indexes) => {
     expect(await exported(withPairs(), selection)).toMatchObject({ indexes });
+  });
+
+  test.each<[Partial<Selection>, number[]]>([
+    [{}, [2, 22, 3, 20, 21, 22]],
+    [{ from: 22 }, [22, 22]],
+  ])('with %j has the control pairs first, but none before from: %j', async (selection, indexes) => {
+    const log = Object.assign(withPairs(), { controls: [2, 22] });
+    expect(await exported(log, selection)).toMatchObject({ indexes });
   });
 
   test.each([

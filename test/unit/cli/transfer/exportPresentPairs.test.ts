@@ -104,6 +104,15 @@ test('an export of pairs that change between all pages is sorted, and as of the 
   }
 });
 
+test('an export of pairs has the control pairs in the order of the keys, also after the last page', async () => {
+  const pairOf = (key: string): Pair => ({ key, value: '', index: 1, createdAt: 1 });
+  const source = Object.assign(new ChangingPairs(), { controls: ['b', 'd', 'e'].map(pairOf) });
+  source.read = () => Promise.resolve({ pairs: ['a', 'c'].map(pairOf), next: null, index: 1 });
+  const written: ExportedLog[] = [];
+  await exported(source, written);
+  expect(written.map(({ log }) => log.key)).toEqual(['a', 'b', 'c', 'd', 'e']);
+});
+
 test('an export of pairs begins again when the logs between two pages are trimmed', async () => {
   const source = new ChangingPairs();
   let pages = 0;

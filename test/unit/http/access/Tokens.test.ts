@@ -264,3 +264,29 @@ test('of the requests of one token, those end that began with other prefixes tha
   new Authorizer(tokens).checkAgain(requests as unknown as AdmittedRequest[]);
   expect(requests.map(({ exchange }) => exchange.refuse.mock.calls.length)).toEqual([0, 1, 1, 1]);
 });
+
+test('a token file that is open to other users removes a token whose prefixes have changed', async () => {
+  writeGrants({ prefixes: ['a/', 'b/'] });
+  await tokens.open();
+  chmodSync(path, 0o644);
+  writeGrants({ prefixes: ['a/'] });
+  await tokens['poll']();
+  expect(tokens.grantOf('token')).toBeNull();
+});
+
+test('a token file that parses again after a minute gets its tokens back, even if it is open to other users', async () => {
+  const now = jest.spyOn(performance, 'now');
+  const isValidAt = async (ms: number) => {
+    now.mockReturnValue(ms);
+    await tokens['poll']();
+    return tokens.grantOf('token') !== null;
+  };
+  writeGrants({});
+  await tokens.open();
+  chmodSync(path, 0o644);
+  writeFileSync(path, '{');
+  expect([await isValidAt(0), await isValidAt(60_000)]).toEqual([true, false]);
+  writeGrants({});
+  expect([await isValidAt(61_000), tokens.problem]).toEqual([true, expect.stringContaining('takes no new')]);
+  now.mockRestore();
+});

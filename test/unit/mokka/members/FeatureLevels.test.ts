@@ -1,4 +1,4 @@
-import { PAIRS, storeLevel, TRANSACTIONS } from '../../../../src/mokka/members/ClusterLevel';
+import { HIDDEN_RECORDS, PAIRS, storeLevel, TRANSACTIONS } from '../../../../src/mokka/members/ClusterLevel';
 import { FeatureLevels } from '../../../../src/mokka/members/FeatureLevels';
 
 const FIT = { pairs: {}, keepsRuns: true };
@@ -6,7 +6,7 @@ const NO_RUNS = { pairs: {} };
 const NO_PAIRS = { keepsRuns: true };
 
 /** Node 0 asks. `versions`: of its links to the nodes 1 and 2. */
-function obstacle(feature: typeof PAIRS, versions: (number | null)[], stores: object[] = [], level = 0) {
+function levelsOf(versions: (number | null)[], stores: object[] = [], level = 0) {
   return new FeatureLevels({
     self: '0',
     store: stores[0] ?? FIT,
@@ -15,7 +15,11 @@ function obstacle(feature: typeof PAIRS, versions: (number | null)[], stores: ob
     joined: { numberOf: Number },
     reports: { storeLevelOf: (peer) => storeLevel(stores[Number(peer)] ?? FIT) },
     protocolVersionOf: (peer) => versions[Number(peer) - 1] ?? null,
-  }).obstacleTo(feature)?.message;
+  });
+}
+
+function obstacle(feature: typeof PAIRS, ...cluster: Parameters<typeof levelsOf>) {
+  return levelsOf(...cluster).obstacleTo(feature)?.message;
 }
 
 test('the first put or transaction is refused with the number of a member that runs an earlier release', () => {
@@ -33,3 +37,15 @@ test('a member that is down refuses no put, and none does once the cluster has p
   expect(obstacle(PAIRS, [10, null], [FIT, FIT, NO_PAIRS])).toBeUndefined();
   expect(obstacle(PAIRS, [10, 9], [FIT, NO_PAIRS], 2)).toBeUndefined();
 });
+
+test.each([
+  [[12, 12], 3, true],
+  [[12, 11], 3, false],
+  [[12, null], 3, false],
+  [[12, null], 4, true],
+])(
+  'with links of the versions %j at level %i, hidden records are open to all: %s',
+  (versions, level, isOpen) => {
+    expect(levelsOf(versions, [], level).isOpenToAll(HIDDEN_RECORDS)).toBe(isOpen);
+  },
+);

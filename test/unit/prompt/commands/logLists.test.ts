@@ -2,7 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { findCommand } from '../../../../src/prompt/commands/CommandTable';
 import { followLogs, listLogs, tailLogs } from '../../../../src/prompt/commands/logLists';
 import { localTarget, sourceOf } from '../../../../src/prompt/commands/CommandTarget';
-import { TrimmedError } from '../../../../src/shared/requestErrors';
+import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
 import { LIST_BYTES_MAX } from '../../../../src/limits/reads';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { FakeNode } from '../FakeNode';
@@ -100,4 +100,26 @@ test.each([0, 1])('status answers the members, and the level %d of the cluster',
   node.info = { ...node.info, level };
   const result = await findCommand('status').run({ node }, undefined);
   expect(result).toEqual({ members: node.status, level });
+});
+
+test('list and tail do not count the logs under _mokka/, and the next index is after those at the end', async () => {
+  const node = new FakeNode();
+  for (const key of ['a', '_mokka/x', 'b', '_mokka/x']) await node.logApi.push(key, { value: 'v' });
+  const [first, rest] = [await listLogs(node, 1, 2), await listLogs(node, 3, 2)];
+  expect([keys(first), first.next, keys(rest), rest.next]).toEqual([['a', 'b'], 4, ['b'], 5]);
+  expect(keys(await tailLogs(node, 2))).toEqual(['a', 'b']);
+});
+
+test('followLogs asks for the same logs again after NO_LEADER, and fails with any other error', async () => {
+  const list = jest
+    .fn()
+    .mockRejectedValueOnce(new RequestError('NO_LEADER', 'no leader'))
+    .mockRejectedValueOnce(new TrimmedError(2));
+  const source = { committedIndex: () => Promise.resolve(2), list };
+  const following = followLogs(source, 2, jest.fn(), new AbortController().signal);
+  await expect(following).rejects.toMatchObject({ code: 'TRIMMED' });
+  expect(list.mock.calls).toEqual([
+    [2, 1],
+    [2, 1],
+  ]);
 });
