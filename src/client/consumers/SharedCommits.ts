@@ -47,17 +47,18 @@ export class SharedCommits {
     const { log, keys } = this.settings;
     const [first] = group;
     const mark = { generation: first.mark.generation, done: group.flatMap((commit) => commit.mark.done) };
+    // The mark is hidden from readers, and they wait for a transaction's last log. So it comes first.
     const writes = [
-      ...group.flatMap((commit) => commit.writes),
       { key: keys.marks, value: formatRecord(mark) },
+      ...group.flatMap((commit) => commit.writes),
     ];
     // All attempts have the same objects as the conditions of the lock, and of one control pair.
     const conditions = [...new Set(group.flatMap(({ attempt }) => attempt.conditions.conditions))];
     const { identity } = first.attempt.conditions;
     try {
       const logs = await log.calls.commit(writes, { conditions, identity }, first.attempt);
-      for (const commit of group)
-        commit.resolve([...logs.splice(0, commit.writes.length), ...logs.slice(-1)]);
+      const marked = logs.splice(0, 1);
+      for (const commit of group) commit.resolve([...logs.splice(0, commit.writes.length), ...marked]);
     } catch (thrown) {
       const mayRetry = group.length > 1 && isFinalRefusal(thrown);
       for (const commit of group)

@@ -37,6 +37,8 @@ export class ConsumerChecks {
   /** The successes whose events have run again. */
   private readonly repeated: Run[] = [];
   private lock = 0;
+  /** The last mark, until the writes of its transaction have followed. */
+  private mark: Mark | null = null;
   private checkedTo = 0;
   /** Whether a trim has ever removed a log that the main reader of a new instance would need. */
   private wasOvertaken = false;
@@ -174,17 +176,19 @@ export class ConsumerChecks {
     this.wasOvertaken ||= logs.floor >= first;
     this.present.floor = logs.floor;
     for (const log of logs.all.slice(this.checkedTo)) this.committed(log);
+    this.checkMark();
     this.checkedTo = logs.last;
   }
 
   private committed(log: CommittedLog): void {
     const { index, key, kv, tag } = log;
+    if (key.startsWith('_mokka/')) this.checkMark();
     const run = this.runsByTag.get(tag);
     if (run !== undefined) this.written(run);
     for (const generation of new Set([this.present, ...this.generations.values()])) generation.add(log);
     if (key === RECORDS.lock && kv === 'put') this.lock = index;
     if (key === RECORDS.control) this.controlPut(JSON.parse(this.world.logs.valueAt(index)) as Control);
-    if (key === RECORDS.marks) this.marked(JSON.parse(this.world.logs.valueAt(index)) as Mark);
+    if (key === RECORDS.marks) this.mark = JSON.parse(this.world.logs.valueAt(index)) as Mark;
     if (key === RECORDS.progress)
       this.progressPut(JSON.parse(this.world.logs.valueAt(index)) as Progress, index);
   }
@@ -210,7 +214,9 @@ export class ConsumerChecks {
     this.expectDone(progress.needed - 1, `Every event: the progress has reached ${progress.needed}`);
   }
 
-  private marked({ done }: Mark): void {
+  private checkMark(): void {
+    const done = this.mark?.done ?? [];
+    this.mark = null;
     for (const { index } of done) {
       const event = this.present.events.get(index);
       if (event === undefined || !isDone(event))

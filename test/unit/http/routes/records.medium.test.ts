@@ -106,7 +106,8 @@ test('a program reads the same after a consumer has run, and a handler’s trans
   expect((await changes).find(({ type }) => type === 'put')).not.toHaveProperty('more');
   const logs = ['order/1', 'mailed', 'order/2'];
   expect(keysOf(await Array.fromAsync(log.scan()))).toEqual(logs);
-  expect(keysOf(await first(3, log.follow()))).toEqual(logs);
+  const followed = await first(3, log.follow());
+  expect([keysOf(followed), followed[1]?.transaction?.last]).toEqual([logs, followed[1]?.index]);
   expect(keysOf(await Array.fromAsync(log.kv().list()))).toEqual(['mailed']);
 });
 
