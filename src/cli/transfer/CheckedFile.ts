@@ -68,8 +68,8 @@ export class CheckedFile {
     );
     try {
       for await (const all of readLogs(file.firstBlocks(), name)) {
-        const [first] = all;
         const logs = file.records.others(all);
+        const [first] = logs;
         if (first !== undefined) file.firstLog ??= hashOf(JSON.stringify([first.key, first.value]));
         file.logCount += logs.length;
         file.ttlCount += countTtls(logs);

@@ -40,7 +40,7 @@ export interface ExportOutput {
 
 /**
  * Writes the selected logs among those that are committed when it begins, oldest first, and all from one
- * cluster. The consumers' control pairs of the range come first. Without a range, the pairs whose puts are
+ * cluster. The consumers' control pairs from `from` on come first. Without a range, the pairs whose puts are
  * trimmed come next, and the logs go on to the moment at which the last of these pairs was read.
  *
  * @throws RequestError, whose message says how far the export has come
@@ -76,10 +76,12 @@ export async function exportPages(
       const content = isWhole ? 'the later logs, and any pairs that were put before' : 'only later logs';
       output.note(`the logs up to ${from - 1} are trimmed: the export has ${content}`);
     }
-    const controls = (await pairs.controls()).filter(
-      ({ index }) => index >= (range.from ?? (isWhole ? 1 : from)) && index <= range.to,
-    );
+    // A later part of the log gets no earlier pair, so that a script can go on from an export's last line.
+    const allControls = await pairs.controls();
+    const controls = allControls.filter(({ index }) => index >= (range.from ?? 1));
     if (controls.length > 0) await output.write(controls.map(putOf));
+    if (controls.length < allControls.length)
+      output.note('the export lacks the control pair of a consumer, which would run all imported events');
     let { upToDate } = first;
     if (from > 1 && isWhole) {
       const needed = await exportPairs(pairs.read, { ...info, identity, floor: from - 1 }, (puts) => {

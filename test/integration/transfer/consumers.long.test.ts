@@ -1,4 +1,5 @@
 /** Imports of files that have records of consumers. */
+import { writeFileSync } from 'node:fs';
 import { consume, removeConsumer, type LogClient } from '../../../src/client';
 import { formatRecord, recordKeysOf } from '../../../src/shared/consumers/records';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
@@ -124,4 +125,23 @@ test('an import of stdin leaves records out, and says that it protects no consum
   const { stdout, stderr } = await piped.ended;
   expect([stdout, stderr]).toEqual(['1 log imported\n', expect.stringContaining('protects no consumer')]);
   expect(await log.kv().get(recordKeysOf('piped').control)).toBeNull();
+});
+
+test('a file that has grown is recognised, although it now begins with a control pair', async () => {
+  const logs = [{ key: 'grown/1', value: '' }];
+  const file = fileWith(textOf(logs));
+  await imported(file);
+  writeFileSync(file, textOf([control('grown'), ...logs, { key: 'grown/2', value: '' }]));
+  expect((await imported(file)).keys).not.toContain('grown/1');
+});
+
+test('an export up to an index has a later control pair, and one from a later index says that it lacks it', async () => {
+  const { index } = await log.kv().put(recordKeysOf('late').control, formatRecord(CONTROL));
+  await log.append('after', '');
+  expect((await run(['export', '--to', String(index - 1)])).stdout).toContain('late#control');
+  const { stdout, stderr } = await run(['export', '--from', String(index + 1)]);
+  expect([stdout.includes('#control'), stderr]).toEqual([
+    false,
+    expect.stringContaining('lacks the control pair'),
+  ]);
 });
