@@ -19,9 +19,12 @@ export interface NewFile {
 
 const DIRECTORY_MODE = 0o700;
 
+/** Besides the keys, the folder often gets tokens and a node's data. */
+const IGNORED = '*\n!.gitignore\n!cluster.json\n';
+
 /**
  * Writes files into a directory, which is created (mode 0700) if it is missing, with a .gitignore for
- * key files. Its parent must exist. Either
+ * all but cluster.json. Its parent must exist. Either
  * all files are written or none. Existing files are never changed.
  *
  * @throws Error when a file exists already or cannot be written.
@@ -34,7 +37,7 @@ export function writeNewFiles(directory: string, files: readonly NewFile[]): voi
     if (!isPresent(directory)) {
       mkdirSync(directory, DIRECTORY_MODE);
       undo.push(() => rmdirSync(directory));
-      files = [...files, { path: join(directory, '.gitignore'), text: '*.key\n', mode: 0o644 }];
+      files = [...files, { path: join(directory, '.gitignore'), text: IGNORED, mode: 0o644 }];
     }
     for (const { path, text, mode } of files) {
       // 'wx' fails if another process has created the file since the check above.

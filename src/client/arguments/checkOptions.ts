@@ -1,6 +1,6 @@
 /** Checks an object of options. An option that would be ignored is refused, since its caller relies on it. */
 import { badArgument, type RequestError } from '../../shared/requestErrors';
-import { msOf, wrongType } from './checkArguments';
+import { msOf, wrongType, isDate } from './checkArguments';
 import {
   OF_APPENDS,
   OF_BATCHES,
@@ -24,7 +24,7 @@ const OF_HANDLING = [
 ];
 
 /** The options of other writes, which a row must not have. */
-const OF_WRITES = [...REQUEST, ...CONDITIONS, ...OF_PAIRS, 'session', 'holding'];
+const OF_WRITES = [...REQUEST, ...CONDITIONS, ...OF_PAIRS, 'session', 'holding', 'minAgeMs'];
 
 /**
  * The conditions, locks and filters, each with a way to mean none. One that is undefined or null is a slip.
@@ -107,6 +107,9 @@ export function checkOptions(call: Call, options: unknown): void {
     throw wrongType(`${call} takes an object with { ${own.join(', ')} }`, options);
   }
   if (Symbol.iterator in options) throw badArgument(`${call} takes an object of options, not a list`);
+  if (typeof (options as { then?: unknown }).then === 'function')
+    throw badArgument(`${call} takes an object of options, not a promise: await it`);
+  if (isDate(options)) throw badArgument(`${call} takes an object of options, not a Date`);
   const fields = options as Record<string, unknown>;
   for (const name in fields) {
     const value = fields[name];
@@ -137,7 +140,7 @@ function checkOtherField(call: Call, name: string, fields: Record<string, unknow
   if (fields[name] == null && (isRow || !GUARDS.has(name))) return;
   const meant = own.find((known) => !(known in fields) && isMisspelt(name, known));
   const advice = meant === undefined ? missing?.get(plainName(name)) : `write ${meant}`;
-  if (isRow && advice === undefined && !OF_WRITES.includes(name)) return;
+  if (isRow && advice === undefined && !OF_WRITES.includes(name) && !/^if[A-Z_]/.test(name)) return;
   throw badArgument(`${name} is not an option of ${call}: ${advice ?? `it takes ${own.join(', ')}`}`);
 }
 

@@ -7,6 +7,9 @@ import type { Settings } from './settings';
 import { shortened } from '../../shared/consumers/shortened';
 import { RefusedValueError } from '../pairs/RefusedValueError';
 
+/** How many causes of an error are searched. Causes may form a circle. */
+const CAUSES_MAX = 16;
+
 /**
  * Passes an error to `onError`, or prints it. It never throws.
  *
@@ -38,8 +41,15 @@ export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>):
 
 /** As {@link describeError}, for a consumer's records. Their readers may have no right to the value. */
 export function describeForRecord(thrown: unknown): string {
-  const refusal = [thrown, fieldsOf(thrown).cause].find((each) => each instanceof RefusedValueError);
+  const refusal = refusalIn(thrown, CAUSES_MAX);
   return refusal === undefined ? describeError(thrown) : shortened(refusal.withoutValue, ERROR_LENGTH_MAX);
+}
+
+/** Searches an error and its causes. Each of them may repeat the message of the next. */
+function refusalIn(thrown: unknown, depth: number): RefusedValueError | undefined {
+  if (thrown instanceof RefusedValueError) return thrown;
+  if (depth === 0 || !(thrown instanceof Error)) return undefined;
+  return refusalIn(thrown.cause ?? (thrown as Partial<AggregateError>).errors?.[0], depth - 1);
 }
 
 /** A short text for anything that a handler may throw. */

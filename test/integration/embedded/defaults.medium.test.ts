@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeStartPort } from '../../support/ports';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
@@ -36,6 +37,7 @@ test('git ignores the secrets of gen-keys and of a demo node, but not cluster.js
   const START_PORT = String(await freeStartPort());
   run('startNode({ index: 0 }).then((node) => node.stop())', cwd, { START_PORT });
   spawnSync(process.execPath, [...MOKKA_CLUSTER, 'gen-keys', '--out', 'keys'], { cwd });
+  writeFileSync(join(cwd, 'keys', 'my.token'), 'secret');
   const listed = (options: string) =>
     spawnSync('sh', ['-c', `git init -q && git ls-files -o ${options}`], { cwd, encoding: 'utf8' }).stdout;
   expect(listed('')).toMatch(/data\/token\n[^]*\.key\n/);

@@ -133,3 +133,13 @@ test.each([
 ])('logApi.push refuses the options %p', (options, words) =>
   expectRefused(() => mokka.logApi.push('k', { value: 'v' }, options as never), 'BAD_ARGUMENT', words),
 );
+
+test.each<[string, unknown, string]>([
+  ['put', Promise.resolve({ ifIndex: 0 }), 'not a promise'],
+  ['scan', new Date(), 'not a Date'],
+  ['row', { ifNoLogAfter: 0 }, 'ifNoLogAfter is not an option'],
+  ['row', { if_version: 0 }, 'if_version is not an option'],
+  ['row', { minAgeMs: 5 }, 'minAgeMs is not an option'],
+])('%s refuses %p in place of its options', (call, options, words) =>
+  expectRefused(() => CALLS[call]?.(options as never), 'BAD_ARGUMENT', words),
+);

@@ -225,7 +225,7 @@ describe('a value that the codec refuses', () => {
     const codec = { parse: () => JSON.parse('secret') as string, stringify: String };
     await awaited(node.log.kv().put('pair', ''));
     const { errors } = await node.start({ codec });
-    await node.start({ name: 'd' }, () => node.log.kv('', codec).get('pair'));
+    await node.start({ name: 'd' }, () => Promise.any([node.log.kv('', codec).get('pair')]));
     await pass(2000);
     const records = (await node.values('_mokka/consumers/')).filter((value) => value.includes('"error"'));
     expect(errors[0]).toContain('secret');
