@@ -22,8 +22,9 @@ interface Position {
   readonly from: number | Date | null;
   /** The identity of the cluster that the logs before `from` were read from; null: not known. */
   readonly identity: string | null;
-  /** Only the logs of this key, or with this prefix, are read. */
+  /** Only the logs of this key are read. */
   readonly key?: string | undefined;
+  /** The logs with this prefix are read, perhaps beside others. */
   readonly prefix?: string | undefined;
 }
 

@@ -39,7 +39,9 @@ export function socketRunner(directory: string): CommandRunner {
         from === null ? await node.logsOf(line) : { logs: [], next: await node.indexOf(from) };
       trimmedNote(first.floor).forEach((note) => notify(note));
       if (prefix === undefined) await show(first.logs);
-      await followLogs(node, first.next, show, signal);
+      const showSelected: typeof show = (logs) =>
+        show(logs.filter(({ log }) => log.key.startsWith(prefix ?? '')));
+      await followLogs(node, first.next, showSelected, signal);
     },
   };
 }

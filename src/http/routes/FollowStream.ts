@@ -227,11 +227,12 @@ export class FollowStream {
   }
 
   /**
-   * Sends a position that only saves the reader a search. A stream of all keys skips just the logs under
+   * Sends a position that the reader needs only to continue. NDJSON of all keys skips just the logs under
    * `_mokka/`, and gets none, so that its lines are logs wherever they can be.
    */
   private reportProgress(): boolean {
-    return (this.keys.key ?? this.keys.keyPrefix ?? '') !== '' && this.sendPosition();
+    const isFiltered = (this.keys.key ?? this.keys.keyPrefix ?? '') !== '';
+    return (isFiltered || this.format === SSE) && this.sendPosition();
   }
 
   /**

@@ -111,7 +111,8 @@ async function historyBefore(
   }
 }
 
-function renderTail({ logs, key }: TailedList, style: Style): string {
+function renderTail({ logs, next, key }: TailedList, style: Style): string {
   if (logs.length > 0) return renderLogs(logs, style);
-  return key === undefined ? 'no log yet' : 'no logs found for this key';
+  if (key !== undefined) return 'no logs found for this key';
+  return next > 1 ? `all logs before ${next} are trimmed, or are records of consumers` : 'no log yet';
 }

@@ -6,14 +6,18 @@ import { listJson } from '../commands/entryJson';
 import { decodedKey } from '../commands/keyCommands';
 import { wholeNumber } from '../commands/wholeNumber';
 import { renderList, type LogList } from '../render/renderTables';
+import { isReserved } from '../../shared/consumers/records';
 
 const NAME = 'key_page';
 const USAGE = `${NAME} FROM KEY [prefix]`;
 
-/** The line that requests the next logs of a key or a prefix, or else at most `count` of all logs. */
-export function pageLine({ key, keyPrefix }: KeyOptions, from: number, count: number): string {
+/**
+ * The line that requests the next logs of a key or of a prefix under `_mokka/`, or else at most `count` of
+ * all logs. A node of 0.8.0 takes no prefix.
+ */
+export function pageLine({ key, keyPrefix = '' }: KeyOptions, from: number, count: number): string {
   if (key !== undefined) return `${NAME} ${from} ${toBase64(key)}`;
-  return keyPrefix ? `${NAME} ${from} ${toBase64(keyPrefix)} prefix` : `list ${from} ${count}`;
+  return isReserved(keyPrefix) ? `${NAME} ${from} ${toBase64(keyPrefix)} prefix` : `list ${from} ${count}`;
 }
 
 /**

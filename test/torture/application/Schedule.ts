@@ -16,11 +16,14 @@ import { MEMBERS, RETAINED_LOGS, SMALL_SEGMENT_BYTES } from './Nodes';
 import type { Version } from './releases';
 import { INSTANCES, type Service } from './Service';
 
-/** When each roll begins. This and the next five are fractions of the run. */
+/**
+ * When each roll begins, and how many nodes it changes. A consumer ends the way back once all nodes are new.
+ * `at` and the next five constants are fractions of the run.
+ */
 const ROLLS = [
-  { at: 0.1, to: 'today' },
-  { at: 0.25, to: LAST_VERSION },
-  { at: 0.4, to: 'today' },
+  { at: 0.1, to: 'today', nodes: 2 },
+  { at: 0.25, to: LAST_VERSION, nodes: 2 },
+  { at: 0.4, to: 'today', nodes: 3 },
 ] as const;
 /** The time between two steps of a roll, in which faults hit nodes and programs of both releases. */
 const ROLL_STEP = 0.03;
@@ -85,17 +88,18 @@ export class Schedule {
     const { supervisor, backups } = this.application;
     this.startedAt = performance.now();
     await this.recover();
-    for (const { at, to } of ROLLS) {
+    const members = this.random.shuffle(MEMBERS);
+    for (const { at, to, nodes } of ROLLS) {
       await this.round();
       await this.roundsUntil(at);
       // So the first series begins with the whole history, from a node of the last release.
       await supervisor.untilLogIsRead('a backup succeeds', () => backups.taken.length > 0);
       const instances = this.random.shuffle(this.instances);
-      for (const [step, index] of this.random.shuffle(MEMBERS).entries()) {
+      for (const [step, index] of this.random.shuffle(members.slice(0, nodes)).entries()) {
         await this.roundsUntil(at + step * ROLL_STEP);
         await this.roll(
           index,
-          instances.filter((_, place) => place % MEMBERS.length === step),
+          instances.filter((_, place) => place % nodes === step),
           to,
         );
       }
