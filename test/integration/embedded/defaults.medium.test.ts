@@ -6,7 +6,7 @@ import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
-/** What a program with default settings gets from its process and its project's folder. */
+/** Programs with default settings: their flags of V8, their exit status, and the files that git sees. */
 
 /** Runs code that has `startNode`. */
 function run(code: string, cwd = REPOSITORY, env = {}) {

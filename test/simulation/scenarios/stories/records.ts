@@ -7,7 +7,7 @@ function putRecord(scenario: Scenario, node: number, release: '0.8.0' | 'today')
   scenario.expectAnswered(scenario.beginPut(node, '_mokka/consumers/c#lock', undefined, value));
 }
 
-/** Appends behind the log that is so many before the last acknowledged one. Returns whether it was stored. */
+/** Appends with `ifLast` at the last acknowledged index minus `back`. Returns whether it was stored. */
 function appendBehind(scenario: Scenario, node: number, back: number): boolean {
   const pushed = scenario.beginPushBehind(node, -back);
   scenario.until('it has ended', () => pushed.index !== null || pushed.error !== null);

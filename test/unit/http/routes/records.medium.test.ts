@@ -1,5 +1,6 @@
 import { consume, type EventHandler, type LogClient } from '../../../../src/client';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
+import { all } from '../../../support/all';
 
 /** The records of consumers are not the user's data. */
 
@@ -24,12 +25,6 @@ const json = async (path: string, headers = {}) =>
   (await (await node.fetch(path, { headers })).json()) as Page;
 const appendMarks = (length: number) =>
   log.appendMany(Array.from({ length }, () => ({ key: MARKS, value: '{}' })));
-
-async function first<Item>(count: number, items: AsyncIterable<Item>) {
-  const taken = [];
-  for await (const item of items) if (taken.push(item) === count) break;
-  return taken;
-}
 
 async function* linesOf(headers = {}) {
   const { body } = await node.fetch('/v1/log?follow=ndjson', { headers });
@@ -80,12 +75,12 @@ test('a stream of all keys has a position only where a transaction ends with a r
   await log.append('a', '');
   await appendMarks(1);
   await log.transaction((tx) => ['b', MARKS].forEach((key) => tx.append(key, '')));
-  expect(keysOf(await first(3, linesOf()))).toEqual(['a', 'b', { next: 11_005 }]);
+  expect(keysOf(await all(linesOf(), 3))).toEqual(['a', 'b', { next: 11_005 }]);
 });
 
 test('a stream with fast keep-alives has no gap, and the client of 0.8.0 gets whole pages', async () => {
   await log.kv().put(MARKS, '');
-  expect(keysOf(await first(1, linesOf({ accept: '*/*; keep-alive=fast' })))).toEqual([MARKS]);
+  expect(keysOf(await all(linesOf({ accept: '*/*; keep-alive=fast' }), 1))).toEqual([MARKS]);
   const earlier = { 'user-agent': 'mokka-cluster' };
   expect(keysOf((await json('/v1/log', earlier)).logs)).toEqual([MARKS]);
   expect(keysOf((await json('/v1/kv', earlier)).pairs)).toEqual([MARKS]);
@@ -99,14 +94,14 @@ test('the held answers of an upload include those of records', async () => {
 });
 
 test('a program reads the same after a consumer has run, and a handler’s transaction ends', async () => {
-  const changes = first(2, log.kv().watch());
+  const changes = all(log.kv().watch(), 2);
   const { index } = await log.append('order/1', '');
   await runConsumer(index, (_, { tx }) => tx.kv().put('mailed', 'yes'));
   await log.append('order/2', '');
   expect((await changes).find(({ type }) => type === 'put')).not.toHaveProperty('more');
   const logs = ['order/1', 'mailed', 'order/2'];
   expect(keysOf(await Array.fromAsync(log.scan()))).toEqual(logs);
-  const followed = await first(3, log.follow());
+  const followed = await all(log.follow(), 3);
   expect([keysOf(followed), followed[1]?.transaction?.last]).toEqual([logs, followed[1]?.index]);
   expect(keysOf(await Array.fromAsync(log.kv().list()))).toEqual(['mailed']);
 });
