@@ -230,11 +230,12 @@ describe('keepHolding on node.log', () => {
   test('ends its work, and rejects, if the node fails', async () => {
     const node = await startNode({ memory: true, logLevel: 'fatal' });
     ({ log } = node);
+    const closed = node.closed.catch(String);
     const work: Work = (signal) => {
       node.mokka.emit('fatal', new Error('no disk'));
       return once(signal, 'abort');
     };
     expect(await keep(work, { ttlMs: 60_000 })).toContain('this node has failed');
-    await node.stop();
+    expect(await closed).toContain('no disk');
   });
 });
