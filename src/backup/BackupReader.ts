@@ -24,7 +24,7 @@ export class BackupReader {
     readonly head: BackupHead,
     private readonly file: HashedFile,
   ) {
-    this.pairs = new PairCheck(head.floor.index, head.hasPairs);
+    this.pairs = new PairCheck(head.floor.index, head.hasPairs, head.identity);
   }
 
   /** @throws FileError FILE_FAILED, BACKUP_FOREIGN, BACKUP_DAMAGED */

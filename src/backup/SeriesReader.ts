@@ -7,7 +7,6 @@ import type { CheckedPairs } from '../storage/PairCheck';
 import { damagedBackup, lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
 import type { OnProgress } from './BackupSource';
-import { RestorePoints } from './RestorePoints';
 import { foreignFile, Series, type SeriesFile } from './Series';
 
 /** A series, or the path of a single whole backup. */
@@ -46,13 +45,9 @@ export class SeriesReader {
     return await work(new SeriesReader(isSeries ? backup : null, base));
   }
 
-  /** Whether pairs may be missing, once all pages are read. A series lacks none, since it is confirmed. */
+  /** Whether pairs may be missing, once all pages are read. */
   get pairs(): CheckedPairs {
-    return this.series === null ? this.base.pairs.result : {};
-  }
-
-  newPoints(): RestorePoints {
-    return new RestorePoints(this.head, this.series !== null);
+    return this.base.pairs.result;
   }
 
   /**

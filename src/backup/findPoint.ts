@@ -3,7 +3,7 @@ import { EntryKind, type Entry } from '../entry/Entry';
 import { endsRun } from '../entry/run';
 import { RESTORE_STEP_BYTES } from '../limits/backups';
 import type { OnProgress } from './BackupSource';
-import type { RestorePoint, RestorePoints } from './RestorePoints';
+import { RestorePoints, type RestorePoint } from './RestorePoints';
 import { Series } from './Series';
 import { SeriesReader, type Backup } from './SeriesReader';
 
@@ -28,13 +28,16 @@ export function findPoint(
   onProgress?: OnProgress,
 ): Promise<RestorePoint | null> {
   return SeriesReader.read(backup, async (reader) => {
-    const points = reader.newPoints();
+    const points = new RestorePoints(reader.head);
     let found: RestorePoint | null | undefined;
     let latestTime = 0;
     for await (const { entries, endsFile } of reader.pages(onProgress)) {
       for (const entry of entries) {
-        if (found !== undefined) break;
-        found = step(points, entry, until);
+        if (found === undefined && entry.kind === EntryKind.Log && isAfter(entry, until))
+          found = lastWithin(points, until);
+        points.add(entry);
+        if (found === undefined) found = reached(points, entry, until);
+        else if (found !== null && found.index < points.copiesEnd) found = lastWithin(points, until);
         latestTime = Math.max(latestTime, entry.createdAt);
       }
       if (found === null || (found !== undefined && endsFile)) return found;
@@ -44,17 +47,12 @@ export function findPoint(
   });
 }
 
-/** Takes the next entry. Returns the result of the search, or undefined if that depends on later entries. */
-function step(points: RestorePoints, entry: Entry, until: Until): RestorePoint | null | undefined {
-  if ('index' in until) {
-    points.add(entry);
-    if (entry.index < until.index) return undefined;
-    return entry.index === until.index && endsRun(entry) && points.hasAllPairs ? points.at(entry) : null;
-  }
-  if (entry.kind === EntryKind.Log && isAfter(entry, until)) return lastWithin(points, until);
-  points.add(entry);
-  if ('time' in until || entry.logNumber < until.logNumber) return undefined;
-  return points.last?.logNumber === until.logNumber ? points.last : undefined;
+/** The result of a search for a number, once this entry is added; undefined if later entries decide. */
+function reached(points: RestorePoints, entry: Entry, until: Until): RestorePoint | null | undefined {
+  if ('time' in until) return undefined;
+  if ('logNumber' in until) return points.last?.logNumber === until.logNumber ? points.last : undefined;
+  if (entry.index < until.index) return undefined;
+  return entry.index === until.index && endsRun(entry) && points.hasAllPairs ? points.at(entry) : null;
 }
 
 function lastWithin({ last }: RestorePoints, until: Until): RestorePoint | null {
@@ -70,10 +68,10 @@ function isAfter(point: RestorePoint, until: Until): boolean {
 export function rangeOf(backup: Backup, onProgress?: OnProgress): Promise<PointRange> {
   return SeriesReader.read(backup, async (reader) => {
     const last = backup instanceof Series ? lastLogOfIncrements(backup) : undefined;
-    const points = reader.newPoints();
+    const points = new RestorePoints(reader.head);
     for await (const { entries, endsFile } of reader.pages(onProgress)) {
       for (const entry of entries) points.add(entry);
-      if (last === undefined ? endsFile : points.first !== null) break;
+      if (endsFile && (last === undefined || points.first !== null)) break;
     }
     return { first: points.first, last: last ?? points.last };
   });

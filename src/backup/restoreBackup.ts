@@ -13,7 +13,7 @@ import { asStoreFailed } from '../storage/storeErrors';
 import { headOfRange, type BackupHead } from './BackupHead';
 import type { OnProgress } from './BackupSource';
 import { BuildingDisk } from './BuildingDisk';
-import type { RestorePoint } from './RestorePoints';
+import { RestorePoints, type RestorePoint } from './RestorePoints';
 import { RestoreStaging } from './RestoreStaging';
 import { Series } from './Series';
 import { pathOf, SeriesReader, type Backup } from './SeriesReader';
@@ -105,7 +105,7 @@ async function fill(
   { file, onProgress, members = null }: RestoreOptions,
 ): Promise<RestoredBackup> {
   const { head } = reader;
-  const points = reader.newPoints();
+  const points = new RestorePoints(head);
   store.setMembership('voter');
   for await (const page of reader.pages(onProgress)) {
     const entries = page.entries.filter(({ index }) => index <= endIndex);
@@ -126,8 +126,10 @@ async function fill(
     store.setLevel(Math.max(store.level, REGISTER_LEVEL));
     store.setMemberRegister(registerOf(members, last.term));
   }
+  // A point has all pairs, although the file was not read to its end.
+  const pairs = endIndex === Infinity ? reader.pairs : {};
   const isAtLog = points.last?.index === last.index;
-  return { ...headOfRange(head, floor, last), ...reader.pairs, end: { ...points.at(last), isAtLog } };
+  return { ...headOfRange(head, floor, last), ...pairs, end: { ...points.at(last), isAtLog } };
 }
 
 /** Stores entries as committed. The level comes first: below it, a trim would lose the pairs. */

@@ -31,6 +31,8 @@ export interface TakenBackup extends BackupHead, CheckedPairs {
  * Committed entries never change, so the copy is consistent even while logs are added. The hash of each entry
  * is checked. If the backup fails, no file remains. `onProgress` is called after each page.
  *
+ * @param isConfirmed whether a leader confirms the source's head. If not, the file gets no identity, and so
+ * must show by its trim entry that it lacks no pair ({@link PairCheck}).
  * @throws FileError TARGET_EXISTS, FILE_FAILED; RequestError TRIMMED when trims overtake each try, BUSY when
  * a leader replaces the last entries; the errors of the source.
  */
@@ -38,9 +40,13 @@ export function takeBackup(
   source: BackupSource,
   out: string,
   onProgress: OnProgress = () => undefined,
+  isConfirmed = true,
 ): Promise<TakenBackup> {
   return againAfterTrims(() =>
-    BackupWriter.write(out, async (writer) => copyLog(source, await source.head(true), writer, onProgress)),
+    BackupWriter.write(out, async (writer) => {
+      const head = await source.head(true);
+      return copyLog(source, isConfirmed ? head : { ...head, identity: null }, writer, onProgress);
+    }),
   );
 }
 
@@ -68,7 +74,7 @@ export async function copyLog(
   const { floor, entries } = head;
   let last: LogPoint = floor;
   let trimsTo = floor.logNumber;
-  const pairs = new PairCheck(floor.index, head.hasPairs);
+  const pairs = new PairCheck(floor.index, head.hasPairs, head.identity);
   writer.begin(head);
   for await (const page of checkedPages(source, head)) {
     for (const entry of page) {

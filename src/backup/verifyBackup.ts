@@ -4,7 +4,7 @@ import type { CheckedPairs } from '../storage/PairCheck';
 import { headOfRange, type BackupHead } from './BackupHead';
 import type { OnProgress } from './BackupSource';
 import type { PointRange } from './findPoint';
-import type { RestorePoint } from './RestorePoints';
+import { RestorePoints, type RestorePoint } from './RestorePoints';
 import { SeriesReader, type Backup } from './SeriesReader';
 
 /** A trim that a restore can undo. */
@@ -29,17 +29,17 @@ export interface VerifiedBackup extends BackupHead, CheckedPairs {
 export function verifyBackup(backup: Backup, onProgress?: OnProgress): Promise<VerifiedBackup> {
   return SeriesReader.read(backup, async (reader) => {
     const { head } = reader;
-    const points = reader.newPoints();
+    const points = new RestorePoints(head);
     let end: LogPoint = head.floor;
     let lastTrim: UndoableTrim | null = null;
     for await (const { entries } of reader.pages(onProgress)) {
       for (const entry of entries) {
-        if (entry.kind === EntryKind.Trim && points.last !== null) {
+        points.add(entry);
+        if (entry.kind === EntryKind.Trim && points.last !== null && points.last.index < entry.index) {
           const trimsTo = entryTrim(entry).floor.logNumber;
           if (trimsTo > (lastTrim?.trimsTo ?? head.floor.logNumber))
             lastTrim = { trimsTo, createdAt: entry.createdAt, before: points.last };
         }
-        points.add(entry);
       }
       end = entries.at(-1) ?? end;
     }

@@ -68,7 +68,7 @@ export const program = defineProgram(USAGE, {
       const { source, held } = await openSource(node, extent, signal, (line) => progress.note(line));
       if (into !== undefined)
         return seriesOutput(await extendSeries({ source, folder: path, full, onProgress }));
-      const head = await takeBackup(source, path, onProgress);
+      const head = await takeBackup(source, path, onProgress, held === null);
       return held === null
         ? backupOutput(head, path, `written to ${path}`)
         : withoutLeader(head, path, held, { all, json });
@@ -156,7 +156,7 @@ function withoutLeader(
   const end = `last term ${lastTerm}, last index ${lastIndex}`;
   // Without --all, the line on stdout ends with the path, so that a script can take it from there.
   const doubt = all ? `; ${end}; ${uncertain} of the logs may never have been acknowledged` : '';
-  const { lines, result, warnings } = backupOutput(head, made, `written to ${made}${doubt}`);
+  const { lines, result, warnings, status } = backupOutput(head, made, `written to ${made}${doubt}`);
   if (!all && !json) warnings.unshift(end);
   if (leftOut > 0)
     warnings.push(
@@ -166,5 +166,5 @@ function withoutLeader(
     warnings.push(
       `warning: this backup contains an unfinished trim: a cluster restored from it removes the logs up to ${trimsTo}`,
     );
-  return { lines, result: { ...result, lastTerm, lastIndex, uncertain, leftOut, trimsTo }, warnings };
+  return { lines, result: { ...result, lastTerm, lastIndex, uncertain, leftOut, trimsTo }, warnings, status };
 }

@@ -79,7 +79,7 @@ function outputWithCommand(
   sameCluster: boolean,
 ): Output {
   const { end } = restored;
-  const { lines, result, warnings } = backupOutput(restored, config.dataDirectory, targetOf(config));
+  const { lines, result, warnings, status } = backupOutput(restored, config.dataDirectory, targetOf(config));
   const until = untilOf(end);
   const from = resolve(path);
   const command = `npx mokka-cluster restore${sameCluster ? ' --same-cluster' : ''} --until ${until} ${shellQuote(from)}`;
@@ -95,7 +95,7 @@ function outputWithCommand(
       'warning: --same-cluster was given, but this node is of another cluster: check CLUSTER_CONFIG',
     );
   const point = { lastIndex: end.logNumber, lastCreatedAt: end.createdAt, from, until, command };
-  return { lines, result: { ...result, ...point }, warnings };
+  return { lines, result: { ...result, ...point }, warnings, status };
 }
 
 function targetOf({ dataDirectory, index }: NodeConfig): string {

@@ -16,7 +16,7 @@ import { limitHeap } from '../cli/process/limitHeap';
 import { grouped, type ProgressLine } from '../system/ProgressLine';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { verifyStore, type VerifiedStore } from '../storage/durable/verifyStore';
-import { logsInWords, pairWarnings, rangeInWords, trimInWords } from '../cli/backups/backupOutput';
+import { logsInWords, pairOutput, rangeInWords, trimInWords } from '../cli/backups/backupOutput';
 
 const USAGE = `npx mokka-cluster verify DIRECTORY [ARCHIVE…]
 npx mokka-cluster verify BACKUP
@@ -49,7 +49,7 @@ export const program = defineProgram(USAGE, {
         `whole: a backup of ${head.entries} entries, ${logsInWords(head)}`,
         `head hash ${head.headHash}`,
       ],
-      warnings: pairWarnings(head),
+      ...pairOutput(head),
     };
   },
 });
@@ -108,7 +108,7 @@ async function verifyDirectories(directories: readonly string[], progress: Progr
     `whole: ${found.entries} entries, ${logsInWords(found)}, ${describeRead(found.bytes, seconds())}`,
     `head hash ${found.headHash}`,
   ];
-  return { lines, warnings: [...pairWarnings(found), ...found.wrongIndexes.map(indexWarning)] };
+  return { lines, warnings: [...pairOutput(found).warnings, ...found.wrongIndexes.map(indexWarning)] };
 }
 
 function indexWarning(fault: string): string {

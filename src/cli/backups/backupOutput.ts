@@ -26,12 +26,12 @@ export function backupOutput(
   head: BackupHead & CheckedPairs,
   made: string,
   outcome: string,
-): { lines: string[]; result: object; warnings: string[] } {
+): { lines: string[]; result: object; warnings: string[]; status: number } {
   const { entries, logs, floor, clusterId, headHash, pairsMayBeMissing } = head;
   return {
     lines: [`${entries} entries, head ${headHash}`, escapeControls(`${logsInWords(head)}, ${outcome}`)],
     result: { entries, logs, floor: floor.logNumber, clusterId, headHash, made, pairsMayBeMissing },
-    warnings: pairWarnings(head),
+    ...pairOutput(head),
   };
 }
 
@@ -70,13 +70,16 @@ export function pointInWords({ logNumber, createdAt }: RestorePoint): string {
   return `log ${logNumber} (${new Date(createdAt).toISOString()})`;
 }
 
-/** The warning for a backup or store that may lack pairs. */
-export function pairWarnings({ pairsMayBeMissing }: CheckedPairs): string[] {
+/** The exit status of a program that has done its work, but with a backup that may lack pairs. */
+const PAIRS_MISSING_STATUS = 20;
+
+/** The warning and the exit status for a backup or store that may lack pairs. */
+export function pairOutput({ pairsMayBeMissing }: CheckedPairs): { warnings: string[]; status: number } {
+  const warning =
+    'warning: pairs may be missing: this log is trimmed, and may end before the copies of its trimmed pairs; prefer the data of a node that has caught up';
   return pairsMayBeMissing === true
-    ? [
-        'warning: pairs may be missing: this log is trimmed, and may end before the copies of its trimmed pairs; prefer the data of a node that has caught up',
-      ]
-    : [];
+    ? { warnings: [warning], status: PAIRS_MISSING_STATUS }
+    : { warnings: [], status: 0 };
 }
 
 interface SomeLogs {

@@ -1,8 +1,16 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildEntry, EntryKind, isPairEntry, isRunOrTtl, type Entry } from '../../../src/entry/Entry';
+import {
+  buildEntry,
+  entryHashHex,
+  EntryKind,
+  isPairEntry,
+  isRunOrTtl,
+  type Entry,
+} from '../../../src/entry/Entry';
 import { GENESIS, GENESIS_HASH } from '../../../src/entry/LogPoint';
 import { Receipts } from '../../../src/entry/Receipts';
+import { restoredEnd, restoredIdentity } from '../../../src/entry/RestoredEnd';
 import { encodeTrim } from '../../../src/entry/trim';
 import { TrimmedError } from '../../../src/shared/requestErrors';
 import type { BackupHead } from '../../../src/backup/BackupHead';
@@ -40,6 +48,15 @@ export class GrowingLog implements BackupSource {
     const header = { ...last, index: last.index + 1, createdAt: Date.parse(timeAt(last.index + 1)) };
     const content = encodeTrim({ floor: this.floor, identity: IDENTITY });
     this.entries.push(buildEntry(header, content, last, undefined, EntryKind.Trim));
+    return this;
+  }
+
+  /** Becomes the cluster that is restored up to Raft's index, and has elected its first leader. */
+  restore(index: number): this {
+    const end = pointOf(this.entries, index);
+    this.entries.length = index;
+    const [first] = this.add([empty(end.term + 1)]).entries.slice(index);
+    if (first !== undefined) this.identity = restoredIdentity(restoredEnd(index, entryHashHex(end)), first);
     return this;
   }
 

@@ -18,16 +18,19 @@ import { temporaryFolder } from '../../support/temporaryFolder';
 const entries = buildLog([empty(1), ...logs(5)]);
 const floor = pointOf(entries, 3);
 
-function logOf(held: readonly Entry[]): CommittedLog {
+function logOf(held: readonly Entry[], hasPairs: boolean): CommittedLog {
   const last = held.at(-1);
   return {
-    head: () => Promise.resolve(last === undefined ? null : { floor, last, identity: IDENTITY }),
+    head: () =>
+      Promise.resolve(
+        last === undefined ? null : { floor, last, identity: IDENTITY, ...(hasPairs && { hasPairs }) },
+      ),
     receipts: () => Promise.resolve(null),
     read: (from) => Promise.resolve(held.slice(from - 1)),
   };
 }
 
-async function backup(option: string, committedIndex: number): Promise<{ result: unknown; stderr: string }> {
+async function backup(option: string, committedIndex: number, hasPairs = false) {
   const data = temporaryFolder();
   const directory = join(data, 'node-0');
   mkdirSync(directory);
@@ -35,17 +38,17 @@ async function backup(option: string, committedIndex: number): Promise<{ result:
   const db = node.getDb();
   const getInfo = () => Promise.resolve({ ...CALM_INFO, index: 5, committedIndex });
   node.getDb = () => ({ ...db, getState: () => ({ ...db.getState(), getInfo }) });
-  const log = { ...logOf(entries.slice(0, committedIndex + 1)), whole: logOf(entries) };
+  const log = { ...logOf(entries.slice(0, committedIndex + 1), hasPairs), whole: logOf(entries, hasPairs) };
   const commands = [...COMMANDS, ...backupCommands(log, CLUSTER_ID)];
   const socket = await CommandSocket.open(directory, { node, commands }, (error) => {
     throw error;
   });
   try {
-    const { stdout, stderr } = await runToEnd(
+    const { status, stdout, stderr } = await runToEnd(
       [process.execPath, ...MOKKA_CLUSTER, 'backup', option, '--json', join(data, 'out')],
       { env: { DATA_DIR: data } },
     );
-    return { ...(JSON.parse(stdout) as { result: unknown }), stderr };
+    return { ...(JSON.parse(stdout) as { result: unknown }), status, stderr };
   } finally {
     await socket.stop();
   }
@@ -62,4 +65,10 @@ test.each([
     expect(result).toMatchObject(fields);
     expect(stderr).toMatch(warning);
   },
+);
+
+test.each(['--all', '--unconfirmed'])(
+  'backup %s ends with status 20 if pairs may be missing',
+  async (option) =>
+    expect(await backup(option, 5, true)).toMatchObject({ status: 20, result: { pairsMayBeMissing: true } }),
 );

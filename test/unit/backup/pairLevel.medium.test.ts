@@ -54,10 +54,16 @@ test.each([
     expect(new MarkerFile(new DirectoryDisk(directory), OWNER).read().level).toBe(level);
     for (const name of ['pairs', 'pairs.new']) writeFileSync(join(directory, name), 'a broken cache');
     for (const head of [taken, restored])
-      expect(backupOutput(head, '', '').warnings).toHaveLength(Number(warns));
+      expect(backupOutput(head, '', '')).toMatchObject({
+        warnings: { length: Number(warns) },
+        status: warns ? 20 : 0,
+      });
     for (const path of [file, directory]) {
       const { status, stderr = '' } = await runInProcess(['verify', path]);
-      expect([status, stderr.includes('pairs may be missing')]).toEqual([0, warns]);
+      expect([status, stderr.includes('pairs may be missing')]).toEqual([
+        warns && path === file ? 20 : 0,
+        warns,
+      ]);
     }
   },
 );

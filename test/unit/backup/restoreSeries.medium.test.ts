@@ -20,6 +20,7 @@ import { Receipts } from '../../../src/entry/Receipts';
 import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { restoreBackup } from '../../../src/backup/restoreBackup';
 import { allSeries } from '../../../src/backup/Series';
+import { takeBackup } from '../../../src/backup/takeBackup';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { openStore } from '../../../src/storage/durable/openStore';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
@@ -216,12 +217,47 @@ describe('a series that begins after a trim to log 2, which followed log 5', () 
     expect(await until(2)).toMatchObject({ status: 2 });
     expect(await until(3)).toMatchObject({ end: 4, floor: 3 });
   });
+});
 
-  test('whose trim entry was lost in a restore has its first point at the end of its first file', async () => {
-    log.add(logs(5)).trim(3).entries.pop();
-    await log.add([PUT]).backUp();
-    expect(await until(6)).toMatchObject({ end: 7, stderr: '' });
-    expect(await until(6, log.file(0))).toMatchObject({ status: 2 });
+describe('a cluster that was restored to before its last trim, and then got logs 5 to 7 with a pair', () => {
+  beforeEach(() =>
+    log
+      .add(logs(5))
+      .trim(3)
+      .restore(5)
+      .add([{ ...PUT, term: 2 }, ...logs(2, 2)]),
+  );
+
+  test('has a single file that lacks no pair, and has each point since the restore', async () => {
+    const file = join(temporaryFolder(), 'single');
+    expect(await takeBackup(log, file)).not.toHaveProperty('pairsMayBeMissing');
+    expect(await verify(file)).toMatchObject({ status: 0 });
+    expect(await restore(file)).toMatchObject({ end: 9, stderr: '' });
+    for (const point of [4, 5, 6, 7])
+      expect(await until(point, file)).toMatchObject({ end: point + 2, stderr: '' });
+    expect(await until(3, file)).toMatchObject({ status: 2 });
+  });
+
+  test('has a series that keeps those points after its next trim', async () => {
+    await log.backUp();
+    await log.trim(4).backUp();
+    expect(await until(5)).toMatchObject({ end: 7, stderr: '' });
+  });
+
+  test('has no point before a trim of its own, which may have copied pairs', async () => {
+    await log.trim(4).backUp();
+    for (const point of [4, 6, timeAt(8), 'position:9'])
+      expect(await until(point)).toMatchObject({ status: 2 });
+    expect(await until(7)).toMatchObject({ end: 10, stderr: '' });
+    expect((await verify()).stdout).toContain('covers log 7');
+  });
+
+  test('ends verify and restore with status 20, if no leader confirmed its file', async () => {
+    const file = join(temporaryFolder(), 'single');
+    await takeBackup(log, file, undefined, false);
+    const env = { INDEX: '0', DATA_DIR: temporaryFolder() };
+    for (const program of ['verify', 'restore'])
+      expect(await runInProcess([program, file], { env })).toMatchObject({ status: 20 });
   });
 });
 
