@@ -15,8 +15,11 @@ export type { Codec, ListOptions, Pair, PairChange, Pairs, PutOptions, WatchOpti
 export type { Transaction, TransactionPairs, TransactionResult } from './client';
 export type { HoldOptions, KeepHoldingOptions, Lock, TransactionOptions } from './client';
 export type { Membership, PairWrite, TransactionRange } from './client';
-export { openCommandSocket, type CommandSocketOptions } from './prompt/socket/openCommandSocket';
-export type { CommandSocket } from './prompt/socket/CommandSocket';
+export {
+  openCommandSocket,
+  type CommandSocket,
+  type CommandSocketOptions,
+} from './prompt/socket/openCommandSocket';
 export { type NodeConfig, readConfig } from './config/ClusterConfig';
 export { clusterFingerprint } from './config/members/clusterFingerprint';
 export { readKeyFile } from './config/members/keyFile';

@@ -336,8 +336,7 @@ const OPTIONS = {
  * @throws StartError BAD_CONFIG, in one line that says what is wrong and what is allowed.
  */
 export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): BenchOptions | 'help' {
-  const taken =
-    env['npm_lifecycle_event'] === 'bench' ? whyNpmTookOptions('bench', Object.keys(OPTIONS), env) : null;
+  const taken = env['npm_lifecycle_event'] === 'bench' ? whyNpmTookOptions(Object.keys(OPTIONS), env) : null;
   if (taken !== null) throw badOption(taken);
   const { values, script, given } = parse(args);
   if (values.help) return 'help';

@@ -1,19 +1,17 @@
 /**
- * `mokka-cluster backup`: copies the log of a running cluster to a file or into a series, through the socket
- * of a local node or over HTTP.
+ * `mokka-cluster backup`: copies the log of a running cluster to a file or into a series.
  */
 import { resolve } from 'node:path';
-import { z } from 'zod';
 import { backupOutput, seriesOutput } from '../cli/backups/backupOutput';
-import { backupSourceOf, type BackupExtent } from '../cli/backups/backupSource';
-import { connectToChosen } from '../cli/local/runningNodes';
+import type { NodeInfo } from '../api';
+import { BackupOverHttp } from '../cli/backups/BackupOverHttp';
+import { ClusterOverHttp } from '../cli/remote/ClusterOverHttp';
 import { limitHeap } from '../cli/process/limitHeap';
-import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
-import { chosenNode, localDirectory, NODE_OPTION, type ChosenNode } from '../cli/shell/chosenNode';
+import { nonEmpty, REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
+import { chosenNode, NODE_OPTION } from '../cli/shell/chosenNode';
 import { oneFile, type Values } from '../cli/shell/parseOptions';
 import { badArgument } from '../shared/requestErrors';
 import { defineProgram, JSON_OPTION, type Output, type Shell } from '../cli/shell/Program';
-import type { BackupSource } from '../backup/BackupSource';
 import { extendSeries } from '../backup/extendSeries';
 import { takeBackup, type TakenBackup } from '../backup/takeBackup';
 
@@ -22,22 +20,17 @@ npx mokka-cluster backup --into FOLDER [--full] [--url A,B,C] [--json]
 
 Copies the committed log of a running node to the file OUT, which must not exist.
 With --into, the first run copies all, and each later one only what is new.
-This needs a leader, unless you give --unconfirmed or --all. Use --all when a majority has lost its data.`;
+This needs a leader, unless you give --unconfirmed or --all. Those two always copy a node of this machine.
+Use --all when a majority has lost its data.`;
 
 /** The part of `info` that says which logs the node has. */
-const heldSchema = z.object({ index: z.int(), committedIndex: z.int() });
-
-type Held = z.infer<typeof heldSchema>;
+type Held = Pick<NodeInfo, 'index' | 'committedIndex'>;
 
 const OPTIONS = {
   into: { type: 'string', value: 'FOLDER', help: 'add the new entries to the last series in FOLDER' },
   full: { type: 'boolean', help: 'with --into: begin a new series' },
   ...NODE_OPTION,
   ...REMOTE_OPTIONS,
-  url: {
-    ...REMOTE_OPTIONS.url,
-    help: 'copy from these HTTP addresses, with a read token; MOKKA_URL is ignored',
-  },
   unconfirmed: {
     type: 'boolean',
     help: 'copy the logs that this node knows are committed; the newest may be missing',
@@ -52,20 +45,22 @@ const OPTIONS = {
 export const program = defineProgram(USAGE, {
   options: OPTIONS,
   takesWords: true,
-  laterOptions: ['into', 'full', 'token-file', 'ca'],
-  run: async (values, words, { env, progress }) => {
+  run: async (values, words, { env, err, progress }) => {
     checkOptions(values, words);
     limitHeap();
-    const { into, url, full = false, unconfirmed = false, all = false, json = false } = values;
+    const { into, full = false, unconfirmed = false, all = false, json = false } = values;
     const path = resolve(
       into === undefined ? oneFile(words, 'backup OUT') : oneFile([into], 'backup --into FOLDER'),
     );
-    // Only --url makes a backup remote. MOKKA_URL does not.
-    const node = url === undefined ? { directory: localDirectory(values, env) } : chosenNode(values, env);
     const extent = all ? 'all' : unconfirmed ? 'unconfirmed' : 'confirmed';
+    const cluster = chosenNode(values, extent === 'confirmed' ? env : { ...env, MOKKA_URL: '' });
+    if (extent !== 'confirmed' && values.node === undefined && nonEmpty(env['MOKKA_URL']) !== undefined)
+      err(`note: MOKKA_URL is ignored: backup --${extent} copies a node of this machine`);
     const onProgress = (done: number, total: number): void => progress.count(done, total, 'entries');
     return untilSignal(progress, async (signal) => {
-      const { source, held } = await openSource(node, extent, signal, (line) => progress.note(line));
+      const source = new BackupOverHttp(cluster, signal, (line) => progress.note(line), extent);
+      const held =
+        extent === 'confirmed' ? null : await new ClusterOverHttp(cluster, signal).client.info({ signal });
       if (into !== undefined)
         return seriesOutput(await extendSeries({ source, folder: path, full, onProgress }));
       const head = await takeBackup(source, path, onProgress, held === null);
@@ -81,35 +76,14 @@ function checkOptions(values: Values<typeof OPTIONS>, words: readonly string[]):
     names.find((name) => values[name] !== undefined);
   const unconfirmed = firstOf('all', 'unconfirmed');
   const confirmed = firstOf('into', 'url');
-  const ofHttp = firstOf('token-file', 'ca');
   if (unconfirmed !== undefined && confirmed !== undefined)
     throw badArgument(
       `--${confirmed} takes only entries that the leader confirms: run backup --${unconfirmed} OUT on a node’s machine`,
     );
-  if (ofHttp !== undefined && values.url === undefined)
-    throw badArgument(`--${ofHttp} only works with --url`);
   if (values.full === true && values.into === undefined)
     throw badArgument('--full only works with --into: a single file is always a whole backup');
   if (values.into !== undefined && words.length > 0)
     throw badArgument('--into names its files itself: give either --into FOLDER or a file name');
-}
-
-/** Connects to the source until `signal` is aborted. `held` is null for a confirmed backup. */
-async function openSource(
-  node: ChosenNode,
-  extent: BackupExtent,
-  signal: AbortSignal,
-  warn: (line: string) => void,
-): Promise<{ source: BackupSource; held: Held | null }> {
-  if ('cluster' in node) {
-    const { BackupOverHttp } = await import('../cli/backups/BackupOverHttp');
-    return { source: new BackupOverHttp(node.cluster, signal, warn), held: null };
-  }
-  const client = await connectToChosen(node.directory);
-  signal.throwIfAborted();
-  signal.addEventListener('abort', () => client.close());
-  const held = extent === 'confirmed' ? null : heldSchema.parse(await client.request('info'));
-  return { source: backupSourceOf(client, extent), held };
 }
 
 /**

@@ -1,19 +1,25 @@
 /** `mokka-cluster health`: checks whether a running node of this machine can serve. */
-import type { MemberStatus, NodeInfo } from '../api';
-import { NodeClient } from '../cli/local/NodeClient';
+import type { NodeInfo } from '../api';
+import { inspectEarlierNode, isEarlierRelease } from '../cli/local/earlierNode';
+import { inspectNode } from '../cli/local/inspectNode';
 import { stdoutJson } from '../cli/process/stdoutJson';
-import { NODE_OPTION, nodeNumber } from '../cli/shell/chosenNode';
+import { localDirectory, NODE_OPTION } from '../cli/shell/chosenNode';
 import { defineProgram, JSON_OPTION } from '../cli/shell/Program';
-import { readConfig } from '../config/ClusterConfig';
-import type { HttpSettings } from '../config/HttpSettings';
-import { isLive, readyChecks } from '../http/routes/probeRoutes';
-import { httpHealth, healthText, type Health } from '../cli/local/httpHealth';
+import type { Check } from '../http/routes/probeRoutes';
+import type { ClusterStatus } from '../prompt/commands/Command';
+import { escapeControls } from '../text/escapeControls';
 
 const USAGE = `npx mokka-cluster health [--live] [--node N] [--json]
 
 Checks whether a running node on this machine can serve requests. Exits with status 0 if it can, and 1 if not.
-It requests /readyz, or uses the socket in the data directory if the node has no HTTP.
-Use the same environment as for the node: CLUSTER_CONFIG, DATA_DIR, HTTP_PORT and so on.`;
+It requests /readyz at the socket in the data directory, so run it as the node's user, with the node's DATA_DIR.`;
+
+/** The content of an answer to a probe. An error has only `detail`. */
+interface Probed {
+  readonly checks?: readonly Check[];
+  readonly problem?: string | null;
+  readonly detail?: string;
+}
 
 export const program = defineProgram(USAGE, {
   options: {
@@ -25,36 +31,30 @@ export const program = defineProgram(USAGE, {
     ...JSON_OPTION,
   },
   run: async ({ live = false, node, json = false }, _words, { env }) => {
-    const index = nodeNumber(node ?? env['INDEX'] ?? '0');
-    const { http, dataDirectory } = readConfig({ ...env, INDEX: String(index) });
-    const health = await (http === null
-      ? checkOverSocket(dataDirectory, live)
-      : checkOverHttp(http, dataDirectory, live));
-    return { lines: [json ? stdoutJson(health) : healthText(health)], status: health.ok ? 0 : 1 };
+    const directory = localDirectory({ node }, env);
+    const probe = (await isEarlierRelease(directory)) ? probeEarlierNode : probeNode;
+    const { checks = [], problem = null } = await probe(directory, live);
+    const failed = checks.filter((check) => !check.ok).map(({ name }) => name);
+    const ok = failed.length === 0;
+    const lines = ok ? ['ok'] : [`not ok: ${failed.join(', ')}`, ...(problem === null ? [] : [problem])];
+    return {
+      lines: json ? [stdoutJson({ ok, checks, problem })] : lines.map((line) => escapeControls(line)),
+      status: ok ? 0 : 1,
+    };
   },
 });
 
-/** Checks over HTTP. A node with a default port may run without HTTP; then this uses the socket. */
-async function checkOverHttp(http: HttpSettings, dataDirectory: string, live: boolean): Promise<Health> {
-  try {
-    return await httpHealth(http, live);
-  } catch (thrown) {
-    if (http.isDefaultPort !== true) throw thrown;
-    return await checkOverSocket(dataDirectory, live).catch(() => {
-      throw thrown;
-    });
-  }
+async function probeNode(directory: string, live: boolean): Promise<Probed> {
+  const { status, text } = await inspectNode(directory, live ? '/livez' : '/readyz?verbose');
+  const { checks, problem, detail } = JSON.parse(text) as Probed;
+  return { checks: checks ?? [{ name: 'answers', ok: status === 200 }], problem: problem ?? detail ?? null };
 }
 
-async function checkOverSocket(dataDirectory: string, live: boolean): Promise<Health> {
-  using client = await NodeClient.connect(dataDirectory);
-  const [info, status] = await Promise.all([client.send('info'), client.send('status')]);
-  const nodeInfo = info.ok ? (info.result as NodeInfo) : null;
-  const answers = { name: 'answers', ok: isLive(nodeInfo) };
-  if (live) return { ok: answers.ok, checks: [answers], problem: null };
-  const checks = readyChecks(
-    nodeInfo,
-    status.ok ? (status.result as { members: readonly MemberStatus[] }).members : null,
-  );
-  return { ok: checks.every(({ ok }) => ok), checks, problem: nodeInfo?.problem ?? null };
+/** For 0.8.0: the same checks, from the node's `info` and `status`. */
+async function probeEarlierNode(directory: string, live: boolean): Promise<Probed> {
+  const { isLive, readyChecks } = await import('../http/routes/probeRoutes');
+  const info = (await inspectEarlierNode(directory, 'info')) as NodeInfo;
+  if (live) return { checks: [{ name: 'answers', ok: isLive(info) }] };
+  const { members } = (await inspectEarlierNode(directory, 'status')) as ClusterStatus;
+  return { checks: readyChecks(info, members), problem: info.problem };
 }

@@ -53,8 +53,6 @@ export const program = defineProgram(USAGE, {
     ...REMOTE_OPTIONS,
   },
   takesWords: true,
-  // If npm takes --progress, it leaves the path among the arguments, where it is refused as a second file.
-  npmMayTake: ['progress'],
   run: async (values, words, shell) => {
     const file = oneFile(words, 'import FILE, or - for stdin');
     if (values.progress === '') throw badArgument('--progress needs the name of a file');

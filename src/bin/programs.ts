@@ -8,8 +8,6 @@ export interface ListedProgram {
   readonly summary: string;
   /** Whether the program runs nodes. Nodes go on even if nobody reads their output. */
   readonly serves?: true;
-  /** The npm script that passes options to the program, other than `cli`. */
-  readonly script?: string;
   /** Set for a program that works on this machine: the parts of its messages about --url and MOKKA_URL. */
   readonly local?: {
     /** The words after the program's name in a message, such as "runs nodes on this machine". */
@@ -18,8 +16,6 @@ export interface ListedProgram {
     readonly instead?: string;
     /** Whether to note that MOKKA_URL is ignored, because users may expect the program to use it. */
     readonly warns?: true;
-    /** Set if an explicit --url makes the program work over HTTP after all. */
-    readonly takesUrl?: true;
   };
   /** Loads the program's code on demand, so that no program waits for the modules of the others. */
   load(): Promise<Program>;
@@ -46,7 +42,6 @@ export const PROGRAMS: readonly ListedProgram[] = [
     name: 'gen-keys',
     usage: 'gen-keys',
     summary: 'print new key pairs, or with --out write the files of a new cluster',
-    script: 'gen-keys',
     local: { does: 'generates keys on this machine' },
     load: async () => (await import('./genKeys')).program,
   },
@@ -116,15 +111,12 @@ export const PROGRAMS: readonly ListedProgram[] = [
     name: 'backup',
     usage: 'backup OUT',
     summary: 'copy the committed log of a running node to a file, or into a series',
-    script: 'backup',
-    local: { does: 'copies the log of a node of this machine', warns: true, takesUrl: true },
     load: async () => (await import('./backup')).program,
   },
   {
     name: 'restore',
     usage: 'restore FILE',
     summary: 'create the data directory of a stopped node from a backup',
-    script: 'restore',
     local: { does: 'creates a data directory on this machine', warns: true },
     load: async () => (await import('./restore')).program,
   },

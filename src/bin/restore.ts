@@ -37,7 +37,6 @@ export const program = defineProgram(USAGE, {
     ...JSON_OPTION,
   },
   takesWords: true,
-  laterOptions: ['until'],
   run: async (values, words, { env, progress, err }) => {
     const { 'same-cluster': sameCluster = false } = values;
     const path = oneFile(words, 'restore FILE');

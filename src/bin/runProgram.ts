@@ -6,7 +6,7 @@ import { paint, renderError } from '../prompt/render/render';
 import { whyNpmTookOptions } from '../cli/shell/npmOptions';
 import { hasOption, optionWords, parseOptions } from '../cli/shell/parseOptions';
 import { badArgument } from '../shared/requestErrors';
-import type { Output, Program, Shell } from '../cli/shell/Program';
+import type { Output, Shell } from '../cli/shell/Program';
 import { splitCall, type Call } from '../cli/shell/shellWords';
 import { escapeControls } from '../text/escapeControls';
 import { findProgram, type ListedProgram } from './programs';
@@ -29,7 +29,9 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
     if (listed !== undefined) checkCall(listed, call, shell);
     const program = await (listed?.load() ?? (await import('./oneCommand')).commandProgram(call, shell));
     json &&= 'json' in program.options;
-    checkNpm(program, listed, args, shell.env);
+    const missing = [...Object.keys(program.options), 'url'].filter((option) => !hasOption(args, option));
+    const taken = whyNpmTookOptions(missing, shell.env);
+    if (taken !== null) throw badArgument(taken);
     program.check?.();
     const { values, words, wantsHelp } = parseOptions(args, program.options, program.takesWords === true);
     if (wantsHelp) return print({ lines: [program.help] }, shell);
@@ -65,10 +67,7 @@ function print(
 
 /** Checks --url and MOKKA_URL for a program that cannot use them, and the options before a program's name. */
 function checkCall({ name, local }: ListedProgram, { leading, args }: Call, { env, err }: Shell): void {
-  const npmTookUrl = whyNpmTookOptions(name, ['url'], env) ?? whyNpmTookOptions('cli', ['url'], env, [name]);
-  if (local?.takesUrl === true) {
-    if (npmTookUrl !== null && !hasOption(args, 'url')) throw badArgument(npmTookUrl);
-  } else if (local !== undefined && (hasOption(args, 'url') || npmTookUrl !== null)) {
+  if (local !== undefined && hasOption(args, 'url')) {
     const instead = local.instead === undefined ? '' : `; from another machine ${local.instead}`;
     throw badArgument(`${name} ${local.does}, and takes no --url: run it on the node’s machine${instead}`);
   }
@@ -77,31 +76,6 @@ function checkCall({ name, local }: ListedProgram, { leading, args }: Call, { en
     throw badArgument(`the options of ${name} must come after its name: see ${name} --help`);
   const needsNoNote =
     ['node', 'url', 'help'].some((option) => hasOption(args, option)) || args.includes('-h');
-  const exception = local?.takesUrl === true ? ', unless you give --url' : '';
   if (local?.warns === true && (env['MOKKA_URL'] ?? '').trim() !== '' && !needsNoNote)
-    err(`note: MOKKA_URL is ignored: ${name} ${local.does}${exception}`);
-}
-
-/** Fails if npm took one of the program's options for itself, as it does with those before `--`. */
-function checkNpm(
-  { options, npmMayTake = [], laterOptions = [] }: Program,
-  listed: ListedProgram | undefined,
-  args: readonly string[],
-  env: NodeJS.ProcessEnv,
-): void {
-  const script = env['npm_lifecycle_event'] ?? '';
-  const isOurs = env['npm_package_name'] === 'mokka-cluster';
-  // Not every npm script is checked, since a user's own script may have a use for npm's options. For earlier
-  // releases: the script names that they checked are still checked in any package.
-  const checked = isOurs || listed?.local === undefined ? ['cli', listed?.script] : [listed.script];
-  if (!checked.includes(script)) return;
-  // For earlier releases: local programs still ran if npm had consumed their --json. That stays allowed, or
-  // an existing nightly backup would begin to fail.
-  const harmless =
-    listed?.local === undefined ? npmMayTake : [...npmMayTake, 'json', ...(isOurs ? [] : laterOptions)];
-  const missing = Object.keys(options).filter(
-    (option) => !hasOption(args, option) && !harmless.includes(option),
-  );
-  const why = whyNpmTookOptions(script, missing, env, script === 'cli' && listed ? [listed.name] : []);
-  if (why !== null) throw badArgument(why);
+    err(`note: MOKKA_URL is ignored: ${name} ${local.does}`);
 }

@@ -1,12 +1,11 @@
 /** `mokka-cluster token create|list|remove`: manages the tokens for a cluster's HTTP. */
 import { statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { fingerprintOf, nodesIn, resultOf } from '../cli/local/localNodes';
+import { fingerprintOf, resultOf } from '../cli/local/localNodes';
 import { changeText } from '../system/changeText';
 import { writing } from '../system/Replacement';
 import { badArgument } from '../shared/requestErrors';
 import { defineProgram } from '../cli/shell/Program';
-import { HTTP_ADDRESS, httpAddressSchema } from '../prompt/socket/httpAddressCommand';
 import { readConfig } from '../config/ClusterConfig';
 import { readClusterFile } from '../config/clusterFile';
 import { dataDirectoryOf } from '../config/input/dataDirectory';
@@ -33,6 +32,9 @@ import {
 import { CONFIG_FILE_BYTES_MAX } from '../limits/config';
 import { TOKENS_MAX } from '../limits/http';
 import { makeDirectory } from '../storage/directory/durableFile';
+import { nodesIn } from '../cli/local/runningNodes';
+import { OWNER_PATHS } from '../http/contract/ownerContract';
+import { nullable, objectOf, text } from '../shared/shapes';
 
 const USAGE = `npx mokka-cluster token create --scope SCOPE[,SCOPE…] [--name NAME] [--prefix PREFIX]…
 npx mokka-cluster token list
@@ -203,7 +205,8 @@ function fileNamedBy(clusterFile: string): string {
 
 /** The token file that the running nodes read; null if they report none, or several. */
 async function fileOfRunning(nodes: readonly string[]): Promise<string | null> {
-  const reports = await Promise.all(nodes.map((node) => resultOf(node, HTTP_ADDRESS, httpAddressSchema)));
+  const isReport = objectOf({ tokensFile: nullable(text) });
+  const reports = await Promise.all(nodes.map((node) => resultOf(node, OWNER_PATHS.tokensFile, isReport)));
   const [file, ...others] = new Set(reports.flatMap((report) => report?.tokensFile ?? []));
   return others.length === 0 ? (file ?? null) : null;
 }

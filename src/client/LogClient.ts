@@ -99,11 +99,11 @@ export class LogClient {
     if (!Number.isSafeInteger(underWay) || underWay < 1)
       throw wrongType('underWay must be a whole number of at least 1', underWay);
     if (session === '') throw badArgument('session must be a non-empty string');
-    const endpoints = new Endpoints(options.endpoints);
+    const endpoints = requests?.endpoints ?? new Endpoints(options.endpoints);
     const bearer = token === undefined ? undefined : headerText('token', token);
     const byFetch = fetchTransport(fetcher ?? ((input, init) => fetch(input, init)));
     const direct = fetcher == null ? nodeTransport(byFetch) : null;
-    endpoints.mayNeedFetch = direct !== null;
+    endpoints.mayNeedFetch = direct !== null && requests === undefined;
     const nodes = requests ?? new NodeRequests(endpoints, bearer, msOf(idle), direct ?? byFetch, busyNodes);
     let made: string | Promise<string> | undefined;
     const sessionOf = (): string | Promise<string> =>
@@ -199,7 +199,7 @@ export class LogClient {
     const { limit = PAGE_LOGS_DEFAULT, before } = options;
     const below = before === undefined ? Infinity : wholeNumber('before', before);
     const range = before === undefined ? '' : `&before=${below}`;
-    const path = `${keyPathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`;
+    const path = keyPathOf(key, `limit=${wholeNumber('limit', limit)}${range}`);
     try {
       return await this.calls.request({ path }, options, (answer) => {
         if (before !== undefined) this.calls.cluster.checkIndexes(identityIn(answer.since));

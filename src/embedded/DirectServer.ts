@@ -1,13 +1,13 @@
 import { NotSent, type OutgoingRequest, type Transfer } from '../client/transports/Transport';
 import { NOTHING } from '../client/waits';
 import { HttpExchange } from '../http/answers/HttpExchange';
-import { KeepAlives } from '../http/answers/KeepAlives';
 import { MemoryBudget } from '../http/answers/MemoryBudget';
 import type { RouteContext } from '../http/contract/Route';
 import { allRoutes } from '../http/routes/allRoutes';
 import { RouteTable } from '../http/RouteTable';
 import type { TCPMokka } from '../TCPMokka';
 import { DirectTransfer } from './DirectTransfer';
+import { routeContext } from '../http/routeContext';
 
 /**
  * Serves the routes of HTTP to the node's own program, with all scopes. So its calls have the results and
@@ -28,18 +28,7 @@ export class DirectServer {
     // No memory limit is needed: the only client limits its requests, and a slow reader holds only a few
     // pages. With a limit, a slow reader could block the other calls.
     const bytes = new MemoryBudget(Infinity);
-    const node = mokka.served;
-    const keepAlives = new KeepAlives(node);
-    this.context = {
-      node,
-      writtenLogs: node.storedLogs,
-      keepAlives,
-      bytes,
-      readBytes: bytes,
-      unread: bytes,
-      metrics: null,
-      memberUrls: [],
-    };
+    this.context = { ...routeContext(mokka.served), bytes, readBytes: bytes, unread: bytes };
   }
 
   /** @throws NotSent after {@link close} */

@@ -37,8 +37,9 @@ import { refuseIgnored } from './requests/pushHeaders';
 import { RequestTurns } from './RequestTurns';
 import { allowedBy, RouteTable, type RouteMatch } from './RouteTable';
 import { hasLines, refuseUnsupported } from './requests/requestBody';
-import type { RouteContext, Route } from './contract/Route';
+import type { RouteContext, ServedRoute } from './contract/Route';
 import { type Certificate, TLS_VERSION_MIN } from './Certificate';
+import { invariant } from '../shared/errors';
 
 /**
  * Connections that the operating system keeps until the node accepts them. The readers of a node that has
@@ -55,13 +56,16 @@ const HTTPS_HANDSHAKES_MAX = 1100;
 /** How often connections are checked against the header timeout, HTTP_HEAD_MS, in ms. */
 const HTTP_POLL_MS = 2000;
 
-/** Where the server listens, and who may use it. */
-export interface HttpServerOptions {
-  readonly host: string;
-  readonly port: number;
-  readonly tls: Certificate | null;
+/** Who may use a server on the network. */
+export interface Guards {
   readonly tokens: Tokens;
   readonly origins: Origins;
+}
+
+export interface HttpServerOptions {
+  readonly tls: Certificate | null;
+  /** null: every request has all scopes. Such a server cannot listen, and only gets connections by `accept`. */
+  readonly guards: Guards | null;
   /** Called with errors that are answered as INTERNAL, and with errors of the server itself. */
   readonly unexpected: (error: Error) => void;
 }
@@ -84,21 +88,23 @@ export class HttpServer {
     withoutToken: new ActiveRequests(HTTP_REQUESTS_MAX),
   };
   private readonly readers: ReaderSlots;
-  private readonly authorizer: Authorizer;
+  private readonly authorizer: Authorizer | null = null;
   /** The route context of each token with prefixes. The key is the token's array of prefixes. */
   private readonly confined = new WeakMap<readonly string[], RouteContext>();
   private stopping = false;
 
   constructor(
-    routes: readonly Route[],
+    routes: readonly ServedRoute[],
     private readonly context: RouteContext,
     private readonly options: HttpServerOptions,
   ) {
     this.table = new RouteTable(routes);
     this.allowed = allowedBy(routes);
     this.readers = new ReaderSlots(context.node.storedLogs);
-    this.authorizer = new Authorizer(options.tokens);
-    options.tokens.onChange = () => this.authorizer.checkAgain(this.requests);
+    if (options.guards !== null) {
+      const authorizer = (this.authorizer = new Authorizer(options.guards.tokens));
+      options.guards.tokens.onChange = () => authorizer.checkAgain(this.requests);
+    }
     this.server = this.createServer((incoming, outgoing) => this.receive(incoming, outgoing));
     const { live, changes, renewals, openReads } = this.active;
     this.connections = new Connections(
@@ -117,9 +123,9 @@ export class HttpServer {
   }
 
   /** @throws StartError PORT_TAKEN or CANNOT_LISTEN */
-  listen(): Promise<void> {
+  listen(host: string, port: number): Promise<void> {
+    invariant(this.authorizer !== null, () => 'a server without tokens must not listen on a port');
     const { server } = this;
-    const { host, port } = this.options;
     return new Promise((resolve, reject) => {
       const onError = (error: Error): void =>
         reject(
@@ -144,6 +150,11 @@ export class HttpServer {
     });
   }
 
+  /** Serves a connection that another server has accepted. */
+  accept(socket: Socket): void {
+    this.server.emit('connection', socket);
+  }
+
   /**
    * Accepts no more requests, ends those that wait or follow, and resolves when the others are answered, or
    * after `deadline` ms. Requests that are left then may still be answered. A second call waits for them, and
@@ -153,7 +164,7 @@ export class HttpServer {
     const again = this.stopping;
     this.stopping = true;
     this.server.close();
-    this.options.tokens.close();
+    this.options.guards?.tokens.close();
     this.options.tls?.close();
     this.handshakes.closeAll();
     this.connections.closeIdle();
@@ -217,9 +228,9 @@ export class HttpServer {
     const { incoming, outgoing } = exchange;
     if (exchange.gone) return;
     try {
-      const { origins } = this.options;
-      origins.checkHost(incoming);
-      if (origins.admit(incoming, outgoing, this.allowed)) outgoing.writeHead(204).end();
+      const origins = this.options.guards?.origins;
+      origins?.checkHost(incoming);
+      if (origins?.admit(incoming, outgoing, this.allowed) === true) outgoing.writeHead(204).end();
       else await this.serveAdmitted(exchange, match);
     } catch (thrown) {
       exchange.fail(thrown, this.options.unexpected);
@@ -227,7 +238,8 @@ export class HttpServer {
   }
 
   private serveAdmitted(exchange: HttpExchange, { route }: RouteMatch): Promise<void> | void {
-    const prefixes = route.scope === null ? undefined : this.authorizer.check(exchange.incoming, route.scope);
+    const prefixes =
+      route.scope === null ? undefined : this.authorizer?.check(exchange.incoming, route.scope);
     if (route.scope !== null) {
       exchange.isAuthorized = true;
       refuseUnsupported(exchange.incoming);

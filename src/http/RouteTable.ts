@@ -1,11 +1,11 @@
 import { badArgument, RequestError } from '../shared/requestErrors';
 import { StatusError } from './answers/problemAnswer';
-import type { Route } from './contract/Route';
+import type { ServedRoute } from './contract/Route';
 import type { Allowed } from './access/Origins';
 
 /** The route of a request, with the values from its URL. */
 export interface RouteMatch {
-  readonly route: Pick<Route, 'scope' | 'headers' | 'isLive' | 'isUrgent' | 'serve'>;
+  readonly route: Omit<ServedRoute, 'method' | 'path'>;
   /** The value of the route's path parameter, such as `index`. */
   readonly path: Readonly<Record<string, string>>;
   /** The parameters of the query. If a name comes twice, its first value counts. */
@@ -14,7 +14,7 @@ export interface RouteMatch {
 
 /** The routes of one path. */
 class PathRoutes {
-  private readonly byMethod = new Map<string, Route>();
+  private readonly byMethod = new Map<string, ServedRoute>();
 
   /** @param name the path parameter, which is in braces in `path`; '' if there is none */
   constructor(
@@ -22,7 +22,7 @@ class PathRoutes {
     readonly name: string,
   ) {}
 
-  add(route: Route): void {
+  add(route: ServedRoute): void {
     this.byMethod.set(route.method.toUpperCase(), route);
   }
 
@@ -68,7 +68,7 @@ export class RouteTable {
   /** The paths of the routes with `takesSlashes`, up to their parameter. */
   private readonly starts: string[] = [];
 
-  constructor(routes: readonly Route[]) {
+  constructor(routes: readonly ServedRoute[]) {
     for (const route of routes) {
       const [, start = '', name = '', end = ''] = NAMED.exec(route.path) ?? [];
       const paths = name === '' ? this.plain : this.named;
@@ -158,7 +158,7 @@ function servedMethods(methods: Iterable<string>): string {
 }
 
 /** The methods and headers that a page of another origin may use: all those of these routes. */
-export function allowedBy(routes: readonly Route[]): Allowed {
+export function allowedBy(routes: readonly ServedRoute[]): Allowed {
   const methods = new Set(routes.map(({ method }) => method.toUpperCase()).sort());
   const headers = new Set(routes.flatMap((route) => Object.keys(route.headers ?? {})));
   return { methods: servedMethods(methods), headers: [...ALWAYS, ...headers].sort().join(', ') };

@@ -1,7 +1,6 @@
 import { isLoopback } from '../config/members/Member';
 import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../shared/errors';
-import { HTTP_UNREAD_BYTES_MAX } from '../limits/http';
 import { STOP_ANSWERS_MS_MAX } from '../limits/process';
 import { claimPort, offerPort } from '../system/offeredPorts';
 import { httpAddress } from '../config/httpConfig';
@@ -61,46 +60,28 @@ export async function openHttp(
     portLeft = () => undefined,
   }: HttpOptions = {},
 ): Promise<OpenHttp> {
-  const { host = '127.0.0.1', port, tls = null, plain = false, origins = [], doors = [] } = settings;
+  const { host = '127.0.0.1', tls = null, plain = false, origins = [], doors = [] } = settings;
   if (tls === null && !plain && !isLoopback(host))
     throw new StartError(
       'BAD_CONFIG',
       `HTTP on ${host}, which other machines can reach, needs TLS (settings.http.tls), or "plain": true behind a proxy or in a container`,
     );
   // Loaded only for a node that serves HTTP.
-  const [
-    { HttpServer },
-    { Origins },
-    { Tokens },
-    { MemoryBudget },
-    { KeepAlives },
-    { allRoutes },
-    { Certificate },
-  ] = await Promise.all([
-    import('./HttpServer'),
-    import('./access/Origins'),
-    import('./access/Tokens'),
-    import('./answers/MemoryBudget'),
-    import('./answers/KeepAlives'),
-    import('./routes/allRoutes'),
-    import('./Certificate'),
-  ]);
+  const [{ HttpServer }, { Origins }, { Tokens }, { routeContext }, { allRoutes }, { Certificate }] =
+    await Promise.all([
+      import('./HttpServer'),
+      import('./access/Origins'),
+      import('./access/Tokens'),
+      import('./routeContext'),
+      import('./routes/allRoutes'),
+      import('./Certificate'),
+    ]);
   const { tokensFile = null, sharedTokenFile = null } = settings;
   const token = sharedTokenFile === null ? null : sharedToken(sharedTokenFile);
   const tokens = new Tokens(tokensFile, token, unexpected);
-  const { served } = node;
-  const context = {
-    node: served,
-    writtenLogs: served.storedLogs,
-    keepAlives: new KeepAlives(served),
-    bytes: new MemoryBudget(),
-    readBytes: new MemoryBudget(),
-    unread: new MemoryBudget(HTTP_UNREAD_BYTES_MAX),
-    metrics: metrics ?? null,
-    memberUrls: doors,
-  };
+  const context = { ...routeContext(node.served), metrics: metrics ?? null, memberUrls: doors };
   const certificate = tls === null ? null : await Certificate.open(tls, { unusable: unexpected, expires });
-  const options = { host, port, tls: certificate, tokens, origins: new Origins(host, origins), unexpected };
+  const options = { tls: certificate, guards: { tokens, origins: new Origins(host, origins) }, unexpected };
   const server = new HttpServer(allRoutes(metrics !== undefined), context, options);
   let endOffer: () => void;
   try {
@@ -141,24 +122,29 @@ function warnOf(node: HttpNode, warnings: readonly (() => string | null)[]): () 
  */
 function takePort(
   server: HttpServer,
-  { port, isDefaultPort = false }: HttpSettings,
+  { host = '127.0.0.1', port, isDefaultPort = false }: HttpSettings,
   portLeft: () => void,
 ): Promise<() => void> {
-  return isDefaultPort ? takeOffered(server, port, portLeft) : takeClaimed(server, port);
+  return isDefaultPort ? takeOffered(server, host, port, portLeft) : takeClaimed(server, host, port);
 }
 
-async function takeClaimed(server: HttpServer, port: number): Promise<() => void> {
+async function takeClaimed(server: HttpServer, host: string, port: number): Promise<() => void> {
   try {
-    await server.listen();
+    await server.listen(host, port);
     return () => undefined;
   } catch (thrown) {
     const isTaken = thrown instanceof StartError && thrown.code === 'PORT_TAKEN';
-    if (isTaken && (await claimPort(port))) return takeClaimed(server, port);
+    if (isTaken && (await claimPort(port))) return takeClaimed(server, host, port);
     throw thrown;
   }
 }
 
-async function takeOffered(server: HttpServer, port: number, portLeft: () => void): Promise<() => void> {
+async function takeOffered(
+  server: HttpServer,
+  host: string,
+  port: number,
+  portLeft: () => void,
+): Promise<() => void> {
   let listening: Promise<void> | null = null;
   // Listen for requests to release the port before binding it. So a process that finds the port taken can
   // always ask for it.
@@ -170,7 +156,7 @@ async function takeOffered(server: HttpServer, port: number, portLeft: () => voi
     portLeft();
   });
   try {
-    listening = server.listen();
+    listening = server.listen(host, port);
     await listening;
   } catch (thrown) {
     endOffer();

@@ -37,19 +37,10 @@ export const INPUT_WAITING_LENGTH_MAX = LINE_BYTES_MAX;
 export const TRIM_ANSWER_MS_MAX = 600_000;
 
 /**
- * When a node leaves a line of `npm run cli` unanswered for this time, ms, the client checks whether the node
- * answers at all.
+ * How long, in ms, `health` and `token` wait for a node of this machine: longer than the node's own check,
+ * and less than supervisors allow.
  */
-export const CLIENT_SILENT_MS = 1500;
+export const LOCAL_ANSWER_MS_MAX = 3000;
 
-/**
- * The timeout, in ms, of a shell command's check whether a silent node answers at all. With CLIENT_SILENT_MS
- * it is below the promised 5 s.
- */
-export const CLIENT_PROBE_MS_MAX = 3000;
-
-/**
- * On Windows, how long, in ms, each end of a named pipe waits for the other's secret: as long as a shell
- * command probes a silent node.
- */
-export const PIPE_SECRET_MS_MAX = CLIENT_PROBE_MS_MAX;
+/** On Windows, how long, in ms, each end of a named pipe waits for the other's secret. */
+export const PIPE_SECRET_MS_MAX = LOCAL_ANSWER_MS_MAX;

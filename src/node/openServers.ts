@@ -6,7 +6,6 @@ import { openHttp, type OpenHttp, pageLine } from '../http/openHttp';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 import type { TCPMokka } from '../TCPMokka';
 import type { Input } from './leave';
-import { localHttpAddress } from './localHttpAddress';
 
 const ADVICE = 'HTTP_PORT chooses other ports';
 
@@ -14,14 +13,6 @@ const ADVICE = 'HTTP_PORT chooses other ports';
 export interface OpenServers extends Input {
   /** A line for a terminal with the address for a browser; null if the node serves no HTTP. */
   readonly page: string | null;
-}
-
-interface OpenHttpServer extends OpenServers {
-  /**
-   * The server's URL for programs of this machine; null after the server has given its port to another
-   * process.
-   */
-  address(): string | null;
 }
 
 /**
@@ -32,16 +23,15 @@ interface OpenHttpServer extends OpenServers {
  */
 export async function openServers(
   mokka: TCPMokka,
-  { index, dataDirectory, http, whyNoHttp }: NodeConfig,
+  { dataDirectory, http, whyNoHttp }: NodeConfig,
   logger: ElectionLogger,
   options: Omit<CommandSocketOptions, 'dataDirectory'>,
 ): Promise<OpenServers> {
   if (whyNoHttp !== undefined) warnNoHttp(logger, `${whyNoHttp}; ${ADVICE}`);
-  const server = http === null ? null : await openHttpServer(mokka, http, { index, dataDirectory }, logger);
-  const httpAddress = (): string | null => server?.address() ?? null;
+  const server = http === null ? null : await openHttpServer(mokka, http, dataDirectory, logger);
   const tokensFile = http?.tokensFile ?? null;
   // Opened last, so that `npm start` shows the address of the page before the node answers commands.
-  const socket = await openCommandSocket(mokka, { ...options, dataDirectory, httpAddress, tokensFile }).catch(
+  const socket = await openCommandSocket(mokka, { ...options, dataDirectory, tokensFile }).catch(
     async (thrown: unknown) => {
       // The second call of `stop` ends requests that have come meanwhile.
       await server?.stop(0).then(() => server.stop(0));
@@ -60,15 +50,11 @@ export async function openServers(
 async function openHttpServer(
   mokka: TCPMokka,
   http: HttpSettings,
-  { index, dataDirectory }: Pick<NodeConfig, 'index' | 'dataDirectory'>,
+  dataDirectory: string,
   logger: ElectionLogger,
-): Promise<OpenHttpServer | null> {
-  let address: string | null = localHttpAddress(http, index);
+): Promise<OpenServers | null> {
   const unexpected = (err: Error): void => logger.error({ event: 'http_failed', err }, err.message);
-  const portLeft = (): void => {
-    address = null;
-    warnNoHttp(logger, `another process was given port ${http.port}; ${ADVICE}`);
-  };
+  const portLeft = (): void => warnNoHttp(logger, `another process was given port ${http.port}; ${ADVICE}`);
   const expires = (problem: string): void => logger.warn({ event: 'certificate_expires' }, problem);
   let certificate: OpenHttp['certificate'] = null;
   const certificateExpiresAt = (): number | null => certificate?.expiresAt ?? null;
@@ -81,7 +67,6 @@ async function openHttpServer(
     logger.info({ event: 'http' }, `HTTP on ${server.address}`);
     return {
       page: pageLine(http),
-      address: () => address,
       stop: async (deadline) => {
         await server.stop(deadline);
         metrics.close();

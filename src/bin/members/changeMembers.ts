@@ -1,5 +1,8 @@
 /** `mokka-cluster add_member|remove_member|replace_member`: changes the members of a running cluster. */
-import { checkChange } from '../../prompt/commands/memberCommands';
+import { z } from 'zod';
+import type { MemberChange } from '../../api';
+import { memberAddressSchema } from '../../config/members/memberAddress';
+import { MEMBER_NUMBER_MAX } from '../../limits/config';
 import { renderMembers } from '../../prompt/render/renderTables';
 import { badArgument } from '../../shared/requestErrors';
 import { defineProgram, type Program } from '../../cli/shell/Program';
@@ -7,6 +10,15 @@ import { MEMBER_OPTIONS, requestMembers } from './requestMembers';
 
 const REPEATED = `The command returns as soon as the cluster has saved the change, which then continues in the background.
 It is safe to run the same command again, and that shows the progress.`;
+
+const NUMBER_ALLOWED = 'must be the number of a member, which npx mokka-cluster members shows';
+const numberSchema = z.int(NUMBER_ALLOWED).min(0, NUMBER_ALLOWED).max(MEMBER_NUMBER_MAX, NUMBER_ALLOWED);
+
+const changeSchema = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('add'), address: memberAddressSchema }),
+  z.strictObject({ type: z.literal('remove'), node: numberSchema }),
+  z.strictObject({ type: z.literal('replace'), node: numberSchema, address: memberAddressSchema }),
+]);
 
 interface Change {
   readonly takes: readonly string[];
@@ -54,6 +66,14 @@ export function changeProgram(name: keyof typeof CHANGES): Program {
       return { lines: [renderMembers(members, style)], result: members };
     },
   });
+}
+
+/** Checks a change and returns it with its address in canonical form. @throws RequestError BAD_ARGUMENT */
+function checkChange(content: unknown): MemberChange {
+  const parsed = changeSchema.safeParse(content);
+  if (parsed.success) return parsed.data;
+  const faults = parsed.error.issues.map(({ path, message }) => `${path.join('.')} ${message}`.trim());
+  throw badArgument(faults.join('; '));
 }
 
 /** Parses a member's number; NaN for a word that is no plain whole number. */

@@ -14,29 +14,37 @@ import { BACKUP_EXTENT_BYTES, BACKUP_RESPONSE_BYTES_MAX } from '../../limits/bac
 import { headOfJson, lastIndexOf, type BackupHead } from '../../backup/BackupHead';
 import type { BackupSource, PageRequest } from '../../backup/BackupSource';
 import { escapeControls } from '../../text/escapeControls';
-import { ShellRequests, type RemoteCluster } from '../remote/ShellRequests';
+import { OWNER_PATHS, type BackupExtent } from '../../http/contract/ownerContract';
+import type { Cluster } from '../remote/Cluster';
+import { ShellRequests } from '../remote/ShellRequests';
 
 /**
  * A cluster as the source of a backup. Each request for entries names the identity and the last entry, so any
  * node may answer it. A node that lacks that entry waits for it.
  *
  * Entries with a wrong hash are requested from another node. A node that checked them would stop at the
- * damage, and one backup could so stop a majority.
+ * damage, and one backup could so stop a majority. Only a local node is asked to check its disk.
  */
 export class BackupOverHttp implements BackupSource {
+  readonly mayChange: boolean;
   private readonly requests: ShellRequests;
   private readonly damaged = new Set<string>();
 
+  /** @param extent only a local node has another than `confirmed` */
   constructor(
-    cluster: RemoteCluster,
+    private readonly cluster: Cluster,
     private readonly signal: AbortSignal,
     private readonly warn: (line: string) => void,
+    private readonly extent: BackupExtent = 'confirmed',
   ) {
+    this.mayChange = extent === 'all';
     this.requests = new ShellRequests(cluster);
   }
 
   head(withReceipts: boolean): Promise<BackupHead> {
-    const path = `/v1/backup/head${withReceipts ? '?receipts=true' : ''}`;
+    const path = this.cluster.isLocal
+      ? `${OWNER_PATHS.backupHead}?extent=${this.extent}${withReceipts ? '&receipts=true' : ''}`
+      : `/v1/backup/head${withReceipts ? '?receipts=true' : ''}`;
     return this.get(path, TRANSFER_FIRST_DEADLINE_MS, (answer) => {
       const { data } = backupHeadSchema.safeParse(parse(answer.text));
       if (data === undefined) throw noAnswer(answer);
@@ -45,18 +53,21 @@ export class BackupOverHttp implements BackupSource {
   }
 
   read(from: number, { head, check }: PageRequest): Promise<readonly Entry[]> {
-    const path = `/v1/backup/entries?identity=${head.identity ?? ''}&from=${from}&to=${lastIndexOf(head)}`;
+    const { isLocal } = this.cluster;
+    const path = isLocal
+      ? `${OWNER_PATHS.backupEntries}?extent=${this.extent}&from=${from}&checked=${check !== undefined}`
+      : `/v1/backup/entries?identity=${head.identity ?? ''}&from=${from}&to=${lastIndexOf(head)}`;
     return this.get(path, TRANSFER_DEADLINE_MS, (answer) => {
       if (answer.head?.header('content-type')?.startsWith(ENTRIES_TYPE) !== true) throw noAnswer(answer);
       const page = decodeEntries(Buffer.from(answer.text, 'latin1'));
-      const fault = check?.(page) ?? null;
+      const fault = isLocal ? null : (check?.(page) ?? null);
       if (fault !== null) throw new MalformedEntryError(fault);
       return page;
     });
   }
 
   /**
-   * Repeats a request until `decode` accepts an answer.
+   * Repeats a request until `decode` accepts an answer. A local node gets one try, since no other can help.
    *
    * @param retryMs counts from the first failure, because a slow link may need longer for one good response
    */
@@ -80,6 +91,7 @@ export class BackupOverHttp implements BackupSource {
       try {
         return await requests.failOver(requests.newRequest(signal), work);
       } catch (thrown) {
+        if (this.cluster.isLocal) throw thrown instanceof Fault ? thrown.error : thrown;
         deadline ??= new Deadline(retryMs, signal);
         await deadline.pause(thrown, requests.endpoints.retryAfter());
       }
@@ -87,7 +99,8 @@ export class BackupOverHttp implements BackupSource {
   }
 
   /** Warns once of each address whose data are wrong. The returned fault makes another node serve them. */
-  private damageAt({ url }: NodeAnswer, cause: Error): Fault {
+  private damageAt({ url }: NodeAnswer, cause: Error): Error {
+    if (this.cluster.isLocal) return cause;
     const error = unreachable(url, `${cause.message}; stop that node, and verify its data directory`, cause);
     if (!this.damaged.has(url)) this.warn(escapeControls(`warning: ${error.message}`));
     this.damaged.add(url);

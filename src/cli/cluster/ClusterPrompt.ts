@@ -8,7 +8,7 @@ import { clusterCommands, clusterTarget, type ClusterControl } from './clusterCo
 import { ClusterWatch } from './ClusterWatch';
 import type { PromptEnd } from '../../prompt/lines/Prompt';
 import { PromptHistory } from '../../prompt/terminal/PromptHistory';
-import { SocketNode } from './SocketNode';
+import { PromptNode } from './PromptNode';
 import { terminalWidth, wrap } from '../../prompt/render/render';
 import { renderClusterState } from './renderClusterState';
 import type { Stderr } from '../../system/Stderr';
@@ -28,7 +28,7 @@ interface StartedNodes extends Omit<ClusterControl, 'use'> {
 export class ClusterPrompt {
   readonly ended: Promise<PromptEnd>;
   private readonly prompt: TerminalPrompt;
-  private readonly nodes: readonly SocketNode[];
+  private readonly nodes: readonly PromptNode[];
   private readonly watch: ClusterWatch;
   private inUse = 0;
 
@@ -38,7 +38,7 @@ export class ClusterPrompt {
     this.nodes = Array.from(
       { length: control.size },
       (_, index) =>
-        new SocketNode(join(dataDirectory, `node-${index}`), {
+        new PromptNode(join(dataDirectory, `node-${index}`), {
           isRunning: () => control.isRunning(index),
           isServing: () => control.isServing(index),
         }),
@@ -84,7 +84,7 @@ export class ClusterPrompt {
     for (const node of this.nodes) node.close();
   }
 
-  private node(index: number): SocketNode {
+  private node(index: number): PromptNode {
     const node = this.nodes[index];
     if (node === undefined) throw new RangeError(`node ${index} of ${this.nodes.length}`);
     return node;

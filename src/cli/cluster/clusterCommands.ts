@@ -1,11 +1,11 @@
 import type { NodeInfo } from '../../api';
 import { isPromptCommand, type Command, type PromptCommand } from '../../prompt/commands/Command';
 import type { CommandTarget } from '../../prompt/commands/CommandTarget';
-import { COMMANDS } from '../../prompt/commands/CommandTable';
+import { COMMANDS, findCommand } from '../../prompt/commands/CommandTable';
 import { wrap } from '../../prompt/render/render';
 import type { LogList } from '../../prompt/render/renderTables';
 import { badArgument } from '../../shared/requestErrors';
-import type { SocketNode } from './SocketNode';
+import type { PromptNode } from './PromptNode';
 
 /** The operations of a prompt that controls several nodes of this machine. */
 export interface ClusterControl {
@@ -61,21 +61,19 @@ export function clusterCommands(control: ClusterControl): readonly Command[] {
   ];
 }
 
-/** Sends each line to the node that is selected (by `use N`) at the moment when the line's command starts. */
+/** Runs each command on the node that is selected (by `use N`) at the moment when the command starts. */
 export function clusterTarget(
   commands: readonly Command[],
-  inUse: () => Pick<SocketNode, 'send'>,
+  inUse: () => Pick<PromptNode, 'run'>,
 ): CommandTarget {
+  const run = (name: string, given?: unknown): Promise<unknown> =>
+    inUse().run({ command: findCommand(name), given });
   return {
     commands,
-    prepare: (command, given, text) => () => {
-      if (isPromptCommand(command)) return command.run({ commands }, given);
-      command.checkBeforeSending?.(given);
-      const exactLine = text.includes('\n') ? command.exactLine?.(given) : undefined;
-      return inUse().send(exactLine ?? `${command.name} ${text}`, command.effect);
-    },
-    info: async () => (await inUse().send('info', 'inspect')) as NodeInfo,
-    list: async (from, count) => (await inUse().send(`list ${from} ${count}`, 'read')) as LogList,
+    run: (command, given) =>
+      isPromptCommand(command) ? command.run({ commands }, given) : inUse().run({ command, given }),
+    info: () => run('info') as Promise<NodeInfo>,
+    list: (from, count) => run('list', { from, count }) as Promise<LogList>,
   };
 }
 

@@ -1,30 +1,24 @@
-/**
- * Finds out which nodes a DATA_DIR has, and of which cluster they are. A node that is down or silent is no
- * error here.
- */
-import { readdir, readFile } from 'node:fs/promises';
+/** Finds out of which cluster a node of this machine is. A node that is down or silent is no error here. */
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { z } from 'zod';
+import { RequestError } from '../../shared/requestErrors';
+import { listOf, nullable, objectOf, optional, parse, text, type Shape } from '../../shared/shapes';
 import { MARKER_NAME } from '../../storage/directory/MarkerFile';
-import { SHOW } from '../../prompt/commands/memberCommands';
-import { NodeClient, NodeUnreachableError } from './NodeClient';
-
-/** The name of a node's directory in DATA_DIR. */
-export const NODE_DIRECTORY = /^node-(0|[1-9]\d*)$/;
+import { isEarlierRelease } from './earlierNode';
+import { inspectNode } from './inspectNode';
 
 /**
  * The fields of the marker file that say which cluster a data directory belongs to. The files of all releases
  * fit this schema.
  */
-const markerSchema = z.object({ clusterId: z.string(), identity: z.string().nullish() });
-const foundersSchema = z.object({ founders: z.object({ fingerprint: z.string() }) });
-const statusSchema = z.object({ members: z.array(z.object({ node: z.number(), address: z.string() })) });
-
-/** The directories of the nodes; none if DATA_DIR cannot be read. */
-export async function nodesIn(dataDirectory: string): Promise<string[]> {
-  const names = await readdir(dataDirectory).catch(() => []);
-  return names.filter((name) => NODE_DIRECTORY.test(name)).map((name) => join(dataDirectory, name));
+interface Marker {
+  readonly clusterId: string;
+  readonly identity?: string | null | undefined;
 }
+
+const isMarker = objectOf<Marker>({ clusterId: text, identity: optional(nullable(text)) });
+const hasFounders = objectOf({ founders: objectOf({ fingerprint: text }) });
+const hasMembers = objectOf({ members: listOf(objectOf({ address: text })) });
 
 /** The identity of a node's cluster; null: not known. */
 export async function identityOf(directory: string): Promise<string | null> {
@@ -38,32 +32,32 @@ export async function identityOf(directory: string): Promise<string | null> {
 export async function fingerprintOf(directory: string): Promise<string | null> {
   return (
     (await markerIn(directory))?.clusterId ??
-    (await resultOf(directory, SHOW, foundersSchema))?.founders.fingerprint ??
+    (await resultOf(directory, '/v1/members', hasFounders))?.founders.fingerprint ??
     null
   );
 }
 
 /** The members that a node knows; none if it does not answer. */
-export async function membersOf(directory: string): Promise<z.infer<typeof statusSchema>['members']> {
-  return (await resultOf(directory, 'status', statusSchema))?.members ?? [];
+export async function membersOf(directory: string): Promise<readonly { address: string }[]> {
+  return (await resultOf(directory, '/v1/status', hasMembers))?.members ?? [];
 }
 
-/** The result of a command; null if the node does not answer, or refuses it. */
-export async function resultOf<T>(directory: string, line: string, schema: z.ZodType<T>): Promise<T | null> {
+/**
+ * The content of a path; null if the node does not answer, or refuses it.
+ *
+ * @throws RequestError NODE_UNREACHABLE for a node of an earlier release, which is not down
+ */
+export async function resultOf<T>(directory: string, path: string, shape: Shape<T>): Promise<T | null> {
   try {
-    const client = await NodeClient.connect(directory);
-    const answer = await client.send(line).finally(() => client.close());
-    return answer.ok ? schema.parse(answer.result) : null;
+    const content = parse((await inspectNode(directory, path)).text);
+    return shape(content) ? content : null;
   } catch (thrown) {
-    if (thrown instanceof NodeUnreachableError) return null;
+    if (thrown instanceof RequestError && !(await isEarlierRelease(directory))) return null;
     throw thrown;
   }
 }
 
-async function markerIn(directory: string): Promise<z.infer<typeof markerSchema> | null> {
-  try {
-    return markerSchema.parse(JSON.parse(await readFile(join(directory, MARKER_NAME), 'utf8')));
-  } catch {
-    return null;
-  }
+async function markerIn(directory: string): Promise<Marker | null> {
+  const content = parse(await readFile(join(directory, MARKER_NAME), 'utf8').catch(() => ''));
+  return isMarker(content) ? content : null;
 }

@@ -1,24 +1,16 @@
 /** Finds the nodes of this machine that run. */
-import { basename, dirname } from 'node:path';
+import { readdir } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { LINE_SOCKET_NAME } from '../../prompt/socket/socketNames';
 import { localSockets } from '../../system/localSockets';
-import { SOCKET_NAME } from '../../prompt/socket/CommandSocket';
-import { NODE_DIRECTORY, nodesIn } from './localNodes';
-import { NodeClient, NodeUnreachableError } from './NodeClient';
 
-/**
- * Connects to the socket of the node that the user chose.
- *
- * @throws NodeUnreachableError, whose message lists the other nodes that run in the same DATA_DIR.
- */
-export async function connectToChosen(directory: string): Promise<NodeClient> {
-  try {
-    return await NodeClient.connect(directory);
-  } catch (thrown) {
-    if (!(thrown instanceof NodeUnreachableError)) throw thrown;
-    throw new NodeUnreachableError(thrown.message + (await otherNodesAdvice(directory)), false, {
-      cause: thrown,
-    });
-  }
+/** The name of a node's directory in DATA_DIR. */
+const NODE_DIRECTORY = /^node-(0|[1-9]\d*)$/;
+
+/** The directories of the nodes; none if DATA_DIR cannot be read. */
+export async function nodesIn(dataDirectory: string): Promise<string[]> {
+  const names = await readdir(dataDirectory).catch(() => []);
+  return names.filter((name) => NODE_DIRECTORY.test(name)).map((name) => join(dataDirectory, name));
 }
 
 /**
@@ -39,7 +31,7 @@ export async function otherNodesAdvice(directory: string): Promise<string> {
 /** The directories of the nodes that run in a DATA_DIR. They need not answer. */
 export async function runningNodesIn(dataDirectory: string): Promise<string[]> {
   const all = await nodesIn(dataDirectory);
-  const runs = await Promise.all(all.map(listens));
+  const runs = await Promise.all(all.map((directory) => listens(directory, LINE_SOCKET_NAME)));
   return all.filter((_directory, at) => runs[at]);
 }
 
@@ -47,9 +39,9 @@ export function numberOfNode(directory: string): number {
   return Number(NODE_DIRECTORY.exec(basename(directory))?.[1]);
 }
 
-async function listens(directory: string): Promise<boolean> {
+export async function listens(directory: string, socket: string): Promise<boolean> {
   try {
-    await localSockets.probe(directory, SOCKET_NAME);
+    await localSockets.probe(directory, socket);
     return true;
   } catch {
     return false;

@@ -16,21 +16,22 @@ import { Deadline } from '../../client/nodes/Deadline';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
 import { PairPages } from '../../client/pairs/PairPages';
 import { TRIM_ANSWER_MS_MAX } from '../../limits/prompt';
-import type { ClusterStatus, CommandContext } from '../../prompt/commands/Command';
+import type { ClusterStatus, ParsedCommand } from '../../prompt/commands/Command';
 import { isMembers, isStatus } from './memberShapes';
 import { PagedLogs } from './PagedLogs';
-import { ShellRequests, type RemoteCluster } from './ShellRequests';
+import type { Cluster } from './Cluster';
+import { ShellRequests } from './ShellRequests';
 import { TransactionsOverHttp } from './TransactionsOverHttp';
 
 /**
- * After this time, ms, a command with --url that fails is only repeated if some node is ready. That is
+ * After this time, ms, a command that fails is only repeated if some node is ready. That is
  * several elections. It is less than the 10 s that a node waits for a leader, so that the command ends with
  * that node's first refusal.
  */
 const REMOTE_RETRY_MS_MAX = 8000;
 
 /**
- * The deadline of each request of a command with --url, ms: 20 s at a node that falls silent, and 10 s at the
+ * The deadline of each request of a command, ms: 20 s at a node that falls silent, and 10 s at the
  * next one.
  */
 const REMOTE_DEADLINE_MS = 35_000;
@@ -42,22 +43,21 @@ const CHANGE_IN_DOUBT = {
 
 /**
  * A cluster over HTTP, as the node of one command. Its calls fail over to any address, and reject with the
- * errors of the client. These do not repeat the typed key, so that they read as over a node's socket.
+ * errors of the client. These do not repeat the typed key, so that they read as at a prompt.
  */
 export class ClusterOverHttp implements ClusterNode, MemberApi {
   readonly client: LogClient;
   private readonly requests: ShellRequests;
   private readonly deadline: number;
+  private readonly ending = new AbortController();
+  private readonly signal = this.ending.signal;
 
   /**
-   * @param signal ends all calls
+   * @param signal ends all calls, as a disposal does
    * @param onWait is called when no node answers. If it is given, calls wait for a node without a deadline
    */
-  constructor(
-    cluster: RemoteCluster,
-    private readonly signal: AbortSignal = new AbortController().signal,
-    onWait?: (why: string) => void,
-  ) {
+  constructor(cluster: Cluster, signal?: AbortSignal, onWait?: (why: string) => void) {
+    if (signal !== undefined) this.signal = AbortSignal.any([signal, this.signal]);
     this.deadline = onWait === undefined ? REMOTE_DEADLINE_MS : Infinity;
     this.requests = new ShellRequests(
       cluster,
@@ -66,9 +66,14 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
     this.client = new LogClient({ endpoints: cluster.endpoints, deadline: this.deadline }, this.requests);
   }
 
-  /** The context in which commands run on this cluster. */
-  get context(): CommandContext {
-    return { node: this, logs: new PagedLogs(this.client, this.signal), status: () => this.status() };
+  [Symbol.dispose](): void {
+    this.ending.abort();
+  }
+
+  /** Resolves with the result of a command. */
+  run({ command, given }: ParsedCommand): Promise<unknown> {
+    const logs = new PagedLogs(this.client, this.signal);
+    return command.run({ node: this, logs, status: () => this.status() }, given);
   }
 
   readonly logApi: PushApi = {

@@ -30,7 +30,7 @@ export class PagedLogs implements LogSource {
     );
   }
 
-  async *upwards(from: number, count: number): AsyncGenerator<LogEntry> {
+  async *upwards(from: number, count: number): AsyncGenerator<LogEntry | number> {
     for (let next = from, left = count; left > 0;) {
       const page = await this.page(next, left).catch((thrown: unknown) => {
         if (thrown instanceof TrimmedError && next > from) return null;
@@ -38,6 +38,7 @@ export class PagedLogs implements LogSource {
       });
       if (page === null) return;
       yield* page.logs;
+      yield page.next - 1;
       if (page.upToDate) return;
       next = page.next;
       left -= page.logs.length;

@@ -18,17 +18,12 @@ import { NodeTransfer } from '../../client/transports/nodeTransport';
 import { sharedLookup } from '../../client/transports/sharedLookup';
 import type { Transport } from '../../client/transports/Transport';
 import { LookupProcess } from './LookupProcess';
-import { bestOf, describeProbes, probeNodes, type Probe } from './probeNodes';
+import { bestOf, describeProbes, probeNodes, whyNoAnswer, type Probe } from './probeNodes';
+import { socketTransport } from '../local/socketTransport';
+import { whyUnreachable } from '../local/whyUnreachable';
+import type { Cluster } from './Cluster';
 
 const TOKEN_OPTION = 'in MOKKA_TOKEN or with --token-file FILE';
-
-/** A cluster that is reached over HTTP. */
-export interface RemoteCluster {
-  readonly endpoints: readonly string[];
-  readonly token: string | undefined;
-  /** The certificates that https trusts, as PEM; undefined: those that Node.js trusts. */
-  readonly ca: string | undefined;
-}
 
 /**
  * The rules by which requests give up before their deadline. By default they give up if no address answers at
@@ -52,7 +47,7 @@ class ShellEndpoints extends Endpoints {
   isChecked = false;
 
   constructor(urls: readonly string[]) {
-    super(urls);
+    super(urls, (checked) => checked);
     this.prefer(this.urls[0] ?? '');
   }
 
@@ -75,7 +70,6 @@ class ShellEndpoints extends Endpoints {
  */
 export class ShellRequests extends NodeRequests {
   declare readonly endpoints: ShellEndpoints;
-  private readonly hasToken: boolean;
   private readonly startedAt = performance.now();
   private hasAnswered = false;
   private isWaiting = false;
@@ -83,11 +77,12 @@ export class ShellRequests extends NodeRequests {
   private lastRefusal: RequestError | null = null;
 
   constructor(
-    { endpoints, token, ca }: RemoteCluster,
+    private readonly cluster: Cluster,
     private readonly patience: Patience = {},
   ) {
-    super(new ShellEndpoints(endpoints), token, CLIENT_IDLE_MS, transportTrusting(ca));
-    this.hasToken = token !== undefined;
+    const { endpoints, token, ca, isLocal } = cluster;
+    const transport = isLocal ? socketTransport(endpoints) : transportTrusting(ca);
+    super(new ShellEndpoints(endpoints), token, CLIENT_IDLE_MS, transport);
   }
 
   /** @throws Fault; RequestError when no retry can help */
@@ -117,15 +112,19 @@ export class ShellRequests extends NodeRequests {
   private async check(request: HttpRequest): Promise<void> {
     const { endpoints } = this;
     const { node } = request;
-    await request.within(Infinity, () => lookupProcess.prepareFor(endpoints.urls));
+    const { isLocal } = this.cluster;
+    const explain = isLocal ? whyUnreachable : whyNoAnswer;
+    if (!isLocal) await request.within(Infinity, () => lookupProcess.prepareFor(endpoints.urls));
     const ending = new AbortController();
     const probes = await request
-      .within(Infinity, () => probeNodes(endpoints.inTurn, this.transport, ending.signal))
+      .within(Infinity, () => probeNodes(endpoints.inTurn, this.transport, explain, ending.signal))
       .finally(() => ending.abort());
     const best = bestOf(probes);
     const all = describeProbes(endpoints.urls.flatMap((url) => probes.filter((probe) => probe.url === url)));
     const isLate = performance.now() - this.startedAt >= (this.patience.retryMs ?? Infinity);
-    if (best === undefined) throw this.noneAnswers(probes, all, isLate);
+    // The cause of a local node names its directory.
+    const causes = isLocal ? probes[0]?.cause : undefined;
+    if (best === undefined) throw this.noneAnswers(probes, causes ?? `no node answers: ${all}`, isLate);
     if (isLate && best.state !== 'ready')
       throw (
         this.lastRefusal ?? new RequestError(best.state === 'unready' ? 'NO_LEADER' : 'NODE_UNREACHABLE', all)
@@ -139,7 +138,7 @@ export class ShellRequests extends NodeRequests {
 
   private noneAnswers(probes: readonly Probe[], causes: string, isLate: boolean): RequestError | Fault {
     const { onWait } = this.patience;
-    const error = new RequestError('NODE_UNREACHABLE', `no node answers: ${causes}`);
+    const error = new RequestError('NODE_UNREACHABLE', causes);
     const waits = this.hasAnswered || onWait !== undefined;
     if (isLate || !waits || probes.every(({ state }) => state === 'wrong')) return error;
     if (!this.isWaiting) onWait?.(error.message);
@@ -152,7 +151,7 @@ export class ShellRequests extends NodeRequests {
     if (head.status === 401)
       return new RequestError(
         'UNAUTHENTICATED',
-        `${node} ${this.hasToken ? 'does not know the token' : 'needs a token'}: give a token for this cluster ${TOKEN_OPTION}; ` +
+        `${node} ${this.cluster.token === undefined ? 'needs a token' : 'does not know the token'}: give a token for this cluster ${TOKEN_OPTION}; ` +
           'mokka-cluster token create makes one on a node’s machine, and the demo cluster’s token is in data/token',
       );
     const location = head.status >= 300 && head.status < 400 ? head.header('location') : null;
@@ -185,7 +184,7 @@ function lackOfScope(scope: string, refusal: Error): RequestError {
  * has ever answered; later they are retried until their deadline.
  */
 export function connectTo(
-  cluster: RemoteCluster,
+  cluster: Cluster,
   options: Pick<ConnectOptions, 'deadline' | 'session'>,
 ): LogClient {
   return new LogClient({ endpoints: cluster.endpoints, ...options }, new ShellRequests(cluster));

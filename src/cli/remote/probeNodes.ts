@@ -3,10 +3,11 @@ import { parse } from '../../shared/shapes';
 import { Fault } from '../../client/clientErrors';
 import { HttpRequest } from '../../client/transports/HttpRequest';
 import { fieldsOf, reasonOf, type Transport } from '../../client/transports/Transport';
+import type { Trouble } from '../local/whyUnreachable';
 
 /**
- * How long, in ms, a shell command waits for an address of --url to answer whether its node is ready: as long
- * as it takes to notice a silent node of this machine, and a little more for the network.
+ * How long, in ms, a shell command waits for an address to answer whether its node is ready: the node's own
+ * check, and time for a busy machine or a slow network.
  */
 export const REMOTE_PROBE_MS_MAX = 5000;
 
@@ -34,6 +35,9 @@ export interface Probe {
   readonly cause: string;
 }
 
+/** Explains why the request to an address has failed. */
+type Explain = (url: string, thrown: unknown) => Trouble | Promise<Trouble>;
+
 const READINESS = { method: 'GET', headers: {}, body: undefined, staysOpen: false } as const;
 
 /** OpenSSL's codes for a certificate that no trusted authority has signed. */
@@ -46,6 +50,7 @@ const NOT_TRUSTED = /SELF_SIGNED|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|^CERT_(UNTR
 export async function probeNodes(
   urls: readonly string[],
   transport: Transport,
+  explain: Explain,
   signal: AbortSignal,
 ): Promise<Probe[]> {
   const requests = urls.map((url) => ({ url, ending: new AbortController() }));
@@ -55,7 +60,7 @@ export async function probeNodes(
   let timer: NodeJS.Timeout | undefined;
   const probes = await Promise.all(
     requests.map(async ({ url, ending }, at) => {
-      const probe = await probeNode(url, new HttpRequest(transport, url, ending.signal));
+      const probe = await probeNode(url, new HttpRequest(transport, url, ending.signal), explain);
       if (probe.state !== 'ready') return probe;
       endFrom(at + 1);
       timer ??= setTimeout(endAll, REMOTE_ORDER_MS);
@@ -81,7 +86,7 @@ export function describeProbes(probes: readonly Probe[]): string {
   return [...causes].map((cause) => `${urlsOf(cause).join(', ')}: ${cause}`).join('; ');
 }
 
-async function probeNode(url: string, request: HttpRequest): Promise<Probe> {
+async function probeNode(url: string, request: HttpRequest, explain: Explain): Promise<Probe> {
   const endsAt = performance.now() + REMOTE_PROBE_MS_MAX;
   try {
     const { status } = await request.open('/readyz', READINESS, REMOTE_PROBE_MS_MAX);
@@ -95,17 +100,17 @@ async function probeNode(url: string, request: HttpRequest): Promise<Probe> {
       return { url, state: 'wrong', cause: 'the node has no such path: leave the path out of --url' };
     return { url, state: 'other', cause: `the answer (${status}) is not that of a node` };
   } catch (thrown) {
-    return { url, ...explain(url, thrown instanceof Fault ? thrown.error.cause : thrown) };
+    return { url, ...(await explain(url, thrown instanceof Fault ? thrown.error.cause : thrown)) };
   } finally {
     request.close();
   }
 }
 
-function explain(url: string, thrown: unknown): Pick<Probe, 'state' | 'cause'> {
+export function whyNoAnswer(url: string, thrown: unknown): Trouble {
   const code = String(fieldsOf(thrown).code);
   const reason = reasonOf(thrown).trim();
-  const wrong = (cause: string): Pick<Probe, 'state' | 'cause'> => ({ state: 'wrong', cause });
-  const down = (cause: string): Pick<Probe, 'state' | 'cause'> => ({ state: 'down', cause });
+  const wrong = (cause: string): Trouble => ({ state: 'wrong', cause });
+  const down = (cause: string): Trouble => ({ state: 'down', cause });
   if (NOT_TRUSTED.test(code))
     return wrong(
       `the certificate is not trusted (${code}): give its root CA certificate with --ca FILE, or the certificate itself if it is self-signed`,

@@ -4,9 +4,7 @@ import { fstatSync, statSync } from 'node:fs';
 import { readTextFileOrPipe } from '../../config/input/textFile';
 import { StartError, toError } from '../../shared/errors';
 import { badArgument } from '../../shared/requestErrors';
-import type { RemoteCluster } from './ShellRequests';
-
-export type { RemoteCluster };
+import type { Cluster } from './Cluster';
 
 /**
  * The options that name a cluster over HTTP. There is none for the token itself, since every user of a
@@ -34,7 +32,7 @@ const CERTIFICATE = /(?<=-----BEGIN CERTIFICATE-----)[^-]*(?=-----END CERTIFICAT
  *
  * @throws RequestError BAD_ARGUMENT
  */
-export function remoteClusterOf(values: RemoteValues, env: NodeJS.ProcessEnv): RemoteCluster | null {
+export function remoteClusterOf(values: RemoteValues, env: NodeJS.ProcessEnv): Cluster | null {
   const urls = values.url ?? nonEmpty(env['MOKKA_URL']);
   if (urls === undefined) return null;
   return {

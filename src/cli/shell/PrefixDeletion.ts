@@ -10,12 +10,12 @@ import { ConditionFailedError, RequestError, badArgument } from '../../shared/re
 import { escapeControls } from '../../text/escapeControls';
 import { findCommand } from '../../prompt/commands/CommandTable';
 import { RECORD_RISK } from '../../prompt/commands/recordWarning';
-import { NodeUnreachableError } from '../local/NodeClient';
 import { grouped } from '../../system/ProgressLine';
-import type { CommandRunner, ParsedCommand } from './CommandRunner';
+import type { ParsedCommand } from '../../prompt/commands/Command';
+import { kvDelete, kvList } from '../../prompt/commands/pairCommands';
+import type { ClusterOverHttp } from '../remote/ClusterOverHttp';
 import { isYes, type Output, type Shell } from './Program';
 import { PartialFailure } from './programFailure';
-import { pairCommand } from './shellPairs';
 import type { OneShot } from './shellWords';
 
 /**
@@ -24,7 +24,7 @@ import type { OneShot } from './shellWords';
  */
 const DELETE_LAST_ANSWERS_MS = 2000;
 
-const INFO: ParsedCommand = { command: findCommand('info'), line: 'info', given: undefined };
+const INFO: ParsedCommand = { command: findCommand('info'), given: undefined };
 
 /** A summary of the pairs to delete, which the user confirms. */
 interface Count {
@@ -54,12 +54,10 @@ export class PrefixDeletion {
   private uncertain = 0;
   /** The identity of the cluster whose pairs are counted; null while it is unknown. */
   private identity: string | null = null;
-  /** Ends all requests. */
-  private readonly done = new AbortController();
 
   /** @param interrupt is aborted by Ctrl-C */
   constructor(
-    private readonly runner: CommandRunner,
+    private readonly node: Pick<ClusterOverHttp, 'run'>,
     private readonly prefix: string,
     private readonly shell: Pick<Shell, 'ask' | 'progress'>,
     private readonly interrupt: AbortSignal,
@@ -78,8 +76,6 @@ export class PrefixDeletion {
       return this.output(count.index);
     } catch (thrown) {
       throw this.failure(toError(thrown));
-    } finally {
-      this.done.abort();
     }
   }
 
@@ -134,7 +130,7 @@ export class PrefixDeletion {
     const identity = this.identity ?? undefined;
     this.uncertain++;
     try {
-      await this.runner.run(pairCommand('kv delete', { key, ifIndex: index, identity }), this.done.signal);
+      await this.node.run({ command: kvDelete, given: { key, ifIndex: index, identity } });
       this.deleted++;
       this.uncertain--;
     } catch (thrown) {
@@ -152,7 +148,7 @@ export class PrefixDeletion {
   private async *pages(): AsyncGenerator<PairPage> {
     await this.checkCluster();
     for (let after: string | undefined; ;) {
-      const list = pairCommand('kv list', { key: this.prefix, after });
+      const list = { command: kvList, given: { key: this.prefix, after } };
       const page = (await this.read(list)) as PairPage;
       await this.checkCluster();
       yield page;
@@ -173,7 +169,7 @@ export class PrefixDeletion {
   }
 
   private async read(command: ParsedCommand): Promise<unknown> {
-    const result = await this.untilInterrupt(this.runner.run(command, this.done.signal), 0);
+    const result = await this.untilInterrupt(this.node.run(command), 0);
     if (this.interrupt.aborted) throw interrupted();
     return result;
   }
@@ -206,7 +202,7 @@ export class PrefixDeletion {
 
   private failure(error: Error): Error {
     const { counted, deleted, uncertain } = this;
-    if (!(error instanceof RequestError || error instanceof NodeUnreachableError)) return error;
+    if (!(error instanceof RequestError)) return error;
     const perhaps = uncertain === 0 ? '' : `, and perhaps ${grouped(uncertain)} more`;
     const outcome =
       deleted + uncertain === 0
@@ -226,7 +222,6 @@ function putUpTo(index: number, pairs: readonly Pair[]): Pair[] {
 }
 
 function mayBeDone(thrown: unknown): boolean {
-  if (thrown instanceof NodeUnreachableError) return thrown.sent;
   return (
     !(thrown instanceof RequestError) || ['UNKNOWN_OUTCOME', 'INTERNAL', 'STALE_NONCE'].includes(thrown.code)
   );

@@ -50,13 +50,6 @@ export interface Program<O extends Options = Options> {
   readonly options: O;
   /** Whether the program accepts arguments other than options. */
   readonly takesWords?: true;
-  /** Options that npm has too, and that npm may consume instead of passing them on, without harm. */
-  readonly npmMayTake?: readonly string[];
-  /**
-   * For earlier releases: options that a local program has gained. npm may consume them for a user's own
-   * script, which may have had a use for these names before.
-   */
-  readonly laterOptions?: readonly string[];
   /** Can refuse the call before its options are parsed. */
   readonly check?: () => void;
   /** @param args the program's arguments before they were parsed */

@@ -1,10 +1,11 @@
-/** Decides from options and environment where a command goes: to a node of this machine, or over HTTP. */
+/** Decides from options and environment where a command goes: to a node of this machine, or to addresses. */
 import { join } from 'node:path';
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { MEMBER_NUMBER_MAX } from '../../limits/config';
 import { badArgument } from '../../shared/requestErrors';
-import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
+import { remoteClusterOf, type RemoteValues } from '../remote/remoteCluster';
+import type { Cluster } from '../remote/Cluster';
 
 export const NODE_OPTION = {
   node: { type: 'string', value: 'N', help: 'use node N of this machine (default: INDEX, or 0)' },
@@ -13,27 +14,24 @@ export const NODE_OPTION = {
 /** The options that choose the node of a command. */
 export type NodeChoice = RemoteValues & { readonly node?: string | undefined };
 
-/** The data directory of a node of this machine, or a cluster over HTTP. */
-export type ChosenNode = { readonly directory: string } | { readonly cluster: RemoteCluster };
-
 /**
  * Chooses the node of a command. An option overrides an environment variable, and MOKKA_URL overrides INDEX.
  *
  * @throws RequestError BAD_ARGUMENT
  */
-export function chosenNode(choice: NodeChoice, env: NodeJS.ProcessEnv): ChosenNode {
+export function chosenNode(choice: NodeChoice, env: NodeJS.ProcessEnv): Cluster {
   if (choice.node !== undefined && choice.url !== undefined)
     throw badArgument(
       '--node chooses a node of this machine, so it cannot be combined with --url: give one of the two',
     );
   const cluster = choice.node === undefined ? remoteClusterOf(choice, env) : null;
-  if (cluster !== null) return { cluster };
+  if (cluster !== null) return cluster;
   const unused = (['token-file', 'ca'] as const).find((name) => choice[name] !== undefined);
   if (unused !== undefined)
     throw badArgument(
       `--${unused} only works with --url or MOKKA_URL: leave it out for a node on this machine`,
     );
-  return { directory: localDirectory(choice, env) };
+  return { endpoints: [localDirectory(choice, env)], isLocal: true };
 }
 
 /** The data directory of the node that --node or INDEX names. @throws RequestError BAD_ARGUMENT */

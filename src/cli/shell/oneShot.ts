@@ -11,14 +11,18 @@ import {
   parseArguments,
   splitLine,
 } from '../../prompt/commands/CommandTable';
-import { NodeUnreachableError } from '../local/NodeClient';
+import { escapeControls } from '../../text/escapeControls';
+import type { ParsedCommand } from '../../prompt/commands/Command';
+import { trimmedNote } from '../../prompt/commands/keyCommands';
+import { inspectEarlierNode, isEarlierRelease } from '../local/earlierNode';
+import type { Cluster } from '../remote/Cluster';
+import { ClusterOverHttp } from '../remote/ClusterOverHttp';
 import { stdoutJson } from '../process/stdoutJson';
 import { requireOwnStdin } from '../remote/remoteCluster';
 import type { CommandHelp, HelpResult } from '../../prompt/render/render';
 import { renderLogs } from '../../prompt/render/renderTables';
 import { endedWait, reportWhyWaiting } from '../../prompt/commands/WaitingWrites';
 import {
-  exactAddLine,
   isConditionalAdd,
   NO_PUSH,
   parseCondition,
@@ -26,21 +30,19 @@ import {
   toBase64,
 } from '../../prompt/commands/addWords';
 import { isPairCommand, KV, type PairCommandName } from '../../prompt/commands/pairWords';
-import { exactTailLine } from '../../prompt/commands/tailCommands';
+import type { TailedList, TailWords } from '../../prompt/commands/tailCommands';
 import { TRANSACTION } from '../../prompt/commands/transactionWords';
 import { trim, trimQuestion, type TrimWords } from '../../prompt/commands/trimCommand';
-import { chosenNode, type ChosenNode } from './chosenNode';
-import type { CommandRunner, ParsedCommand } from './CommandRunner';
+import { chosenNode } from './chosenNode';
 import { PrefixDeletion } from './PrefixDeletion';
 import type { Output, Shell } from './Program';
 import { ResultPrinter } from './ResultPrinter';
 import { shellHelp, type HelpRow } from './shellHelp';
-import { pairCommand, printPairs, readPairWords } from './shellPairs';
+import { printPairs, readPairWords } from './shellPairs';
 import { readTransaction } from './shellTransaction';
 import type { OneShot } from './shellWords';
-import { socketRunner } from './socketRunner';
 import { warnOfRecordChange } from './warnOfRecordChange';
-import { checkedNode } from './urlVariable';
+import { requireOneCluster } from './urlVariable';
 import { valueFromInput } from './valueFromInput';
 
 const ENDED_READ = 'interrupted before the node answered';
@@ -62,19 +64,23 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   if (plain?.command === trim && !(plain.given as TrimWords).yes) throw await questionOf(plain, shot, shell);
   // The next two calls read files, and may block on a pipe. So signals are caught only afterwards, or Ctrl-C
   // would do nothing.
-  const chosen = chosenNode(shot.choice, shell.env);
+  const cluster = chosenNode(shot.choice, shell.env);
   const transaction = name === TRANSACTION ? await readTransaction(shot) : null;
   const isForPerson = shell.outIsTerminal === true && !shot.json;
   const environment = { ...shell, isForPerson, signal: shell.catchSignals() };
-  // Wrong options are reported before an add waits for its value on stdin.
+  if (plain !== null && shot.follow) return follow(cluster, plain, shot, environment);
   const deletedPrefix = name === 'kv delete' ? shot.prefix : undefined;
-  const runner = await runnerFor(chosen, shot, name === 'trim' || deletedPrefix !== undefined, environment);
-  if (deletedPrefix !== undefined)
-    return new PrefixDeletion(runner, deletedPrefix, shell, environment.signal).run(shot);
-  if (transaction !== null) return answer(runner, transaction, shot, environment);
-  if (isPairCommand(name)) return answerOfPairs(runner, name, shot, environment);
-  const parsed = plain ?? (await parseAdd(shot, environment));
-  return (shot.follow ? follow : answer)(runner, parsed, shot, environment);
+  if (name === 'trim' || deletedPrefix !== undefined)
+    await requireOneCluster(shot.choice, cluster, shell.env, environment.signal).finally(() => {
+      if (environment.signal.aborted)
+        throw new RequestError('NODE_UNREACHABLE', `${ENDED_READ}; nothing was changed`);
+    });
+  if (deletedPrefix !== undefined) {
+    using node = new ClusterOverHttp(cluster);
+    return await new PrefixDeletion(node, deletedPrefix, shell, environment.signal).run(shot);
+  }
+  if (isPairCommand(name)) return answerOfPairs(cluster, name, shot, environment);
+  return answer(cluster, transaction ?? plain ?? (await parseAdd(shot, environment)), shot, environment);
 }
 
 /**
@@ -85,9 +91,9 @@ async function questionOf(parsed: ParsedCommand, shot: OneShot, shell: Shell): P
   const done = new AbortController();
   let question = trimQuestion(parsed.given as TrimWords, null);
   const request = async (): Promise<void> => {
-    const { signal } = done;
-    const runner = await runnerFor(chosenNode(shot.choice, shell.env), shot, true, { ...shell, signal });
-    await runner.run(parsed, signal).catch((thrown: unknown) => {
+    const cluster = chosenNode(shot.choice, shell.env);
+    await requireOneCluster(shot.choice, cluster, shell.env, done.signal);
+    await new ClusterOverHttp(cluster, done.signal).run(parsed).catch((thrown: unknown) => {
       if (thrown instanceof RequestError && thrown.code === 'BAD_ARGUMENT') question = thrown;
     });
   };
@@ -102,18 +108,19 @@ async function questionOf(parsed: ParsedCommand, shot: OneShot, shell: Shell): P
 const ONE_KEY_NOTE = 'note: this deletes only that one key: for all that begin with a text, use --prefix';
 
 async function answerOfPairs(
-  runner: CommandRunner,
+  cluster: Cluster,
   name: PairCommandName,
   shot: OneShot,
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const given = await readPairWords(name, shot, environment.signal);
   if (name !== 'kv list' || given.limit !== undefined) {
-    const output = await answer(runner, pairCommand(name, given), shot, environment);
+    const output = await answer(cluster, { command: findCommand(name), given }, shot, environment);
     return name === 'kv delete' && /[/*]$/.test(given.key) ? { ...output, warnings: [ONE_KEY_NOTE] } : output;
   }
+  using node = new ClusterOverHttp(cluster);
   await waitFor(
-    (done) => printPairs(runner, given, { ...environment, json: shot.json }, done),
+    printPairs(node, given, { ...environment, json: shot.json }, environment.signal),
     null,
     environment,
   );
@@ -121,40 +128,36 @@ async function answerOfPairs(
 }
 
 async function answer(
-  runner: CommandRunner,
+  cluster: Cluster,
   parsed: ParsedCommand,
   { json, pairOptions }: OneShot,
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const { command } = parsed;
   if (environment.isForPerson) await warnOfRecordChange(parsed, environment, environment.signal);
-  const writer = command.effect === 'write' ? runner : null;
-  const result = await waitFor((done) => runner.run(parsed, done), writer, environment);
+  using node = new ClusterOverHttp(cluster);
+  const work = node.run(parsed).catch((thrown: unknown) => ofEarlierNode(cluster, command.name, thrown));
+  const result = await waitFor(work, command.effect === 'write' ? cluster : null, environment);
   if (json) return { result };
   if (pairOptions?.raw === true) return { text: (result as Pair).value };
   new ResultPrinter(environment, command.name).print((style) => command.render(result, style));
   return { warnings: command.caveats?.(result) ?? [] };
 }
 
-async function runnerFor(
-  unchecked: ChosenNode,
-  { choice, follow }: OneShot,
-  isIrreversible: boolean,
-  { env, signal }: Pick<OneShotEnvironment, 'env' | 'signal'>,
-): Promise<CommandRunner> {
-  const chosen = await checkedNode(choice, env, isIrreversible, signal, unchecked).finally(() => {
-    if (signal.aborted && !follow)
-      throw new NodeUnreachableError(`${ENDED_READ}; nothing was changed`, false);
-  });
-  // The client and TLS are loaded only for a command over HTTP.
-  return 'cluster' in chosen
-    ? (await import('./httpRunner')).httpRunner(chosen.cluster)
-    : socketRunner(chosen.directory);
+/** For 0.8.0: the result of `info` or `status` at a local node of that release. Otherwise it rethrows. */
+async function ofEarlierNode(
+  { isLocal, endpoints: [directory = ''] }: Cluster,
+  name: string,
+  thrown: unknown,
+): Promise<unknown> {
+  if (isLocal && (name === 'info' || name === 'status') && (await isEarlierRelease(directory)))
+    return inspectEarlierNode(directory, name);
+  throw thrown;
 }
 
 /** `help` works without a node. The user may need it to find out why no node runs. */
-function helpHere({ command, line }: ParsedCommand, { style }: Shell, programs: readonly HelpRow[]): Output {
-  const word = splitLine(line)?.text.trim() ?? '';
+function helpHere({ command, given }: ParsedCommand, { style }: Shell, programs: readonly HelpRow[]): Output {
+  const word = given as string;
   const program = programs.find(({ name }) => name === word);
   const result: HelpResult = program === undefined ? helpOf(word) : { commands: [rowOf(program)] };
   // At a shell, a command has more options than at a prompt, so its help is longer.
@@ -172,7 +175,8 @@ function rowOf({ name, usage, summary }: HelpRow): CommandHelp {
  * runs.
  */
 function parseCommand({ words, key }: Pick<OneShot, 'words' | 'key'>): ParsedCommand {
-  const line = key === undefined ? lineOf(words) : exactTailLine(key, words.slice(1));
+  if (key === '') throw badArgument('a key is missing: tail [N] --key KEY');
+  const line = lineOf(words);
   const split = splitLine(line);
   if (split === null) throw new RequestError('BAD_COMMAND', 'a command is missing: --help lists them');
   const command = findCommand(split.name);
@@ -183,7 +187,8 @@ function parseCommand({ words, key }: Pick<OneShot, 'words' | 'key'>): ParsedCom
     );
   if (line.includes('\n'))
     throw badArgument('an argument contains a line break: only keys and values may have one');
-  return { command, line, given: parseArguments(command, split.text) };
+  const given = parseArguments(command, split.text);
+  return { command, given: key === undefined ? given : { ...(given as TailWords), key } };
 }
 
 /**
@@ -220,29 +225,26 @@ async function parseAdd(
   const value = readsStdin ? await valueFromInput(process.stdin, signal) : rest.join(' ');
   // Throws when key or value are too large, as the node would, but before they are sent.
   encodePayload({ id: NO_PUSH, key, value });
-  const given = { key, value, condition };
-  return { command, line: exactAddLine(given), given };
+  return { command, given: { key, value, condition } };
 }
 
-/** Waits for some work, or until the user ends the wait. `writer`: the runner, if the work stores a log. */
+/** Waits for some work, or until the user ends the wait. `writesTo`: the cluster, if the work stores a log. */
 async function waitFor(
-  work: (done: AbortSignal) => Promise<unknown>,
-  writer: CommandRunner | null,
+  work: Promise<unknown>,
+  writesTo: Cluster | null,
   { err, signal }: OneShotEnvironment,
 ): Promise<unknown> {
-  const writes = writer !== null;
   const interrupted = new Promise<never>((_resolve, reject) => {
-    const end = (): void => reject(writes ? endedWait() : new NodeUnreachableError(ENDED_READ, true));
+    const end = (): void => reject(writesTo ? endedWait() : new RequestError('NODE_UNREACHABLE', ENDED_READ));
     signal.addEventListener('abort', end, { once: true });
   });
-  const done = new AbortController();
-  const stopWatching = writes ? reportWhyWaiting(() => writer.info(done.signal), err) : () => undefined;
-  try {
-    return await Promise.race([work(done.signal), interrupted]);
-  } finally {
-    stopWatching();
-    done.abort();
+  using cleanup = new DisposableStack();
+  if (writesTo !== null) {
+    // A client of its own, which does not give up with the write's.
+    const state = cleanup.use(new ClusterOverHttp(writesTo)).getDb().getState();
+    cleanup.defer(reportWhyWaiting(() => state.getInfo(), err));
   }
+  return await Promise.race([work, interrupted]);
 }
 
 /**
@@ -250,22 +252,31 @@ async function waitFor(
  * does not answer.
  */
 async function follow(
-  runner: CommandRunner,
+  cluster: Cluster,
   parsed: ParsedCommand,
   { json, from, identity, key, prefix }: OneShot,
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const { out, err, drained, signal } = environment;
   const printer = new ResultPrinter(environment, parsed.command.name);
-  const show = (logs: readonly LogEntry[]): Promise<void> => {
-    for (const entry of logs)
-      if (json) out(stdoutJson(entry));
-      else printer.print((style) => renderLogs([entry], style));
-    // Otherwise the logs for a slow reader would pile up in this process.
-    return drained(signal);
-  };
+  const show = (entry: LogEntry): void =>
+    json ? out(stdoutJson(entry)) : printer.print((style) => renderLogs([entry], style));
+  using node = new ClusterOverHttp(cluster, signal, (why) =>
+    err(escapeControls(`${why}; waiting for a node (Ctrl-C to stop)`)),
+  );
   try {
-    await runner.follow(parsed, { from, identity, key, prefix, show, notify: err }, signal);
+    if (from === null && prefix === undefined) {
+      const first = (await node.run(parsed)) as TailedList;
+      trimmedNote(first.floor).forEach((note) => err(note));
+      first.logs.forEach(show);
+      from = first.next;
+    }
+    const keys = key === undefined ? { keyPrefix: prefix ?? '' } : { key };
+    for await (const entry of node.client.follow({ from: from ?? 'end', identity, ...keys, signal })) {
+      show(entry);
+      // Otherwise the logs for a slow reader would pile up in this process.
+      await drained(signal);
+    }
   } catch (thrown) {
     if (!signal.aborted) throw thrown;
   }

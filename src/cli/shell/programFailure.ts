@@ -2,7 +2,6 @@ import { FileError, InvariantError, StartError, toError } from '../../shared/err
 import { errorFields, RequestError } from '../../shared/requestErrors';
 import { isDiskFull } from '../../storage/storeErrors';
 import { closedFolderOf } from '../../system/closedFolder';
-import { NodeUnreachableError } from '../local/NodeClient';
 import { spaceAdvice } from '../../prompt/commands/suggestions';
 import { statusOfCode } from '../../prompt/commands/errorHelp';
 
@@ -37,8 +36,7 @@ export function programFailure(thrown: unknown): ProgramFailure {
   if (error instanceof PartialFailure) return { ...programFailure(error.cause), message, ...error.counts };
   if (error instanceof FileError || error instanceof StartError)
     return { code: error.code, message, status: error.exitStatus };
-  const known =
-    error instanceof RequestError || error instanceof NodeUnreachableError || error instanceof InvariantError;
+  const known = error instanceof RequestError || error instanceof InvariantError;
   const code = known ? error.code : 'INTERNAL';
   return { code, message, ...errorFields(error), status: statusOfCode(code) };
 }

@@ -1,17 +1,11 @@
 /** The `kv` commands at a shell: a value may come from stdin, and a list prints all its pages. */
 import type { PairPage } from '../../api';
 import { keyBytes } from '../../entry/payload';
-import { findCommand } from '../../prompt/commands/CommandTable';
 import { kvList } from '../../prompt/commands/pairCommands';
-import {
-  exactPairLine,
-  pairWords,
-  type PairCommandName,
-  type PairWords,
-} from '../../prompt/commands/pairWords';
+import { pairWords, type PairCommandName, type PairWords } from '../../prompt/commands/pairWords';
 import { stdoutJson } from '../process/stdoutJson';
 import { requireOwnStdin } from '../remote/remoteCluster';
-import type { CommandRunner, ParsedCommand } from './CommandRunner';
+import type { ClusterOverHttp } from '../remote/ClusterOverHttp';
 import type { Shell } from './Program';
 import { ResultPrinter } from './ResultPrinter';
 import type { OneShot } from './shellWords';
@@ -35,13 +29,9 @@ export async function readPairWords(
   return { ...given, value: await valueFromInput(process.stdin, signal) };
 }
 
-export function pairCommand(name: PairCommandName, given: PairWords): ParsedCommand {
-  return { command: findCommand(name), line: exactPairLine(name, given), given };
-}
-
 /** Prints all pages of a `kv list`. It reads a page only when stdout has taken the one before. */
 export async function printPairs(
-  runner: CommandRunner,
+  node: ClusterOverHttp,
   given: PairWords,
   shell: Shell & Pick<OneShot, 'json'>,
   signal: AbortSignal,
@@ -49,7 +39,7 @@ export async function printPairs(
   const { json, out, drained } = shell;
   const printer = new ResultPrinter(shell, kvList.name);
   for (let { after } = given; ;) {
-    const result = (await runner.run(pairCommand('kv list', { ...given, after }), signal)) as PairPage;
+    const result = (await node.run({ command: kvList, given: { ...given, after } })) as PairPage;
     if (json) out(stdoutJson({ command: kvList.name, ok: true, result }));
     else if (result.pairs.length > 0 || after === given.after)
       printer.print((style) => kvList.render(result, style));

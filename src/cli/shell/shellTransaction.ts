@@ -7,13 +7,13 @@ import { hasTooManyParts } from '../../http/requests/requestBody';
 import { HTTP_TRANSACTION_BYTES_MAX, JSON_PARTS_MAX } from '../../limits/http';
 import { transaction } from '../../prompt/commands/transactionCommand';
 import {
-  exactTransactionLine,
+  checkTransaction,
   isJsonObject,
   TRANSACTION,
   transactionWords,
 } from '../../prompt/commands/transactionWords';
 import { requireOwnStdin } from '../remote/remoteCluster';
-import type { ParsedCommand } from './CommandRunner';
+import type { ParsedCommand } from '../../prompt/commands/Command';
 import { oneFile } from './parseOptions';
 import type { OneShot } from './shellWords';
 
@@ -27,8 +27,8 @@ export async function readTransaction({ words: [, ...words], choice }: OneShot):
   const text = file === null ? first : decodeText(await readAll(file, source), refuse);
   if (hasTooManyParts(text)) throw tooLarge(source, `${JSON_PARTS_MAX} fields, items or brackets`);
   const given = transactionWords(parseJson(text, refuse));
-  const command = transaction.variantFor?.(given) ?? transaction;
-  return { command, line: exactTransactionLine(given.transaction, given.options), given };
+  checkTransaction(given.transaction);
+  return { command: transaction.variantFor?.(given) ?? transaction, given };
 }
 
 /** Reads a file, or stdin for `-`. It stops with TOO_LARGE after HTTP_TRANSACTION_BYTES_MAX bytes. */

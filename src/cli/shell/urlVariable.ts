@@ -3,41 +3,24 @@ import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { RequestError } from '../../shared/requestErrors';
 import { identityOf, membersOf } from '../local/localNodes';
 import { numberOfNode, runningNodesIn } from '../local/runningNodes';
-import { nonEmpty, type RemoteCluster } from '../remote/remoteCluster';
-import { chosenNode, type ChosenNode, type NodeChoice } from './chosenNode';
-import { programFailure } from './programFailure';
+import type { Cluster } from '../remote/Cluster';
+import { ClusterOverHttp } from '../remote/ClusterOverHttp';
+import { nonEmpty } from '../remote/remoteCluster';
+import type { NodeChoice } from './chosenNode';
 
 /**
- * Chooses the node as {@link chosenNode} does. An irreversible command is refused if DATA_DIR or INDEX names
- * another cluster than MOKKA_URL.
+ * Refuses a cluster that MOKKA_URL has chosen, if DATA_DIR or INDEX names another one.
  *
- * @param isIrreversible whether the command is a trim, a delete by prefix, or a change of members
- * @param chosen the result of `chosenNode`, if the caller has it already
  * @throws RequestError BAD_ARGUMENT; the client's error if MOKKA_URL must be checked and does not answer
  */
-export async function checkedNode(
-  choice: NodeChoice,
-  env: NodeJS.ProcessEnv,
-  isIrreversible: boolean,
-  signal?: AbortSignal,
-  chosen = chosenNode(choice, env),
-): Promise<ChosenNode> {
-  if (!('cluster' in chosen) || choice.url !== undefined) return chosen;
-  if (isIrreversible)
-    for (const directory of await namedNodes(env))
-      await requireSameCluster(directory, chosen.cluster, `with --node ${numberOfNode(directory)}`, signal);
-  return chosen;
-}
-
-/** The check of {@link checkedNode} for an irreversible program that always uses HTTP, and has no --node. */
 export async function requireOneCluster(
   { url }: NodeChoice,
-  cluster: RemoteCluster,
+  cluster: Cluster,
   env: NodeJS.ProcessEnv,
+  signal?: AbortSignal,
 ): Promise<void> {
-  if (url !== undefined || nonEmpty(env['MOKKA_URL']) === undefined) return;
-  for (const directory of await namedNodes(env))
-    await requireSameCluster(directory, cluster, 'by unsetting MOKKA_URL');
+  if (url !== undefined || cluster.isLocal) return;
+  for (const directory of await namedNodes(env)) await requireSameCluster(directory, cluster, signal);
 }
 
 /** The directories of the running nodes that DATA_DIR and INDEX name. DATA_DIR alone names all its nodes. */
@@ -48,17 +31,11 @@ async function namedNodes(env: NodeJS.ProcessEnv): Promise<string[]> {
   return nodes.filter((directory) => index === undefined || Number(index) === numberOfNode(directory));
 }
 
-async function requireSameCluster(
-  directory: string,
-  cluster: RemoteCluster,
-  howToChooseLocal: string,
-  signal?: AbortSignal,
-): Promise<void> {
-  const { ClusterOverHttp } = await import('../remote/ClusterOverHttp');
+async function requireSameCluster(directory: string, cluster: Cluster, signal?: AbortSignal): Promise<void> {
   const state = new ClusterOverHttp(cluster, signal).getDb().getState();
   const info = await state.getInfo().catch((thrown: unknown) => {
     // The command itself is then refused too, and its error names the right scope.
-    if (programFailure(thrown).code === 'FORBIDDEN') return null;
+    if (thrown instanceof RequestError && thrown.code === 'FORBIDDEN') return null;
     throw thrown;
   });
   if (info === null) return;
@@ -75,7 +52,7 @@ async function requireSameCluster(
   throw new RequestError(
     'BAD_ARGUMENT',
     `MOKKA_URL names ${nameOf(remote)} at ${urls}, but DATA_DIR or INDEX names ${nameOf(local)} in ${directory}. ` +
-      `Nothing was changed: choose the first with --url ${urls}, or the second ${howToChooseLocal}`,
+      `Nothing was changed: choose the first with --url ${urls}, or the second by unsetting MOKKA_URL`,
   );
 }
 

@@ -1,6 +1,6 @@
 import { wait } from '../../client/waits';
 import { recordWarning } from '../../prompt/commands/recordWarning';
-import type { ParsedCommand } from './CommandRunner';
+import type { ParsedCommand } from '../../prompt/commands/Command';
 import { badArgument } from '../../shared/requestErrors';
 import type { Shell } from './Program';
 

@@ -109,14 +109,18 @@ export function checkKey(key: string): void {
     throw badArgument('a key must not be empty or contain half a surrogate pair');
 }
 
-/** The URL path for reading a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
-export function keyPathOf(given: unknown): string {
+/**
+ * The path and query for reading a key. The keys `.` and `..` go in the query, which needs a node of 0.9.0.
+ *
+ * @param historyQuery for the key's history; left out for its last log
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function keyPathOf(given: unknown, historyQuery?: string): string {
   const key = askedKeyOf(given);
-  if (key === '' || key === '.' || key === '..' || !key.isWellFormed())
-    throw badArgument(
-      'latest and history cannot read this key over HTTP: it is empty, . or .., or has half a surrogate pair',
-    );
-  return `/v1/keys/${encodeURIComponent(key)}`;
+  checkKey(key);
+  const isHistory = historyQuery !== undefined;
+  if (key === '.' || key === '..') return `/v1/key${isHistory ? `/log?${historyQuery}&` : '?'}key=${key}`;
+  return `/v1/keys/${encodeURIComponent(key)}${isHistory ? `/log?${historyQuery}` : ''}`;
 }
 
 function jsonText(given: unknown): string | null {

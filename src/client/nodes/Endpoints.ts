@@ -44,14 +44,17 @@ export class Endpoints {
   private noLeaderAt = -Infinity;
   private readonly states = new Map<string, NodeState>();
 
-  /** @throws RequestError BAD_ARGUMENT */
-  constructor(endpoints: readonly string[] | string) {
+  /**
+   * @param addressOf checks an endpoint, and returns the text that the transport gets before each path
+   * @throws RequestError BAD_ARGUMENT
+   */
+  constructor(endpoints: readonly string[] | string, addressOf = baseOf) {
     const all: unknown =
       typeof endpoints === 'string' ? endpoints.split(',').filter((each) => each.trim() !== '') : endpoints;
     if (!Array.isArray(all))
       throw wrongType('endpoints must be a URL like http://127.0.0.1:2100, or an array of URLs', all);
     if (all.length === 0) throw badArgument('endpoints is empty: give at least one URL');
-    this.urls = [...new Set(all.map(baseOf))];
+    this.urls = [...new Set(all.map(addressOf))];
     // A random first node: many programs that start at once must not all use the same one.
     this.at = Math.floor(Math.random() * this.urls.length);
   }

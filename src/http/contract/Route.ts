@@ -76,6 +76,12 @@ export interface Route {
   readonly serve: (exchange: HttpExchange, context: RouteContext) => Promise<void> | void;
 }
 
+/** The part of a route that a server needs. */
+export type ServedRoute = Pick<
+  Route,
+  'method' | 'path' | 'takesSlashes' | 'scope' | 'headers' | 'isLive' | 'isUrgent' | 'serve'
+>;
+
 /** The part of a node that the HTTP server needs. A TCPMokka has it. */
 export interface HttpNode {
   readonly served: ServedNode;

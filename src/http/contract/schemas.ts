@@ -449,6 +449,8 @@ export const keyPathSchema = z.strictObject({
   key: z.string().describe('percent-encoded UTF-8; write a / as %2F'),
 });
 
+export const keyQuerySchema = z.strictObject({ key: z.string().min(1).describe('percent-encoded UTF-8') });
+
 export const pairPathSchema = z.strictObject({
   key: z.string().describe('percent-encoded UTF-8; a / may stay as it is'),
 });

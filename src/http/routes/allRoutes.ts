@@ -7,7 +7,7 @@ import { documentQuerySchema, documentSchema } from '../contract/schemas';
 import { backupRoutes } from './backupRoutes';
 import { liveRoute, readyRoute } from './probeRoutes';
 import { pageFileRoute, pageRoute } from './pageRoutes';
-import { keyHistoryRoute, keyRoute } from './keyRoutes';
+import { keyHistoryRoute, keyRoute, withKeyInQuery } from './keyRoutes';
 import { memberRoutes } from './memberRoutes';
 import { pairReadRoutes } from './pairReadRoutes';
 import { pairWriteRoutes } from './pairWriteRoutes';
@@ -40,6 +40,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     entryRoute,
     keyRoute,
     keyHistoryRoute,
+    ...[keyRoute, keyHistoryRoute].map(withKeyInQuery),
     ...pairReadRoutes,
     ...pairWriteRoutes,
     renewRoute(),

@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
-import type { BackedUpLog, CommittedLog } from '../../api';
+import type { BackedUpLog, CommittedLog, CommittedRange } from '../../api';
 import { ENTRIES_TYPE } from '../../shared/contract';
 import { ENTRY_BYTES_MAX, ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { readExtent } from '../../entry/EntryExtent';
@@ -23,15 +23,16 @@ import type { Route } from '../contract/Route';
 import { identitySchema, numberIn } from '../contract/schemas';
 import { checkIdentity, notJoined } from '../requests/position';
 import { checked } from '../requests/requestBody';
+import type { HttpAnswer } from '../answers/problemAnswer';
 
-const headQuerySchema = z.strictObject({
+export const headQuerySchema = z.strictObject({
   receipts: z
     .literal('true', 'must be true, or left out')
     .optional()
     .describe('adds the receipts of trimmed entries'),
 });
 
-const entriesQuerySchema = z.strictObject({
+export const entriesQuerySchema = z.strictObject({
   identity: identitySchema.describe('the identity in the head'),
   from: numberIn(1, ENTRY_NUMBER_MAX).describe(
     'the position of the first entry; positions count all entries',
@@ -58,7 +59,9 @@ function headRoute(memory: MemoryBudget): Route {
       const source = node.backedUpLog();
       const withReceipts = checked(exchange.query, headQuerySchema).receipts !== undefined;
       if (withReceipts) exchange.holdUntilClosed(await memory.take(BACKUP_RESPONSE_BYTES_MAX));
-      const head = await readHead(source, withReceipts);
+      const range = await source.log.head(true);
+      if (range?.identity == null) throw notJoined();
+      const head = await headOf(source, range, withReceipts);
       exchange.throwIfRefused();
       exchange.answer(jsonAnswer(200, head));
     },
@@ -85,18 +88,21 @@ function entriesRoute(memory: MemoryBudget): Route {
       if (exchange.gone) return;
       const bytes = await readEntries(log, query.from, query.to - query.from + 1);
       exchange.throwIfRefused();
-      exchange.answer({
-        status: 200,
-        headers: { ...NOT_STORED, 'content-type': ENTRIES_TYPE },
-        body: { length: bytes.length, toSend: () => bytes },
-      });
+      exchange.answer(entriesAnswer(bytes));
     },
   };
 }
 
-async function readHead({ log, clusterId }: BackedUpLog, withReceipts: boolean): Promise<BackupHeadJson> {
-  const range = await log.head(true);
-  if (range?.identity == null) throw notJoined();
+export function entriesAnswer(bytes: Buffer): HttpAnswer {
+  const headers = { ...NOT_STORED, 'content-type': ENTRIES_TYPE };
+  return { status: 200, headers, body: { length: bytes.length, toSend: () => bytes } };
+}
+
+export async function headOf(
+  { log, clusterId }: BackedUpLog,
+  range: CommittedRange,
+  withReceipts: boolean,
+): Promise<BackupHeadJson> {
   const head = backupHeadJson(range, clusterId);
   if (!withReceipts) return head;
   const receipts = await collectReceipts(range.floor, (from) => nextTurn().then(() => log.receipts(from)));

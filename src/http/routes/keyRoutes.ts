@@ -1,7 +1,7 @@
 import type { LatestLog } from '../../api';
 import { PAGE_LOGS_DEFAULT } from '../../shared/limits';
 import { RequestError } from '../../shared/requestErrors';
-import { respondWithinBudget } from '../answers/HttpExchange';
+import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
 import { NOT_STORED, JSON_TYPE } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import { problemAnswer, type HttpAnswer } from '../answers/problemAnswer';
@@ -11,11 +11,13 @@ import {
   historyQuerySchema,
   historySchema,
   keyPathSchema,
+  keyQuerySchema,
   noQuerySchema,
 } from '../contract/schemas';
 import { AS_OF_HEADER, asOf } from './asOfHeader';
 import { logsJson } from './readRoutes';
 import { checked } from '../requests/requestBody';
+import { keyOptionsIn } from '../requests/keyOptions';
 
 /** `GET /v1/keys/super`. */
 export const keyRoute: Route = {
@@ -28,7 +30,7 @@ export const keyRoute: Route = {
   querySchema: noQuerySchema,
   answers: { 200: { description: 'The log', headers: AS_OF_HEADER, content: { [JSON_TYPE]: entrySchema } } },
   serve: (exchange, { node, readBytes }) => {
-    const { key } = checked(exchange.path, keyPathSchema);
+    const { key } = keyIn(exchange);
     return respondWithinBudget(exchange, readBytes, async () => {
       const latest = await node.transactions.latest(key);
       return asOf(latest.index, latestAnswer(latest.found));
@@ -53,8 +55,8 @@ export const keyHistoryRoute: Route = {
   querySchema: historyQuerySchema,
   answers: { 200: { description: 'A page of the key’s logs', content: { [JSON_TYPE]: historySchema } } },
   serve: (exchange, { node, readBytes }) => {
-    const { key } = checked(exchange.path, keyPathSchema);
-    const { limit = PAGE_LOGS_DEFAULT, before } = checked(exchange.query, historyQuerySchema);
+    const { key, query } = keyIn(exchange);
+    const { limit = PAGE_LOGS_DEFAULT, before } = checked(query, historyQuerySchema);
     return respondWithinBudget(exchange, readBytes, async () => {
       const range = { limit, ...(before === undefined ? {} : { before }) };
       const { entries, next, floor } = await node.storedLogs.history(key, range);
@@ -66,4 +68,25 @@ export const keyHistoryRoute: Route = {
 /** A response with the status 200 and this JSON, which must not be cached. */
 export function found(body: JsonText): HttpAnswer {
   return { status: 200, headers: { ...NOT_STORED, 'content-type': JSON_TYPE }, body };
+}
+
+/**
+ * The same route with the key in the query. `fetch` and proxies would take the keys `.` and `..` in a path
+ * for steps between folders.
+ */
+export function withKeyInQuery({ pathSchema: _, ...route }: Route): Route {
+  return {
+    ...route,
+    path: route.path.replace('keys/{key}', 'key'),
+    operationId: `${route.operationId}ByQuery`,
+    summary: `As ${route.path}, also for the keys . and .., which no path can have.`,
+    querySchema: route.querySchema.extend(keyQuerySchema.shape),
+  };
+}
+
+/** The key of a request, from its path or its query, and the rest of the query. */
+function keyIn(exchange: HttpExchange): { key: string; query: HttpExchange['query'] } {
+  if ('key' in exchange.path) return { ...checked(exchange.path, keyPathSchema), query: exchange.query };
+  const { key: _, ...query } = exchange.query;
+  return { ...checked({ key: keyOptionsIn(exchange).key }, keyQuerySchema), query };
 }

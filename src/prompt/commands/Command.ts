@@ -98,14 +98,6 @@ export interface Command<Arguments = unknown, Result = unknown> {
    * null.
    */
   variantFor?(given: Arguments): Command | null;
-  /**
-   * Checks the arguments as a node would, before a prompt sends the line to another process.
-   *
-   * @throws RequestError
-   */
-  checkBeforeSending?(given: Arguments): void;
-  /** A single line with exactly these arguments. A prompt sends it for a pasted value of several lines. */
-  exactLine?(given: Arguments): string;
   /** The keys of the pairs that the command puts or deletes. A terminal warns of consumers' records. */
   changedPairs?(given: Arguments): readonly string[];
   /** Runs the command. Resolves with the `result` of the JSON answer. */
@@ -135,6 +127,12 @@ export interface Command<Arguments = unknown, Result = unknown> {
    * For a command that a terminal continues by showing new logs: the index of the first one, and their key.
    */
   follow?(result: Result): { readonly from: number; readonly key: string | undefined };
+}
+
+/** A command with its parsed arguments. */
+export interface ParsedCommand {
+  readonly command: Command;
+  readonly given: unknown;
 }
 
 /**

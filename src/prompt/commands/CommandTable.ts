@@ -17,10 +17,10 @@ import { listLogs, parseCount } from './logLists';
 import { optionMistake } from './optionMistake';
 import { kvDelete, kvGet, kvList, kvPut } from './pairCommands';
 import { isPairCommand, KV } from './pairWords';
-import { exactTail, tail } from './tailCommands';
+import { tail } from './tailCommands';
 import { transaction } from './transactionCommand';
 import { trim } from './trimCommand';
-import { exactAddLine, parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
+import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import {
   clusterAdvice,
   nearestName,
@@ -43,7 +43,6 @@ const addLog: Command<AddWords, LogEntry> = {
   effect: 'write',
   options: { wordsBeforeValue: 1 },
   parse: parseAddLine,
-  exactLine: exactAddLine,
   // The node picks the nonce, since it knows the nonces of all its inputs.
   run: ({ node }, { key, value, condition }) => node.logApi.push(key, { value }, condition),
   json: entryJson,
@@ -222,7 +221,7 @@ export const COMMANDS: readonly Command[] = [
 ];
 
 /** Commands for programs. Every input accepts them, and no list shows them. */
-export const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands, exactTail];
+export const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands];
 
 /** Recognises commands in the rest of a line. */
 export const JOINED = new JoinedCommands([...COMMANDS, ...FOR_PROGRAMS].map(({ name }) => name));

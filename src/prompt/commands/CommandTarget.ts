@@ -7,13 +7,8 @@ import { badArgument } from '../../shared/requestErrors';
 
 /** The node that runs a prompt's commands, in this process or in another one. */
 export interface CommandTarget extends Pick<CommandContext, 'commands' | 'load'> {
-  /**
-   * Returns the function that runs a command when the prompt's queue starts it. The prompt keeps only this
-   * function, so a long text stays in memory only if the target needs it.
-   *
-   * @param text the line after the command's name, from which `given` was parsed
-   */
-  readonly prepare: (command: Command, given: unknown, text: string) => () => Promise<unknown>;
+  /** Runs a command, when the prompt's queue starts it. */
+  readonly run: (command: Command, given: unknown) => Promise<unknown>;
   readonly info: () => Promise<NodeInfo>;
   /** Reads at most `count` logs from an index on, for a `tail` that shows new logs. */
   readonly list: (from: number, count: number) => Promise<LogList>;
@@ -23,7 +18,7 @@ export interface CommandTarget extends Pick<CommandContext, 'commands' | 'load'>
 export function localTarget(context: CommandContext): CommandTarget {
   return {
     ...context,
-    prepare: (command, given) => () => command.run(context, given),
+    run: (command, given) => command.run(context, given),
     info: () => context.node.getDb().getState().getInfo(),
     list: (from, count) => listLogs(context.node, from, count),
   };

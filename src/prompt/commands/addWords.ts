@@ -81,14 +81,6 @@ export function parseCondition(name: ConditionalAdd, word: string): AddCondition
 /** In a line of `add_base64`, this word before the index shows that it is the index of the key's last log. */
 const OF_KEY = 'key';
 
-/** A line that adds exactly this key and value, whatever characters they contain. */
-export function exactAddLine({ key, value, condition: { ifLast, ifKeyLast } }: AddWords): string {
-  const words = ['add_base64', toBase64(key), toBase64(value)];
-  if (ifKeyLast !== undefined) words.push(OF_KEY, String(ifKeyLast));
-  else if (ifLast !== undefined) words.push(String(ifLast));
-  return words.join(' ');
-}
-
 /** Parses the text after `add_base64`. @throws RequestError BAD_ARGUMENT */
 export function parseExactAdd(text: string): AddWords {
   const [keyBase64 = '', valueBase64, ...last] = text.split(' ');

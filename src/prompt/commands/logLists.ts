@@ -22,18 +22,19 @@ const NO_INDEX = Number.MAX_SAFE_INTEGER;
 /** Logs under `_mokka/` that a list passes in one turn of the event loop: about a ms of work. */
 const HIDDEN_TURN_LOGS = 128;
 
-/** The committed logs, as `list` and `tail` read them. Those under `_mokka/` may be missing. */
+/** The committed logs, as `list` and `tail` read them. Those under `_mokka/` are left out. */
 export interface LogSource {
   /** Index of a committed log, or 0. No later log was committed before the call. */
   lastIndex(): Promise<number>;
   /**
-   * The logs from an index on, of which the caller wants `count`. They end at a trimmed log.
+   * The logs from an index on, of which the caller wants `count`. They end at a trimmed log. A number is the
+   * index up to which hidden logs were passed.
    *
    * @throws TrimmedError if the log at `from` is trimmed
    */
-  upwards(from: number, count: number): AsyncIterable<LogEntry>;
+  upwards(from: number, count: number): AsyncIterable<LogEntry | number>;
   /** The logs from a committed one back, of which the caller wants `count`. They end at a trimmed log. */
-  downwards(from: number, count: number): AsyncIterable<LogEntry>;
+  downwards(from: number, count: number): AsyncIterable<LogEntry | number>;
 }
 
 /**
@@ -77,13 +78,6 @@ export function bytesOf({ log }: LogEntry): number {
   return Buffer.byteLength(log.key) + Buffer.byteLength(log.value.value);
 }
 
-/** The floor of the error TRIMMED. @throws any other error */
-export function floorOf(thrown: unknown): number {
-  // The error may be the client's, which is of another class.
-  if (thrown instanceof Error && 'floor' in thrown && typeof thrown.floor === 'number') return thrown.floor;
-  throw thrown;
-}
-
 /** The source of the logs that a `tail` follows. */
 export interface TailedLog {
   /** Index of the last committed log. */
@@ -124,24 +118,25 @@ function nullWithoutLeader(thrown: unknown): null {
 }
 
 /**
- * The first `count` logs that are not under `_mokka/`, as many as fit into LIST_BYTES_MAX, but at least one.
+ * The first `count` logs, as many as fit into LIST_BYTES_MAX, but at least one.
  * `last` is the index of the last log that was taken or passed.
  */
 async function fittingLogs(
-  all: AsyncIterable<LogEntry>,
+  all: AsyncIterable<LogEntry | number>,
   count: number,
 ): Promise<{ logs: LogEntry[]; last: number | undefined }> {
   const logs: LogEntry[] = [];
   let last: number | undefined;
   let bytes = 0;
   for await (const entry of all) {
-    const isHidden = isReserved(entry.log.key);
-    if (!isHidden) bytes += bytesOf(entry);
+    if (typeof entry === 'number') {
+      last = entry;
+      continue;
+    }
+    bytes += bytesOf(entry);
     if (logs.length > 0 && bytes > LIST_BYTES_MAX) break;
     last = entry.index;
-    if (!isHidden && logs.push(entry) === count) break;
-    // A node's own reads do not wait, and its heartbeats must go out.
-    if (isHidden && last % HIDDEN_TURN_LOGS === 0) await nextTurn();
+    if (logs.push(entry) === count) break;
   }
   return { logs, last };
 }
@@ -158,7 +153,7 @@ export function oneByOne(node: ClusterNode): LogSource {
   };
 }
 
-async function* readLogs(node: ClusterNode, from: number, step: 1 | -1): AsyncGenerator<LogEntry> {
+async function* readLogs(node: ClusterNode, from: number, step: 1 | -1): AsyncGenerator<LogEntry | number> {
   const entries = node.getDb().getEntry();
   for (let index = from; index > 0; index += step) {
     const entry = await entries.get(index).catch((thrown: unknown) => {
@@ -167,6 +162,9 @@ async function* readLogs(node: ClusterNode, from: number, step: 1 | -1): AsyncGe
       throw thrown;
     });
     if (entry === null) return;
-    yield entry;
+    const isHidden = isReserved(entry.log.key);
+    yield isHidden ? index : entry;
+    // A node's own reads do not wait, and its heartbeats must go out.
+    if (isHidden && index % HIDDEN_TURN_LOGS === 0) await nextTurn();
   }
 }

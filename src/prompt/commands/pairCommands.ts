@@ -10,7 +10,7 @@ import { renderPairs } from '../render/renderTables';
 import { toBase64 } from './addWords';
 import type { Command, CommandNode, LineOptions } from './Command';
 import { entryJson } from './entryJson';
-import { exactPairLine, PAIR_OPTIONS, parsePairLine, type PairWords } from './pairWords';
+import { PAIR_OPTIONS, parsePairLine, type PairWords } from './pairWords';
 
 const KEYS =
   'Put a KEY with spaces, or with -- at its start, in double quotes. With --base64, keys and values are given in base64.';
@@ -28,7 +28,6 @@ export const kvPut: Command<PairWords, LogEntry> = {
   effect: 'write',
   options: { ...OPTIONS, wordsBeforeValue: 1 },
   parse: (text) => parsePairLine('kv put', text),
-  exactLine: (words) => exactPairLine('kv put', words),
   changedPairs: ({ key }) => [key],
   run: ({ node }, words) => write(node, 'put', words),
   json: entryJson,

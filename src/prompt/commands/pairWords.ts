@@ -3,7 +3,7 @@ import { IDENTITY } from '../../shared/contract';
 import { badArgument, UnknownFieldsError } from '../../shared/requestErrors';
 import { isTtl, PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
 import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
-import { fromBase64, readKey, toBase64 } from './addWords';
+import { fromBase64, readKey } from './addWords';
 import { wholeNumber } from './wholeNumber';
 
 /** The first word of `kv put`, `kv get`, `kv delete` and `kv list`. */
@@ -146,21 +146,6 @@ export function pairWords(name: PairCommandName, words: readonly string[], optio
     after: typeof after === 'string' && after !== '' ? decode(after) : undefined,
     limit: typeof limit === 'string' ? parseLimit(limit) : undefined,
   };
-}
-
-/** Builds the line for a node's socket. Keys and values are in base64, so they may contain any character. */
-export function exactPairLine(
-  name: PairCommandName,
-  { key, value = '', ifIndex, identity, ttlMs, after, limit }: PairWords,
-): string {
-  const words = [name, '--base64'];
-  if (ifIndex !== undefined) words.push(`--if-index ${ifIndex}`);
-  if (identity !== undefined) words.push(`--identity ${identity}`);
-  if (ttlMs !== undefined) words.push(`--ttl ${ttlMs}ms`);
-  if (after !== undefined) words.push(`--after "${toBase64(after)}"`);
-  if (limit !== undefined) words.push(`--limit ${limit}`);
-  if (name === 'kv put' && value === '') words.push('--empty');
-  return [...words, `"${toBase64(key)}"`, toBase64(value)].join(' ').trimEnd();
 }
 
 /**

@@ -2,14 +2,14 @@
 import type { ClusterNode, LogHistory } from '../../api';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { LIST_ENTRIES_DEFAULT } from '../../limits/reads';
-import { badArgument } from '../../shared/requestErrors';
+import { badArgument, TrimmedError } from '../../shared/requestErrors';
 import type { Style } from '../render/render';
 import { renderLogs, type LogList } from '../render/renderTables';
-import { readKey, toBase64 } from './addWords';
+import { readKey } from './addWords';
 import type { Command, CommandContext } from './Command';
 import { listJson } from './entryJson';
-import { decodedKey, trimmedNote } from './keyCommands';
-import { floorOf, oneByOne, parseCount, tailLogs } from './logLists';
+import { trimmedNote } from './keyCommands';
+import { oneByOne, parseCount, tailLogs } from './logLists';
 
 const KEY_USAGE = 'tail [N] --key KEY';
 
@@ -45,23 +45,6 @@ export const tail: Command<TailWords, TailedList> = {
   caveats: ({ floor }) => trimmedNote(floor),
   follow: ({ next, key }) => ({ from: next, key }),
 };
-
-/** `tail` with the key in base64, for keys that a line cannot contain. */
-export const exactTail: Command<TailWords, TailedList> = {
-  ...tail,
-  name: 'tail_base64',
-  usage: 'tail_base64 [N] --key KEY',
-  internal: true,
-  parse: (text) => {
-    const { count, key } = parseTail(text);
-    return { count, key: key === null ? null : decodedKey(key) };
-  },
-};
-
-/** A line for the last logs of exactly this key. `words` are the arguments after `tail`. */
-export function exactTailLine(key: string, words: readonly string[]): string {
-  return ['tail_base64', ...words, '--key', key === '' ? '""' : toBase64(key)].join(' ');
-}
 
 /**
  * Parses an optional count, and an optional `--key` with a key, in either order.
@@ -107,7 +90,8 @@ async function historyBefore(
   try {
     return await node.getDb().getEntry().history(key, { limit, before });
   } catch (thrown) {
-    return { logs: [], next: null, floor: floorOf(thrown) };
+    if (!(thrown instanceof TrimmedError)) throw thrown;
+    return { logs: [], next: null, floor: thrown.floor };
   }
 }
 

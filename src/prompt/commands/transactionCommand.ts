@@ -3,13 +3,7 @@ import type { LogEntry } from '../../entry/Entry';
 import { renderLogs } from '../render/renderTables';
 import type { Command } from './Command';
 import { listJson } from './entryJson';
-import {
-  checkTransaction,
-  exactTransactionLine,
-  parseTransactionLine,
-  TRANSACTION,
-  type TransactionWords,
-} from './transactionWords';
+import { parseTransactionLine, TRANSACTION, type TransactionWords } from './transactionWords';
 
 const SHARED = {
   name: TRANSACTION,
@@ -19,8 +13,6 @@ const SHARED = {
     'JSON is {"logs": [{"key": "a", "value": "1", "kv": "put"}], "conditions": [{"key": "a", "ifIndex": 17}]}. Leave out "kv" for a plain log. A put with "ttlMs": 30000 expires. The condition "ifNoLogAfter": 17 requires that the key has no log after this index. Without logs, the conditions are only checked.',
   options: { flags: ['--base64'], wordsBeforeValue: 1 },
   parse: parseTransactionLine,
-  exactLine: (given: TransactionWords) => exactTransactionLine(given.transaction, given.options),
-  checkBeforeSending: (given: TransactionWords) => checkTransaction(given.transaction),
 };
 
 /** A transaction without logs. It is a read. */

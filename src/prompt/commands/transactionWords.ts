@@ -9,7 +9,7 @@ import { checked, parseJson } from '../../http/requests/requestBody';
 import { transactionOf, transactionOptions } from '../../http/requests/transactionBody';
 import { encodeConditions, encodeTransaction } from '../../mokka/pushes/transactions';
 import { badArgument } from '../../shared/requestErrors';
-import { fromBase64, NO_PUSH, toBase64 } from './addWords';
+import { fromBase64, NO_PUSH } from './addWords';
 
 export const TRANSACTION = 'transaction';
 
@@ -40,24 +40,12 @@ export function transactionWords(content: unknown): TransactionWords {
 export function parseTransactionLine(text: string): TransactionWords {
   if (text.startsWith(BASE64)) {
     const { transaction, options } = transactionWords(parseJson(text.slice(BASE64.length)));
-    return { transaction: withTexts(transaction, decoded), options };
+    return { transaction: decodedTexts(transaction), options };
   }
   if (isJsonObject(text)) return transactionWords(parseJson(text));
   throw badArgument(
     `${TRANSACTION} needs {"logs":[…],"conditions":[…]}, without quotes around it: ${TRANSACTION} JSON; for a file, run at a shell: npx mokka-cluster ${TRANSACTION} FILE`,
   );
-}
-
-/**
- * A line with exactly this transaction, whatever characters it contains.
- *
- * @throws RequestError as a node would
- */
-export function exactTransactionLine(transaction: Transaction, options: TransactionOptions = {}): string {
-  // Checked before sending, because the node could not report all faults. Base64 would replace half a
-  // surrogate pair, and a transaction that is too large might only be refused as a long line.
-  checkTransaction(transaction);
-  return `${TRANSACTION} ${BASE64}${JSON.stringify({ ...withTexts(transaction, toBase64), ...options })}`;
 }
 
 /** Checks the keys, values and sizes of a transaction. @throws RequestError as a node would */
@@ -66,14 +54,11 @@ export function checkTransaction(transaction: Transaction): void {
   else encodeConditions(transaction.conditions);
 }
 
-/** Converts each key and value. */
-function withTexts(
-  { logs, conditions, identity }: Transaction,
-  convert: (text: string) => string,
-): Transaction {
+/** Decodes each key and value. */
+function decodedTexts({ logs, conditions, identity }: Transaction): Transaction {
   return {
-    logs: logs.map((log) => ({ ...log, key: convert(log.key), value: convert(log.value) })),
-    conditions: conditions.map((condition) => ({ ...condition, key: convert(condition.key) })),
+    logs: logs.map((log) => ({ ...log, key: decoded(log.key), value: decoded(log.value) })),
+    conditions: conditions.map((condition) => ({ ...condition, key: decoded(condition.key) })),
     identity,
   };
 }

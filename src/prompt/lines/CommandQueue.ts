@@ -164,7 +164,7 @@ export class CommandQueue {
     }
     const { effect } = command;
     const warning = command.warning?.(given, text) ?? null;
-    const run = this.target.prepare(command, given, text);
+    const run = this.target.run.bind(undefined, command, given);
     const line = new Line(name, { command, run, length: text.length, warning });
     if (effect === 'exit') this.exiting = true;
     this.unstarted++;

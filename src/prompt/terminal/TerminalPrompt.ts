@@ -105,12 +105,10 @@ export class TerminalPrompt implements Prompt {
     this.turns = target.load?.turns ?? new PromptTurns();
     this.pasted = new PastedCommands(target.commands ?? COMMANDS);
     this.writes = new WaitingWrites(target.info, (text) => this.notify(text));
-    const prepare: CommandTarget['prepare'] = (command, given, text) => {
-      const run = target.prepare(command, given, text);
-      return command.effect === 'write' ? () => this.writes.wait(run()) : run;
-    };
+    const run: CommandTarget['run'] = (command, given) =>
+      command.effect === 'write' ? this.writes.wait(target.run(command, given)) : target.run(command, given);
     this.queue = new CommandQueue(
-      { ...target, prepare },
+      { ...target, run },
       {
         deliver: (answer) => this.show(answer),
         mayDeliver: () => this.claimTime(),

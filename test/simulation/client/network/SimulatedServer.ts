@@ -2,17 +2,15 @@ import type { EventEmitter } from 'node:events';
 import { Origins } from '../../../../src/http/access/Origins';
 import { Tokens } from '../../../../src/http/access/Tokens';
 import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
-import { KeepAlives } from '../../../../src/http/answers/KeepAlives';
-import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
 import { HttpServer } from '../../../../src/http/HttpServer';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
 import { STOP_ANSWERS_MS_MAX } from '../../../../src/limits/process';
-import { HTTP_UNREAD_BYTES_MAX } from '../../../../src/limits/http';
 import { NO_CONSUMERS } from '../../../support/fakes/unused';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
 import type { SimulatedProcess } from '../../simulator/SimulatedProcess';
 import { wrap, type Undo } from '../wrap';
 import { SimulatedResponse, type SimulatedRequest, type SimulatedSocket } from './standIns';
+import { routeContext } from '../../../../src/http/routeContext';
 
 export const TOKEN = 'simulated';
 
@@ -39,24 +37,8 @@ export class SimulatedServer {
     const unexpected = (error: Error): void =>
       cluster.violated(`the server of node ${process.node} threw ${String(error)}`);
     const node = { ...process.mokka.served, consumers: NO_CONSUMERS };
-    const context = {
-      node,
-      keepAlives: new KeepAlives(node),
-      bytes: new MemoryBudget(),
-      readBytes: new MemoryBudget(),
-      writtenLogs: node.storedLogs,
-      unread: new MemoryBudget(HTTP_UNREAD_BYTES_MAX),
-      metrics: null,
-      memberUrls: [],
-    };
-    const access = { tokens: new Tokens(null, TOKEN, unexpected), origins: new Origins(HOST, []) };
-    this.server = new HttpServer(allRoutes(false), context, {
-      host: HOST,
-      port: 0,
-      tls: null,
-      unexpected,
-      ...access,
-    });
+    const guards = { tokens: new Tokens(null, TOKEN, unexpected), origins: new Origins(HOST, []) };
+    this.server = new HttpServer(allRoutes(false), routeContext(node), { tls: null, guards, unexpected });
     // Node's own listener would parse the bytes of a socket.
     this.events = this.server['server'].removeAllListeners('connection');
     this.server['connections'].watch('connection');

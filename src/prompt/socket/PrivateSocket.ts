@@ -1,13 +1,75 @@
 import { chmodSync, lstatSync, mkdirSync, renameSync, rmdirSync, unlinkSync, type Stats } from 'node:fs';
-import type { Server, Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { StartError, toError } from '../../shared/errors';
 import { isPrivate } from '../../system/files';
 import { localSockets } from '../../system/localSockets';
+import { errorOf } from '../../system/systemErrors';
 
 /** Only the owner may enter the directory in which a socket is made, and connect to the socket. */
 const DIRECTORY_MODE = 0o700;
 const SOCKET_MODE = 0o600;
+
+/** The paths of this process's sockets. It has locked their directories, so nobody else has a socket there. */
+const openPaths = new Set<string>();
+
+/** A socket in a data directory, which only the directory's owner can open. */
+export class PrivateSocket {
+  // Half-open: a client may end its input and then read the answers.
+  private readonly server = createServer({ allowHalfOpen: true });
+  private readonly path: string;
+  private listens = false;
+
+  constructor(
+    private readonly directory: string,
+    private readonly name: string,
+    clientsMax = Infinity,
+  ) {
+    this.path = join(directory, name);
+    this.server.maxConnections = clientsMax;
+    // When an accept fails, as without free file descriptors, that client gets no answer. Without this
+    // listener, the node would end.
+    this.server.on('error', () => undefined);
+  }
+
+  get isOpen(): boolean {
+    return this.listens;
+  }
+
+  /** @throws StartError STORE_FAILED when the socket cannot be made. */
+  async open(serve: (client: Socket) => void): Promise<void> {
+    const { path } = this;
+    if (openPaths.has(path))
+      throw new StartError(
+        'STORE_FAILED',
+        `this process already listens on ${path}: close that socket first`,
+      );
+    openPaths.add(path);
+    this.listens = true;
+    try {
+      await listenPrivately(this.server, this.directory, this.name, (client) => {
+        client.on('error', () => undefined);
+        // A client may have been in its handshake when the socket was closed.
+        if (this.listens) serve(client);
+        else client.destroy();
+      });
+    } catch (thrown) {
+      openPaths.delete(path);
+      this.listens = false;
+      throw thrown;
+    }
+  }
+
+  /** Accepts no more connections. Those that are open stay. */
+  close(): void {
+    if (!this.listens) return;
+    this.listens = false;
+    // If the socket's file cannot be removed, the next start replaces it.
+    errorOf(() => removeSocket(this.path));
+    openPaths.delete(this.path);
+    this.server.close();
+  }
+}
 
 /**
  * Makes a server listen on a socket, in a directory that this process has locked. As soon as a socket is
@@ -17,7 +79,7 @@ const SOCKET_MODE = 0o600;
  *
  * @throws StartError STORE_FAILED when something else has the name, or the system refuses.
  */
-export async function listenPrivately(
+async function listenPrivately(
   server: Server,
   directory: string,
   name: string,
@@ -51,7 +113,7 @@ export async function listenPrivately(
 }
 
 /** Removes a socket, if there is one. Removes nothing else. */
-export function removeSocket(path: string): void {
+function removeSocket(path: string): void {
   const stats = statsOf(path);
   if (stats !== null && localSockets.isSocket(stats)) unlinkSync(path);
 }
