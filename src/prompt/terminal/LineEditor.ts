@@ -1,12 +1,18 @@
 import { clearScreenDown, createInterface, moveCursor, type Completer, type Interface } from 'node:readline';
 import { PassThrough, type Writable } from 'node:stream';
-import { LINE_BYTES_MAX } from '../../limits/prompt';
-import { withLineBreaks, withLineFeeds } from './lineBreaks';
-import { ReadlineInternals } from './readlineInternals';
-import { shownLengthMax, shownLine, type EditedLine } from './shownLine';
+import { hasMarker, markersIn, Pastes } from './Pastes';
 import type { CursorPosition, StatusTerminal } from './StatusTerminal';
 
 const PROMPT = 'enter command > ';
+
+/**
+ * Text that would make the line longer than this is kept aside. The line then fits a terminal of 80 by 24:
+ * readline cannot draw a line again that has scrolled off the screen.
+ */
+export const EDITED_LENGTH_MAX = 1000;
+
+/** Characters that would end readline's line, or move the terminal's cursor. It can measure a tab. */
+const NOT_EDITABLE = /[^\P{Control}\t]|[\u2028\u2029]/u;
 
 /** The settings and callbacks of a {@link LineEditor}. */
 interface EditorOptions {
@@ -15,6 +21,7 @@ interface EditorOptions {
   readonly completer: Completer;
   /** Whether the terminal cannot move its cursor. readline then only appends to the line. */
   readonly isDumb: boolean;
+  /** Gets the line with its markers, which {@link LineEditor.pastes} expands. */
   readonly onLine: (line: string) => void;
   /** Called at Ctrl-Z. */
   readonly onSuspend: () => void;
@@ -27,9 +34,9 @@ interface EditorOptions {
  * would handle each character of a paste as a key, and only close its input at the first Ctrl-C.
  */
 export class LineEditor {
+  readonly pastes = new Pastes();
   private readonly keys = new PassThrough();
   private readonly readline: Interface;
-  private readonly internals: ReadlineInternals;
   private readonly isDumb: boolean;
 
   constructor(
@@ -46,9 +53,8 @@ export class LineEditor {
       removeHistoryDuplicates: true,
       completer,
     });
-    this.internals = new ReadlineInternals(this.readline, (edited) => this.show(edited));
     // readline's `question` would lose lines that arrive together. The 'line' event has them all.
-    this.readline.on('line', (line) => onLine(withLineFeeds(line)));
+    this.readline.on('line', onLine);
     this.readline.on('SIGTSTP', onSuspend);
     this.readline.once('close', onClose);
   }
@@ -58,45 +64,53 @@ export class LineEditor {
   }
 
   get beforeCursor(): string {
-    return withLineFeeds(this.readline.line.slice(0, this.readline.cursor));
+    return this.readline.line.slice(0, this.readline.cursor);
   }
 
   /** The cursor's position in the prompt and the line. */
   get cursorPosition(): CursorPosition {
-    return { rowsBelow: this.internals.rowsBelowCursor, column: this.readline.getCursorPos().cols };
+    const { line, cursor } = this.readline;
+    // readline only returns the row of the cursor, so the cursor is moved to the end for a moment.
+    this.setLine(line, line.length);
+    const lastRow = this.readline.getCursorPos().rows;
+    this.setLine(line, cursor);
+    const { rows, cols } = this.readline.getCursorPos();
+    return { rowsBelow: lastRow - rows, column: cols };
   }
 
   /** Handles the control character or escape sequence of one key. */
   press(key: string): void {
     // Escape alone edits nothing, and readline would join it with the next key.
     if (key === '\x1b') return;
+    const { line } = this.readline;
     // `write` would delay the key while the stream is paused, so that later text could overtake it.
     this.keys.emit('data', key);
-    this.internals.limitUndo();
+    this.deleteWholeMarkers(line);
   }
 
-  /**
-   * Inserts text at the cursor. An LF in it does not end the line. A line that is already too long to run
-   * takes no more text.
-   */
+  /** Inserts text at the cursor. A long one, or one with line ends, becomes a marker. */
   insert(text: string): void {
+    if (text === '') return;
     const { line, cursor } = this.readline;
-    if (text === '' || line.length > LINE_BYTES_MAX) return;
-    const inserted = withLineBreaks(text);
-    // readline takes this as a key, and so ends a search in the history.
-    this.readline.write('');
-    if (this.isDumb) {
-      this.internals.setLine({ line: line + inserted, cursor: cursor + inserted.length });
-      this.terminal.write(this.show({ line: inserted, cursor: inserted.length }).line);
-    } else this.internals.insert(inserted);
-    this.internals.limitUndo();
+    const touched = markersIn(line).find(({ start, end }) => start < cursor && cursor <= end);
+    const at = touched?.end ?? cursor;
+    if (at !== cursor) this.edit(line, at);
+    if (line.length + text.length <= EDITED_LENGTH_MAX && !NOT_EDITABLE.test(text) && !hasMarker(text)) {
+      this.readline.write(text);
+      return;
+    }
+    // A paste may come in parts. They share one marker, so that the line does not grow.
+    const before = line.slice(0, touched?.start ?? at);
+    const marker = this.pastes.keep(text, touched && line.slice(touched.start, at));
+    if (touched === undefined) this.readline.write(marker);
+    else this.edit(before + marker + line.slice(at), before.length + marker.length);
   }
 
   /** Empties the line. */
   clear(): void {
     if (this.isDumb) {
       this.erase();
-      this.internals.setLine({ line: '', cursor: 0 });
+      this.setLine('', 0);
       return;
     }
     this.readline.write(null, { ctrl: true, name: 'e' });
@@ -125,7 +139,7 @@ export class LineEditor {
   /** Draws the prompt and the line at the cursor, after {@link erase}. */
   restore(stream: Writable = this.terminal): void {
     // readline moves up by this number of rows before it draws the line. Other text must be above them.
-    stream.write('\n'.repeat(this.internals.rowsAboveCursor));
+    stream.write('\n'.repeat(this.readline.getCursorPos().rows));
     this.draw();
   }
 
@@ -133,7 +147,24 @@ export class LineEditor {
     this.readline.close();
   }
 
-  private show(edited: EditedLine): EditedLine {
-    return shownLine(edited, shownLengthMax(this.terminal.columns, this.terminal.rows));
+  /** If a key has deleted a part of a marker from the line `before`, the rest goes too. */
+  private deleteWholeMarkers(before: string): void {
+    const { line, cursor } = this.readline;
+    const deletedTo = cursor + before.length - line.length;
+    if (deletedTo <= cursor || line !== before.slice(0, cursor) + before.slice(deletedTo)) return;
+    const cut = markersIn(before).filter(({ start, end }) => start < deletedTo && end > cursor);
+    const from = Math.min(cursor, cut[0]?.start ?? cursor);
+    if (cut.length > 0)
+      this.edit(before.slice(0, from) + before.slice(Math.max(deletedTo, cut.at(-1)?.end ?? 0)), from);
+  }
+
+  private edit(line: string, cursor: number): void {
+    this.setLine(line, cursor);
+    if (!this.isDumb) this.draw();
+  }
+
+  /** Replaces the line, and draws nothing. */
+  private setLine(line: string, cursor: number): void {
+    Object.assign(this.readline, { line, cursor });
   }
 }

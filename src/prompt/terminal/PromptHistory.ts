@@ -36,9 +36,9 @@ export class PromptHistory {
     return lines.reverse();
   }
 
-  /** Adds a line. Lines over HISTORY_LINE_LENGTH_MAX are not kept, nor are values of several lines. */
+  /** Adds a line. Lines over HISTORY_LINE_LENGTH_MAX are not kept, nor are those with line ends or other controls. */
   add(line: string): void {
-    if (line.length > HISTORY_LINE_LENGTH_MAX || line.includes('\n')) return;
+    if (line.length > HISTORY_LINE_LENGTH_MAX || /[^\P{Control}\t]/u.test(line)) return;
     this.attempt(() => {
       appendFileSync(this.file, `${line}\n`, { mode: MODE });
     });

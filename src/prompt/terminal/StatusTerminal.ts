@@ -3,7 +3,7 @@ import { Writable } from 'node:stream';
 import { terminalWidth } from '../render/render';
 
 /** The output of a terminal, such as process.stdout. */
-export type TerminalOutput = Writable & { readonly columns?: number; readonly rows?: number };
+export type TerminalOutput = Writable & { readonly columns?: number };
 
 /** The cursor's position in the text that was written last. */
 export interface CursorPosition {
@@ -37,11 +37,6 @@ export class StatusTerminal extends Writable {
   /** The terminal's width in characters. */
   get columns(): number {
     return terminalWidth(this.terminal);
-  }
-
-  /** The terminal's height, if it reports one. */
-  get rows(): number | undefined {
-    return this.terminal.rows;
   }
 
   /**

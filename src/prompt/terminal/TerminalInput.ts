@@ -21,15 +21,13 @@ const ESCAPE_PAUSE_MS = 500;
 /** Typed or pasted text. Its lines end with LF. */
 export interface TextInput {
   readonly text: string;
-  /** Whether the terminal has marked it as a paste, and the paste ends with it. */
+  /** Whether the terminal has marked it as a paste. */
   readonly isBracketed: boolean;
 }
 
 interface KeyInput {
   /** The key's control character or escape sequence. */
   readonly key: string;
-  /** Whether it is a pasted line end that a command follows. */
-  readonly isBeforeCommand?: boolean;
 }
 
 export type Input = TextInput | KeyInput;
@@ -64,7 +62,7 @@ const IGNORED = new RegExp(String.raw`^(?:[\x00\x07]|${ESC}\[[\d;]*[mK])$`);
 /**
  * Reads a terminal, and splits its input into keys and texts. A paste becomes one text, although it arrives
  * in chunks. Most terminals mark its start and end ("bracketed paste"). With the others, it begins with a
- * large chunk and ends at a pause. A marked paste outlasts any pause, since a network may delay its rest.
+ * large chunk, or with one that has text and a line end, and ends at a pause. A marked paste outlasts any pause, since a network may delay its rest.
  *
  * Ctrl-C does not wait behind other input. It drops all input that has not been taken.
  */
@@ -73,8 +71,6 @@ export class TerminalInput {
   private readonly onData = (chunk: Buffer): void => this.read(chunk);
   private waiting = new Deque<Input>();
   private waitingLength = 0;
-  /** The rest of a text that was taken in part. It comes before `waiting`. */
-  private rest: Input[] = [];
   /** Text that later chunks may continue. */
   private text = '';
   /** The beginning of an escape sequence at the end of the last chunk. */
@@ -97,7 +93,7 @@ export class TerminalInput {
 
   /** Whether {@link take} would return input. */
   get hasInput(): boolean {
-    return this.rest.length > 0 || this.waiting.length > 0;
+    return this.waiting.length > 0;
   }
 
   /** Whether the input has ended, and all of it is taken. */
@@ -107,15 +103,9 @@ export class TerminalInput {
 
   /** Removes and returns the oldest input. */
   take(): Input | undefined {
-    if (this.rest.length > 0) return this.rest.shift();
     const input = this.waiting.shift();
     if (input !== undefined) this.count(-lengthOf(input));
     return input;
-  }
-
-  /** Returns the unused end of the text that was taken last. */
-  putBack(...rest: Input[]): void {
-    this.rest = rest.filter((input) => lengthOf(input) > 0);
   }
 
   /** Stops reading for good. */
@@ -130,7 +120,8 @@ export class TerminalInput {
     if (this.paste === 'stalled') this.endStall(decoded);
     const all = this.unfinished + decoded;
     this.unfinished = UNFINISHED_SEQUENCE.exec(all)?.[0] ?? '';
-    if (this.paste === 'none' && chunk.length >= PASTE_CHUNK_BYTES_MIN) this.paste = 'plain';
+    const isPasted = chunk.length >= PASTE_CHUNK_BYTES_MIN || (all.length > 1 && all.includes('\n'));
+    if (this.paste === 'none' && isPasted) this.paste = 'plain';
     if (this.paste === 'none' && (all === '\n' || all === '\t')) this.add({ key: all });
     else this.split(all.slice(0, all.length - this.unfinished.length));
     if (this.paste === 'none' || this.text.length >= INPUT_WAITING_LENGTH_MAX) this.endText();
@@ -158,7 +149,7 @@ export class TerminalInput {
       const isText = at % 2 === 0 || this.paste === 'bracketed';
       if (part === CTRL_C) this.interrupt();
       else if (part === PASTE_START || part === PASTE_END) {
-        this.endText(this.paste === 'bracketed');
+        this.endText();
         this.paste = part === PASTE_START ? 'bracketed' : 'none';
       } else if (this.paste === 'cancelled') continue;
       else if (isText) this.text += part;
@@ -178,7 +169,6 @@ export class TerminalInput {
     const hasDropped = this.hasInput || this.text !== '';
     if (this.paste === 'bracketed') this.paste = 'cancelled';
     this.text = '';
-    this.rest = [];
     this.waiting = new Deque();
     this.count(-this.waitingLength);
     if (this.state === 'open') this.listeners.onInterrupt(hasDropped);
@@ -220,8 +210,9 @@ export class TerminalInput {
     return this.paste === 'plain' ? PASTE_PAUSE_MS : null;
   }
 
-  private endText(isBracketed = false): void {
-    if (this.text !== '') this.add({ text: this.text, isBracketed });
+  private endText(): void {
+    const { text, paste } = this;
+    if (text !== '') this.add({ text, isBracketed: paste === 'bracketed' });
     this.text = '';
   }
 

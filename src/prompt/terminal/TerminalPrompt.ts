@@ -4,7 +4,7 @@ import { LINE_BYTES_MAX } from '../../limits/prompt';
 import { IS_WINDOWS } from '../../system/platform';
 import { waitAtMost } from '../../system/waitAtMost';
 import { toError } from '../../shared/errors';
-import { RequestError } from '../../shared/requestErrors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import { escapeControls } from '../../text/escapeControls';
 import type { LogEntry } from '../../entry/Entry';
 import { CommandQueue, type CommandAnswer } from '../lines/CommandQueue';
@@ -20,14 +20,16 @@ import { paint, renderError, SHORTENED, wrap, type Style } from '../render/rende
 import { renderLogs } from '../render/renderTables';
 import { WaitingWrites } from '../commands/WaitingWrites';
 import { PromptTurns } from '../answers/CommandLoad';
-import { COMMANDS } from '../commands/CommandTable';
 import { LineEditor } from './LineEditor';
-import { PastedCommands, valueIn, valueWarning } from './multilineValues';
+import { PastedLines } from './PastedLines';
+import { typedWrite } from './typedWrite';
 import { StatusTerminal, type TerminalOutput } from './StatusTerminal';
 import { TerminalInput, type Input, type TextInput } from './TerminalInput';
 import { TerminalMode, type RawInput } from './TerminalMode';
 
 const CTRL_Z = '\x1a';
+
+const PASTE_DROPPED = 'the paste was dropped: nothing of it has run';
 
 /** How often the terminal checks which node leads, ms. */
 const LEADER_POLL_MS = 250;
@@ -82,7 +84,6 @@ export class TerminalPrompt implements Prompt {
   private readonly mode: TerminalMode;
   private readonly input: TerminalInput;
   private readonly editor: LineEditor;
-  private readonly pasted: PastedCommands;
   private readonly turns: PromptTurns;
   private isPumpScheduled = false;
   private readonly target: CommandTarget;
@@ -93,8 +94,10 @@ export class TerminalPrompt implements Prompt {
   private readonly lines: InputLine[] = [];
   /** The last line, if it was not run because of a warning. If the user enters it again, it is run. */
   private warnedLine: string | null = null;
-  /** Whether a pasted command follows the line that is being entered. */
-  private isBeforeCommand = false;
+  /** The entered paste whose meaning the user must choose. */
+  private undecided: PastedLines | null = null;
+  /** The pasted commands that the user has chosen to run, and that are not among `lines` yet. */
+  private commands: Iterator<string> | null = null;
   private readonly leaderTimer: NodeJS.Timeout;
   private leader: string | null = null;
   private state: State = { is: 'typing' };
@@ -103,7 +106,6 @@ export class TerminalPrompt implements Prompt {
     this.environment = environment;
     this.target = target;
     this.turns = target.load?.turns ?? new PromptTurns();
-    this.pasted = new PastedCommands(target.commands ?? COMMANDS);
     this.writes = new WaitingWrites(target.info, (text) => this.notify(text));
     const run: CommandTarget['run'] = (command, given) =>
       command.effect === 'write' ? this.writes.wait(target.run(command, given)) : target.run(command, given);
@@ -133,7 +135,7 @@ export class TerminalPrompt implements Prompt {
       onInput: () => this.pump(),
       onInterrupt: (hasDropped) => this.interrupt(hasDropped),
       onStall: () =>
-        this.notify('waiting for the rest of the paste: Ctrl-C drops it, Enter runs it as it is'),
+        this.notify('waiting for the rest of the paste: Ctrl-C drops it, Enter takes it as it is'),
     });
     // The terminal has disappeared.
     environment.output.on('error', () => this.editor.close());
@@ -173,47 +175,75 @@ export class TerminalPrompt implements Prompt {
     const endsFollowing = this.state.is === 'following' && !('key' in input && input.key === CTRL_Z);
     if (endsFollowing || this.state.is === 'interrupted') this.enter({ is: 'typing' });
     // The key that stops the new logs is not typed. A marked paste is no key.
-    if ('key' in input) {
-      this.isBeforeCommand = input.isBeforeCommand === true;
-      if (!endsFollowing) this.editor.press(input.key);
-    } else if (endsFollowing && !input.isBracketed)
-      this.input.putBack({ ...input, text: input.text.replace(/^./su, '') });
-    else if (input.text.includes('\n')) this.typeFirstCommand(input);
-    else this.type(input);
+    if (!('key' in input))
+      this.type(
+        endsFollowing && !input.isBracketed ? { ...input, text: input.text.replace(/^./su, '') } : input,
+      );
+    else if (!endsFollowing) this.editor.press(input.key);
   }
 
-  /** Types text without a line end. */
+  /** Types a text. Its line end enters the line only if it is the text's only one, and its last character. */
   private type({ text, isBracketed }: TextInput): void {
+    const enters = text !== '' && text.indexOf('\n') === text.length - 1;
     // A typed Tab can arrive together with the letters before it. In a value, there is nothing to complete.
-    const completes =
-      !isBracketed && text.endsWith('\t') && valueIn(this.editor.beforeCursor + text) === null;
-    this.editor.insert(completes ? text.slice(0, -1) : text);
-    if (completes) this.editor.press('\t');
+    const completes = !isBracketed && /^.*\t$/.test(text) && !this.isInValue(text);
+    this.editor.insert(enters || completes ? text.slice(0, -1) : text);
+    if (enters || completes) this.editor.press(text.slice(-1));
   }
 
-  /** Types a text up to the end of its first command. Its line end and the rest remain as input. */
-  private typeFirstCommand(input: TextInput): void {
-    const end = this.pasted.firstEnd(this.editor.beforeCursor, input);
-    this.editor.insert(input.text.slice(0, end));
-    if (end === input.text.length) return;
-    const rest = input.text.slice(end + 1);
-    const isBeforeCommand = !this.editor.isEmpty && this.pasted.beginsWithCommand(rest);
-    this.input.putBack({ key: '\n', isBeforeCommand }, { ...input, text: rest });
+  private isInValue(text: string): boolean {
+    const write = typedWrite(this.editor.beforeCursor + text);
+    return write !== null && !(write instanceof Error);
   }
 
-  private onLine(line: string): void {
-    const checked = checkLength(line);
-    this.keys.note(line);
+  private onLine(shown: string): void {
+    try {
+      if (!this.decide(shown.trim().toLowerCase())) this.take(this.editor.pastes.expand(shown));
+    } catch (thrown) {
+      if (!(thrown instanceof RequestError)) throw thrown;
+      this.lines.push(new RefusedLine(shown, thrown));
+    }
+    this.editor.draw();
+  }
+
+  /** Returns whether a line answers the question about a paste. Any other line drops that paste. */
+  private decide(answer: string): boolean {
+    const { undecided } = this;
+    if (undecided === null) return false;
+    const isValue = answer === 'v' || answer === 'value';
+    if (answer === '' || (isValue && !undecided.mayBeValue)) {
+      this.notify(undecided.choice);
+      return true;
+    }
+    this.undecided = null;
+    if (isValue) this.submit(undecided.text);
+    else if (answer === 'c' || answer === 'commands') this.commands = undecided.commands();
+    else this.notify(PASTE_DROPPED);
+    return isValue || this.commands !== null;
+  }
+
+  private take(entered: string): void {
+    const line = entered.includes('\n') ? withoutOuterLineEnds(entered) : entered;
+    const paste = line.includes('\n') ? new PastedLines(line) : null;
     if (line.trim() !== '') this.environment.history.add(line);
+    if (paste === null || paste.isJson) this.submit(line);
+    else {
+      this.undecided = paste;
+      this.write(paste.describe(this.style.columns));
+      this.notify(paste.choice);
+    }
+  }
+
+  /** Passes a line on to the queue, unless it gets a warning first. */
+  private submit(line: string): void {
+    const checked = checkLine(line);
+    this.keys.note(line);
     const mayWarn = typeof checked === 'string' && line !== this.warnedLine;
-    const warning = mayWarn
-      ? (changeWarning(line) ?? valueWarning(line, this.isBeforeCommand) ?? keyWarning(line))
-      : null;
+    const warning = mayWarn ? (changeWarning(line) ?? keyWarning(line)) : null;
     // People often press Enter after a paste that has ended its own line.
     if (line !== '') this.warnedLine = warning === null ? null : line;
     if (warning === null) this.lines.push(checked);
     else this.notify(escapeControls(warning));
-    this.editor.draw();
   }
 
   /** Whether a line can be typed. */
@@ -230,14 +260,28 @@ export class TerminalPrompt implements Prompt {
   private pump(): void {
     this.queue.advance();
     this.offerLines();
-    while (this.open && this.lines.length === 0 && this.input.hasInput && this.claimTime()) {
-      const input = this.input.take();
-      if (input !== undefined) this.onInput(input);
+    while (this.open && this.lines.length === 0 && this.hasInput && this.claimTime()) {
+      this.takeInput();
       this.offerLines();
     }
-    if (this.open && this.input.hasEnded) this.editor.close();
+    if (this.open && this.input.hasEnded && !this.hasInput) this.editor.close();
     if (this.queue.exited && this.state.is !== 'stopped') this.takeNoMore();
     if (this.state.is === 'stopped' && this.queue.idle) this.ending.resolve('exit');
+  }
+
+  private get hasInput(): boolean {
+    return this.commands !== null || this.input.hasInput;
+  }
+
+  /** Takes the next pasted command, or else the next input. */
+  private takeInput(): void {
+    const command = this.commands?.next();
+    if (command?.done === true) this.commands = null;
+    else if (command !== undefined) this.submit(command.value);
+    else {
+      const input = this.input.take();
+      if (input !== undefined) this.onInput(input);
+    }
   }
 
   private offerLines(): void {
@@ -288,7 +332,7 @@ export class TerminalPrompt implements Prompt {
    * line, or lines are waiting.
    */
   private async follow({ from, key }: { from: number; key: string | undefined }): Promise<void> {
-    const hasMore = this.lines.length > 0 || this.input.hasInput || !this.editor.isEmpty;
+    const hasMore = this.lines.length > 0 || this.hasInput || !this.editor.isEmpty;
     if (!this.open || !this.queue.idle || hasMore) return;
     const following: State = { is: 'following', end: new AbortController() };
     this.enter(following);
@@ -307,8 +351,15 @@ export class TerminalPrompt implements Prompt {
       this.enter({ is: 'typing' });
       return;
     }
-    if (hasDropped) {
+    if (this.undecided !== null) {
+      this.undecided = null;
+      this.editor.clear();
+      this.notify(PASTE_DROPPED);
+      return;
+    }
+    if (hasDropped || this.commands !== null) {
       this.enter({ is: 'typing' });
+      this.commands = null;
       this.lines.length = 0;
       this.editor.clear();
       this.notify('the rest of the input was dropped');
@@ -395,7 +446,21 @@ function stopProcessGroup(): void {
   process.kill(0, 'SIGTSTP');
 }
 
-function checkLength(line: string): InputLine {
+function withoutOuterLineEnds(text: string): string {
+  let end = text.length;
+  while (text[end - 1] === '\n') end--;
+  return text.slice(0, end).replace(/^\n+/, '');
+}
+
+function checkLine(line: string): InputLine {
+  // Bytes that are not UTF-8 were replaced when the input was decoded.
+  if (line.includes('\uFFFD'))
+    return new RefusedLine(
+      line.slice(0, 64),
+      badArgument(
+        'the line is not UTF-8, or has U+FFFD: set the terminal to UTF-8, and give binary data as hex or base64',
+      ),
+    );
   if (Buffer.byteLength(line) <= LINE_BYTES_MAX) return line;
   return new RefusedLine(
     line.slice(0, 64),

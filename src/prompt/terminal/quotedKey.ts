@@ -14,7 +14,8 @@ const VALUE_SHOWN_MAX = 40;
  */
 export function keyWarning(line: string): string | null {
   const added = typedWrite(line);
-  if (added === null || added.key.length > KEY_BYTES_MAX || !BEGINS_WITH_MARK.test(added.key)) return null;
+  if (added === null || added instanceof Error) return null;
+  if (added.key.length > KEY_BYTES_MAX || !BEGINS_WITH_MARK.test(added.key)) return null;
   const { key, value = '', command } = added;
   const [, meant, rest] = BETWEEN_MARKS.exec(`${key} ${value}`) ?? [];
   const right =

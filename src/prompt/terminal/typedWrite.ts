@@ -2,6 +2,7 @@ import { durationText } from '../../text/duration';
 import { isConditionalAdd, parseAddLine, parseConditionalAdd, storesItsWords } from '../commands/addWords';
 import { splitLine } from '../commands/CommandTable';
 import { parsePairLine } from '../commands/pairWords';
+import { toError } from '../../shared/errors';
 
 /** The parts of a line with an add or a put. */
 export interface TypedWrite {
@@ -11,8 +12,8 @@ export interface TypedWrite {
   readonly value: string | undefined;
 }
 
-/** Parses the line of an add or a put; null for an invalid line, and for another command. */
-export function typedWrite(line: string): TypedWrite | null {
+/** Parses the line of an add or a put; null for another command. An invalid line gives its error. */
+export function typedWrite(line: string): TypedWrite | Error | null {
   const { name = '', text = '' } = splitLine(line) ?? {};
   try {
     if (name === 'kv put') {
@@ -28,8 +29,7 @@ export function typedWrite(line: string): TypedWrite | null {
       ? parseConditionalAdd(name, text)
       : parseAddLine(text);
     return { command: `${name} ${condition.ifLast ?? condition.ifKeyLast ?? ''}`.trimEnd(), key, value };
-  } catch {
-    // The command itself will report what is wrong with its arguments.
-    return null;
+  } catch (thrown) {
+    return toError(thrown);
   }
 }
