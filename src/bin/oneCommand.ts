@@ -8,8 +8,12 @@ import type { Program, Shell } from '../cli/shell/Program';
 import { shellHelp } from '../cli/shell/shellHelp';
 import { COMMAND_OPTIONS, oneShotOf, type Call } from '../cli/shell/shellWords';
 import { PROGRAMS } from './programs';
+import { checkBareKey, checkValueArguments } from '../prompt/commands/storedWords';
 
-export function commandProgram({ name, leading, args }: Call, shell: Shell): Program<typeof COMMAND_OPTIONS> {
+export function commandProgram(
+  { name, leading, args, unescaped = [] }: Call,
+  shell: Shell,
+): Program<typeof COMMAND_OPTIONS> {
   const named = name === undefined ? [] : [name];
   return {
     get help() {
@@ -23,6 +27,8 @@ export function commandProgram({ name, leading, args }: Call, shell: Shell): Pro
       const names = [...shownCommands(COMMANDS), ...PROGRAMS].map((each) => each.name);
       const isHelpOfKv = name === KV && parseOptions(args, COMMAND_OPTIONS).wantsHelp;
       if (name !== undefined && !isCommand(name) && !isHelpOfKv) throw unknownCommand(name, names);
+      checkBareKey(unescaped[0] ?? '');
+      checkValueArguments(unescaped.slice(1));
     },
     run: (values, words) =>
       runOneShot(oneShotOf(values, [...named, ...words]), shell, PROGRAMS).catch((thrown: unknown) => {

@@ -207,7 +207,7 @@ function lineOf([name = '', key, ...rest]: readonly string[]): string {
  */
 async function parseAdd(
   { words: [name = '', ...words], choice }: OneShot,
-  { err, signal }: OneShotEnvironment,
+  { signal }: OneShotEnvironment,
 ): Promise<ParsedCommand> {
   const command = findCommand(name);
   const condition = isConditionalAdd(name) ? parseCondition(name, words.shift() ?? '') : {};
@@ -216,10 +216,6 @@ async function parseAdd(
     throw badArgument(
       `${name} needs a key and a value: ${command.usage}; - reads the value from stdin, "" is an empty one`,
     );
-  // Storing the word --url was harmless before it became an option, so it is not refused. It gets a note,
-  // since the add may go to another cluster than was meant.
-  if (words.some((word) => /^--url(=|$)/.test(word)))
-    err(`note: --url is stored as a part of this log; to use it as an option, put it before ${name}`);
   const readsStdin = rest.length === 1 && rest[0] === '-';
   if (readsStdin) requireOwnStdin(choice);
   const value = readsStdin ? await valueFromInput(process.stdin, signal) : rest.join(' ');

@@ -31,7 +31,7 @@ const ANY_KEY = `--base64          the keys and values among the arguments are i
 const NOTES: Readonly<Record<string, string>> = {
   add_log: `The first argument is KEY. The others are joined with spaces to make VALUE: "my key" my value.
 Use - as VALUE to read it from stdin unchanged, and "" for an empty value.
-Put options before add_log, because everything after it is stored.`,
+Put options before add_log. To store a word that is an option, put -- before KEY.`,
   add_log_if: 'INDEX 0 means none: the log must be empty.',
   add_log_if_key:
     'INDEX 0 means none: KEY must have no log. If that fails with TRIMMED, give the floor as INDEX.',
@@ -43,7 +43,7 @@ Use - as VALUE to read it from stdin unchanged, and "" for an empty value.
 --ttl TIME        the pair expires after a time such as ${DURATION_FORMS}. A put without it removes the TTL
 ${CONDITIONS}
 ${ANY_KEY}`,
-  'kv get': `It fails with NOT_FOUND if there is none. A long value is shortened, except with --json or --raw.
+  'kv get': `It fails with NOT_FOUND if there is none. A terminal shows a long value shortened, except with --json or --raw.
 --raw             print exactly the value, and no line end after it
 ${ANY_KEY}`,
   'kv delete': `--prefix P        instead of KEY: delete all pairs whose keys begin with P. It shows their number, and asks.

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { storesItsWords } from '../../prompt/commands/addWords';
+import { isConditionalAdd, storesItsWords } from '../../prompt/commands/addWords';
 import {
   checkPairOptions,
   decoded,
@@ -66,10 +66,12 @@ export interface Call {
   /** The arguments before the name. */
   readonly leading: readonly string[];
   /**
-   * All arguments but the name. A `--` is inserted before the key and value of an add, so that they are not
-   * parsed as options.
+   * All arguments but the name. A `--` comes before the key and value of an add, so that they are not parsed
+   * as options.
    */
   readonly args: readonly string[];
+  /** The key and the words of the value of an add, unless the user has put `--` before them. */
+  readonly unescaped?: readonly string[];
 }
 
 export function splitCall(given: readonly string[]): Call {
@@ -87,7 +89,12 @@ export function splitCall(given: readonly string[]): Call {
     };
   // A key without a value cannot be stored, so `add_log --help` asks for help.
   const stores = storesItsWords(name) && !['--help', '-h'].includes(rest.join(' '));
-  return { name, leading, args: [...leading, ...(stores && !leading.includes('--') ? ['--'] : []), ...rest] };
+  if (!stores || leading.includes('--')) return { name, leading, args: [...leading, ...rest] };
+  const keyAt = isConditionalAdd(name) ? 1 : 0;
+  const dashes = rest.slice(0, keyAt + 1).indexOf('--');
+  return dashes === -1
+    ? { name, leading, args: [...leading, '--', ...rest], unescaped: rest.slice(keyAt) }
+    : { name, leading, args: [...leading, '--', ...rest.toSpliced(dashes, 1)] };
 }
 
 /**

@@ -39,7 +39,7 @@ const addLog: Command<AddWords, LogEntry> = {
   usage: 'add_log KEY VALUE…',
   summary: 'store a log; VALUE is the rest of the line',
   details:
-    'It returns when the log is on the disks of a majority. Put a KEY with spaces in double quotes. VALUE is stored as typed, including any quotes.',
+    'It returns when the log is on the disks of a majority. Put a KEY with spaces in double quotes. VALUE is stored as typed, including any quotes. To store a word that is an option, such as --ttl, put -- before KEY.',
   effect: 'write',
   options: { wordsBeforeValue: 1 },
   parse: parseAddLine,

@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { PushOptions } from '../../api';
 import { badArgument } from '../../shared/requestErrors';
+import { checkBareKey, checkLineValue } from './storedWords';
 
 /** The condition of an add. Without one the log is always stored. */
 export type AddCondition = Pick<PushOptions, 'ifLast' | 'ifKeyLast'>;
@@ -24,7 +25,7 @@ const CONDITIONAL = ['add_log_if', 'add_log_if_key'] as const;
 /** The name of a command that adds a log under a condition. */
 export type ConditionalAdd = (typeof CONDITIONAL)[number];
 
-/** Whether a command is an add, whose arguments are stored as they are, even if they look like options. */
+/** Whether a command is an add, whose arguments are never read as options. */
 export function storesItsWords(name: string | undefined): boolean {
   return name === 'add_log' || isConditionalAdd(name);
 }
@@ -35,26 +36,32 @@ export function isConditionalAdd(name: string | undefined): name is ConditionalA
 }
 
 const QUOTE = '"';
+const END_OF_OPTIONS = /^ *--(?: |$)/;
 
 /**
  * Parses the text after `add_log`: a key, one space, and the value, which is the unchanged rest of the line.
  * The key may be in double quotes (with \" and \\ in it). The value cannot be empty: at a prompt that is most
- * likely a mistake, and a log cannot be taken back.
+ * likely a mistake, and a log cannot be taken back. `--` may come before the key.
  *
  * @throws RequestError BAD_ARGUMENT, with advice.
  */
-export function parseAddLine(text: string, name: 'add_log' | ConditionalAdd = 'add_log'): AddWords {
+export function parseAddLine(line: string, name: 'add_log' | ConditionalAdd = 'add_log'): AddWords {
+  const text = line.replace(END_OF_OPTIONS, '');
+  const isChecked = text.length === line.length;
   const start = name === 'add_log' ? name : `${name} INDEX`;
   if (keyStart(text) === text.length)
     throw badArgument(`${name} needs a key and a value: ${start} KEY VALUE…`);
   const { key, end } = readKey(text, `${start} "KEY" VALUE…`);
+  if (isChecked && text[keyStart(text)] !== QUOTE) checkBareKey(key);
   if (end < text.length && text[end] !== ' ')
     throw badArgument('put a space between the key’s closing " and the value');
   if (end >= text.length - 1)
     throw badArgument(
       `${name} needs a value after the key: ${start} KEY VALUE…; to store an empty value, run at a shell: npx mokka-cluster ${start} KEY ""`,
     );
-  return { key, value: text.slice(end + 1), condition: {} };
+  const value = text.slice(end + 1);
+  if (isChecked) checkLineValue(value);
+  return { key, value, condition: {} };
 }
 
 /**
@@ -63,9 +70,9 @@ export function parseAddLine(text: string, name: 'add_log' | ConditionalAdd = 'a
  * @throws RequestError BAD_ARGUMENT
  */
 export function parseConditionalAdd(name: ConditionalAdd, text: string): AddWords {
-  const [, word = '', rest = ''] = /^ *([^ ]*) ?(.*)$/s.exec(text) ?? [];
+  const [, dashes = '', word = '', rest = ''] = /^ *(-- +)?([^ ]*) ?(.*)$/s.exec(text) ?? [];
   const condition = parseCondition(name, word);
-  return { ...parseAddLine(rest, name), condition };
+  return { ...parseAddLine(dashes + rest, name), condition };
 }
 
 /** Parses the index before the key, which is the condition. @throws RequestError BAD_ARGUMENT */

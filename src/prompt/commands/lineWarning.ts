@@ -1,7 +1,4 @@
-/**
- * Warns of quotes, white space and options that a typed line stores by accident. The line is still stored as
- * it is.
- */
+/** Warns of quotes and white space that a typed line stores by accident. The line is still stored as it is. */
 import type { JoinedCommands } from './suggestions';
 
 /**
@@ -14,22 +11,10 @@ export const BEGINS_WITH_MARK = new RegExp(`^[${MARKS}]`);
 /** White space that does not end a word. */
 const OTHER_SPACE = /[^\S ]/;
 
-const STORED_TTL =
-  '--ttl after the key is part of the value, and gives the pair no TTL: put it before the key';
-
-const STORED_IDENTITY =
-  '--identity after the key is part of the value, and was not checked: put it before the key';
-
 /** The key and value of a line. */
 export interface StoredWords {
   readonly key: string;
   readonly value?: string | undefined;
-  /**
-   * Set if the value contains the word --ttl, which was probably meant as the option. `storesIdentity` is for
-   * --identity.
-   */
-  readonly storesTtl?: true;
-  readonly storesIdentity?: true;
 }
 
 /**
@@ -39,13 +24,12 @@ export interface StoredWords {
  * @param text the line after the command's name
  */
 export function lineWarning(
-  { key, value = '', storesTtl, storesIdentity }: StoredWords,
+  { key, value = '' }: StoredWords,
   text: string,
   joined: JoinedCommands,
 ): string | null {
   const ofKey = keyMistake(key);
-  const ofOption = storesIdentity ? STORED_IDENTITY : storesTtl ? STORED_TTL : null;
-  const ofValue = ofOption ?? joined.warningFor(key, value) ?? valueMistake(value);
+  const ofValue = joined.warningFor(key, value) ?? valueMistake(value);
   // Most lines are right, and a value may have a million characters. So the text is searched last.
   if (ofKey !== null && ` ${text} `.includes(` ${key} `))
     return ofValue === null ? ofKey : `${ofKey}; ${ofValue}`;
@@ -54,7 +38,6 @@ export function lineWarning(
 
 function keyMistake(key: string): string | null {
   if (BEGINS_WITH_MARK.test(key)) return 'the quotation mark is part of the key: only " quotes a key';
-  if (/^--ttl(?:=|$)/.test(key)) return '--ttl is the key here: only kv put takes a TTL';
   if (!OTHER_SPACE.test(key)) return null;
   return 'a tab, no-break space or other white space is part of the key: only a plain space ends a key';
 }

@@ -5,6 +5,7 @@ import { isTtl, PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limit
 import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
 import { fromBase64, readKey } from './addWords';
 import { wholeNumber } from './wholeNumber';
+import { checkLineValue } from './storedWords';
 
 /** The first word of `kv put`, `kv get`, `kv delete` and `kv list`. */
 export const KV = 'kv';
@@ -48,15 +49,6 @@ export interface PairWords {
   readonly ttlMs?: number | undefined;
   readonly after?: string | undefined;
   readonly limit?: number | undefined;
-  /**
-   * Set if the value of a put at the prompt contains the word --ttl, which was probably meant as the option.
-   */
-  readonly storesTtl?: true;
-  /**
-   * Set if the value of a put at the prompt contains the word --identity, which was probably meant as the
-   * option.
-   */
-  readonly storesIdentity?: true;
 }
 
 export function isPairCommand(name: string | undefined): name is PairCommandName {
@@ -106,21 +98,8 @@ export function parsePairLine(name: PairCommandName, text: string): PairWords {
   }
   if (options.raw === true)
     throw badArgument('--raw only works with kv get at a shell: npx mokka-cluster kv get --raw KEY');
-  // If a misplaced --if-index became part of the value, the put could overwrite another writer's value
-  // unnoticed.
-  if (takesOptions && /(?:^| )--(?:if-index|empty|base64)(?![^ =])/.test(words[1] ?? ''))
-    throw badArgument(
-      `put options before the key: ${usageOf(name)}; to store an option as text, put -- before the key`,
-    );
-  const given = pairWords(name, words, options);
-  // For earlier releases: they stored a value with --ttl or --identity in it, so such a value is still
-  // accepted, with a warning.
-  return takesOptions ? { ...given, ...storedOptions(words[1]) } : given;
-}
-
-function storedOptions(value = ''): Pick<PairWords, 'storesTtl' | 'storesIdentity'> {
-  if (/(?:^| )--identity(?![^ =])/.test(value)) return { storesIdentity: true };
-  return /(?:^| )--ttl(?![^ =])/.test(value) ? { storesTtl: true } : {};
+  if (takesOptions && name === 'kv put') checkLineValue(words[1] ?? '');
+  return pairWords(name, words, options);
 }
 
 /**

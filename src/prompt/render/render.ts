@@ -274,6 +274,7 @@ function renderFields(fields: readonly (readonly [string, string])[], style: Sty
  * length is shown at the end.
  */
 function foldValue(value: string, available: number, linesMax: number): { lines: string[]; isCut: boolean } {
+  if (available === Infinity) return { lines: [escapeControls(value)], isCut: false };
   const note = `… (${value.length} characters)`;
   // Only the part that may be shown is processed: a value may have a million characters.
   const start = value.slice(0, available * linesMax + 1);
@@ -361,8 +362,11 @@ export function terminalWidth({ columns = 0 }: { readonly columns?: number }): n
   return columns > 0 ? columns : COLUMNS_DEFAULT;
 }
 
-/** How a command at a shell prints its result. Output that is no terminal may have lines of any length. */
+/** How a command at a shell prints its result. Only a terminal gets folded and shortened values. */
 export function shellStyle(output: WriteStream, env: NodeJS.ProcessEnv): Style {
   const { isTTY } = output;
-  return { columns: isTTY ? terminalWidth(output) : 1000, color: isTTY && (env['NO_COLOR'] ?? '') === '' };
+  return {
+    columns: isTTY ? terminalWidth(output) : Infinity,
+    color: isTTY && (env['NO_COLOR'] ?? '') === '',
+  };
 }
