@@ -49,6 +49,7 @@ interface Imported {
 export const program = defineProgram(USAGE, {
   options: {
     progress: { type: 'string', value: 'PATH', help: `the progress file (default: FILE${PROGRESS_ENDING})` },
+    anew: { type: 'boolean', help: 'import all lines of a FILE that has changed since its last import' },
     ...JSON_OPTION,
     ...REMOTE_OPTIONS,
   },
@@ -56,8 +57,8 @@ export const program = defineProgram(USAGE, {
   run: async (values, words, shell) => {
     const file = oneFile(words, 'import FILE, or - for stdin');
     if (values.progress === '') throw badArgument('--progress needs the name of a file');
-    if (file === STDIN && values.progress !== undefined)
-      throw badArgument('--progress does not work with stdin: save the input to a file, and import that');
+    if (file === STDIN && (values.progress ?? values.anew) !== undefined)
+      throw badArgument('--progress and --anew need a file: save stdin to a file, and import that');
     limitHeap();
     const { text, ttls, leftOut, ...counts } = await (file === STDIN
       ? fromStdin(values, shell)
@@ -94,7 +95,7 @@ async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): 
 
 async function fromFile(
   given: string,
-  values: RemoteValues & { readonly progress?: string },
+  values: RemoteValues & { readonly progress?: string; readonly anew?: boolean },
   { env, err, progress: line }: Shell,
 ): Promise<Imported> {
   const file = await CheckedFile.check(given, (done, total) =>
@@ -111,6 +112,7 @@ async function fromFile(
     const skipped = await new FileImport(file, progressFile, {
       connect: (session) => connectTo(cluster, { deadline: TRANSFER_DEADLINE_MS, session }),
       signal,
+      isChangeAllowed: values.anew,
       checkRest: (storedTo) => checkPrefixes(file, storedTo, connectTo(cluster, {}), signal),
       beforeLogs: async (isContinued) => {
         const client = connectTo(cluster, { deadline: TRANSFER_DEADLINE_MS });

@@ -24,11 +24,6 @@ export class CheckedFile {
   bytes = 0;
   /** The SHA-256 of the SHA-256 of each block, in base64. */
   fingerprint = '';
-  /**
-   * The SHA-256 of the first log's key and value; null if there is no log. It stays the same in most edits of
-   * a file.
-   */
-  firstLog: string | null = null;
   /** The number of logs to import, and of those that are left out as records of consumers. */
   logCount = 0;
   leftOutCount = 0;
@@ -69,8 +64,6 @@ export class CheckedFile {
     try {
       for await (const all of readLogs(file.firstBlocks(), name)) {
         const logs = file.records.others(all);
-        const [first] = logs;
-        if (first !== undefined) file.firstLog ??= hashOf(JSON.stringify([first.key, first.value]));
         file.logCount += logs.length;
         file.ttlCount += countTtls(logs);
         onProgress(file.bytes, stats.size);

@@ -45,6 +45,8 @@ export interface ImportParts {
   /** A client of the cluster, with this session. */
   connect(session: string): ImportClient;
   readonly signal: AbortSignal;
+  /** Whether a file that has changed since its last import is imported anew, instead of being refused. */
+  readonly isChangeAllowed?: boolean | undefined;
   /**
    * Checks the lines after `storedTo`, and rejects to refuse them. It runs before any of them is sent, and
    * before a new progress is saved.
@@ -124,42 +126,34 @@ export class FileImport {
     }
     if (earlier !== null) await this.checkNewImport(earlier, client, identityIn(since));
     await parts.checkRest?.(0);
-    const { bytes, fingerprint, firstLog } = file;
+    const { bytes, fingerprint } = file;
     return progressFile.change((saved) => {
       if (saved !== null && isThisImport(saved)) return saved;
       if (saved?.session !== earlier?.session) throw this.replaced();
-      return { bytes, fingerprint, firstLog, session, storedTo: 0, sentTo: 0, since, isComplete: false };
+      return { bytes, fingerprint, session, storedTo: 0, sentTo: 0, since, isComplete: false };
     });
   }
 
-  /**
-   * Refuses a new import while another one of this file is unfinished, or if it may repeat the logs of a
-   * complete one.
-   */
+  /** Refuses a new import that may repeat the logs of an earlier one, or leave that one unfinished. */
   private async checkNewImport(earlier: Progress, client: ImportClient, identity: string): Promise<void> {
-    const { file } = this;
-    // A file without logs, as a failed export leaves it, has nothing that could be repeated.
-    if (earlier.isComplete && earlier.firstLog === null) return;
-    const anew = `remove ${this.progressFile.name}`;
+    const { file, parts } = this;
+    const { isComplete, storedTo, sentTo } = earlier;
     const isChanged = earlier.fingerprint !== file.fingerprint;
-    if (isChanged && !earlier.isComplete)
+    if (isChanged && parts.isChangeAllowed === true) return;
+    // A file without logs, as a failed export leaves it, has nothing that could be repeated.
+    if (isComplete && sentTo === 0) return;
+    if (isComplete && identityIn(earlier.since) !== identity && (await isEmpty(client, parts.signal))) return;
+    if (isChanged) {
+      const state = isComplete
+        ? `its lines up to ${storedTo} were imported: import only the new or corrected lines from another file`
+        : `its import began, which stored its lines up to ${storedTo}, and perhaps up to ${sentTo}: put back the ${earlier.bytes} bytes that it had`;
       throw badArgument(
-        `${file.name} has changed since its import began, which stored its lines up to ${earlier.storedTo}, and perhaps up to ${earlier.sentTo}: put back the ${earlier.bytes} bytes that it had, or ${anew} to import all its lines, which stores the old lines a second time`,
+        `${file.name} has changed since ${state}, or add --anew to import all its lines, even those that are stored already`,
       );
-    if (earlier.firstLog !== file.firstLog) {
-      this.parts.note(
-        `${file.name} had different content when it was last imported: importing all its lines`,
-      );
-      return;
     }
-    if (identityIn(earlier.since) === identity)
-      throw badArgument(
-        `${file.name} has changed since its lines up to ${earlier.storedTo} were imported, and begins with the same log: import the new lines from another file, or ${anew} to import all its lines, which stores the old lines a second time`,
-      );
-    if (earlier.isComplete && (await isEmpty(client, this.parts.signal))) return;
     throw new RequestError(
       'POSITION_FOREIGN',
-      `${file.name} was ${earlier.isComplete ? '' : 'partly '}imported into the cluster ${identityIn(earlier.since)}, and this one is ${identity}. If it was restored from a backup, it may have these logs. To import all lines here, ${anew}, or name another file with --progress`,
+      `${file.name} was ${isComplete ? '' : 'partly '}imported into the cluster ${identityIn(earlier.since)}, and this one is ${identity}. If it was restored from a backup, it may have these logs. To import all lines here, remove ${this.progressFile.name}, or name another file with --progress`,
     );
   }
 

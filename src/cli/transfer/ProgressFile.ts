@@ -12,10 +12,9 @@ const MODE = 0o666;
 
 const progressSchema = z
   .object({
-    /** The size of the input. With the hashes `fingerprint` and `firstLog`, it identifies the content. */
+    /** The size of the input. With the hash `fingerprint`, it identifies the content. */
     bytes: z.int().nonnegative(),
     fingerprint: z.string(),
-    firstLog: z.string().nullable(),
     /**
      * The session of the import's appends. With a line's number it is the id of that line's log, so that the
      * log is stored once.

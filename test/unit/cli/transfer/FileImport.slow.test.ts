@@ -100,12 +100,13 @@ beforeEach(() => {
   cluster = new ForgetfulCluster();
 });
 
-async function run(into = cluster): Promise<number> {
+async function run(into = cluster, isChangeAllowed = false): Promise<number> {
   const file = await CheckedFile.check(input, () => undefined);
   try {
     return await new FileImport(file, new ProgressFile(progress), {
       connect: (session) => into.connect(session),
       signal: new AbortController().signal,
+      isChangeAllowed,
       onProgress: () => undefined,
       note: () => undefined,
     }).run();
@@ -218,14 +219,18 @@ describe('after a complete import', () => {
     expect([await run(), cluster.values.length]).toEqual([0, 6]);
   });
 
-  test('another content under the same name is imported', async () => {
-    writeFileSync(input, '{"key":"k","value":3}\n');
-    await run();
-    expect(isWholeFile(cluster, 4)).toBe(true);
+  test('--anew imports a changed file once, and continues it after an interruption', async () => {
+    writeFileSync(input, '{"key":"k","value":3}\n{"key":"k","value":4}\n');
+    cluster.failsAt = 4;
+    await expect(run(cluster, true)).rejects.toThrow('the same command continues');
+    cluster.failsAt = Infinity;
+    expect([await run(cluster, true), await run(cluster, true)]).toEqual([0, 2]);
+    expect(isWholeFile(cluster, 5)).toBe(true);
   });
 
   test.each([
     ['more lines', textOf(LINES)],
+    ['a corrected first line', textOf(3).replace('0', '9')],
     ['fewer lines', textOf(2)],
     ['no last line end', textOf(3).trimEnd()],
     ['other line ends and a byte-order mark', `\uFEFF${textOf(3).replaceAll('\n', '\r\n')}`],
@@ -267,6 +272,12 @@ describe('after an interrupted import', () => {
     writeFileSync(input, textOf(LINES));
     await run();
     expect(isWholeFile(cluster)).toBe(true);
+  });
+
+  test('--anew imports all lines of a changed file', async () => {
+    writeFileSync(input, textOf(3));
+    await run(cluster, true);
+    expect(cluster.values.slice(10)).toEqual(['0', '1', '2']);
   });
 
   test('another cluster is refused, even an empty one', async () => {
