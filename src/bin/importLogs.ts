@@ -9,9 +9,10 @@ import { badArgument, RequestError } from '../shared/requestErrors';
 import { defineProgram, JSON_OPTION, type Shell } from '../cli/shell/Program';
 import { CheckedFile } from '../cli/transfer/CheckedFile';
 import { checkPrefixes } from '../cli/transfer/checkPrefixes';
-import { ConsumerRecords } from '../cli/transfer/ConsumerRecords';
 import { FileImport } from '../cli/transfer/FileImport';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
+import { ImportedControls } from '../cli/transfer/ImportedControls';
+import type { ImportFilter } from '../cli/transfer/ImportFilter';
 import { importStream } from '../cli/transfer/importStream';
 import { PROGRESS_ENDING, ProgressFile } from '../cli/transfer/ProgressFile';
 import { withEnding } from '../cli/transfer/transferErrors';
@@ -22,28 +23,30 @@ import { escapeControls } from '../text/escapeControls';
 const USAGE = `npx mokka-cluster import FILE
 
 Appends one log for each line of FILE, in order. A line is {"key":…,"value":…}, or a line that export wrote.
-With "kv":"put" or "kv":"delete", a line puts or deletes a pair. The "ttlMs" of a put counts from its import.
+With "kv":"put" or "kv":"delete", a line puts or deletes a pair. An exported "ttlMs" counts from its "createdAt".
 A value that is not a string is stored as its JSON text. All lines are checked first: if one is bad, nothing is stored.
 After an interruption, run the same command to resume: no line is stored twice.
 To import a file a second time, delete its progress file.
 Use - as FILE to read stdin. Such an import is not checked first, and cannot be resumed.
-Records of consumers are left out. Each consumer of FILE that the cluster lacks refuses to start until it is reset.
-Stdin and partial exports lack that protection.
+Pairs with a TTL of up to 5 minutes are left out, because they may be locks. So are the records of consumers.
+Each consumer of the input that the cluster lacks refuses to start until it is reset.
 ${DEFAULT_CLUSTER_HELP}`;
 
 const STDIN = '-';
 
-/** The result of an import: a sentence, and its numbers. --json prints all but `text` and `ttls`. */
+const LOCKS_REASON = 'a pair with a TTL of up to 5 minutes may be a lock, which its holder here would lose';
+const RECORDS_REASON =
+  'the records of a consumer name other indexes here. If a partial export lacks its control pair, a consumer runs all imported events, unless it has the option from';
+
+/** The result of an import: a sentence, and its numbers. --json prints the numbers. */
 interface Imported {
   readonly text: string;
   /** The number of logs in the input. All are stored now. */
   readonly logs: number;
   /** The number of logs that were not sent, because another run of the import had stored them. */
   readonly skipped: number;
-  /** The number of puts with a TTL in the input; 0 if this run has sent nothing. */
-  readonly ttls: number;
-  /** The number of records of consumers in the input, which `logs` does not count. */
-  readonly leftOut: number;
+  /** The numbers of further logs in the input, which are left out. */
+  readonly leftOut: ImportFilter['leftOut'];
 }
 
 export const program = defineProgram(USAGE, {
@@ -60,16 +63,14 @@ export const program = defineProgram(USAGE, {
     if (file === STDIN && (values.progress ?? values.anew) !== undefined)
       throw badArgument('--progress and --anew need a file: save stdin to a file, and import that');
     limitHeap();
-    const { text, ttls, leftOut, ...counts } = await (file === STDIN
+    const { text, leftOut, ...counts } = await (file === STDIN
       ? fromStdin(values, shell)
       : fromFile(file, values, shell));
+    const { records, locks } = leftOut;
     return {
       lines: [escapeControls(text)],
-      result: { ...counts, ...(leftOut > 0 && { leftOut }) },
-      warnings: [
-        ...(ttls === 0 ? [] : [ttlNote(ttls)]),
-        ...(leftOut === 0 ? [] : [recordsNote(leftOut, file)]),
-      ],
+      result: { ...counts, ...(records + locks > 0 && { leftOut: records + locks }) },
+      warnings: [...leftOutNote(locks, LOCKS_REASON), ...leftOutNote(records, RECORDS_REASON)],
     };
   },
 });
@@ -81,13 +82,14 @@ async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): 
   if (fstatSync(0).isDirectory()) throw badArgument('stdin is a directory: give it a file of NDJSON');
   const client = connectTo(await findCluster(values, env), { deadline: TRANSFER_DEADLINE_MS });
   try {
-    const records = new ConsumerRecords();
+    const signal = stopSignal();
+    const controls = new ImportedControls(client, signal, (name) => line.note(resetNote(name)));
     const show = (read: number): void => {
       // The progress line would overwrite what the user types.
       if (!stdin.isTTY) line.show(`${logsInWords(read)} read`);
     };
-    const { logs, ttls } = await importStream(stdin, client, stopSignal(), show, records);
-    return { text: `${logsInWords(logs)} imported`, logs, skipped: 0, ttls, leftOut: records.count };
+    const { logs, leftOut } = await importStream(stdin, client, signal, show, (some) => controls.write(some));
+    return { text: `${logsInWords(logs)} imported`, logs, skipped: 0, leftOut };
   } finally {
     stdin.destroy();
   }
@@ -96,7 +98,7 @@ async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): 
 async function fromFile(
   given: string,
   values: RemoteValues & { readonly progress?: string; readonly anew?: boolean },
-  { env, err, progress: line }: Shell,
+  { env, progress: line }: Shell,
 ): Promise<Imported> {
   const file = await CheckedFile.check(given, (done, total) =>
     line.count(done, total, 'bytes checked'),
@@ -108,29 +110,20 @@ async function fromFile(
     const progressFile = new ProgressFile(values.progress ?? file.path + PROGRESS_ENDING);
     const logs = file.logCount;
     const signal = stopSignal();
+    const client = connectTo(cluster, { deadline: TRANSFER_DEADLINE_MS });
+    const controls = new ImportedControls(client, signal, (name) => line.note(resetNote(name)));
     line.restart();
     const skipped = await new FileImport(file, progressFile, {
       connect: (session) => connectTo(cluster, { deadline: TRANSFER_DEADLINE_MS, session }),
       signal,
       isChangeAllowed: values.anew,
-      checkRest: (storedTo) => checkPrefixes(file, storedTo, connectTo(cluster, {}), signal),
-      beforeLogs: async (isContinued) => {
-        const client = connectTo(cluster, { deadline: TRANSFER_DEADLINE_MS });
-        line.clear();
-        for await (const name of file.records.putControls(client, isContinued, signal)) err(resetNote(name));
-      },
+      checkRest: (storedTo) => checkPrefixes(file, storedTo, client, signal),
+      beforeLogs: (isContinued) => controls.write(file.filter.controls, isContinued),
       onProgress: (stored, before) =>
         stored === before ? line.restart(before) : line.count(stored, logs, 'logs'),
       note: (text) => line.note(text),
     }).run();
-    const ttls = skipped < logs ? file.ttlCount : 0;
-    return {
-      text: resultInWords(logs, skipped, progressFile),
-      logs,
-      skipped,
-      ttls,
-      leftOut: file.leftOutCount,
-    };
+    return { text: resultInWords(logs, skipped, progressFile), logs, skipped, leftOut: file.filter.leftOut };
   } finally {
     await file.close();
   }
@@ -143,18 +136,8 @@ function resultInWords(logs: number, skipped: number, { name }: ProgressFile): s
   return `nothing was stored: this file was imported already (${logsInWords(logs)}); to import it again, remove ${name}`;
 }
 
-function ttlNote(count: number): string {
-  const subject = count === 1 ? '1 TTL begins' : `${grouped(count)} TTLs begin`;
-  return `note: ${subject} anew with this import, so a pair that has expired since its export is back for its whole TTL`;
-}
-
-function recordsNote(count: number, file: string): string {
-  const subject = count === 1 ? '1 record of a consumer is' : `${grouped(count)} records of consumers are`;
-  const unprotected =
-    file === STDIN
-      ? 'An import of stdin protects no consumer: one that the cluster lacks'
-      : 'A partial export may lack the control pair of a consumer, which then';
-  return `note: ${subject} left out, because the logs get other indexes here. ${unprotected} runs all imported events, unless it has the option from`;
+function leftOutNote(count: number, reason: string): string[] {
+  return count === 0 ? [] : [`note: ${logsInWords(count)} left out, because ${reason}`];
 }
 
 function resetNote(name: string): string {

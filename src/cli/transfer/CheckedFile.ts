@@ -4,8 +4,8 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { FileError, toError } from '../../shared/errors';
 import { badArgument } from '../../shared/requestErrors';
 import { isMissing } from '../../system/systemErrors';
-import { ConsumerRecords } from './ConsumerRecords';
-import { countTtls, type InputLog } from './logOfLine';
+import { ImportFilter } from './ImportFilter';
+import type { InputLog } from './logOfLine';
 import { readLogs } from './readLogs';
 import { KiB } from '../../limits/bytes';
 
@@ -24,12 +24,10 @@ export class CheckedFile {
   bytes = 0;
   /** The SHA-256 of the SHA-256 of each block, in base64. */
   fingerprint = '';
-  /** The number of logs to import, and of those that are left out as records of consumers. */
+  /** The number of logs to import. */
   logCount = 0;
-  leftOutCount = 0;
-  readonly records = new ConsumerRecords();
-  /** The number of puts with a TTL. */
-  ttlCount = 0;
+  /** The filter of the first reading, which has seen all lines. */
+  readonly filter = new ImportFilter();
   /** The SHA-256 of each block, in base64. The last block is shorter than the others, and may be empty. */
   private readonly hashes: string[] = [];
 
@@ -62,29 +60,25 @@ export class CheckedFile {
       async () => new CheckedFile(name, realpathSync(given), await open(given)),
     );
     try {
-      for await (const all of readLogs(file.firstBlocks(), name)) {
-        const logs = file.records.others(all);
-        file.logCount += logs.length;
-        file.ttlCount += countTtls(logs);
+      for await (const logs of readLogs(file.firstBlocks(), name)) {
+        file.logCount += file.filter.pass(logs).length;
         onProgress(file.bytes, stats.size);
       }
     } catch (thrown) {
       await file.close();
       throw thrown;
     }
-    file.logCount -= file.records.replacingCount;
-    file.leftOutCount = file.records.count + file.records.replacingCount;
+    file.logCount -= file.filter.releases.size;
+    file.filter.leftOut.locks += file.filter.releases.size;
     file.fingerprint = hashOf(file.hashes.join());
     return file;
   }
 
   /** @throws RequestError BAD_ARGUMENT when the file has changed; FileError FILE_FAILED */
   async *logs(): AsyncGenerator<InputLog[]> {
-    const records = new ConsumerRecords();
+    const filter = new ImportFilter();
     for await (const logs of readLogs(this.sameBlocks(), this.name))
-      yield this.leftOutCount === 0
-        ? logs
-        : records.others(logs).filter((log) => !this.records.replacesControl(log));
+      yield filter.pass(logs).filter(({ line }) => !this.filter.releases.has(line));
   }
 
   close(): Promise<void> {

@@ -1,5 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import { AppendManyError, type Appended, type AppendManyOptions, type LogClient } from '../../client';
+import {
+  AppendManyError,
+  type Appended,
+  type AppendManyOptions,
+  type LogClient,
+  type NewLog,
+} from '../../client';
 import { isTemporary } from '../../client/answers/answers';
 import { FileError } from '../../shared/errors';
 import { badArgument, ForbiddenKeyError, RequestError } from '../../shared/requestErrors';
@@ -130,7 +136,8 @@ export class FileImport {
     return progressFile.change((saved) => {
       if (saved !== null && isThisImport(saved)) return saved;
       if (saved?.session !== earlier?.session) throw this.replaced();
-      return { bytes, fingerprint, session, storedTo: 0, sentTo: 0, since, isComplete: false };
+      const lines = { storedTo: 0, sentTo: 0, wholeTtlsTo: 0 };
+      return { bytes, fingerprint, session, ...lines, since, isComplete: false, startedAt: Date.now() };
     });
   }
 
@@ -167,8 +174,12 @@ export class FileImport {
       const to = part.at(-1)?.line ?? 0;
       const fresh = to > progress.storedTo ? await client.since({ signal }) : progress.since;
       if (to > progress.storedTo) progress = await this.saveSending(progress, from, to, fresh);
-      const { storedTo, since } = progress;
-      const logs = part.filter(({ line }) => line > storedTo);
+      const { storedTo, since, startedAt, wholeTtlsTo } = progress;
+      const logs = part
+        .filter(({ line }) => line > storedTo)
+        .map((log) =>
+          Object.assign(newLogOf(log, log.line > wholeTtlsTo ? startedAt : null), { nonce: log.line }),
+        );
       this.skipped += part.length - logs.length;
       this.stored += part.length - logs.length;
       const repeated = since === fresh ? 0 : await this.repeat(client, logs, since, fresh);
@@ -187,7 +198,7 @@ export class FileImport {
    */
   private async repeat(
     client: ImportClient,
-    logs: readonly InputLog[],
+    logs: readonly NewLog[],
     since: string,
     fresh: string,
   ): Promise<number> {
@@ -204,11 +215,10 @@ export class FileImport {
 
   private async send(
     client: ImportClient,
-    logs: readonly InputLog[],
+    logs: readonly NewLog[],
     options: AppendManyOptions,
   ): Promise<Appended> {
-    const named = logs.map((log) => Object.assign(newLogOf(log), { nonce: log.line }));
-    const appended = await client.appendMany(named, { ...options, signal: this.parts.signal });
+    const appended = await client.appendMany(logs, { ...options, signal: this.parts.signal });
     this.stored += appended.count;
     return appended;
   }

@@ -30,8 +30,16 @@ const progressSchema = z
      */
     since: z.string().regex(/^[0-9a-f]{32}-\d{1,15}$/),
     isComplete: z.boolean(),
+    /**
+     * When the import first started, ms since 1970. Every run counts the TTLs up to this time, since a
+     * repeat with another TTL gets NONCE_REUSED. Release 0.8.0 saves neither this nor the next field.
+     */
+    startedAt: z.int().default(() => Date.now()),
+    /** The last line that 0.8.0 may have sent. It sent whole TTLs, so a repeat must have them too. */
+    wholeTtlsTo: z.int().nonnegative().optional(),
   })
-  .refine(({ storedTo, sentTo, isComplete }) => (isComplete ? storedTo === sentTo : storedTo <= sentTo));
+  .refine(({ storedTo, sentTo, isComplete }) => (isComplete ? storedTo === sentTo : storedTo <= sentTo))
+  .transform((saved) => ({ ...saved, wholeTtlsTo: saved.wholeTtlsTo ?? saved.sentTo }));
 
 /** How far the import of one content into one cluster has come. */
 export type Progress = Readonly<z.infer<typeof progressSchema>>;

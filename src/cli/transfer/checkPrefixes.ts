@@ -12,7 +12,7 @@ import type { InputLog } from './logOfLine';
  * @throws ForbiddenKeyError; the errors of the file; the signal's reason
  */
 export async function checkPrefixes(
-  file: Pick<CheckedFile, 'logs' | 'name' | 'records'>,
+  file: Pick<CheckedFile, 'logs' | 'name' | 'filter'>,
   storedTo: number,
   client: Pick<LogClient, 'info'>,
   signal: AbortSignal,
@@ -29,7 +29,7 @@ export async function checkPrefixes(
           `line ${line} of ${file.name}: the key ${JSON.stringify(key)} is not allowed: this token is only for ${describePrefixes(prefixes)}`,
         );
   };
-  if (storedTo === 0) check(file.records.controls.values());
+  if (storedTo === 0) check(file.filter.controls.values().filter(({ kv }) => kv === 'put'));
   for await (const logs of file.logs()) check(logs);
 }
 

@@ -49,15 +49,13 @@ export async function exportPresentPairs(source: PairSource, output: PairOutput)
     try {
       const { index, changes } = await readAll(source, spool, output);
       let count = 0;
-      let withTtl = 0;
       for await (const pairs of corrected(spool.read(), changes)) {
         outcome = 'the export is incomplete: it has only some pairs';
         await output.write(pairs.map(putOf));
         count += pairs.length;
-        withTtl += pairs.filter(({ ttlMs }) => ttlMs !== undefined).length;
         output.onProgress(`${grouped(count)} pairs written`);
       }
-      output.note(resultInWords(count, withTtl, index));
+      output.note(`${grouped(count)} ${count === 1 ? 'pair' : 'pairs'} exported, as of log ${index}`);
       return;
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError)) throw withEnding(thrown, outcome);
@@ -149,11 +147,6 @@ function* inPages(all: Iterable<Pair>): Generator<Pair[]> {
 
 function pairOf({ index, createdAt, log, ttlMs }: LogEntry): Pair {
   return { key: log.key, value: log.value.value, index, createdAt, ...(ttlMs !== undefined && { ttlMs }) };
-}
-
-function resultInWords(count: number, withTtl: number, index: number): string {
-  const result = `${grouped(count)} ${count === 1 ? 'pair' : 'pairs'} exported, as of log ${index}`;
-  return withTtl === 0 ? result : `${result}; ${grouped(withTtl)} with a TTL, which an import begins anew`;
 }
 
 function overtaken({ floor }: TrimmedError): TrimmedError {

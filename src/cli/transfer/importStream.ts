@@ -2,17 +2,17 @@ import { AppendManyError, type LogClient, type NewLog } from '../../client';
 import { FileError, toError } from '../../shared/errors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
 import { grouped } from '../../system/ProgressLine';
-import { ConsumerRecords } from './ConsumerRecords';
-import { countTtls, newLogOf } from './logOfLine';
+import { ImportFilter } from './ImportFilter';
+import { newLogOf, type InputLog } from './logOfLine';
 import { readLogs } from './readLogs';
 import { withEnding } from './transferErrors';
 
 /**
- * Stores the logs of stdin as they come, and stops at the first bad line. Resolves with the number of logs,
- * and of the puts with a TTL among them.
+ * Stores the logs of stdin as they come, and stops at the first bad line. Resolves with the numbers of logs
+ * that are stored and left out.
  *
  * @param onProgress is called with the number of logs that are read
- * @param records counts the logs that are left out
+ * @param writeControls gets the consumers' control pairs, before any later log is sent
  * @throws RequestError or FileError, whose message says how many logs are stored
  */
 export async function importStream(
@@ -20,15 +20,17 @@ export async function importStream(
   client: Pick<LogClient, 'appendMany' | 'since'>,
   signal: AbortSignal,
   onProgress: (read: number) => void,
-  records = new ConsumerRecords(),
-): Promise<{ logs: number; ttls: number }> {
-  let ttls = 0;
+  writeControls?: (controls: ReadonlyMap<string, InputLog>) => Promise<void>,
+): Promise<{ logs: number; leftOut: ImportFilter['leftOut'] }> {
+  const filter = new ImportFilter();
+  const startedAt = Date.now();
   async function* logs(): AsyncGenerator<NewLog> {
     let read = 0;
     for await (const all of readLogs(chunksOf(input), 'stdin')) {
-      const some = records.others(all);
-      for (const log of some) yield newLogOf(log);
-      ttls += countTtls(some);
+      const some = filter.pass(all);
+      await writeControls?.(filter.controls);
+      filter.controls.clear();
+      for (const log of some) yield newLogOf(log, startedAt);
       onProgress((read += some.length));
     }
   }
@@ -36,7 +38,7 @@ export async function importStream(
     // A wrong address or token is reported before the first line comes.
     await client.since({ signal, deadline: TRANSFER_FIRST_DEADLINE_MS });
     const { count } = await client.appendMany(logs(), { signal });
-    return { logs: count, ttls };
+    return { logs: count, leftOut: filter.leftOut };
   } catch (thrown) {
     if (!(thrown instanceof AppendManyError)) throw withEnding(thrown, 'nothing was stored');
     throw withEnding(thrown.cause, storedInWords(thrown));

@@ -1,6 +1,6 @@
 /** Reads the log in one line of an import. It refuses all that a node would refuse. */
 import type { NewLog } from '../../client';
-import { isTtl, KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
+import { isTtl, KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
 import type { PairWrite } from '../../entry/payload';
 import { toError } from '../../shared/errors';
 import { RequestError, badArgument } from '../../shared/requestErrors';
@@ -20,6 +20,8 @@ export interface InputLog {
   readonly value: string;
   readonly kv?: PairWrite | undefined;
   readonly ttlMs?: number | undefined;
+  /** Of an exported put with a TTL: when that TTL began, ms since 1970. */
+  readonly createdAt?: number | undefined;
   /** The number of the log's line, from 1. Blank lines count. */
   readonly line: number;
 }
@@ -38,7 +40,7 @@ const USUAL_ENTRY =
 const OF_PAIR = ['kv', 'ttlMs', 'expired'];
 const OF_LOG = ['key', 'value'];
 /**
- * The fields of an exported entry. Only `log` is imported, and the cluster makes the others anew. Stored
+ * The fields of an exported entry. Only `log` is stored, and the cluster makes the others anew. Stored
  * exports of releases before 0.6.0 may have `transaction`.
  */
 const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt', 'transaction'];
@@ -63,19 +65,33 @@ export const FORMAT_ADVICE =
  * @throws RequestError BAD_ARGUMENT or TOO_LARGE, whose message continues "line N: "
  */
 export function logOfLine(text: string, line: number): InputLog {
-  const { key, value, kv, ttlMs } = usualLog(text) ?? anyLog(text);
+  const { key, value, kv, ttlMs, createdAt } = usualLog(text) ?? anyLog(text);
   if (key === '') throw badArgument('the key is empty: give one of at least one character');
   checkText('key', key, KEY_BYTES_MAX);
   checkText('value', value, VALUE_BYTES_MAX);
   checkRequest(key, value, ttlMs);
   if (kv === 'delete' && value !== '') throw badArgument('a delete stores no value: make "value" empty');
-  return kv === undefined ? { key, value, line } : { key, value, kv, ttlMs, line };
+  return kv === undefined ? { key, value, line } : { key, value, kv, ttlMs, createdAt, line };
 }
 
-/** The log that the client sends for a line. */
-export function newLogOf({ key, value, kv, ttlMs }: InputLog): NewLog {
+/** Whether a log puts a pair that its holder can renew. Renewals are in no log, so its end is unknown. */
+export function mayBeLock({ ttlMs }: InputLog): boolean {
+  return ttlMs !== undefined && ttlMs <= RENEWABLE_MS_MAX;
+}
+
+/**
+ * The log that the client sends for a line. A put has what is left of its TTL, or else becomes a delete.
+ *
+ * @param startedAt when the import first started, ms since 1970; null: the put keeps its whole TTL
+ */
+export function newLogOf(log: InputLog, startedAt: number | null): NewLog {
+  const { key, value, kv, ttlMs, createdAt = Infinity } = log;
   if (kv === undefined) return { key, value };
-  return ttlMs === undefined ? { key, value, kv } : { key, value, kv, ttlMs };
+  if (ttlMs === undefined) return { key, value, kv };
+  if (startedAt === null) return { key, value, kv, ttlMs };
+  const leftMs = ttlMs - Math.max(0, startedAt - createdAt);
+  if (leftMs < TTL_MS_MIN || mayBeLock(log)) return { key, value: '', kv: 'delete' };
+  return { key, value, kv, ttlMs: leftMs };
 }
 
 /**
@@ -119,12 +135,14 @@ function anyLog(text: string): Content {
     fields.push({ name: 'value', source: '""' });
   const [key, value] = isEntry ? sourcesOfEntry(fields) : sourcesOfLog(fields);
   if (!key.startsWith('"')) throw badArgument('the key is not a string: put it in double quotes');
-  return { key: stringOf(key), value: value.startsWith('"') ? stringOf(value) : value, kv, ttlMs };
+  const createdAt = ttlMs === undefined ? undefined : createdAtOf(optionalSourceOf(fields, 'createdAt'));
+  return { key: stringOf(key), value: value.startsWith('"') ? stringOf(value) : value, kv, ttlMs, createdAt };
 }
 
-/** How many of these logs put a pair with a TTL. */
-export function countTtls(logs: readonly InputLog[]): number {
-  return logs.filter(({ ttlMs }) => ttlMs !== undefined).length;
+function createdAtOf(source: string | undefined): number | undefined {
+  if (source === undefined) return undefined;
+  if (Number.isSafeInteger(Number(source))) return Number(source);
+  throw badArgument('"createdAt" must be a whole number of ms since 1970: correct it, or remove it');
 }
 
 function ttlOf(source: string | undefined, kv: PairWrite | undefined): number | undefined {

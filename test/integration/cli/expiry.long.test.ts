@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import type { LogClient } from '../../../src/client';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
@@ -49,7 +48,7 @@ test('a transaction gives a pair a time over the socket and over HTTP', async ()
   expect((await shell.start(2, 'transaction', json).ended).stdout).toContain('[put] [ttl 1h] d');
 });
 
-test('an export has the times of trimmed and other puts, and its import stores an expiry as a delete', async () => {
+test('an export has the times of trimmed and other puts, and its import shortens long ones and leaves short ones out', async () => {
   await log.trim(1);
   await until(
     SERVES_WITHIN_MS,
@@ -63,25 +62,12 @@ test('an export has the times of trimmed and other puts, and its import stores a
     status: 0,
   });
   const { logs } = await log.entries({ from: index + 1 });
-  expect(logs.map(({ log: { key }, kv, ttlMs, expired }) => [key, kv, ttlMs ?? expired]).toSorted()).toEqual([
-    ['a', 'put', 7_200_000],
-    ['b', 'delete', undefined],
-    ['b', 'put', 1001],
+  expect(
+    logs.map(({ log: { key }, kv, ttlMs }) => [key, kv, ttlMs && Math.floor(ttlMs / 3_600_000)]).toSorted(),
+  ).toEqual([
+    ['a', 'put', 1],
     ['c', 'put', undefined],
-    ['d', 'put', 3_600_000],
-    ['d', 'put', 3_600_000],
+    ['d', 'put', 0],
+    ['d', 'put', 0],
   ]);
-});
-
-test('an import that continues does not put a pair again that has expired', async () => {
-  const file = fileOf(http, 'one.ndjson', '{"key":"e","value":"5","kv":"put","ttlMs":1000}');
-  await start(http, ['import', file]).ended;
-  await expiryOf('e');
-  const progress = JSON.parse(readFileSync(`${file}.progress`, 'utf8')) as object;
-  fileOf(http, 'one.ndjson.progress', JSON.stringify({ ...progress, storedTo: 0, isComplete: false }));
-  expect(await start(http, ['import', file]).ended).toMatchObject({
-    status: 0,
-    stderr: expect.stringContaining('continuing') as string,
-  });
-  expect((await log.history('e')).logs.map(({ kv }) => kv)).toEqual(['delete', 'put']);
 });

@@ -94,10 +94,9 @@ test('a prefix that moves by the documented commands keeps its data, and no even
   const invoices = await all(target.billing.scan({ key: 'billing/invoices' }));
   expect(invoices.map(({ log }) => log.value.value)).toEqual(['before', 'after']);
   expect(await pairKeysOf(target.billing, 'billing/')).toEqual(['mailed/after', 'mailed/before', 'session']);
-  expect(await target.billing.kv().get('billing/session')).toMatchObject({
-    value: 'ann',
-    ttlMs: SESSION_TTL_MS,
-  });
+  const moved = await target.billing.kv().get('billing/session');
+  expect(moved?.value).toBe('ann');
+  expect(moved?.ttlMs).toBeLessThan(SESSION_TTL_MS);
   expect(await pairKeysOf(target.admin, 'shop/')).toEqual([]);
 
   await runBlock(CLEAN_UP, folder, urls);

@@ -2,9 +2,11 @@
 import { writeFileSync } from 'node:fs';
 import { consume, removeConsumer, type LogClient } from '../../../src/client';
 import { formatRecord, recordKeysOf } from '../../../src/shared/consumers/records';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { clientOf, fileOf, logsIn, start } from '../../support/cluster/transferShell';
 import type { Ending } from '../../support/processes/StartedProgram';
+import { until } from '../../support/until';
 
 const CONTROL = { generation: 'old', keyPrefix: 'a/', order: 'log', skipped: [3], skippedTo: 2 };
 
@@ -68,7 +70,7 @@ test('an imported export keeps the writes of handlers, and its consumer starts o
   const { keys, stdout, stderr } = await imported(fileWith(whole));
   expect(keys).toEqual(['mailer#control', 'order/1', 'sent']);
   expect(JSON.parse(stdout)).toMatchObject({ result: { logs: 2, leftOut: logsIn(whole).length - 2 } });
-  expect(stderr).toMatch(/^note: the consumer "mailer" refuses.*\nnote: 1 record .*partial export.*\n$/);
+  expect(stderr).toMatch(/^note: the consumer "mailer" refuses.*\nnote: 1 log left out.*partial export.*\n$/);
   await expect(mailer().done).rejects.toThrow(/reset/);
   const reset = await run(['consumers', 'reset', 'mailer', '--from', 'end', '--yes']);
   expect(reset.stdout).toContain('3 earlier events will not');
@@ -78,7 +80,7 @@ test('an imported export keeps the writes of handlers, and its consumer starts o
   expect(seen).toEqual(['order/1', 'order/2']);
 });
 
-test('only the last control record of a name counts, and other values are imported with their deletes', async () => {
+test('only the last control record of a name counts, and no write to the key of a record is imported', async () => {
   const file = fileWith(
     textOf([
       ...[control('gone'), removal('gone')],
@@ -90,8 +92,8 @@ test('only the last control record of a name counts, and other values are import
     ]),
   );
   const { keys, stdout } = await imported(file);
-  expect(keys).toEqual(['anew#control', 'foreign#control', 'foreign#control', 'anew#marks']);
-  expect(JSON.parse(stdout)).toMatchObject({ result: { logs: 3, skipped: 0, leftOut: 7 } });
+  expect(keys).toEqual(['anew#control']);
+  expect(JSON.parse(stdout)).toMatchObject({ result: { logs: 0, skipped: 0, leftOut: 10 } });
   expect((await log.kv('', JSON).get(recordKeysOf('anew').control))?.value).toEqual({
     version: 1,
     generation: expect.not.stringMatching(/^old$/) as string,
@@ -119,12 +121,28 @@ test('a continued import stores each log and the control pair once', async () =>
   expect([second.status, ...first.keys, ...second.keys]).toEqual([0, 'a/mailer#control', 'a/1', 'b/1']);
 });
 
-test('an import of stdin leaves records out, and says that it protects no consumer', async () => {
+test('an import of stdin guards a consumer before its events, and follows the later writes of its control pair', async () => {
   const piped = start(http, ['import', '-'], { MOKKA_TOKEN: http.token });
-  piped.child.stdin?.end(textOf([control('piped'), { key: 'a/1', value: '' }]));
-  const { stdout, stderr } = await piped.ended;
-  expect([stdout, stderr]).toEqual(['1 log imported\n', expect.stringContaining('protects no consumer')]);
-  expect(await log.kv().get(recordKeysOf('piped').control)).toBeNull();
+  const controlOf = (name: string) => log.kv('', JSON).get(recordKeysOf(name).control);
+  await log.kv().put(recordKeysOf('present').control, formatRecord(CONTROL));
+  const names = ['piped', 'dropped', 'present'];
+  piped.child.stdin?.write(`${textOf([...names.map((name) => control(name)), { key: 'a/9', value: '' }])}\n`);
+  const event = await until(
+    SERVES_WITHIN_MS,
+    'the event is stored',
+    async () => (await log.latest('a/9')) ?? undefined,
+  );
+  expect((await controlOf('piped'))?.index).toBeLessThan(event.index);
+  const changed = control('piped', formatRecord({ ...CONTROL, keyPrefix: 'b/' }));
+  piped.child.stdin?.end(textOf([changed, removal('dropped'), removal('present')]));
+  expect(await piped.ended).toMatchObject({
+    stdout: '1 log imported\n',
+    stderr: expect.stringContaining('"piped" refuses to start') as string,
+  });
+  expect([await controlOf('dropped'), await controlOf('present')]).toMatchObject([null, { value: CONTROL }]);
+  await expect(
+    consume(log, 'piped', { keyPrefix: 'b/', order: 'log' }, () => undefined).done,
+  ).rejects.toThrow('progress is missing');
 });
 
 test('a file that has grown is recognised, although it now begins with a control pair', async () => {

@@ -39,19 +39,3 @@ test('a file is imported once with node 0 down, and its export can be imported a
     logs[1],
   ]);
 });
-
-test('an import of a file or of stdin says how many TTLs begin anew, unless it stores nothing', async () => {
-  const text = [60_000, undefined, 90_000]
-    .map((ttlMs, at) => JSON.stringify({ key: `login/${at}`, value: '', kv: 'put', ttlMs }))
-    .join('\n');
-  const noted = {
-    stdout: '3 logs imported\n',
-    stderr: expect.stringMatching(/^note: 2 TTLs begin anew/) as string,
-  };
-  const words = ['import', fileOf(http, 'logins', text)];
-  expect(await start(http, words).ended).toMatchObject(noted);
-  expect(await start(http, words).ended).toMatchObject({ status: 0, stderr: '' });
-  const piped = start(http, ['import', '-']);
-  piped.child.stdin?.end(text);
-  expect(await piped.ended).toMatchObject(noted);
-});

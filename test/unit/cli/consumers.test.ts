@@ -5,7 +5,6 @@ import { renderConsumers } from '../../../src/prompt/render/renderConsumers';
 import type { ConsumerStatus } from '../../../src/shared/consumers/consumerStatus';
 import { ConditionFailedError, RequestError } from '../../../src/shared/requestErrors';
 import { runInProcess } from '../../support/processes/runInProcess';
-import { ConsumerRecords } from '../../../src/cli/transfer/ConsumerRecords';
 import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';
 
 jest.mock('node:timers/promises', () => ({
@@ -96,30 +95,6 @@ test.each([
     status: 2,
     stderr: expect.stringContaining(advice) as string,
   });
-});
-
-test('an import takes a huge value under the key of a control record for no record', () => {
-  const log = { key: '_mokka/consumers/c#control', value: 'x'.repeat(600_000), line: 1, kv: 'put' as const };
-  expect(new ConsumerRecords().others([log])).toHaveLength(1);
-});
-
-test('an import leaves out a record of a later version, but no plain append with its key and value', () => {
-  const [records, log] = [
-    new ConsumerRecords(),
-    { key: '_mokka/consumers/c#control', value: '{"version":2}', line: 1 },
-  ];
-  expect(records.others([{ ...log, kv: 'put' }, log])).toEqual([log]);
-  expect([records.controls.size, records.replacesControl(log)]).toEqual([1, false]);
-});
-
-test('an import keeps only the first delete after a put that is no record', () => {
-  const logs = (['put', 'delete', 'delete'] as const).map((kv, line) => ({
-    key: '_mokka/consumers/c#lock',
-    value: '',
-    line,
-    kv,
-  }));
-  expect(new ConsumerRecords().others(logs)).toEqual(logs.slice(0, 2));
 });
 
 test('the error for a bad start of a reset names all three forms', () => {

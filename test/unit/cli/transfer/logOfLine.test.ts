@@ -1,5 +1,6 @@
 import { logOfLine, newLogOf } from '../../../../src/cli/transfer/logOfLine';
 
+const HOUR = 3_600_000;
 const ENTRY = '"index":1,"term":1,"hash":"ab","createdAt":1,"log":{"key":"k","value":{"value":"","nonce":1}}';
 
 test.each([
@@ -16,12 +17,28 @@ test.each([
 
 test.each([`{${ENTRY},"kv":"put","ttlMs":1000}`, '{"ttlMs":1e3,"key":"k","value":"","kv":"put"}'])(
   'the line %s is a put with a TTL',
-  (text) => expect(logOfLine(text, 1)).toEqual({ key: 'k', value: '', kv: 'put', ttlMs: 1000, line: 1 }),
+  (text) =>
+    expect(logOfLine(text, 1)).toMatchObject({ key: 'k', value: '', kv: 'put', ttlMs: 1000, line: 1 }),
 );
 
-test('the client gets the time of a put', () => {
-  const put = { key: 'k', value: 'v', kv: 'put', ttlMs: 1000 };
-  expect(newLogOf(logOfLine(JSON.stringify(put), 1))).toEqual(put);
+test.each([
+  [-5, { kv: 'put', ttlMs: HOUR }],
+  [5, { kv: 'put', ttlMs: HOUR - 5 }],
+  [HOUR - 1000, { kv: 'put', ttlMs: 1000 }],
+  [HOUR - 999, { kv: 'delete' }],
+])('a put for an hour that is imported %i ms after its createdAt is sent as %j', (ageMs, sent) => {
+  const log = logOfLine(`{${ENTRY},"kv":"put","ttlMs":${HOUR}}`, 1);
+  expect(newLogOf(log, 1 + ageMs)).toEqual({ key: 'k', value: '', ...sent });
+});
+
+test('a put without createdAt is sent with its whole TTL', () => {
+  const put = { key: 'k', value: 'v', kv: 'put', ttlMs: HOUR };
+  expect(newLogOf(logOfLine(JSON.stringify(put), 1), Date.now())).toEqual(put);
+});
+
+test('a put with a TTL is refused if its createdAt is no number', () => {
+  const entry = ENTRY.replace('"createdAt":1', '"createdAt":"today"');
+  expect(() => logOfLine(`{${entry},"kv":"put","ttlMs":${HOUR}}`, 1)).toThrow('"createdAt" must be');
 });
 
 test('a put that just fits into a request is too long with a TTL', () => {
