@@ -63,13 +63,7 @@ export const program = defineProgram(USAGE, {
   },
 });
 
-function keysOf({
-  key,
-  prefix,
-}: {
-  readonly key?: string;
-  readonly prefix?: string;
-}): Pick<Selection, 'key' | 'keyPrefix'> {
+function keysOf({ key, prefix }: { key?: string; prefix?: string }): Pick<Selection, 'key' | 'keyPrefix'> {
   if (key !== undefined && prefix !== undefined) throw badArgument('give either --key or --prefix');
   if (key !== undefined) keyBytes(key);
   if (prefix !== undefined) checkPrefix(prefix, 'leave it out to export all keys');

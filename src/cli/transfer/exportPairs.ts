@@ -3,7 +3,10 @@ import type { LogClient } from '../../client';
 import { PairPages } from '../../client/pairs/PairPages';
 import { RequestError } from '../../shared/requestErrors';
 import { type KeyOptions } from '../../shared/contract';
-import { CONSUMERS_PREFIX, parseRecordKey } from '../../shared/consumers/records';
+import { CONSUMERS_PREFIX, parseRecordKey, recordKeysOf } from '../../shared/consumers/records';
+
+/** Records in a page of {@link controlPairs}: few, since only the first of each consumer is needed. */
+const CONTROL_PAGE_PAIRS = 32;
 
 /**
  * Reads the selected pairs after a key, or the first ones. `identity` is that of the cluster that answered.
@@ -51,7 +54,7 @@ export async function exportPairs(
 
 /**
  * The control pairs of the consumers, which an export of all keys has too. After an import they keep each
- * consumer from starting anew (ConsumerRecords).
+ * consumer from starting anew (ImportedControls).
  */
 export async function controlPairs(client: LogClient, { key, keyPrefix }: KeyOptions): Promise<Pair[]> {
   if ((key ?? keyPrefix) !== undefined) return [];
@@ -59,9 +62,11 @@ export async function controlPairs(client: LogClient, { key, keyPrefix }: KeyOpt
   const controls: Pair[] = [];
   let after: string | null = null;
   do {
-    const { pairs, next }: PairPage = await pages.read(after);
+    const { pairs, next }: PairPage = await pages.read(after, CONTROL_PAGE_PAIRS);
     controls.push(...pairs.filter((pair) => parseRecordKey(pair.key)?.kind === 'control'));
-    after = next;
+    // A consumer's keys begin with control and end with progress, so this skips its records of failures.
+    const record = parseRecordKey(next ?? '');
+    after = record === null ? next : recordKeysOf(record.name).progress;
   } while (after !== null);
   return controls;
 }
