@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { NodeInfo } from '../../api';
 import type { ParsedCommand } from '../../prompt/commands/Command';
-import { TRANSACTION } from '../../prompt/commands/transactionWords';
+import { TRANSACTION } from '../../prompt/commands/transactionCommand';
 import { RequestError } from '../../shared/requestErrors';
 import { inspectNode } from '../local/inspectNode';
 import { ClusterOverHttp } from '../remote/ClusterOverHttp';

@@ -1,5 +1,4 @@
 /** For 0.8.0: its nodes have only the socket for lines. During an upgrade, `info` and `status` go there. */
-import { createInterface } from 'node:readline';
 import { addAbortSignal } from 'node:stream';
 import { LOCAL_ANSWER_MS_MAX } from '../../limits/prompt';
 import { LINE_SOCKET_NAME, ROUTE_SOCKET_NAME } from '../../prompt/socket/socketNames';
@@ -15,6 +14,7 @@ export async function isEarlierRelease(directory: string): Promise<boolean> {
 
 /** The result of a command. @throws RequestError NODE_UNREACHABLE */
 export async function inspectEarlierNode(directory: string, command: 'info' | 'status'): Promise<unknown> {
+  const { createInterface } = await import('node:readline');
   try {
     const socket = await localSockets.connect(directory, LINE_SOCKET_NAME);
     addAbortSignal(AbortSignal.timeout(LOCAL_ANSWER_MS_MAX), socket).write(`${command}\n`);

@@ -8,7 +8,7 @@ import type {
   PushApi,
   Trimmed,
 } from '../../api';
-import { LogClient } from '../../client';
+import { LogClient } from '../../client/LogClient';
 import { contentOf, type NodeAnswer } from '../../client/answers/answers';
 import type { Shape } from '../../shared/shapes';
 import { throwWithoutKey } from '../../client/atCaller';

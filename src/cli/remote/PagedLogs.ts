@@ -1,11 +1,5 @@
-import {
-  RequestError,
-  TrimmedError,
-  type EntriesOptions,
-  type LogClient,
-  type LogEntry,
-  type LogPage,
-} from '../../client';
+import type { EntriesOptions, LogClient, LogEntry, LogPage } from '../../client';
+import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { lastIndex } from '../../client/reads/findIndex';
 import { LIST_BYTES_MAX } from '../../limits/reads';
 import { bytesOf, type LogSource } from '../../prompt/commands/logLists';

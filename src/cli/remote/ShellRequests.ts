@@ -1,6 +1,6 @@
 import http from 'node:http';
-import https from 'node:https';
-import { LogClient, type ConnectOptions } from '../../client';
+import type { ConnectOptions } from '../../client';
+import { LogClient } from '../../client/LogClient';
 import {
   answerOf,
   refusalOf,
@@ -194,6 +194,8 @@ const lookupProcess = new LookupProcess();
 const lookup = sharedLookup(lookupProcess.lookup);
 
 function transportTrusting(ca: string | undefined): Transport {
+  // A local command should not wait for TLS to load.
+  const https = process.getBuiltinModule('node:https');
   const plain = new http.Agent({ keepAlive: true, lookup });
   // As in curl, a certificate of --ca need not be a root.
   const secure = new https.Agent({ keepAlive: true, lookup, ca, allowPartialTrustChain: ca !== undefined });

@@ -1,35 +1,24 @@
 import { randomBytes } from 'node:crypto';
-import { z } from 'zod';
 import type { Conditions, Transaction, TransactionOptions } from '../../api';
 import { contentOf, refusalOf, sinceIn, type NodeAnswer } from '../../client/answers/answers';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
 import type { LogEntry } from '../../entry/Entry';
 import { SESSION_BYTES } from '../../entry/payload';
 import { TransactionRefusedError } from '../../shared/requestErrors';
-import { JSON_TYPE, NDJSON_TYPE } from '../../http/answers/jsonAnswer';
-import { entrySchema } from '../../http/contract/schemas';
-import { checkedSchema } from '../../http/contract/transactionSchemas';
+import { isCheckResult, isEntry } from '../../client/answers/answerShapes';
+import { NO_APPENDS } from '../../client/appends/appendRequests';
+import { JSON_TYPE } from '../../http/answers/jsonAnswer';
+import { listOf, objectOf } from '../../shared/shapes';
 
 /** Repeats a request at any node, until `read` accepts an answer. */
 type Request = <T>(content: RequestContent, read: (answer: NodeAnswer) => T) => Promise<T>;
-
-/**
- * An append without logs. It stores nothing, and its response has a fresh `since`: the position from which
- * nodes search for an earlier try of a write.
- */
-const NO_LINES: RequestContent = {
-  path: '/v1/log',
-  method: 'POST',
-  headers: { 'content-type': NDJSON_TYPE },
-  body: '',
-};
 
 const IN_DOUBT = {
   outcome: 'an earlier try of the transaction may be stored',
   advice: 'look for its logs before you try again',
 };
 
-const logsSchema = z.object({ logs: z.array(entrySchema) });
+const hasLogs = objectOf({ logs: listOf(isEntry) });
 
 /**
  * Sends the transactions of the shell. The user wrote their conditions, so a refusal is reported, and leads
@@ -54,31 +43,23 @@ export class TransactionsOverHttp {
       // UNKNOWN_OUTCOME after a lost answer.
       return refusal instanceof TransactionRefusedError && refusal.final
         ? refusal
-        : resultIn(answer, logsSchema);
+        : contentOf(answer, hasLogs);
     });
     if (result instanceof TransactionRefusedError) throw result;
-    return result.logs as LogEntry[];
+    return [...result.logs];
   }
 
   check(conditions: Conditions): Promise<{ readonly index: number }> {
     const headers = { 'content-type': JSON_TYPE };
     const body = JSON.stringify(conditions);
     return this.request({ path: '/v1/check', method: 'POST', headers, body }, (answer) =>
-      resultIn(answer, checkedSchema),
+      contentOf(answer, isCheckResult),
     );
   }
 
   /** Makes the session, nonce and `since` of a transaction, so that it is stored once despite retries. */
   private async newName(): Promise<TransactionOptions> {
-    const since = await this.request(NO_LINES, sinceIn);
+    const since = await this.request(NO_APPENDS, sinceIn);
     return { session: randomBytes(SESSION_BYTES).toString('hex'), nonce: 0, since };
   }
-}
-
-/**
- * Validates and returns the body of a response, or throws its error. Fields that later releases add stay in
- * the result.
- */
-function resultIn<Result>(answer: NodeAnswer, schema: z.ZodType<Result>): Result {
-  return contentOf(answer, (content): content is Result => schema.safeParse(content).success);
 }

@@ -31,7 +31,7 @@ import {
 } from '../../prompt/commands/addWords';
 import { isPairCommand, KV, type PairCommandName } from '../../prompt/commands/pairWords';
 import type { TailedList, TailWords } from '../../prompt/commands/tailCommands';
-import { TRANSACTION } from '../../prompt/commands/transactionWords';
+import { TRANSACTION } from '../../prompt/commands/transactionCommand';
 import { trim, trimQuestion, type TrimWords } from '../../prompt/commands/trimCommand';
 import { chosenNode } from './chosenNode';
 import { PrefixDeletion } from './PrefixDeletion';
@@ -39,7 +39,6 @@ import type { Output, Shell } from './Program';
 import { ResultPrinter } from './ResultPrinter';
 import { shellHelp, type HelpRow } from './shellHelp';
 import { printPairs, readPairWords } from './shellPairs';
-import { readTransaction } from './shellTransaction';
 import type { OneShot } from './shellWords';
 import { warnOfRecordChange } from './warnOfRecordChange';
 import { requireOneCluster } from './urlVariable';
@@ -65,7 +64,8 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   // The next two calls read files, and may block on a pipe. So signals are caught only afterwards, or Ctrl-C
   // would do nothing.
   const cluster = chosenNode(shot.choice, shell.env);
-  const transaction = name === TRANSACTION ? await readTransaction(shot) : null;
+  const transaction =
+    name === TRANSACTION ? await (await import('./shellTransaction')).readTransaction(shot) : null;
   const isForPerson = shell.outIsTerminal === true && !shot.json;
   const environment = { ...shell, isForPerson, signal: shell.catchSignals() };
   if (plain !== null && shot.follow) return follow(cluster, plain, shot, environment);

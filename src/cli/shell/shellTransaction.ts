@@ -5,13 +5,8 @@ import { FileError, toError } from '../../shared/errors';
 import { RequestError, badArgument } from '../../shared/requestErrors';
 import { hasTooManyParts } from '../../http/requests/requestBody';
 import { HTTP_TRANSACTION_BYTES_MAX, JSON_PARTS_MAX } from '../../limits/http';
-import { transaction } from '../../prompt/commands/transactionCommand';
-import {
-  checkTransaction,
-  isJsonObject,
-  TRANSACTION,
-  transactionWords,
-} from '../../prompt/commands/transactionWords';
+import { transaction, TRANSACTION } from '../../prompt/commands/transactionCommand';
+import { checkTransaction, isJsonObject, transactionWords } from '../../prompt/commands/transactionWords';
 import { requireOwnStdin } from '../remote/remoteCluster';
 import type { ParsedCommand } from '../../prompt/commands/Command';
 import { oneFile } from './parseOptions';

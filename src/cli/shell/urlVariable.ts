@@ -1,7 +1,6 @@
 /** MOKKA_URL wins over DATA_DIR and INDEX. But an irreversible command must not go to the wrong cluster. */
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { RequestError } from '../../shared/requestErrors';
-import { identityOf, membersOf } from '../local/localNodes';
 import { numberOfNode, runningNodesIn } from '../local/runningNodes';
 import type { Cluster } from '../remote/Cluster';
 import { ClusterOverHttp } from '../remote/ClusterOverHttp';
@@ -32,6 +31,7 @@ async function namedNodes(env: NodeJS.ProcessEnv): Promise<string[]> {
 }
 
 async function requireSameCluster(directory: string, cluster: Cluster, signal?: AbortSignal): Promise<void> {
+  const { identityOf, membersOf } = await import('../local/localNodes');
   const state = new ClusterOverHttp(cluster, signal).getDb().getState();
   const info = await state.getInfo().catch((thrown: unknown) => {
     // The command itself is then refused too, and its error names the right scope.

@@ -3,7 +3,9 @@ import type { LogEntry } from '../../entry/Entry';
 import { renderLogs } from '../render/renderTables';
 import type { Command } from './Command';
 import { listJson } from './entryJson';
-import { parseTransactionLine, TRANSACTION, type TransactionWords } from './transactionWords';
+import type { TransactionWords } from './transactionWords';
+
+export const TRANSACTION = 'transaction';
 
 const SHARED = {
   name: TRANSACTION,
@@ -12,7 +14,10 @@ const SHARED = {
   details:
     'JSON is {"logs": [{"key": "a", "value": "1", "kv": "put"}], "conditions": [{"key": "a", "ifIndex": 17}]}. Leave out "kv" for a plain log. A put with "ttlMs": 30000 expires. The condition "ifNoLogAfter": 17 requires that the key has no log after this index. Without logs, the conditions are only checked.',
   options: { flags: ['--base64'], wordsBeforeValue: 1 },
-  parse: parseTransactionLine,
+  // The schemas of a transaction take longer to load than any other command of the shell takes to run.
+  parse: (text: string) =>
+    // oxlint-disable-next-line typescript/no-require-imports -- `parse` cannot wait for an `import`
+    (require('./transactionWords') as typeof import('./transactionWords')).parseTransactionLine(text),
 };
 
 /** A transaction without logs. It is a read. */

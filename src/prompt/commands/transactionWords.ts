@@ -11,8 +11,6 @@ import { encodeConditions, encodeTransaction } from '../../mokka/pushes/transact
 import { badArgument } from '../../shared/requestErrors';
 import { fromBase64, NO_PUSH } from './addWords';
 
-export const TRANSACTION = 'transaction';
-
 /**
  * The option before JSON whose keys and values are in base64. With the escapes of JSON instead, the largest
  * transaction would not fit into a line.
@@ -44,7 +42,7 @@ export function parseTransactionLine(text: string): TransactionWords {
   }
   if (isJsonObject(text)) return transactionWords(parseJson(text));
   throw badArgument(
-    `${TRANSACTION} needs {"logs":[…],"conditions":[…]}, without quotes around it: ${TRANSACTION} JSON; for a file, run at a shell: npx mokka-cluster ${TRANSACTION} FILE`,
+    `transaction needs {"logs":[…],"conditions":[…]}, without quotes around it: transaction JSON; for a file, run at a shell: npx mokka-cluster transaction FILE`,
   );
 }
 

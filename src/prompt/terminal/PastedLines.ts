@@ -1,7 +1,7 @@
 import { escapeControls } from '../../text/escapeControls';
 import { splitLine } from '../commands/CommandTable';
 import { isJson } from '../commands/storedWords';
-import { TRANSACTION } from '../commands/transactionWords';
+import { TRANSACTION } from '../commands/transactionCommand';
 import { fitColumns, wrap } from '../render/render';
 import { typedWrite, type TypedWrite } from './typedWrite';
 
