@@ -4,10 +4,10 @@
  */
 
 /** npm's own options and settings. Without ours of the same name, a program does no harm. */
-const OF_NPM = ['prefix', 'progress', 'ca', 'yes', 'force'];
+const OF_NPM = ['prefix', 'progress', 'yes', 'force'];
 
-/** Values that only npm's own settings have: false or none, and a scope of packages. */
-const SETTING = /^(null|@[\w.-]+)?$/;
+/** Values that only npm's own settings have: false or none, a scope of packages, and certificates. */
+const SETTING = /^(null|@[\w.-]+)?$|-----BEGIN /;
 
 /** The options of npm that ours are short for. */
 const EXPANDED: Readonly<Record<string, string>> = { to: 'token-description' };

@@ -9,6 +9,9 @@ import { INPUT_WAITING_LENGTH_MAX } from '../../limits/prompt';
  */
 const PASTE_CHUNK_BYTES_MIN = 512;
 
+/** A line end that comes within this many ms after other input was not typed. It begins such a paste too. */
+const PASTE_GAP_MS = 10;
+
 /** A paste that the terminal has not marked ends at a pause of this many ms. A person hardly notices it. */
 export const PASTE_PAUSE_MS = 50;
 
@@ -62,7 +65,7 @@ const IGNORED = new RegExp(String.raw`^(?:[\x00\x07]|${ESC}\[[\d;]*[mK])$`);
 /**
  * Reads a terminal, and splits its input into keys and texts. A paste becomes one text, although it arrives
  * in chunks. Most terminals mark its start and end ("bracketed paste"). With the others, it begins with a
- * large chunk, or with one that has text and a line end, and ends at a pause. A marked paste outlasts any pause, since a network may delay its rest.
+ * large chunk, or with a line end that other input is close to, and ends at a pause. A marked paste outlasts any pause, since a network may delay its rest.
  *
  * Ctrl-C does not wait behind other input. It drops all input that has not been taken.
  */
@@ -76,6 +79,7 @@ export class TerminalInput {
   /** The beginning of an escape sequence at the end of the last chunk. */
   private unfinished = '';
   private endedWithCr = false;
+  private lastChunkAt = -Infinity;
   /** The paste that is arriving. A bracketed one is 'stalled' in a pause, and 'cancelled' after Ctrl-C. */
   private paste: 'none' | 'plain' | 'bracketed' | 'stalled' | 'cancelled' = 'none';
   private pauseTimer: NodeJS.Timeout | undefined;
@@ -120,7 +124,9 @@ export class TerminalInput {
     if (this.paste === 'stalled') this.endStall(decoded);
     const all = this.unfinished + decoded;
     this.unfinished = UNFINISHED_SEQUENCE.exec(all)?.[0] ?? '';
-    const isPasted = chunk.length >= PASTE_CHUNK_BYTES_MIN || (all.length > 1 && all.includes('\n'));
+    const isAlone = all.length === 1 && performance.now() - this.lastChunkAt >= PASTE_GAP_MS;
+    this.lastChunkAt = performance.now();
+    const isPasted = chunk.length >= PASTE_CHUNK_BYTES_MIN || (all.includes('\n') && !isAlone);
     if (this.paste === 'none' && isPasted) this.paste = 'plain';
     if (this.paste === 'none' && (all === '\n' || all === '\t')) this.add({ key: all });
     else this.split(all.slice(0, all.length - this.unfinished.length));

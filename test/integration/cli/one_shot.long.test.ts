@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { COMMANDS } from '../../../src/prompt/commands/CommandTable';
-import { SOCKET_CLIENTS_MAX } from '../../../src/prompt/socket/CommandSocket';
+import { SOCKET_CLIENTS_MAX } from '../../../src/prompt/socket/LineSocket';
 import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { Cluster } from '../../support/cluster/Cluster';

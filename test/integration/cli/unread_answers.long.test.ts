@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { SOCKET_IDLE_MS_MAX, SOCKET_CLIENTS_MAX } from '../../../src/prompt/socket/CommandSocket';
+import { SOCKET_IDLE_MS_MAX, SOCKET_CLIENTS_MAX } from '../../../src/prompt/socket/LineSocket';
 import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { AwakeTime } from '../../support/AwakeTime';
 import { residentBytes } from '../../support/processes/memory';

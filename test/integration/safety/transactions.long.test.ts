@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { backupSourceOf, type BackupExtent } from '../../../src/cli/backups/backupSource';
-import { connectToChosen } from '../../../src/cli/local/runningNodes';
+import { BackupOverHttp } from '../../../src/cli/backups/BackupOverHttp';
+import type { BackupExtent } from '../../../src/http/contract/ownerContract';
 import { connect, type LogClient } from '../../../src/client';
 import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../../src/shared/limits';
 import { takeBackup } from '../../../src/backup/takeBackup';
@@ -43,8 +43,8 @@ function clientOf(members = MEMBERS): LogClient {
 
 async function backUp(index: number, extent: BackupExtent): Promise<string> {
   const file = join(temporaryFolder(), 'backup');
-  const client = await connectToChosen(http.cluster.directoryOf(index));
-  await takeBackup(backupSourceOf(client, extent), file).finally(() => client.close());
+  const node = { endpoints: [http.cluster.directoryOf(index)], isLocal: true } as const;
+  await takeBackup(new BackupOverHttp(node, new AbortController().signal, () => undefined, extent), file);
   return file;
 }
 

@@ -2,11 +2,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startNode, type EmbeddedNode } from '../../../src';
 import { clusterTarget } from '../../../src/cli/cluster/clusterCommands';
-import { SocketNode } from '../../../src/cli/cluster/SocketNode';
+import { PromptNode } from '../../../src/cli/cluster/PromptNode';
 import { toBase64 } from '../../../src/prompt/commands/addWords';
 import type { Command } from '../../../src/prompt/commands/Command';
 import { kvDelete, kvGet, kvList, kvPut } from '../../../src/prompt/commands/pairCommands';
-import { NodeClient } from '../../../src/cli/local/NodeClient';
+import { sendLines } from '../../support/cluster/sendLines';
 import type { Progress } from '../../../src/cli/transfer/ProgressFile';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import { loneMember } from '../../support/embedded/startedNodes';
@@ -124,10 +124,8 @@ test('a put takes its value from stdin unchanged', async () => {
 });
 
 test('a piped get sees the lines before it, and none after it', async () => {
-  const client = await NodeClient.connect(cluster.directory);
   const lines = ['put p 1', 'get p', 'put p 2', 'list p', 'delete p', 'get p'];
-  const answers = await Promise.all(lines.map((line) => client.send(`kv ${line}`)));
-  client.close();
+  const answers = await sendLines(cluster.directory, ...lines.map((line) => `kv ${line}`));
   expect(answers.filter((_, at) => at % 2 === 1)).toMatchObject([
     { result: { value: '1' } },
     { result: { pairs: [{ value: '2' }] } },
@@ -136,12 +134,12 @@ test('a piped get sees the lines before it, and none after it', async () => {
 });
 
 test('the prompt of npm start passes pairs and conditions on to its node', async () => {
-  const socket = new SocketNode(cluster.directory, { isRunning: () => true, isServing: () => true });
+  const socket = new PromptNode(cluster.directory, { isRunning: () => true, isServing: () => true });
   const target = clusterTarget([], () => socket);
   const pair = { key: '\n"', value: '' };
   const type = (command: Command, options = '') => {
     const text = `${options} --base64 ${toBase64(pair.key)}`;
-    return target.prepare(command, command.parse(text), text)();
+    return target.run(command, command.parse(text));
   };
   await type(kvPut, '--empty');
   expect(await type(kvList)).toMatchObject({ pairs: [pair] });

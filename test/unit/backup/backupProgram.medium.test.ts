@@ -1,14 +1,11 @@
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommittedLog } from '../../../src/api';
-import { backupCommands } from '../../../src/prompt/commands/backupCommands';
-import { COMMANDS } from '../../../src/prompt/commands/CommandTable';
-import { CommandSocket } from '../../../src/prompt/socket/CommandSocket';
 import type { Entry } from '../../../src/entry/Entry';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd } from '../../support/processes/StartedProgram';
 import { CALM_INFO } from '../../support/fakes/calmInfo';
-import { FakeNode } from '../prompt/FakeNode';
+import { FakeHttpNode } from '../../support/fakes/FakeHttpNode';
+import { openRoutes } from '../../support/fakes/openRoutes';
 import { buildLog, empty, logs } from '../../support/storage/logFixture';
 import { CLUSTER_ID, IDENTITY, pointOf } from '../../support/storage/backupFixture';
 import { temporaryFolder } from '../../support/temporaryFolder';
@@ -33,16 +30,10 @@ function logOf(held: readonly Entry[], hasPairs: boolean): CommittedLog {
 async function backup(option: string, committedIndex: number, hasPairs = false) {
   const data = temporaryFolder();
   const directory = join(data, 'node-0');
-  mkdirSync(directory);
-  const node = new FakeNode();
-  const db = node.getDb();
-  const getInfo = () => Promise.resolve({ ...CALM_INFO, index: 5, committedIndex });
-  node.getDb = () => ({ ...db, getState: () => ({ ...db.getState(), getInfo }) });
+  const node = new FakeHttpNode();
+  node.info = { ...CALM_INFO, index: 5, committedIndex };
   const log = { ...logOf(entries.slice(0, committedIndex + 1), hasPairs), whole: logOf(entries, hasPairs) };
-  const commands = [...COMMANDS, ...backupCommands(log, CLUSTER_ID)];
-  const socket = await CommandSocket.open(directory, { node, commands }, (error) => {
-    throw error;
-  });
+  const socket = await openRoutes(directory, { backedUpLog: () => ({ log, clusterId: CLUSTER_ID }) }, node);
   try {
     const { status, stdout, stderr } = await runToEnd(
       [process.execPath, ...MOKKA_CLUSTER, 'backup', option, '--json', join(data, 'out')],

@@ -2,7 +2,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { NodeClient } from '../../../src/cli/local/NodeClient';
+import { inspectNode } from '../../../src/cli/local/inspectNode';
 import { parseErrorHelp } from '../../../src/prompt/commands/errorHelp';
 import { readKeyFile } from '../../../src/config/members/keyFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
@@ -118,7 +118,7 @@ describe('the section "When it does not work"', () => {
   });
 
   test('shows the real message of NODE_UNREACHABLE', async () => {
-    expectShown(await failure(() => NodeClient.connect(join(directory, 'none'))));
+    expectShown(await failure(() => inspectNode(join(directory, 'none'), '/livez')));
   });
 
   test('shows the real message of DATA_DAMAGED', async () => {

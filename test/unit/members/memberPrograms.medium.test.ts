@@ -1,8 +1,6 @@
-import { once } from 'node:events';
 import {
   chmodSync,
   lstatSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   realpathSync,
@@ -10,17 +8,14 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { COMMANDS, findCommand } from '../../../src/prompt/commands/CommandTable';
-import { memberCommands } from '../../../src/prompt/commands/memberCommands';
-import { CommandSocket, SOCKET_NAME } from '../../../src/prompt/socket/CommandSocket';
+import type { CommandSocket } from '../../../src';
+import { openRoutes } from '../../support/fakes/openRoutes';
 import { readClusterFile } from '../../../src/config/clusterFile';
 import { demoKeys } from '../../../src/config/members/demoCluster';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { updatedClusterFile } from '../../../src/config/updatedClusterFile';
 import { RequestError } from '../../../src/shared/requestErrors';
-import { FakeNode } from '../prompt/FakeNode';
 import { temporaryFolder } from '../../support/temporaryFolder';
 import { runInProcess, type Printed } from '../../support/processes/runInProcess';
 import { FakeMemberApi, NEW_KEY } from './FakeMemberApi';
@@ -45,12 +40,7 @@ afterEach(async () => {
 
 /** Opens the socket of a node. */
 function openNode(node: number): Promise<CommandSocket> {
-  const directory = join(data, `node-${node}`);
-  mkdirSync(directory);
-  const commands = [...COMMANDS, ...memberCommands(api)];
-  return CommandSocket.open(directory, { node: new FakeNode(), commands }, (error) => {
-    throw error;
-  });
+  return openRoutes(join(data, `node-${node}`), { memberApi: api });
 }
 
 function run(...args: string[]): Promise<Printed> {
@@ -144,16 +134,15 @@ test('the error for a node that does not run names its directory', async () => {
 });
 
 test('a change whose node ends before it answers has an unknown outcome', async () => {
-  const directory = join(data, 'node-0');
-  mkdirSync(directory);
-  const dying = createServer((client) => client.once('data', () => client.destroy()));
-  await once(dying.listen(join(directory, SOCKET_NAME)), 'listening');
+  const changeMembers = () => new Promise<never>(() => void dying.stop(0).then(() => dying.stop(0)));
+  const dying = await openRoutes(join(data, 'node-0'), {
+    memberApi: { getMembers: () => api.getMembers(), changeMembers },
+  });
   expect(await run('remove_member', '2', '--node', '0')).toMatchObject({
     status: 5,
     stderr: expect.stringMatching(/^UNKNOWN_OUTCOME: .*run the command again/) as string,
   });
   expect((await run('members', '--node', '0')).stderr).toMatch(/^NODE_UNREACHABLE: /);
-  dying.close();
 });
 
 describe('members --write', () => {
@@ -275,8 +264,4 @@ describe('members --write', () => {
     const { status, stderr } = await run('members', '--write', /^-?$/.test(name) ? name : join(data, name));
     expect([status, stderr]).toEqual([expected, expect.stringMatching(message)]);
   });
-});
-
-test('prompts do not have the socket’s commands for members', () => {
-  for (const { name } of memberCommands(api)) expect(() => findCommand(name)).toThrow(/there is no command/);
 });

@@ -1,7 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { NodeClient } from '../../../../src/cli/local/NodeClient';
+import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import { LINE_SOCKET_NAME } from '../../../../src/prompt/socket/socketNames';
+import { localSockets } from '../../../../src/system/localSockets';
 import type { NodeInfo } from '../../../../src/api';
 import type { Cluster } from '../Cluster';
+import { parse } from '../../../../src/shared/shapes';
 
 const POLL_MS = 20;
 
@@ -17,7 +21,7 @@ export class LeaderWatch {
   /** Two leaders of one term; null while there were none. */
   fault: string | null = null;
   private stopped = false;
-  private readonly clients = new Set<NodeClient>();
+  private readonly clients = new Set<Socket>();
   private readonly watching: Promise<unknown>;
 
   constructor(
@@ -36,14 +40,16 @@ export class LeaderWatch {
 
   async stop(): Promise<void> {
     this.stopped = true;
-    for (const client of this.clients) client.close();
+    for (const client of this.clients) client.destroy();
     await this.watching;
   }
 
   private async watch(index: number): Promise<void> {
     while (!this.stopped) {
       // A node that does not run is polled again.
-      const client = await NodeClient.connect(this.cluster.directoryOf(index)).catch(() => null);
+      const client = await localSockets
+        .connect(this.cluster.directoryOf(index), LINE_SOCKET_NAME)
+        .catch(() => null);
       if (client !== null) {
         this.clients.add(client);
         await this.askUntilItEnds(client, index);
@@ -53,13 +59,18 @@ export class LeaderWatch {
     }
   }
 
-  private async askUntilItEnds(client: NodeClient, index: number): Promise<void> {
-    while (!this.stopped && !client.closed) {
-      const answer = await client.send('info').catch(() => null);
-      if (answer?.ok === true) this.note(index, answer.result as NodeInfo);
-      await delay(POLL_MS);
-    }
-    client.close();
+  private askUntilItEnds(client: Socket, index: number): Promise<unknown> {
+    createInterface(client)
+      .on('error', () => undefined)
+      .on('line', (line) => {
+        // A killed node may leave half a line.
+        const answer = parse(line) as { result?: NodeInfo } | null;
+        if (answer?.result !== undefined) this.note(index, answer.result);
+        setTimeout(() => client.write('info\n'), POLL_MS);
+      });
+    client.on('error', () => undefined).write('info\n');
+    if (this.stopped) client.destroy();
+    return new Promise((resolve) => client.once('close', resolve));
   }
 
   private note(index: number, info: NodeInfo): void {

@@ -4,7 +4,6 @@ import {
   type ClusterControl,
 } from '../../../../src/cli/cluster/clusterCommands';
 import { COMMANDS, findCommand } from '../../../../src/prompt/commands/CommandTable';
-import { KEY_BYTES_MAX } from '../../../../src/shared/limits';
 
 class Control implements ClusterControl {
   readonly size = 3;
@@ -29,7 +28,7 @@ const control = new Control();
 const commands = clusterCommands(control);
 const sent: unknown[] = [];
 const target = clusterTarget(commands, () => ({
-  send: (line, effect) => Promise.resolve(sent.push([control.inUse, line, effect])),
+  run: ({ given }) => Promise.resolve(sent.push([control.inUse, given])),
 }));
 
 beforeEach(() => {
@@ -38,25 +37,23 @@ beforeEach(() => {
 
 function prepare(name: string, text: string): () => Promise<unknown> {
   const command = findCommand(name, commands);
-  return target.prepare(command, command.parse(text), text);
+  return () => target.run(command, command.parse(text));
 }
 
 const run = async (name: string, text = ''): Promise<unknown> => prepare(name, text)();
 
-test('a node’s commands go as typed to the node that is in use at their turn', async () => {
+test('a node’s commands go to the node that is in use at their turn', async () => {
   const pasted = [prepare('add_log', 'a 1'), prepare('use', '2'), prepare('add_log', '"b c"  2 ')];
   for (const start of pasted) await start();
   expect(sent).toEqual([
-    [0, 'add_log a 1', 'write'],
-    [2, 'add_log "b c"  2 ', 'write'],
+    [0, { key: 'a', value: '1', condition: {} }],
+    [2, { key: 'b c', value: ' 2 ', condition: {} }],
   ]);
 });
 
-test('help, exit and an invalid transaction need no node', async () => {
+test('help and exit need no node', async () => {
   await run('help');
   await run('exit');
-  const logs = [{ key: 'k'.repeat(KEY_BYTES_MAX + 1), value: '' }];
-  await expect(run('transaction', JSON.stringify({ logs }))).rejects.toMatchObject({ code: 'TOO_LARGE' });
   expect(sent).toEqual([]);
 });
 

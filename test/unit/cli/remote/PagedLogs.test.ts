@@ -130,9 +130,8 @@ test('a list of several pages does not count the hidden logs between its logs', 
     valueOf: () => 'x'.repeat(LIST_BYTES_MAX),
     isHidden: (index: number) => index % 2 === 0,
   });
-  expect((await Array.fromAsync(sourceOf(client).upwards(1, 3))).map(({ index }) => index)).toEqual([
-    1, 3, 5,
-  ]);
+  const all = await Array.fromAsync(sourceOf(client).upwards(1, 3));
+  expect(all.flatMap((each) => (typeof each === 'number' ? [] : each.index))).toEqual([1, 3, 5]);
 });
 
 test('tail passes long runs of hidden logs in few requests, and has each other log once', async () => {
@@ -142,4 +141,9 @@ test('tail passes long runs of hidden logs in few requests, and has each other l
   });
   expect(await tail(client, 3)).toEqual(shown);
   expect(client.requests).toBeLessThan(30);
+});
+
+test('a list goes on after the hidden logs at the end', async () => {
+  const client = Object.assign(new FakeClient(10), { isHidden: (index: number) => index > 2 });
+  expect(await listLogs(new FakeNode(), 1, 5, sourceOf(client))).toMatchObject({ logs: [{}, {}], next: 11 });
 });

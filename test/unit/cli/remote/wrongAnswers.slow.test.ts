@@ -5,6 +5,7 @@ import { pairsOverHttp } from '../../../../src/cli/transfer/exportPairs';
 import { connect, type LogClient } from '../../../../src/client';
 import { errorOf, fake, stopFakes } from '../../../support/fakes/clientFixture';
 import { entry, refuse, respond } from '../../../support/fakes/FakeNode';
+import { findCommand } from '../../../../src/prompt/commands/CommandTable';
 
 afterEach(stopFakes);
 
@@ -47,7 +48,11 @@ test.each<[string, object, (node: ClusterOverHttp) => Promise<unknown> | undefin
   ],
   ['trim', { floor: 1 }, (node) => node.trim(1)],
   ['info', INFO, ({ client }) => client.info()],
-  ['status', { members: [{ ...MEMBER, clockOffset: 0.5 }] }, ({ context }) => context.status?.()],
+  [
+    'status',
+    { members: [{ ...MEMBER, clockOffset: 0.5 }] },
+    (node) => node.run({ command: findCommand('status'), given: undefined }),
+  ],
   [
     'members',
     {

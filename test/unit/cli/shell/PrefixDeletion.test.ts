@@ -1,8 +1,7 @@
 import type { Pair } from '../../../../src/api';
 import { parsePairLine, type PairWords } from '../../../../src/prompt/commands/pairWords';
-import { NodeUnreachableError } from '../../../../src/cli/local/NodeClient';
 import { ProgressLine } from '../../../../src/system/ProgressLine';
-import type { CommandRunner } from '../../../../src/cli/shell/CommandRunner';
+import type { ParsedCommand } from '../../../../src/prompt/commands/Command';
 import { PrefixDeletion } from '../../../../src/cli/shell/PrefixDeletion';
 import { programFailure } from '../../../../src/cli/shell/programFailure';
 import { ConditionFailedError, RequestError } from '../../../../src/shared/requestErrors';
@@ -11,13 +10,12 @@ import { runInProcess } from '../../../support/processes/runInProcess';
 const PAGE = 2;
 
 /** A node with the pairs a to e, in pages of two. */
-class PairNode implements Pick<CommandRunner, 'run'> {
+class PairNode {
   readonly pairs = new Map<string, number>(['a', 'b', 'c', 'd', 'e'].map((key, at) => [key, at + 1]));
   readonly deletes: PairWords[] = [];
   readonly interrupt = new AbortController();
   index = 5;
   identity: string | null = 'a'.repeat(32);
-  readonly signals: (AbortSignal | undefined)[] = [];
   beforePage: (after: string) => void = () => undefined;
   beforeDelete: (key: string) => Promise<void> | void = () => undefined;
 
@@ -25,8 +23,7 @@ class PairNode implements Pick<CommandRunner, 'run'> {
     this.pairs.set(key, ++this.index);
   }
 
-  run: CommandRunner['run'] = async ({ command, given }, signal) => {
-    this.signals.push(signal);
+  run = async ({ command, given }: ParsedCommand) => {
     const { identity, pairs, index } = this;
     if (command.name === 'info') return { identity };
     const words = given as PairWords;
@@ -45,7 +42,7 @@ class PairNode implements Pick<CommandRunner, 'run'> {
 
   delete(ask: (question: string) => string = () => 'y') {
     const shell = { progress: new ProgressLine(), ask: (text: string) => Promise.resolve(ask(text)) };
-    return new PrefixDeletion(this as unknown as CommandRunner, 'p', shell, this.interrupt.signal)
+    return new PrefixDeletion(this, 'p', shell, this.interrupt.signal)
       .run({ identity: null })
       .catch(programFailure);
   }
@@ -130,7 +127,6 @@ test('after Ctrl-C, a delete by prefix counts the answers of 2 s, and sends no f
   await jest.advanceTimersByTimeAsync(2000);
   expect(await output).toMatchObject({ code: 'UNKNOWN_OUTCOME', deleted: 1, uncertain: 1 });
   expect(node.deletes).toHaveLength(PAGE);
-  expect(node.signals.at(-1)?.aborted).toBe(true);
 });
 
 test('after Ctrl-C, a delete by prefix sends no further page, even if all answers come at once', async () => {
@@ -155,8 +151,9 @@ test('a delete by prefix goes on at a node that does not know its cluster yet', 
 });
 
 test('when the node is lost, only the deletes that were sent are uncertain', async () => {
-  node.beforeDelete = (key) => Promise.reject(new NodeUnreachableError('lost', key === 'a'));
-  expect(await node.delete()).toMatchObject({ code: 'NODE_UNREACHABLE', deleted: 0, uncertain: 1 });
+  node.beforeDelete = (key) =>
+    Promise.reject(new RequestError(key === 'a' ? 'UNKNOWN_OUTCOME' : 'NODE_UNREACHABLE', 'lost'));
+  expect(await node.delete()).toMatchObject({ code: 'UNKNOWN_OUTCOME', deleted: 0, uncertain: 1 });
 });
 
 test('the question of a delete by prefix shows the controls in a key as escapes', async () => {

@@ -1,9 +1,6 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { program as backup } from '../../../../src/bin/backup';
 import { logsInWords } from '../../../../src/cli/backups/backupOutput';
 import { PROGRAMS } from '../../../../src/bin/programs';
-import { NodeUnreachableError } from '../../../../src/cli/local/NodeClient';
 import type { Program } from '../../../../src/cli/shell/Program';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FileError, InvariantError, StartError } from '../../../../src/shared/errors';
@@ -47,7 +44,7 @@ describe.each(PROGRAMS)('$name', (listed) => {
   });
 
   test('accepts --url before and after its name, unless it is local', async () => {
-    const expected = listed.local === undefined || name === 'backup' ? RAN : refusal('takes no --url');
+    const expected = listed.local === undefined ? RAN : refusal('takes no --url');
     expect([await run([name, '--url=a']), await run(['--url=a', name])]).toEqual([expected, expected]);
   });
 
@@ -65,41 +62,38 @@ describe.each(PROGRAMS)('$name', (listed) => {
     expect((await run([name, '--json'])).stdout).toBe(`{"command":"${name}","ok":true,"result":1}`);
   });
 
-  test('refuses to run if npm took one of its own options, except --json of a local program', async () => {
-    const own = options.filter((each) => each !== 'progress' && each !== 'prefix');
-    for (const script of ['cli', listed.script ?? 'cli'])
-      for (const option of new Set([...own, 'json', 'out'])) {
-        const env = { ...BY_NPM, npm_lifecycle_event: script, [variableOf(option)]: 'typed' };
-        const isHarmless = !own.includes(option) || (option === 'json' && listed.local !== undefined);
+  test.each(['cli', 'nightly', 'npx'])(
+    'refuses to run in the script %s if npm took an option',
+    async (script) => {
+      for (const option of [...options, 'url', 'other']) {
+        const env = { npm_lifecycle_event: script, [variableOf(option)]: 'typed' };
+        const isHarmless = ['other', 'progress', 'prefix', 'yes'].includes(option);
         expect(await run([name], { env })).toEqual(
           isHarmless ? RAN : refusal(`BAD_ARGUMENT: npm took --${option} for itself`),
         );
       }
-  });
+    },
+  );
 
-  test('runs if the same names are settings in .npmrc, or options of a user’s own script', async () => {
-    const variables = Object.fromEntries(options.map((option) => [variableOf(option), 'a']));
-    const npmrc = join(temporaryFolder(), 'npmrc');
-    for (const value of ['a', '"a"', 'a ; comment', '${A}']) {
-      writeFileSync(npmrc, options.map((option) => `${option} = ${value}\r\n`).join(''));
-      const env = { ...BY_NPM, ...variables, A: 'a', npm_config_userconfig: npmrc };
-      expect(await run([name], { env })).toEqual(RAN);
-    }
-    const script = listed.script === undefined ? name : 'nightly';
-    expect(await run([name], { env: { ...variables, npm_lifecycle_event: script } })).toEqual(RAN);
+  test('runs with npm’s own settings, and with such variables outside of npm', async () => {
+    const variables = (value: string) =>
+      Object.fromEntries(options.map((option) => [variableOf(option), value]));
+    for (const value of ['', 'null', '@team'])
+      expect(await run([name], { env: { ...BY_NPM, ...variables(value) } })).toEqual(RAN);
+    expect(await run([name], { env: variables('a') })).toEqual(RAN);
   });
 });
 
 test.each([
   ['info', 'node', '1', 'npm took --node'],
-  ['info', 'node-options', '1', 'npm took --node'],
   ['info', 'node-options', '--no-warnings', 'NODE_UNREACHABLE'],
-  ['export', 'token-description', '5', 'npm run cli -- export --to'],
+  ['export', 'token-description', '5', 'npm took --to'],
   ['info', 'ca', 'ca.pem', 'npm took --ca'],
   ['info', 'ca', '-----BEGIN CERTIFICATE-----\nAA', 'NODE_UNREACHABLE'],
   ['info', 'json', '', 'NODE_UNREACHABLE'],
   ['info', 'yes', 'true', 'NODE_UNREACHABLE'],
-  ['trim 7', 'yes', 'true', 'npm took --yes'],
+  ['trim 7', 'yes', 'true', 'nothing was done'],
+  ['kv put a b', 'if-index', '0', 'as in npm run cli -- … --if-index'],
   ['trim 7 --yes', 'yes', 'true', 'NODE_UNREACHABLE'],
   ['import', 'progress', 'true', 'expected one file name'],
 ])('%s with npm’s %s=%j reports "%s"', async (line, option, value, message) => {
@@ -118,7 +112,7 @@ test.each(['backup', 'restore', 'import'])('%s refuses anything but one file nam
 });
 
 test.each([
-  [new NodeUnreachableError('gone', true), 1],
+  [new RequestError('NODE_UNREACHABLE', 'gone'), 1],
   [new StartError('STORE_FAILED', 'no space'), 1],
   [new StartError('BAD_KEY', 'no key'), 2],
   [new RequestError('NOT_FOUND', 'none'), 3],

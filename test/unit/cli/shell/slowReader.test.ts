@@ -1,11 +1,6 @@
 import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
-import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { join } from 'node:path';
-import { eachLine } from '../../../../src/text/eachLine';
-import { SOCKET_NAME } from '../../../../src/prompt/socket/CommandSocket';
-import { temporaryFolder } from '../../../support/temporaryFolder';
+import { type AddressInfo, type Server } from 'node:net';
 import { runInProcess } from '../../../support/processes/runInProcess';
 
 const IDENTITY = 'a'.repeat(32);
@@ -18,9 +13,7 @@ const LOGS = [1, 2].map((index) => ({
 }));
 const PACED = ['log', 'waits', 'goes on', 'log', 'waits', 'goes on'];
 
-let directory: string;
 let server: Server;
-beforeEach(() => (directory = temporaryFolder()));
 afterEach(() => {
   server.close();
 });
@@ -46,28 +39,7 @@ async function follow(env: NodeJS.ProcessEnv, read: () => Promise<unknown>): Pro
   return events.slice(events.indexOf('log'));
 }
 
-test('tail --follow waits for a slow reader, and reports nothing if the node closes the idle socket', async () => {
-  const sockets: Socket[] = [];
-  server = createServer((socket) => {
-    sockets.push(socket.on('error', () => undefined));
-    eachLine(socket, (line) => {
-      const [name = '', index] = line.split(' ');
-      const log = LOGS[Number(index) - 1];
-      const results: Record<string, unknown> = {
-        info: { committedIndex: LOGS.length, identity: IDENTITY },
-        list: { logs: [log], next: Number(index) + 1 },
-        get_log: log,
-      };
-      socket.write(`${JSON.stringify({ ok: true, result: results[name] })}\n`);
-    });
-  });
-  mkdirSync(join(directory, 'node-0'));
-  await once(server.listen(join(directory, 'node-0', SOCKET_NAME)), 'listening');
-  const closeIdle = (): Promise<unknown> => Promise.all(sockets.map((socket) => once(socket.end(), 'close')));
-  expect(await follow({ DATA_DIR: directory }, closeIdle)).toEqual(PACED);
-});
-
-test('tail --follow with --url waits for a slow reader', async () => {
+test('tail --follow waits for a slow reader', async () => {
   server = createHttpServer((request, response) => {
     response.setHeader('mokka-since', `${IDENTITY}-2`);
     if (request.url === '/readyz') response.end('{"status":"ready"}');

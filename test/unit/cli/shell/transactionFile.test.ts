@@ -1,10 +1,7 @@
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findCommand } from '../../../../src/prompt/commands/CommandTable';
 import { readTransaction } from '../../../../src/cli/shell/shellTransaction';
 import { oneShotOf } from '../../../../src/cli/shell/shellWords';
-import { TRANSACTION_BYTES_MAX } from '../../../../src/shared/limits';
-import { LINE_BYTES_MAX } from '../../../../src/limits/prompt';
 import { runInProcess } from '../../../support/processes/runInProcess';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
@@ -29,18 +26,8 @@ test.each([
   ['a byte-order mark and CRLF', () => fileWith(`${MARK}${TEXT}\n`.replaceAll('\n', '\r\n'))],
   ['no file', () => TEXT],
 ])('a transaction with %s reaches the node unchanged', async (_, word) => {
-  const { given, line } = await read(word());
-  expect(given).toEqual({ transaction: CONTENT, options: {} });
-  expect(findCommand('transaction').parse(line.slice('transaction '.length))).toEqual(given);
+  expect((await read(word())).given).toEqual({ transaction: CONTENT, options: {} });
 });
-
-test.each(['\u0001', 'v'])(
-  'the largest transaction of %j fits into a line of the socket',
-  async (character) => {
-    const logs = [{ key: 'k', value: character.repeat(TRANSACTION_BYTES_MAX - 1) }];
-    expect((await read(fileWith(JSON.stringify({ logs })))).line.length).toBeLessThan(LINE_BYTES_MAX);
-  },
-);
 
 test.each([
   ['is not UTF-8: see line 1', Buffer.from(MARK + TEXT, 'utf16le')],

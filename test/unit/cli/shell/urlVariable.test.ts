@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { identityOf, membersOf } from '../../../../src/cli/local/localNodes';
 import { runningNodesIn } from '../../../../src/cli/local/runningNodes';
-import { checkedNode } from '../../../../src/cli/shell/urlVariable';
+import { chosenNode } from '../../../../src/cli/shell/chosenNode';
+import { requireOneCluster } from '../../../../src/cli/shell/urlVariable';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 jest.mock('../../../../src/cli/local/localNodes');
@@ -21,15 +22,17 @@ beforeAll(async () => {
 });
 afterAll(() => opened.close());
 
-const chosen = (env: NodeJS.ProcessEnv, isIrreversible = false) =>
-  checkedNode({}, { MOKKA_URL: opened.server.address, ...env }, isIrreversible);
+function chosen(variables: NodeJS.ProcessEnv) {
+  const env = { MOKKA_URL: opened.server.address, ...variables };
+  return requireOneCluster({}, chosenNode({}, env), env);
+}
 
 test('a trim beside another cluster is refused only if a variable names that cluster', async () => {
   const env = { MOKKA_TOKEN: 'token-of-admin' };
-  expect(await chosen(env, true)).toHaveProperty('cluster');
-  await expect(chosen({ ...env, DATA_DIR: 'data' }, true)).rejects.toThrow('Nothing was changed');
+  expect(await chosen(env)).toBeUndefined();
+  await expect(chosen({ ...env, DATA_DIR: 'data' })).rejects.toThrow('Nothing was changed');
 });
 
 test('a trim whose token may not read goes to MOKKA_URL, where it gets its own error', async () => {
-  expect(await chosen({ MOKKA_TOKEN: 'token-of-append', DATA_DIR: 'data' }, true)).toHaveProperty('cluster');
+  expect(await chosen({ MOKKA_TOKEN: 'token-of-append', DATA_DIR: 'data' })).toBeUndefined();
 });

@@ -2,12 +2,18 @@ import * as fc from 'fast-check';
 import { LINE_BYTES_MAX } from '../../../../src/limits/prompt';
 import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import {
-  exactAddLine,
+  toBase64,
+  type AddWords,
   parseAddLine,
   parseConditionalAdd,
   parseExactAdd,
   storesItsWords,
 } from '../../../../src/prompt/commands/addWords';
+
+function exactAddLine({ key, value, condition: { ifLast, ifKeyLast } }: AddWords): string {
+  const condition = ifKeyLast === undefined ? (ifLast ?? []) : ['key', ifKeyLast];
+  return ['add_base64', toBase64(key), toBase64(value), condition].flat().join(' ');
+}
 
 const refusal = (parse: (text: string) => unknown, text: string): string => {
   try {

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { findCommand, helpOf, splitLine } from '../../../../src/prompt/commands/CommandTable';
-import { exactPairLine } from '../../../../src/prompt/commands/pairWords';
 import { complete, RecentKeys } from '../../../../src/prompt/terminal/completion';
 import { keyWarning } from '../../../../src/prompt/terminal/quotedKey';
 import { runInProcess } from '../../../support/processes/runInProcess';
+import { toBase64 } from '../../../../src/prompt/commands/addWords';
 
 function parse(line: string): unknown {
   const { name = '', text = '' } = splitLine(line) ?? {};
@@ -49,24 +49,16 @@ test.each([
   ['kv list --limit 1 --limit 2', 'twice'],
 ])('the line %j is refused: %s', (line, message) => expect(() => parse(line)).toThrow(message));
 
-test.each([
-  ['k --ttl 30s v', '--ttl 30s v', true],
-  ['k v --ttl=30s', 'v --ttl=30s', true],
-  ['k v --ttls', 'v --ttls', false],
-  ['-- k --ttl 30s', '--ttl 30s', false],
-])('kv put %s stores %j without a TTL, and its warning is %s', (text, value, warns) => {
-  const command = findCommand('kv put');
-  const given = command.parse(text);
-  expect(given).toMatchObject({ key: 'k', value, ttlMs: undefined });
-  expect(command.warning?.(given, text)).toEqual(warns ? expect.stringContaining('before the key') : null);
-});
-
-test('an exact line carries any key and value', async () => {
+test('a line in base64 carries any key and value', async () => {
   const text = fc.string({ unit: 'binary', minLength: 1 });
   await fc.assert(
     fc.property(text, text, fc.nat(), (key, value, ifIndex) => {
-      expect(parse(exactPairLine('kv put', { key, value, ifIndex }))).toEqual({ key, value, ifIndex });
-      expect(parse(exactPairLine('kv list', { key: '', after: key }))).toEqual({ key: '', after: key });
+      expect(parse(`kv put --base64 --if-index ${ifIndex} ${toBase64(key)} ${toBase64(value)}`)).toEqual({
+        key,
+        value,
+        ifIndex,
+      });
+      expect(parse(`kv list --base64 --after ${toBase64(key)}`)).toEqual({ key: '', after: key });
     }),
   );
 });

@@ -3,9 +3,8 @@ import type { LogHistory } from '../../../../src/api';
 import { findCommand, splitLine } from '../../../../src/prompt/commands/CommandTable';
 import { followLogs, oneByOne } from '../../../../src/prompt/commands/logLists';
 import { localTarget, sourceOf } from '../../../../src/prompt/commands/CommandTarget';
-import { exactTailLine, tail } from '../../../../src/prompt/commands/tailCommands';
+import { tail } from '../../../../src/prompt/commands/tailCommands';
 import { RequestError, TrimmedError } from '../../../../src/shared/requestErrors';
-import { KEYS } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
 
 const style = { columns: 80, color: false };
@@ -41,13 +40,9 @@ test.each([
 
 test.each([
   ...['tail --key', 'tail --key ""', 'tail --key my key', 'tail --key "a"3', 'tail 3 --key a 4'],
-  ...['tail --key a --key b', 'tail --keys a', 'tail 0 --key a', exactTailLine('', [])],
+  ...['tail --key a --key b', 'tail --keys a', 'tail 0 --key a'],
 ])('%j is refused', (line) => {
   expect(() => parse(line)).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENT' }) as Error);
-});
-
-test('the base64 line of tail round-trips any key', () => {
-  for (const key of KEYS) expect(parse(exactTailLine(key, ['3']))).toEqual({ count: 3, key });
 });
 
 test('tail of a key has its last logs, the oldest first, and continues at the end of the log', async () => {

@@ -1,13 +1,15 @@
 import { Socket } from 'node:net';
 import type { Trimmed } from '../../../../src/api';
 import type { CommandNode } from '../../../../src/prompt/commands/Command';
-import { NodeClient } from '../../../../src/cli/local/NodeClient';
-import { CommandSocket, SOCKET_IDLE_MS_MAX } from '../../../../src/prompt/socket/CommandSocket';
+import { once } from 'node:events';
+import { LINE_SOCKET_NAME } from '../../../../src/prompt/socket/socketNames';
+import { localSockets } from '../../../../src/system/localSockets';
+import { LineSocket, SOCKET_IDLE_MS_MAX } from '../../../../src/prompt/socket/LineSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 afterEach(() => jest.useRealTimers().restoreAllMocks());
 
-test('both ends of a socket wait for a long trim, and the idle connection is closed afterwards', async () => {
+test('the line socket waits for a long trim, and the idle connection is closed afterwards', async () => {
   const idleTimers = jest.spyOn(Socket.prototype, 'setTimeout');
   const passIdleTime = (): Socket => {
     const accepted = idleTimers.mock.contexts.at(-1) as Socket;
@@ -20,12 +22,13 @@ test('both ends of a socket wait for a long trim, and the idle connection is clo
     return Promise.resolve({ floor });
   };
   const directory = temporaryFolder();
-  const socket = await CommandSocket.open(directory, { node: { trim } as CommandNode }, () => undefined);
-  const client = await NodeClient.connect(directory);
+  const socket = await LineSocket.open(directory, { node: { trim } as CommandNode }, () => undefined);
+  const client = await localSockets.connect(directory, LINE_SOCKET_NAME);
   jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
-  expect(await client.request('trim 5 --yes')).toEqual({ floor: 5 });
+  client.write('trim 5 --yes\n');
+  expect(JSON.parse(String(await once(client, 'data')))).toMatchObject({ result: { floor: 5 } });
   expect(passIdleTime().destroyed).toBe(true);
   jest.useRealTimers();
-  client.close();
+  client.destroy();
   await socket.stop();
 });

@@ -13,6 +13,8 @@ import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { FakeNode } from '../FakeNode';
 import { Screen } from './Screen';
+import { PASTES_LENGTH_MAX } from '../../../../src/prompt/terminal/Pastes';
+import { EDITED_LENGTH_MAX } from '../../../../src/prompt/terminal/LineEditor';
 
 const START = '\x1b[200~';
 const END = '\x1b[201~';
@@ -91,84 +93,125 @@ describe.each([
     },
   );
 
-  test('within a line can be edited, and returns from the history', async () => {
-    const value = 'x'.repeat(5000);
+  test('within a line is one marker, and returns from the history', async () => {
+    const value = 'x'.repeat(20_000);
     await send('add_log k <>', LEFT);
-    await paste(`${value} abc`);
-    await send(LEFT, BACKSPACE, 'B', '\r', UP, CTRL_W, CTRL_W, '!', '?', UNDO, '\r');
-    expect(stored()).toEqual([`<${value} aBc>`, `<${value} !`]);
+    await paste(value);
+    expect(screen.shown).toEqual(['enter command > add_log k <[pasted 20 kB #1]|>']);
+    await send('a', '\r', UP, 'b', '\r');
+    expect(stored()).toEqual([`<${value}a>`, `<${value}a>b`]);
   });
 
-  test('longer than the screen shows its start and the text at the cursor, above the status', async () => {
-    prompt.showStatus(() => 'the status');
-    prompt.notify('a notice');
-    await paste(`add_log k ${'x'.repeat(5000)}yz`);
-    await send(LEFT);
-    expect(screen.shown.join('')).toMatch(
-      /^a noticeenter command > add_log k x+\[… 4600 more …\]x+y\|zthe status$/,
-    );
-    await send(HOME);
-    expect(screen.shown.join('')).toMatch(
-      /^a noticeenter command > \|add_log k x+\[… 4212 more …\]the status$/,
-    );
+  test.each([
+    ['Backspace', [BACKSPACE]],
+    ['Ctrl-W', [CTRL_W]],
+    ['Backspace in its middle', [LEFT, LEFT, LEFT, BACKSPACE]],
+    ['Ctrl-K in its middle', [LEFT, LEFT, '\x0b']],
+  ])('is deleted whole by %s, and undo brings it back', async (_key, keys) => {
+    await send('add_log k a');
+    await paste('x'.repeat(5000));
+    await send(...keys, '\r', 'add_log k a');
+    await paste('y'.repeat(5000));
+    await send(...keys, UNDO, '\r');
+    expect(stored()).toEqual(['a', `a${'y'.repeat(5000)}`]);
   });
 
-  test('beyond the limit of a line gets one error, and the next command runs', async () => {
-    await paste(
-      `add_log k [\n${`"${'x'.repeat(1000)}",\n`.repeat(LINE_BYTES_MAX / 300)}1]\nadd_log k next\n`,
-    );
-    expect(screen.written.match(/(?:TOO|BAD)_[A-Z]+:/g)).toEqual(['TOO_LARGE:']);
+  test('is not split by text that is typed inside its marker', async () => {
+    await paste(`add_log k ${'x'.repeat(5000)}`);
+    await send(LEFT, LEFT, '!', '\r');
+    expect(stored()).toEqual([`${'x'.repeat(5000)}!`]);
+  });
+
+  test('whose marker was damaged by a swap of two letters is refused', async () => {
+    await send('add_log k ');
+    await paste('x'.repeat(5000));
+    await send(LEFT, '\x14', '\r');
+    expect([stored(), screen.written]).toEqual([[], expect.stringContaining('no longer kept')]);
+  });
+
+  test('that looks like a marker is stored as text', async () => {
+    await paste(`add_log k ${'x'.repeat(5000)}\n`);
+    await paste('add_log k [pasted 5 kB #1]\n');
+    expect(stored()[1]).toBe('[pasted 5 kB #1]');
+  });
+
+  test.each([
+    [LINE_BYTES_MAX, 'TOO_LARGE:'],
+    [PASTES_LENGTH_MAX + LINE_BYTES_MAX, 'BAD_ARGUMENT:'],
+  ])('of over %d bytes gets one error, and the next command runs', async (bytes, code) => {
+    await paste(`add_log k [\n${`"${'x'.repeat(996)}",\n`.repeat(bytes / 999)}1]`);
+    await send('\r', 'add_log k next\r');
+    expect(screen.written.match(/(?:TOO|BAD)_[A-Z]+:/g)).toEqual([code]);
     expect(stored()).toEqual(['next']);
   });
 
   test('of JSON with several lines is stored whole at Enter, and stays out of the history’s file', async () => {
     await send('info\r', 'add_log k ');
-    await paste(JSON_LINES);
+    await paste(`${JSON_LINES}\n`);
     expect(stored()).toEqual([]);
     await send('\r', UP, '\r');
     expect(stored()).toEqual([JSON_LINES, JSON_LINES]);
     expect(readFileSync(historyFile, 'utf8')).toBe('info\n');
   });
 
-  test('of JSON between commands runs each of them', async () => {
-    await paste(`add_log a 1\nadd_log_if 1 b ${JSON_LINES}\n\n# next\nadd_log c [1,\n2]\n`);
-    expect(stored()).toEqual(['1', JSON_LINES, '[1,\n2]']);
-  });
-
   test.each([
     ['JSON that is cut off', '{\n  "a": 1,'],
-    ['the first line of JSON', '{'],
     ['JSON in a shell’s quotes', `'${JSON_LINES}'`],
     ['a certificate', '-----BEGIN-----\nMIIBszCC\n-----END-----'],
-    ['the first line of JSON with a comment', '{ // ports'],
-    ['the first line of a certificate', '-----BEGIN CERTIFICATE-----'],
+    ['wrapped base64', 'bW9ra2E=\nexit'],
+    ['a text with comments', 'Our shop\n# Opening hours'],
+    ['a runbook', 'To reset, type:\nadd_log flags off'],
     ['two lines', 'a: 1\nb: 2'],
     ['two lines of JSON', '{"a":1}\n{"a":2}'],
     ['variables', 'export A=1\nexport B=2\nexport C=3'],
     ['settings whose names resemble commands', 'a = 1\nmode = 2\nuser = 3'],
     ['YAML', 'name: a\nstatus: new\nlist: []'],
-  ])('of %s is stored only when it is entered again, and then whole', async (_what, value) => {
-    await paste(`add_log k ${value}`);
-    await send('\r');
-    expect(stored()).toEqual([]);
-    expect(screen.written).toContain('Nothing is stored yet');
-    await send(UP, '\r');
+  ])('of %s is stored only when the user chooses the value, and then whole', async (_what, value) => {
+    await paste(`add_log k ${value}\n`);
+    await send('\r', '\r', '\r');
+    expect(node.calls).toEqual([]);
+    await send('v', '\r');
     expect(stored()).toEqual([value]);
   });
 
-  test.each(['a: 1\nb: 2', '{\n"a": 1,\n}'])(
-    'of %j before a command stores no part of it, and does not advise the arrow up',
-    async (value) => {
-      await paste(`add_log k ${value}\nadd_log k next\n`);
-      expect(stored()).toEqual(['next']);
-      expect(screen.written).toContain('without the commands after it');
+  test('of commands is shown in both meanings, and runs only when the user chooses the commands', async () => {
+    await paste('add_log a 1\n\nnonsense\nadd_log b {\n}\nadd_log c 3\nadd_log d 4\n');
+    await send('\r');
+    expect(screen.shown.slice(1, -3)).toEqual([
+      'As one value, for add_log a:',
+      ...['  | 1', '  |', '  | nonsense', '  | add_log b {', '  | }', '  and 2 more lines'],
+      'As commands:',
+      ...['  | add_log a 1', '  |', '  | nonsense', '  | add_log b {', '  | }', '  and 2 more lines'],
+    ]);
+    expect(node.calls).toEqual([]);
+    await send('c\r');
+    expect(stored()).toEqual(['1', '3', '4']);
+  });
+
+  test.each(['info\nadd_log a 1', 'add_log a\nb c', 'add_log a 1\nb --force'])(
+    'of %j cannot be stored as a value',
+    async (text) => {
+      await paste(text);
+      await send('\r', 'v\r');
+      expect([node.calls, screen.shown.at(-2)]).toEqual([[], expect.stringContaining('Enter c to run')]);
     },
   );
 
-  test('of commands with typos, comments and open brackets runs line by line', async () => {
-    await paste('add_log a {\nadd_log b 2\nnonsense\nadd_log c 3\nad_log d 4\n# a\n# b\nadd_log e [draft\n');
-    expect(stored()).toEqual(['{', '2', '3', '[draft']);
-    expect(screen.written.match(/BAD_COMMAND/g)).toHaveLength(4);
+  test.each([
+    ['Ctrl-C', CTRL_C, []],
+    ['another command', 'add_log k next\r', ['next']],
+  ])('that awaits the choice is dropped by %s', async (_how, keys, values) => {
+    await paste('add_log k 1\nadd_log k 2');
+    await send('\r', keys, 'c\r');
+    expect([stored(), screen.written]).toEqual([values, expect.stringContaining('the paste was dropped')]);
+  });
+
+  test('of a transaction in several lines runs at Enter', async () => {
+    const transact = jest.spyOn(node.transactions, 'transact').mockResolvedValue([]);
+    await paste('transaction {\n"logs": [{"key": "a", "value": "1"}]\n}\n');
+    expect(transact).not.toHaveBeenCalled();
+    await send('\r');
+    expect(transact).toHaveBeenCalledTimes(1);
   });
 
   test('with Ctrl-C in its middle stores nothing', async () => {
@@ -180,7 +223,7 @@ describe.each([
   test('of more commands than can run at once is ended by Ctrl-C', async () => {
     node.hold();
     await paste('add_log k v\n'.repeat(2 * COMMANDS_IN_FLIGHT_MAX));
-    await send(CTRL_C);
+    await send('\r', 'c\r', CTRL_C);
     expect(screen.written).toContain('the rest of the input was dropped');
     expect(node.calls).toHaveLength(COMMANDS_IN_FLIGHT_MAX);
   });
@@ -192,17 +235,18 @@ test('a paste of slow commands lets the event loop turn between them', async () 
     jest.advanceTimersByTime(COMMANDS_TURN_MS);
     return push(...given);
   };
-  input.write('add_log k v\r'.repeat(20));
+  await send('add_log k v\r'.repeat(20), '\r', 'c');
+  input.write('\r');
   let turns = 0;
   for (; node.calls.length < 20; turns++) await turn();
   expect(turns).toBeGreaterThanOrEqual(19);
 });
 
 test('a bracketed paste that arrives byte by byte keeps its controls, and takes CRLF as one line end', async () => {
-  const text = `add_log a \x1b[1m\x04\t\nadd_log b ${JSON_LINES}\n`.replaceAll('\n', '\r\n');
+  const text = `add_log a \x1b[1m\x04\t\n${JSON_LINES}\n`.replaceAll('\n', '\r\n');
   for (const byte of Buffer.from(START + text + END)) input.write(Buffer.of(byte));
-  await pause(0);
-  expect(stored()).toEqual(['\x1b[1m\x04\t', JSON_LINES]);
+  await send('\r', 'v\r');
+  expect(stored()).toEqual([`\x1b[1m\x04\t\n${JSON_LINES}`]);
 });
 
 test('a bracketed paste is stored whole, wherever it stalls', async () => {
@@ -225,14 +269,33 @@ test('a stalled paste says so, and Ctrl-C drops it', async () => {
   expect(stored()).toEqual(['next']);
 });
 
-test('commands without brackets run line by line, wherever a chunk ends', async () => {
-  const text = 'add_log a 1\r  add_log b 2\r';
-  for (let at = 0; at < text.length; at++) await send(text.slice(0, at), text.slice(at));
-  expect(stored().join(' ')).toBe('1 2 '.repeat(text.length).trim());
+test.each([1, 7, 12, 13])(
+  'a paste without brackets in chunks of %d bytes runs nothing by itself',
+  async (bytes) => {
+    const text = 'add_log k 1\radd_log k 2\r';
+    for (let at = 0; at < text.length; at += bytes) {
+      input.write(text.slice(at, at + bytes));
+      await pause(1);
+    }
+    await pause(PASTE_PAUSE_MS);
+    await send('\r');
+    expect(node.calls).toEqual([]);
+    await send('v\r');
+    expect(stored()).toEqual(['1\nadd_log k 2']);
+  },
+);
+
+test.each(['K\xf6ln', 'caf\xe9'])('%s from a Latin-1 terminal is refused', async (value) => {
+  for (const byte of Buffer.from(`add_log k ${value}\r`, 'latin1')) {
+    input.write(Buffer.of(byte));
+    await pause(PASTE_PAUSE_MS);
+  }
+  await pause(PASTE_PAUSE_MS);
+  expect([node.calls, screen.written]).toEqual([[], expect.stringContaining('the line is not UTF-8')]);
 });
 
 test.each(['\x1b[01m\x1b[K', '\0', '\x07'])('%j does not split a paste without brackets', async (code) => {
-  await send(`add_log k [\r${code}1]\r`);
+  await send(`add_log k [\r${code}1]\r`, '\r');
   expect(stored()).toEqual(['[\n1]']);
 });
 
@@ -254,14 +317,11 @@ test('a terminal that ends during a paste stores no part of the value', async ()
   expect(stored()).toEqual([]);
 });
 
-test('a long line keeps only a few copies for undo', async () => {
-  await send(
-    `add_log k ${'x'.repeat(VALUE_BYTES_MAX - 20)}`,
-    ...Array.from('0123456789ab'),
-    UNDO.repeat(12),
-    '\r',
-  );
-  expect(stored()[0]?.slice(-5)).toBe('x0123');
+test('a long line that arrives in short parts stays short in the editor, and is stored whole', async () => {
+  await send('add_log k ', ...Array.from({ length: 50 }, () => 'x'.repeat(100)));
+  expect(screen.shown.join('').length).toBeLessThan(EDITED_LENGTH_MAX + 100);
+  await send('\r');
+  expect(stored()).toEqual(['x'.repeat(5000)]);
 });
 
 test('the terminal marks pastes only while the prompt is open', async () => {
@@ -275,7 +335,7 @@ test.each([
   ['get_log 2', 'get 2'],
   ['info', 'info'],
 ])('a pasted %s runs before the add of the next line', async (line, call) => {
-  await send(`add_log a 1\r${line}\radd_log b 2\r`);
+  await send(`add_log a 1\r${line}\radd_log b 2\r`, '\r', 'c\r');
   expect(node.calls).toEqual(['push a', call, 'push b']);
 });
 

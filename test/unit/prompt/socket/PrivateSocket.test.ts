@@ -1,4 +1,5 @@
 import {
+  rmSync,
   chmodSync,
   existsSync,
   lstatSync,
@@ -11,7 +12,7 @@ import {
 } from 'node:fs';
 import { createServer, Server } from 'node:net';
 import { dirname, join } from 'node:path';
-import { listenPrivately, removeSocket } from '../../../../src/prompt/socket/privateSocket';
+import { PrivateSocket } from '../../../../src/prompt/socket/PrivateSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const NAME = 'commands.sock';
@@ -19,7 +20,7 @@ const OTHERS = 0o077;
 
 let directory: string;
 let umask: number;
-let servers: Server[];
+let servers: { close(): unknown }[];
 beforeEach(() => {
   umask = process.umask(0);
   directory = temporaryFolder();
@@ -33,9 +34,9 @@ afterEach(() => {
 });
 
 const open = (where = directory): Promise<void> => {
-  const server = createServer();
+  const server = new PrivateSocket(where, NAME);
   servers.push(server);
-  return listenPrivately(server, where, NAME, () => undefined);
+  return server.open(() => undefined);
 };
 
 test('nobody else can reach the socket, not even when it was only just bound', async () => {
@@ -103,18 +104,21 @@ describe('when the socket’s path is occupied', () => {
     const left = createServer();
     servers.push(left);
     await new Promise<void>((resolve) => left.listen(join(folder(), NAME), resolve));
-    await open();
+    const dead = createServer();
+    servers.push(dead);
+    await new Promise<void>((resolve) => dead.listen(socket(), resolve));
     await open();
     expect(readdirSync(directory)).toEqual([NAME]);
   });
 
-  test('removeSocket removes a socket, but not a directory', async () => {
+  test('close removes the socket, but not a directory in its place', async () => {
     await open();
-    removeSocket(socket());
-    removeSocket(socket());
+    servers[0]?.close();
     expect(readdirSync(directory)).toEqual([]);
+    await open();
+    rmSync(socket());
     mkdirSync(socket());
-    removeSocket(socket());
+    servers[1]?.close();
     expect(readdirSync(directory)).toEqual([NAME]);
   });
 });
