@@ -1,14 +1,5 @@
 import { createHash } from 'node:crypto';
-import {
-  closeSync,
-  fdatasync,
-  fsyncSync,
-  ftruncateSync,
-  lstatSync,
-  openSync,
-  renameSync,
-  rmSync,
-} from 'node:fs';
+import { closeSync, fdatasync, fsyncSync, lstatSync, openSync, renameSync, rmSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { FileError, invariant, toError } from '../shared/errors';
 import { FILE_MODE, writeWhole } from '../storage/directory/durableFile';
@@ -17,13 +8,7 @@ import { entryHash, type Entry } from '../entry/Entry';
 import { endsRun } from '../entry/run';
 import { encodeHead, lastIndexOf, type BackupHead } from './BackupHead';
 import { encodeEntries } from '../entry/entryFrames';
-import { KiB, MiB } from '../limits/bytes';
-
-/**
- * Bytes that must be free where a backup is written. They are checked before the first request for entries,
- * so that a full disk is reported at once.
- */
-const BACKUP_ROOM_BYTES_MIN = 64 * KiB;
+import { MiB } from '../limits/bytes';
 
 /**
  * A backup is synced in the background after this many bytes. One long sync at its end would hold up the
@@ -33,7 +18,7 @@ export const BACKUP_SYNC_BYTES = 8 * MiB;
 
 /**
  * Writes a backup file. Its name is OUT.partial until it is complete and on disk, then OUT. It overwrites
- * nothing.
+ * nothing. It only appends, because a mount of an object store can neither seek nor truncate.
  */
 export class BackupWriter {
   private readonly hash = createHash('sha256');
@@ -50,8 +35,7 @@ export class BackupWriter {
   ) {}
 
   /**
-   * Creates the file, checks that its disk is not full, and lets `fill` write its content. If anything fails,
-   * no file remains.
+   * Creates the file, and lets `fill` write its content. If anything fails, no file remains.
    *
    * @throws FileError TARGET_EXISTS, FILE_FAILED; the errors of `fill`
    */
@@ -62,11 +46,6 @@ export class BackupWriter {
     const file = attempt(partial, () => openSync(partial, 'wx', FILE_MODE));
     const writer = new BackupWriter(path, partial, file);
     try {
-      attempt(partial, () => {
-        writeWhole(file, Buffer.alloc(BACKUP_ROOM_BYTES_MIN), 0);
-        fsyncSync(file);
-        ftruncateSync(file);
-      });
       const result = await fill(writer);
       await writer.synced();
       writer.finish();

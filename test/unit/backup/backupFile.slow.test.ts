@@ -1,5 +1,13 @@
 import * as fc from 'fast-check';
-import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import fs, {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { BACKUP_FORMAT, CHECKSUM_BYTES, HEAD_BYTES, encodeHead } from '../../../src/backup/BackupHead';
@@ -31,6 +39,8 @@ beforeEach(() => {
   directory = temporaryFolder();
   path = join(directory, 'out');
 });
+
+afterEach(() => jest.restoreAllMocks());
 
 async function backupOf(log: readonly Entry[]): Promise<Buffer> {
   await takeBackup(sourceOf(log), path);
@@ -147,6 +157,16 @@ describe('a backup', () => {
     await expect(takeBackup({ ...source, read }, path)).rejects.toMatchObject({ code: 'TARGET_EXISTS' });
     expect(readFileSync(path, 'utf8')).toBe('precious');
     expect(readdirSync(directory)).toEqual(['out']);
+  });
+
+  test('onto a mount that can only append is whole', async () => {
+    const whole = await backupOf(entries);
+    jest.spyOn(fs, 'ftruncateSync').mockImplementation(() => {
+      throw new Error('EPERM: operation not permitted, ftruncate');
+    });
+    const write = jest.spyOn(fs, 'writeSync');
+    expect(await backupOf(entries)).toEqual(whole);
+    expect(new Set(write.mock.calls.map((call: unknown[]) => call[4]))).toEqual(new Set([null]));
   });
 
   test('into a missing directory fails with FILE_FAILED', async () => {

@@ -263,7 +263,7 @@ test.each([false, true])(
     const order = Object.entries(calls)
       .flatMap(([name, { mock }]) => mock.invocationCallOrder.map((at) => ({ name, at })))
       .sort((one, other) => one.at - other.at);
-    expect(order.map(({ name }) => name).join(' ')).toBe('sync sync rename sync rename sync');
+    expect(order.map(({ name }) => name).join(' ')).toBe('sync rename sync rename sync');
   },
 );
 
