@@ -17,6 +17,7 @@ metadata:
   name: mokka-cluster-backup
 spec:
   schedule: '*/5 * * * *'
+  timeZone: Etc/UTC
   concurrencyPolicy: Forbid
   startingDeadlineSeconds: 300
   jobTemplate:

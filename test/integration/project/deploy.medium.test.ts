@@ -104,6 +104,20 @@ describe('the systemd unit', () => {
     expect(analyze('verify', ...paths)).toMatchObject({ status: 0, stdout: '', stderr: '' });
   });
 
+  withSystemd('has a backup timer that also runs in the hour that autumn repeats', () => {
+    const timer = readFileSync(join(REPOSITORY, 'scripts/deploy/mokka-cluster-backup@.timer'), 'utf8');
+    const [, calendar = ''] = /^OnCalendar=(.*)/m.exec(timer) ?? [];
+    const { stdout } = spawnSync(
+      'systemd-analyze',
+      ['calendar', '--base-time=2026-10-25 00:56 UTC', calendar],
+      {
+        encoding: 'utf8',
+        env: { ...process.env, TZ: 'Europe/Berlin' },
+      },
+    );
+    expect(stdout).toContain('2026-10-25 01:00:00 UTC');
+  });
+
   withSystemd('is rated OK by systemd-analyze security', () => {
     const { status, stdout } = analyze('security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit);
     expect(stdout).toMatch(/Overall exposure level for .*: [\d.]+ OK/);
