@@ -35,7 +35,7 @@ import { RECEIPT_BYTES, Receipts } from '../entry/Receipts';
  * | 32 | fingerprint of the cluster that was backed up |
  * | 32 | head hash: the hash of the last entry, which covers all entries before it |
  * | 50 | from version 2 on: the floor, after which the entries begin ({@link encodePoint}) |
- * | 16 | from version 2 on: the identity of the cluster that was backed up; zeros: unknown, or not confirmed |
+ * | 16 | from version 2 on: the identity of the cluster that was backed up; zeros: unknown, or unconfirmed |
  * | 4 | from version 3 on: length of the next field, which may be 0 from version 4 on |
  * | … | from version 3 on: receipts of trimmed entries, up to the floor ({@link Receipts}) |
  * | … | each entry after the floor: its length (4 bytes), then its bytes as in the store |

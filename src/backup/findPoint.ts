@@ -2,6 +2,7 @@
 import { EntryKind, type Entry } from '../entry/Entry';
 import { endsRun } from '../entry/run';
 import { RESTORE_STEP_BYTES } from '../limits/backups';
+import { FileError } from '../shared/errors';
 import type { OnProgress } from './BackupSource';
 import { RestorePoints, type RestorePoint } from './RestorePoints';
 import { Series } from './Series';
@@ -13,42 +14,60 @@ export type Until = { readonly logNumber: number } | { readonly time: number } |
 /** The first and the last point of a backup; both null if it has none. */
 export type PointRange = Pick<RestorePoints, 'first' | 'last'>;
 
+/** The points that an `Until` may mean. */
+export interface FoundPoints {
+  /** The point before the first later log; null if `until` is outside the backup. */
+  readonly point: RestorePoint | null;
+  /** For a time, the last point that is not later. It follows `point` if a clock was set back. */
+  readonly latest: RestorePoint | null;
+}
+
 /**
- * Returns the point at which a restore ends; null if `until` is outside the backup. The files up to the point
- * are checked to their ends. Later ones may be damaged.
+ * Finds the point at which a restore ends. The files up to the point are checked to their ends. Later ones
+ * may be damaged: the search for a time reads them only up to the fault.
  *
  * This is a pass of its own. Only the next log shows that a time has passed, and the copies before that log
  * may not fit into memory.
  *
  * @throws FileError
  */
-export function findPoint(
-  backup: Backup,
-  until: Until,
-  onProgress?: OnProgress,
-): Promise<RestorePoint | null> {
+export function findPoint(backup: Backup, until: Until, onProgress?: OnProgress): Promise<FoundPoints> {
   return SeriesReader.read(backup, async (reader) => {
     const points = new RestorePoints(reader.head);
-    let found: RestorePoint | null | undefined;
-    let latestTime = 0;
-    for await (const { entries, endsFile } of reader.pages(onProgress)) {
-      for (const entry of entries) {
-        if (found === undefined && entry.kind === EntryKind.Log && isAfter(entry, until))
-          found = lastWithin(points, until);
-        points.add(entry);
-        if (found === undefined) found = reached(points, entry, until);
-        else if (found !== null && found.index < points.copiesEnd) found = lastWithin(points, until);
-        latestTime = Math.max(latestTime, entry.createdAt);
+    let point: RestorePoint | null | undefined;
+    let latest: RestorePoint | null = null;
+    let checked: FoundPoints | undefined;
+    let lastTime = 0;
+    try {
+      for await (const { entries, endsFile } of reader.pages(onProgress)) {
+        for (const entry of entries) {
+          point = step(points, entry, until, point);
+          if (entry.index === points.copiesEnd) latest = null;
+          if ('time' in until) latest = lastWithin(points, until) ?? latest;
+          lastTime = entry.createdAt;
+        }
+        if (point !== undefined && endsFile) checked = { point, latest };
+        if (checked !== undefined && !('time' in until)) break;
       }
-      if (found === null || (found !== undefined && endsFile)) return found;
+    } catch (error) {
+      if (checked === undefined || !(error instanceof FileError)) throw error;
     }
     // After the time of its last entry, the cluster may have had logs that the backup lacks.
-    return 'time' in until && until.time <= latestTime ? lastWithin(points, until) : null;
+    return checked ?? { point: 'time' in until && until.time <= lastTime ? latest : null, latest };
   });
 }
 
-/** The result of a search for a number, once this entry is added; undefined if later entries decide. */
-function reached(points: RestorePoints, entry: Entry, until: Until): RestorePoint | null | undefined {
+/** Takes the next entry, and the result so far. A result is undefined while it depends on later entries. */
+function step(
+  points: RestorePoints,
+  entry: Entry,
+  until: Until,
+  found: RestorePoint | null | undefined,
+): RestorePoint | null | undefined {
+  const isPast = found === undefined && entry.kind === EntryKind.Log && isAfter(entry, until);
+  const point = isPast ? lastWithin(points, until) : found;
+  points.add(entry);
+  if (point !== undefined) return entry.index === points.copiesEnd ? lastWithin(points, until) : point;
   if ('time' in until) return undefined;
   if ('logNumber' in until) return points.last?.logNumber === until.logNumber ? points.last : undefined;
   if (entry.index < until.index) return undefined;

@@ -8,7 +8,7 @@ import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { limitHeap } from '../cli/process/limitHeap';
 import { stdoutJson } from '../cli/process/stdoutJson';
 import { connectTo } from '../cli/remote/ShellRequests';
-import { indexOrTime, TIME_FORMS } from '../cli/shell/indexOrTime';
+import { indexOrTime, lastIndexOrTime, TIME_FORMS } from '../cli/shell/indexOrTime';
 import { exportPages, type Selection } from '../cli/transfer/exportPages';
 import { pairsOverHttp, type ExportedLog, controlPairs } from '../cli/transfer/exportPairs';
 import { exportPresentPairs } from '../cli/transfer/exportPresentPairs';
@@ -39,14 +39,14 @@ export const program = defineProgram(USAGE, {
     ...REMOTE_OPTIONS,
   },
   takesWords: true,
-  run: async (values, words, { env, progress }) => {
+  run: async (values, words, { env, progress }, args) => {
     if (words.length > 0)
       throw badArgument('export takes only options, and writes to stdout: npx mokka-cluster export > FILE');
     const keys = keysOf(values);
     if (values.pairs === true && (values.from ?? values.to) !== undefined)
       throw badArgument('--pairs exports the pairs as they are now: leave out --from and --to');
     const from = values.from === undefined ? undefined : indexOrTime('--from', values.from);
-    const to = values.to === undefined ? undefined : indexOrTime('--to', values.to);
+    const to = values.to === undefined ? undefined : lastIndexOrTime('--to', values.to, ['export', ...args]);
     if (typeof from === typeof to && Number(from) > Number(to))
       throw badArgument('--from is after --to: give the lower index, or the earlier time, first');
     const client = connectTo(await findCluster(values, env), { deadline: TRANSFER_DEADLINE_MS });

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { backupOutput, pointInWords } from '../cli/backups/backupOutput';
 import { chooseBackup, chooseEnd, laterEndWarnings, parseUntil, untilOf } from '../cli/backups/restoreChoice';
 import { limitHeap } from '../cli/process/limitHeap';
-import { TIME_FORMS } from '../cli/shell/indexOrTime';
+import { commandOf, TIME_FORMS } from '../cli/shell/indexOrTime';
 import { oneFile } from '../cli/shell/parseOptions';
 import { defineProgram, JSON_OPTION, type Output } from '../cli/shell/Program';
 import { restoreBackup, type RestoredBackup, type RestoredMembers } from '../backup/restoreBackup';
@@ -13,7 +13,6 @@ import { StartError } from '../shared/errors';
 import { MEMBERS_MAX } from '../limits/config';
 import { foundersOf } from '../config/members/clusterFingerprint';
 import { memberNumbers } from '../config/members/Member';
-import { shellQuote } from '../system/shell';
 import { escapeControls } from '../text/escapeControls';
 
 const USAGE = `npx mokka-cluster restore [--same-cluster] [--until INDEX|TIME] [--json] FILE|FOLDER
@@ -21,7 +20,7 @@ const USAGE = `npx mokka-cluster restore [--same-cluster] [--until INDEX|TIME] [
 Creates the data directory of a stopped node from a backup FILE, a series, or the last series in a FOLDER.
 Use the same environment as for the node: INDEX, DATA_DIR, CLUSTER_CONFIG and so on.
 Restore every member to the same point before you start any of them.
-A TIME is like ${TIME_FORMS}.`;
+A TIME is like ${TIME_FORMS}. A date alone is refused.`;
 
 export const program = defineProgram(USAGE, {
   options: {
@@ -37,10 +36,10 @@ export const program = defineProgram(USAGE, {
     ...JSON_OPTION,
   },
   takesWords: true,
-  run: async (values, words, { env, progress, err }) => {
+  run: async (values, words, { env, progress, err }, args) => {
     const { 'same-cluster': sameCluster = false } = values;
     const path = oneFile(words, 'restore FILE');
-    const until = values.until === undefined ? undefined : parseUntil(values.until);
+    const until = values.until === undefined ? undefined : parseUntil(values.until, args);
     limitHeap();
     const config = readConfig(env);
     const owner = { clusterId: foundersOf(config).fingerprint, publicKey: config.keys.publicKey };
@@ -48,9 +47,10 @@ export const program = defineProgram(USAGE, {
     const onChecked = (done: number, total: number): void => progress.count(done, total, 'entries checked');
     const file = await chooseBackup(path, onChecked);
     if (until === undefined) for (const warning of laterEndWarnings(path, file)) err(warning);
+    const choice = { path, backup: file, callOf: callOf.bind(null, sameCluster), onProgress: onChecked };
     const restored = await restoreBackup({
       file,
-      findEnd: until && (() => chooseEnd(file, until, onChecked).finally(() => progress.restart())),
+      findEnd: until && (() => chooseEnd({ ...choice, until }).finally(() => progress.restart())),
       directory: config.dataDirectory,
       owner,
       sameCluster,
@@ -81,7 +81,7 @@ function outputWithCommand(
   const { lines, result, warnings, status } = backupOutput(restored, config.dataDirectory, targetOf(config));
   const until = untilOf(end);
   const from = resolve(path);
-  const command = `npx mokka-cluster restore${sameCluster ? ' --same-cluster' : ''} --until ${until} ${shellQuote(from)}`;
+  const command = commandOf(callOf(sameCluster, until, from));
   const others = otherMembers(config);
   lines.push(end.logNumber === 0 ? 'it has no log' : `it ends with ${pointInWords(end)}`);
   if (others !== null)
@@ -95,6 +95,10 @@ function outputWithCommand(
     );
   const point = { lastIndex: end.logNumber, lastCreatedAt: end.createdAt, from, until, command };
   return { lines, result: { ...result, ...point }, warnings, status };
+}
+
+function callOf(sameCluster: boolean, until: string, path: string): string[] {
+  return ['restore', ...(sameCluster ? ['--same-cluster'] : []), '--until', until, resolve(path)];
 }
 
 function targetOf({ dataDirectory, index }: NodeConfig): string {

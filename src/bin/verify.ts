@@ -16,7 +16,13 @@ import { limitHeap } from '../cli/process/limitHeap';
 import { grouped, type ProgressLine } from '../system/ProgressLine';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { verifyStore, type VerifiedStore } from '../storage/durable/verifyStore';
-import { logsInWords, pairOutput, rangeInWords, trimInWords } from '../cli/backups/backupOutput';
+import {
+  logsInWords,
+  pairOutput,
+  rangeInWords,
+  trimInWords,
+  unfinishedWarnings,
+} from '../cli/backups/backupOutput';
 
 const USAGE = `npx mokka-cluster verify DIRECTORY [ARCHIVE…]
 npx mokka-cluster verify BACKUP
@@ -39,10 +45,11 @@ export const program = defineProgram(USAGE, {
     paths.forEach(requireWorkingDirectory);
     limitHeap();
     const series = mayHaveSeries(first) ? allSeries(first) : [];
-    if (!isFile(first) && series.length === 0) return verifyDirectories(paths, progress);
+    const last = series.at(-1);
+    if (!isFile(first) && last === undefined) return verifyDirectories(paths, progress);
     if (others.length > 0)
       throw badArgument('a backup must be the only argument: npx mokka-cluster verify BACKUP');
-    if (series.length > 0) return verifySeries(series, progress);
+    if (last !== undefined) return verifySeries(series, unfinishedWarnings(first, last), progress);
     const head = await verifyBackup(first, (done, total) => progress.count(done, total, 'entries'));
     return {
       lines: [
@@ -73,7 +80,11 @@ function mayHaveSeries(path: string): boolean {
 }
 
 /** Checks each series, also after a damaged one. The exit status is that of the last fault. */
-async function verifySeries(all: readonly Series[], progress: ProgressLine): Promise<Output> {
+async function verifySeries(
+  all: readonly Series[],
+  warnings: readonly string[],
+  progress: ProgressLine,
+): Promise<Output> {
   const lines: string[] = [];
   const faults: ProgramFailure[] = [];
   for (const series of all) {
@@ -92,7 +103,7 @@ async function verifySeries(all: readonly Series[], progress: ProgressLine): Pro
   }
   return {
     lines: lines.map(escapeControls),
-    warnings: faults.map(({ code, message }) => escapeControls(`${code}: ${message}`)),
+    warnings: [...warnings, ...faults.map(({ code, message }) => escapeControls(`${code}: ${message}`))],
     status: faults.at(-1)?.status ?? 0,
   };
 }

@@ -1,9 +1,11 @@
 /** How `backup`, `restore` and `verify` describe the Raft log that they have read. */
+import { basename, join } from 'node:path';
 import type { LogPoint } from '../../entry/LogPoint';
 import { lastLogOf, type BackupHead } from '../../backup/BackupHead';
 import type { ExtendedSeries, SeriesReason } from '../../backup/extendSeries';
 import type { PointRange } from '../../backup/findPoint';
 import type { RestorePoint } from '../../backup/RestorePoints';
+import { seriesNames, type Series } from '../../backup/Series';
 import type { UndoableTrim } from '../../backup/verifyBackup';
 import type { CheckedPairs } from '../../storage/PairCheck';
 import { escapeControls } from '../../text/escapeControls';
@@ -68,6 +70,16 @@ export function trimInWords({ trimsTo, createdAt, before }: UndoableTrim): strin
 
 export function pointInWords({ logNumber, createdAt }: RestorePoint): string {
   return `log ${logNumber} (${new Date(createdAt).toISOString()})`;
+}
+
+/** Warns of each numbered name in a folder that follows its last series. */
+export function unfinishedWarnings(folder: string, last: Series): string[] {
+  const names = seriesNames(folder);
+  return names
+    .slice(names.indexOf(basename(last.path)) + 1)
+    .map((name) =>
+      escapeControls(`warning: ${join(folder, name)} has no backup file: its copy may be unfinished`),
+    );
 }
 
 /** The exit status of a program that has done its work, but with a backup that may lack pairs. */

@@ -1,26 +1,28 @@
 /** Chooses a file or a series, and a point in it, by the arguments of `restore`. */
 import { existsSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { FileError } from '../../shared/errors';
 import type { OnProgress } from '../../backup/BackupSource';
+import { continuesRestore } from '../../backup/continuesRestore';
 import { findPoint, rangeOf, type Until } from '../../backup/findPoint';
 import type { RestoredBackup } from '../../backup/restoreBackup';
-import { allSeries, hasSeriesName, Series, seriesNames } from '../../backup/Series';
+import type { RestorePoint } from '../../backup/RestorePoints';
+import { allSeries, hasSeriesName, Series } from '../../backup/Series';
 import { pathOf, type Backup } from '../../backup/SeriesReader';
 import { escapeControls } from '../../text/escapeControls';
 import { wholeNumber } from '../../prompt/commands/wholeNumber';
-import { indexOrTime } from '../shell/indexOrTime';
+import { lastIndexOrTime, severalMeanings } from '../shell/indexOrTime';
 import { badArgument } from '../../shared/requestErrors';
-import { rangeInWords } from './backupOutput';
+import { pointInWords, rangeInWords, unfinishedWarnings } from './backupOutput';
 
 /** Begins an --until that names any entry, such as a trim, by Raft's index. */
 const POSITION = 'position:';
 
 /** @throws RequestError BAD_ARGUMENT */
-export function parseUntil(text: string): Until {
+export function parseUntil(text: string, args: readonly string[]): Until {
   const index = text.startsWith(POSITION) ? wholeNumber(text.slice(POSITION.length)) : null;
   if (index !== null) return { index };
-  const value = indexOrTime('--until', text);
+  const value = lastIndexOrTime('--until', text, ['restore', ...args]);
   return typeof value === 'number' ? { logNumber: value } : { time: value.getTime() };
 }
 
@@ -32,7 +34,7 @@ export function untilOf({ index, logNumber, isAtLog }: RestoredBackup['end']): s
 /**
  * The file or series at a path, or the last series of a folder.
  *
- * @throws RequestError BAD_ARGUMENT if the series have several identities; FileError
+ * @throws RequestError BAD_ARGUMENT if the last may be of a cluster that came back empty; FileError
  */
 export async function chooseBackup(path: string, onProgress: OnProgress): Promise<Backup> {
   if (!existsSync(path) || !statSync(path).isDirectory()) return path;
@@ -44,11 +46,13 @@ export async function chooseBackup(path: string, onProgress: OnProgress): Promis
       `${path} is not a file, and has no series: name a file or a folder that mokka-cluster backup wrote`,
     );
   const identities = all.map((series) => series.newestHead()?.identity ?? null);
-  if (new Set(identities.filter((identity) => identity !== null)).size <= 1) return last;
+  const own = identities.findLast((identity) => identity !== null);
+  const others = all.filter((_, at) => identities[at] !== null && identities[at] !== own);
+  if (others.length === 0 || (await continuesRestore(last, others, onProgress))) return last;
   const ranges = await describeRanges(all, onProgress);
   const list = ranges.map((range, at) => `${range}, identity ${identities[at] ?? 'unknown'}`);
   throw badArgument(
-    `the series in ${path} have several identities, and the last may be of a cluster that came back empty; nothing was restored: name one series. ${list.join('; ')}`,
+    `the series in ${path} have several identities, and the last continues no earlier one: its cluster may have come back empty; nothing was restored: name one series. ${list.join('; ')}`,
   );
 }
 
@@ -59,35 +63,75 @@ export async function chooseBackup(path: string, onProgress: OnProgress): Promis
 export function laterEndWarnings(path: string, chosen: Backup): string[] {
   if (!(chosen instanceof Series)) return [];
   const longer = allSeries(path).filter(
-    (each) => each.path !== chosen.path && each.lastIndex > chosen.lastIndex,
+    (each) => each.lastIndex > chosen.lastIndex && each.path !== chosen.path,
   );
-  const names = seriesNames(path);
-  const unfinished = names.slice(names.indexOf(basename(chosen.path)) + 1);
   return [
-    ...longer.map(
-      (each) => `warning: the earlier series ${each.path} has more entries: compare them by verify`,
+    ...longer.map((each) =>
+      escapeControls(`warning: the earlier series ${each.path} has more entries: compare them by verify`),
     ),
-    ...unfinished.map(
-      (name) => `warning: ${join(path, name)} has no backup file: its copy may be unfinished`,
-    ),
-  ].map(escapeControls);
+    ...unfinishedWarnings(path, chosen),
+  ];
+}
+
+/** The choice of a point. `path` is the user's, from which `backup` was chosen. */
+interface EndChoice {
+  readonly path: string;
+  readonly backup: Backup;
+  readonly until: Until;
+  /** The arguments that restore a backup until a point. */
+  readonly callOf: (until: string, path: string) => readonly string[];
+  readonly onProgress: OnProgress;
 }
 
 /**
  * Raft's index of the entry that --until means.
  *
- * @throws RequestError BAD_ARGUMENT, with the range of each series, if the backup has no such point;
- * FileError
+ * @throws RequestError BAD_ARGUMENT if the backup has no such point, or a time has several; FileError
  */
-export async function chooseEnd(backup: Backup, until: Until, onProgress: OnProgress): Promise<number> {
-  const point = await findPoint(backup, until, onProgress);
-  if (point !== null) return point.index;
+export async function chooseEnd(choice: EndChoice): Promise<number> {
+  const { backup, until, callOf, onProgress } = choice;
+  const { point, latest } = await findPoint(backup, until, onProgress);
+  if (point === null) throw await outside(choice);
+  if (!('time' in until)) return point.index;
+  const meanings: (readonly [Backup, RestorePoint])[] = [[backup, point]];
+  if (latest !== null && latest.logNumber > point.logNumber) meanings.push([backup, latest]);
+  const reasons =
+    meanings.length > 1 ? ['a log with a later time comes before others, as after a wrong clock'] : [];
+  const diverged = await laterPoints(choice, latest ?? point);
+  if (diverged.length > 0) reasons.push('an earlier series has logs of that time which the last one lacks');
+  if (reasons.length === 0) return point.index;
+  throw severalMeanings(
+    `${untilInWords(until)} has several meanings: ${reasons.join(', and ')}`,
+    [...meanings, ...diverged].map(([each, end]) => [
+      `an end with ${pointInWords(end)}`,
+      callOf(untilOf({ ...end, isAtLog: true }), pathOf(each)),
+    ]),
+  );
+}
+
+/** The points of the folder's other series that are closer to the time. A bad series has none. */
+async function laterPoints(
+  { path, backup, until, onProgress }: EndChoice,
+  point: RestorePoint,
+): Promise<(readonly [Series, RestorePoint])[]> {
+  const found = new Map<string, readonly [Series, RestorePoint]>();
+  for (const series of backup instanceof Series ? allSeries(path) : []) {
+    if (series.path === pathOf(backup) || series.lastIndex <= point.index) continue;
+    const { latest } = await findPoint(series, until, onProgress).catch(ifBad(() => ({ latest: null })));
+    if (latest !== null && latest.createdAt > point.createdAt)
+      found.set(pointInWords(latest), [series, latest]);
+  }
+  return [...found.values()];
+}
+
+/** BAD_ARGUMENT, with the range of each series. */
+async function outside({ backup, until, onProgress }: EndChoice): Promise<Error> {
   const isNumbered = backup instanceof Series && hasSeriesName(resolve(backup.path));
   const ranges = await describeRanges(
     isNumbered ? allSeries(dirname(resolve(backup.path))) : [backup],
     onProgress,
   );
-  throw badArgument(
+  return badArgument(
     `${untilInWords(until)} is outside ${pathOf(backup)}; nothing was restored. ${ranges.join('; ')}. ` +
       'For an earlier point, name an earlier series or file: one that begins after a trim may lack the pairs of its first logs. For the last point, leave out --until',
   );
@@ -95,6 +139,7 @@ export async function chooseEnd(backup: Backup, until: Until, onProgress: OnProg
 
 async function describeRanges(backups: readonly Backup[], onProgress: OnProgress): Promise<string[]> {
   const ranges: string[] = [];
+  const unreadable = ifBad(({ code }) => `cannot be read (${code})`);
   for (const each of backups)
     ranges.push(`${pathOf(each)} ${await rangeOf(each, onProgress).then(rangeInWords, unreadable)}`);
   return ranges;
@@ -105,7 +150,10 @@ function untilInWords(until: Until): string {
   return 'index' in until ? `position ${until.index}` : `log ${until.logNumber}`;
 }
 
-function unreadable(error: unknown): string {
-  if (error instanceof FileError) return `cannot be read (${error.code})`;
-  throw error;
+/** Makes a handler for a FileError, which throws all other errors. */
+function ifBad<T>(instead: (error: FileError) => T): (error: unknown) => T {
+  return (error) => {
+    if (error instanceof FileError) return instead(error);
+    throw error;
+  };
 }

@@ -158,20 +158,40 @@ test.each([
   ['systemd', stepsOf('With systemd')],
   ['Docker', stepsOf('With Docker')],
   ['Kubernetes', scriptOf('kubernetes-restore.yaml')],
-])('the restore script for %s replaces each node’s data, unless the restore fails', async (_, steps) => {
-  await changing.client.kv().put('pair', 'kept');
-  await shell.output('backup --into backups');
-  await changing.client.kv().put('pair', 'lost');
-  await stopAll();
-  for (const member of [0, 1, 2]) {
-    const run = (from: string) => {
+])(
+  'the restore script for %s replaces each node’s data twice, unless the restore fails',
+  async (_, steps) => {
+    const run = (member: number, from: string) => {
       const script = steps.replace(/\S+backups$/m, join(shell.folder, from));
       return shell.script(`cd "$DATA_DIR"\n${script}`, { INDEX: String(member) }).ended;
     };
-    expect(await run('missing')).toMatchObject({ status: 11 });
-    expect(readdirSync(http.cluster.directoryOf(member))).toContain('marker.json');
-    expect(await run('backups')).toMatchObject({ status: 0 });
-  }
+    const pairs = () => connect({ endpoints: urlsOf(http).split(','), token: http.token }).kv();
+    for (const kept of ['first', 'second']) {
+      await pairs().put('pair', kept);
+      await shell.output('backup --into backups');
+      await pairs().put('pair', 'lost');
+      await stopAll();
+      expect(await run(0, 'missing')).toMatchObject({ status: 11 });
+      expect(readdirSync(http.cluster.directoryOf(0))).toContain('marker.json');
+      for (const member of [0, 1, 2]) expect(await run(member, 'backups')).toMatchObject({ status: 0 });
+      for (const member of [0, 1, 2]) changing.restart(member);
+      expect(await pairs().get('pair')).toMatchObject({ value: kept });
+    }
+  },
+);
+
+test('a cluster that was restored to before its trim, and then got a pair, has a whole single file', async () => {
+  for (const value of ['1', '2', '3', '4']) await changing.client.append('key', value);
+  await changing.client.trim(2);
+  await shell.output('backup --into backups');
+  await stopAll();
+  for (const member of [0, 1, 2]) await restore(member, '--until 3 backups');
   for (const member of [0, 1, 2]) changing.restart(member);
-  expect(await changing.client.kv().get('pair')).toMatchObject({ value: 'kept' });
+  const restored = connect({ endpoints: urlsOf(http).split(','), token: http.token });
+  for (const value of ['4', '5']) await restored.kv().put('pair', value);
+  const script = ['backup single', 'verify single', 'restore --same-cluster --until 4 single'];
+  for (const words of script) {
+    const variables = words.startsWith('restore') ? { INDEX: '0', DATA_DIR: 'scratch' } : {};
+    expect(await shell.start(words, variables).ended).toMatchObject({ status: 0, stderr: '' });
+  }
 });

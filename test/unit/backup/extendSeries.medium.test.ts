@@ -9,7 +9,7 @@ import fs, {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, matchesGlob } from 'node:path';
 import type { Entry } from '../../../src/entry/Entry';
 import { MalformedEntryError } from '../../../src/shared/errors';
 import { VALUE_BYTES_MAX } from '../../../src/limits/log';
@@ -21,6 +21,7 @@ import { extendSeries } from '../../../src/backup/extendSeries';
 import { allSeries } from '../../../src/backup/Series';
 import { verifyBackup } from '../../../src/backup/verifyBackup';
 import { headOf, readAll } from '../../support/storage/backupFixture';
+import { textOf } from '../../support/pages';
 import { GrowingLog } from '../../support/storage/GrowingLog';
 import { buildLog, logs } from '../../support/storage/logFixture';
 
@@ -279,4 +280,14 @@ test('a leftover is removed after an hour without a change, and no other name is
   }
   await log.backUp();
   expect(readdirSync(log.folder).sort()).toEqual(['000001', 'lost+found', running, 'partial-notes']);
+});
+
+test('the manual’s rsync leaves out the folder of a running backup, and no series', async () => {
+  const [, excluded = ''] = /`rsync .*?--exclude '(.*?)'/.exec(textOf('docs/backup.md')) ?? [];
+  await log.backUp();
+  let names: string[] = [];
+  log.onRead = () => (names = readdirSync(log.folder));
+  await log.backUp(true);
+  expect(names).toHaveLength(2);
+  expect(names.filter((name) => !matchesGlob(name, excluded))).toEqual(['000001']);
 });

@@ -27,7 +27,7 @@ import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { runInProcess } from '../../support/processes/runInProcess';
 import { pointOf } from '../../support/storage/backupFixture';
 import { GrowingLog, timeAt } from '../../support/storage/GrowingLog';
-import { empty, logs, runSpecs } from '../../support/storage/logFixture';
+import { buildLog, empty, logs, runSpecs } from '../../support/storage/logFixture';
 import { OWNER } from '../../support/storage/owner';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
@@ -268,17 +268,95 @@ test('a series whose logs are all trimmed is restored until the last of them, an
   for (const point of [1, timeAt(2)]) expect(await until(point)).toMatchObject({ status: 2 });
 });
 
-test('a time ends before the first later log, although a clock then went back', async () => {
-  const payload = encodePayload({ id: { session: '00'.repeat(8), nonce: 1 }, key: 'late', value: '' });
-  const header = { index: 4, term: 1, logNumber: 3, createdAt: Date.parse(timeAt(100)) };
-  log.add(logs(2)).entries.push(buildEntry(header, payload, pointOf(log.entries, 3)));
-  await log.add(logs(3)).backUp();
-  expect(await until(timeAt(6))).toMatchObject({ end: 3 });
+/** Runs each command of a refusal, and returns their ends. */
+async function endsOfChoices({ status, stderr }: { status: number; stderr: string }) {
+  expect(status).toBe(2);
+  const ends = [];
+  for (const [, words = ''] of stderr.matchAll(/`npx mokka-cluster restore (.*?)`/g))
+    ends.push((await restore(...words.split(' '))).end);
+  return ends;
+}
+
+describe('a series whose log 3 is dated far ahead of the logs 4 to 6', () => {
+  beforeEach(async () => {
+    const payload = encodePayload({ id: { session: '00'.repeat(8), nonce: 1 }, key: 'late', value: '' });
+    const header = { index: 4, term: 1, logNumber: 3, createdAt: Date.parse(timeAt(100)) };
+    log.add(logs(2)).entries.push(buildEntry(header, payload, pointOf(log.entries, 3)));
+    await log.backUp();
+    await log.add(logs(3)).backUp();
+  });
+
+  test('refuses a time behind that log, with the command for each meaning', async () => {
+    expect(await endsOfChoices(await until(timeAt(6)))).toEqual([3, 6]);
+    expect(await endsOfChoices(await until(timeAt(50)))).toEqual([3, 7]);
+  });
+
+  test('is restored until an earlier time, even if a later file is cut', async () => {
+    expect(await until(timeAt(3))).toMatchObject({ end: 3 });
+    truncateSync(log.file(1), 300);
+    expect(await until(timeAt(3))).toMatchObject({ end: 3 });
+  });
 });
 
-test('a folder with several identities is listed, and only a named series is restored', async () => {
+describe('a folder whose cluster had logs 1 to 5', () => {
+  const newest = () => restore(log.folder);
+  beforeEach(() => log.add(logs(5)).backUp());
+
+  test.each([
+    ['all of them', 6],
+    ['log 2', 3],
+    ['later ones from a single file', 8],
+  ])('gives its last series after a restore of %s, and after a second one', async (_, end) => {
+    await log.add(logs(2)).restore(end).backUp();
+    expect(await newest()).toMatchObject({ end: end + 1 });
+    await log.restore(end + 1).backUp();
+    await log.backUp(true);
+    expect(await newest()).toMatchObject({ end: end + 2 });
+  });
+
+  test('gives its last series after a restore, although that series is trimmed past it', async () => {
+    await log.restore(3).add(logs(3, 2)).trim(6).backUp();
+    expect(await newest()).toMatchObject({ end: 8 });
+  });
+
+  test('needs a name once a restored cluster has come back empty', async () => {
+    await log.restore(6).backUp();
+    await cameBackEmpty().backUp();
+    const { status, stderr } = await newest();
+    expect([status, stderr]).toEqual([2, expect.stringContaining('name one series')]);
+  });
+
+  test.each([
+    ['a restore', () => log.restore(3)],
+    ['a return to older data', () => log.entries.splice(3)],
+  ])('refuses a time that %s has undone, with the command for each series', async (_, undo) => {
+    const earlier = [...log.entries];
+    undo();
+    const last = pointOf(log.entries, log.entries.length);
+    const payload = encodePayload({ id: { session: '00'.repeat(8), nonce: 1 }, key: 'new', value: '' });
+    const header = { index: last.index + 1, term: 2, logNumber: 3, createdAt: Date.parse(timeAt(100)) };
+    log.entries.push(buildEntry(header, payload, last));
+    await log.backUp();
+    expect(await until(timeAt(3))).toMatchObject({ end: 3 });
+    expect(await until(timeAt(100))).toMatchObject({ end: header.index });
+    expect(await until(timeAt(5), join(log.folder, '000002'))).toMatchObject({ end: 3 });
+    log.entries.splice(0, Infinity, ...earlier);
+    expect(await endsOfChoices(await until(timeAt(5)))).toEqual([3, 5]);
+    expect(await endsOfChoices(await until(timeAt(50)))).toEqual([3, 6]);
+  });
+});
+
+/** Another cluster with the same keys and folder, which shares no entry with the log. */
+function cameBackEmpty(): GrowingLog {
+  return Object.assign(new GrowingLog(log.folder), {
+    identity: 'ee'.repeat(16),
+    entries: buildLog([empty(7)]),
+  });
+}
+
+test('a folder whose cluster came back empty is listed, and only a named series is restored', async () => {
   await log.add(logs(3)).backUp();
-  await Object.assign(new GrowingLog(log.folder), { identity: 'ee'.repeat(16) }).backUp();
+  await cameBackEmpty().backUp();
   const { status, stderr } = await restore(log.folder);
   expect([status, stderr]).toEqual([
     2,
@@ -295,10 +373,11 @@ test('a restore of the last series warns of an earlier one that goes further', a
   expect(await restore(join(log.folder, '000002'))).toMatchObject({ end: 3, stderr: '' });
 });
 
-test('a restore of the last series warns of a later folder without a backup file', async () => {
+test('verify and restore warn of a later folder without a backup file', async () => {
   await log.add(logs(3)).backUp();
   mkdirSync(join(log.folder, '000002'));
-  expect((await restore(log.folder)).stderr).toContain('000002 has no backup file');
+  for (const { stderr } of [await verify(), await restore(log.folder)])
+    expect(stderr).toContain('000002 has no backup file');
   expect(await restore(join(log.folder, '000001'))).toMatchObject({ end: 4, stderr: '' });
 });
 

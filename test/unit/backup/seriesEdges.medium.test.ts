@@ -19,7 +19,7 @@ import { indexName } from '../../../src/storage/indexName';
 import { runInProcess } from '../../support/processes/runInProcess';
 import { pointOf } from '../../support/storage/backupFixture';
 import { GrowingLog, timeAt } from '../../support/storage/GrowingLog';
-import { empty, logs } from '../../support/storage/logFixture';
+import { buildLog, empty, logs } from '../../support/storage/logFixture';
 import { OWNER } from '../../support/storage/owner';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
@@ -174,13 +174,13 @@ test('a file whose name has another hash fails the check of its series', async (
   await expect(verifyBackup(lastSeries())).rejects.toThrow('its header does not match its name');
 });
 
-test('the time of the latest entry is a point, although a clock then went back', async () => {
+test('a time after the last entry is no point, although an earlier entry is dated later', async () => {
   const time = Date.parse(timeAt(100));
   log.entries.push(
     buildEntry({ index: 2, term: 2, logNumber: 0, createdAt: time }, null, pointOf(log.entries, 1)),
   );
   await log.add(logs(2, 2)).backUp();
-  expect(await findPoint(lastSeries(), { time })).toMatchObject({ logNumber: 2 });
+  expect(await findPoint(lastSeries(), { time })).toMatchObject({ point: null });
 });
 
 test('a restore carries out a trim that follows the one with which its series began', async () => {
@@ -201,7 +201,7 @@ test('the search for the range of a series closes each file that it opens', asyn
 
 test('a position that was trimmed before a series began is no point of it', async () => {
   await log.add(logs(4)).trim(3).backUp();
-  expect(await findPoint(lastSeries(), { index: 3 })).toBeNull();
+  expect(await findPoint(lastSeries(), { index: 3 })).toMatchObject({ point: null });
 });
 
 test('the last log of a trimmed series without pairs has its point before the trim', async () => {
@@ -244,7 +244,7 @@ test('a restore until a point of the node’s own cluster needs --same-cluster',
 
 test('a restore of a folder is refused, although its last two series have the same identity', async () => {
   await log.backUp();
-  log.identity = 'ee'.repeat(16);
+  Object.assign(log, { identity: 'ee'.repeat(16), entries: buildLog([empty(2)]) });
   await log.backUp();
   await log.backUp(true);
   expect((await runInProcess(['restore', log.folder], { env: newNode() })).stderr).toContain(
