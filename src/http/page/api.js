@@ -159,7 +159,7 @@ export function keyPage(key, before) {
  * @param {number} from
  * @param {number} limit
  * @param {AbortSignal} signal
- * @returns {Promise<{ logs: import('./words.js').Entry[], next: number }>}
+ * @returns {Promise<import('./prefixSearch.js').LogPage>}
  */
 export function logPage(keyPrefix, from, limit, signal) {
   return requestJson(`/v1/log?${query({ keyPrefix, from, limit })}`, { signal });
@@ -236,25 +236,20 @@ export function append(log, headers) {
 }
 
 /**
- * Yields the logs from an index on, and new ones as they come. With a prefix, it also yields the position
- * after skipped logs. Ends when the node ends the stream.
+ * Yields the logs from an index on, and new ones as they come. Ends when the node ends the stream.
  *
  * @param {string} keyPrefix
  * @param {number} from
  * @param {AbortSignal} signal
- * @returns {AsyncGenerator<import('./words.js').Entry | { next: number }>}
+ * @returns {AsyncGenerator<import('./words.js').Entry>}
  */
 export async function* follow(keyPrefix, from, signal) {
-  const silence = new AbortController();
-  let timer = setTimeout(() => silence.abort(), SILENCE_MS_MAX);
-  const either = new AbortController();
-  const end = () => either.abort();
-  signal.addEventListener('abort', end);
-  silence.signal.addEventListener('abort', end);
+  const own = new AbortController();
+  const end = () => own.abort();
+  let timer = setTimeout(end, SILENCE_MS_MAX);
   try {
-    if (signal.aborted) return;
     const { body } = await request(`/v1/log?${query({ keyPrefix, from, follow: 'ndjson' })}`, {
-      signal: either.signal,
+      signal: AbortSignal.any([signal, own.signal]),
     });
     if (body === null) return;
     const reader = body.pipeThrough(new TextDecoderStream()).getReader();
@@ -263,7 +258,7 @@ export async function* follow(keyPrefix, from, signal) {
       const { done, value } = await reader.read();
       if (done) return;
       clearTimeout(timer);
-      timer = setTimeout(() => silence.abort(), SILENCE_MS_MAX);
+      timer = setTimeout(end, SILENCE_MS_MAX);
       const lines = (rest + value).split('\n');
       rest = lines.pop() ?? '';
       for (const line of lines) {
@@ -271,12 +266,12 @@ export async function* follow(keyPrefix, from, signal) {
         const parsed = JSON.parse(line);
         if (parsed.error !== undefined)
           throw new Refusal(503, parsed.error.message, parsed.error.code, parsed.error);
-        yield parsed;
+        // Other lines give the position after skipped logs.
+        if ('log' in parsed) yield parsed;
       }
     }
   } finally {
     clearTimeout(timer);
-    signal.removeEventListener('abort', end);
-    either.abort();
+    end();
   }
 }

@@ -1,40 +1,50 @@
-/** Keeps the list of the last logs up to date. */
+/** The list of logs. Its first page has the last logs, and new ones as they come. Earlier pages stand still. */
 import * as api from './api.js';
 import { field, onSubmit, part, say } from './elements.js';
 import { lookUpKey } from './keyHistory.js';
 import { whole } from './logLookUp.js';
-import { LOGS_SHOWN_MAX, showLogs } from './logRows.js';
-import { SEARCHED_LOGS_MAX, searchLast } from './prefixSearch.js';
+import { showLogs } from './logRows.js';
+import { searchLast } from './prefixSearch.js';
 import { repeat } from './repeat.js';
 import { isInView } from './views.js';
-import { searchSentence } from './words.js';
+import { logPageSentence } from './words.js';
 
-/** A list that lags by this number of logs skips to the latest ones: nobody could read them all. */
-const SKIP_LOGS = 1000;
+/** Logs on one page: as many as a person reads. */
+const LOGS_SHOWN_MAX = 50;
+/** A page is searched with one more log, which shows that there is an earlier page. */
+const LOGS_KEPT_MAX = LOGS_SHOWN_MAX + 1;
+/** After this many logs a stream ends, and the last logs are searched anew. So the list never lags by more. */
+const STREAM_LOGS_MAX = 1000;
+const NOT_SEARCHED = `Without a leader, only the last ${LOGS_SHOWN_MAX} logs are searched.`;
 /** @type {import('./logRows.js').LogActions} */
 const ACTIONS = { whole, ofKey: (key) => void lookUpKey(key) };
 
 /** The list has only logs whose keys begin with this. */
 let prefix = '';
-/** Index of the next log to show; 0: not known yet. */
-let next = 0;
-/** The number of logs that came since the last poll of the node's state. */
-let received = 0;
-/** The cluster whose logs are shown. @type {string | null | undefined} */
-let cluster;
+/** For each page after the first, up to the shown one: the index before which it ends. @type {number[]} */
+let ends = [];
+/** The logs of the page, in their order. @type {import('./words.js').Entry[]} */
+let logs = [];
+/** How the logs of the page were first read; null until then. @type {'search' | 'stream' | null} */
+let source = null;
 let paused = false;
-/** Whether the search has ended. Polls must not restart a slow one, or it would never end. */
-let isStreaming = false;
-/** Aborted when the token or the prefix changes, which ends the present list. */
+/** Aborted when the token, the prefix or the page changes. */
 let listing = new AbortController();
-/** Ends the current stream of logs. The next one may begin at another index. */
+/** Ends the current search or stream. Another one follows. */
 let following = new AbortController();
 
-export function listenForFilters() {
-  onSubmit('logs-form', () => {
-    setPaused(false);
-    followLogs(field('logs-prefix').value);
+export function listenForLogs() {
+  onSubmit('logs-form', () => followLogs(field('logs-prefix').value));
+  part('logs-later').addEventListener('click', () => {
+    if (ends.length > 0) turnTo(ends.slice(0, -1));
   });
+  part('logs-earlier').addEventListener('click', () => {
+    const earliest = logs.at(-LOGS_SHOWN_MAX);
+    if (earliest !== undefined && hasEarlier()) turnTo([...ends, earliest.index]);
+  });
+  part('pause').addEventListener('click', () => setPaused(!paused));
+  document.addEventListener('visibilitychange', endUnseenStream);
+  addEventListener('hashchange', endUnseenStream);
 }
 
 /** @param {boolean} isPaused */
@@ -43,12 +53,6 @@ function setPaused(isPaused) {
   part('pause').setAttribute('aria-pressed', String(paused));
   say('logs-note', paused ? 'Paused: new logs are not shown.' : '', 'hint');
   endUnseenStream();
-}
-
-export function listenForPauses() {
-  part('pause').addEventListener('click', () => setPaused(!paused));
-  document.addEventListener('visibilitychange', endUnseenStream);
-  addEventListener('hashchange', endUnseenStream);
 }
 
 /** Ends the stream while nobody sees the list, because a browser opens at most six connections to a node. */
@@ -60,110 +64,104 @@ function isWatched() {
   return !paused && !document.hidden && isInView('log');
 }
 
-/** Ends a stream that is far behind. @param {number} committedIndex */
-export function skipIfBehind(committedIndex) {
-  // A quiet stream only seems to lag, since it seldom reports the logs that it skips.
-  const lagMax = received > (prefix === '' ? 0 : LOGS_SHOWN_MAX) ? SKIP_LOGS : SEARCHED_LOGS_MAX;
-  received = 0;
-  if (isStreaming && next !== 0 && committedIndex - next > lagMax) following.abort();
+/**
+ * Begins a list anew that began without a leader, once there is one.
+ *
+ * @param {import('./words.js').Info} info
+ */
+export function refreshLogs({ leader }) {
+  if (leader !== null && source === 'stream' && !paused) turnTo([]);
 }
 
 /** Ends the list, and empties it. */
 export function forgetLogs() {
   listing.abort();
   following.abort();
-  empty();
+  logs = [];
+  source = null;
+  draw();
 }
 
-function empty() {
-  next = 0;
-  part('logs').replaceChildren();
-  say('logs-searched', '');
-}
-
-/** Begins the list anew. @param {string} keyPrefix '' for all logs */
+/** Shows the last logs of a prefix. @param {string} keyPrefix '' for all logs */
 export function followLogs(keyPrefix) {
-  forgetLogs();
   field('logs-prefix').value = prefix = keyPrefix;
+  turnTo([]);
+}
+
+/** @param {number[]} pageEnds */
+function turnTo(pageEnds) {
+  ends = pageEnds;
+  forgetLogs();
+  setPaused(false);
   listing = new AbortController();
-  void repeat(listing.signal, followOnce, (thrown) =>
-    say('logs-note', `Cannot receive new logs: ${api.reason(thrown)}.`, 'bad'),
-  );
+  void repeat(listing.signal, listOnce, (thrown) => {
+    if (logs.length === 0) say('logs-searched', '');
+    say('logs-note', `${logs.length === 0 ? 'Not shown' : 'Not up to date'}: ${api.reason(thrown)}.`, 'bad');
+  });
 }
 
-async function followOnce() {
-  if (!isWatched()) return;
-  following = new AbortController();
-  const { signal } = following;
+async function listOnce() {
+  if (!isWatched() || (ends.length > 0 && source !== null)) return;
+  const { signal } = (following = new AbortController());
   try {
-    isStreaming = false;
-    await findPosition(signal);
-    isStreaming = true;
-    if (part('logs-note').className === 'bad') say('logs-note', '');
-    await showComing(signal);
+    const from = await search(signal);
+    if (from === null) return;
+    say('logs-note', '');
+    draw();
+    if (ends.length === 0) await showComing(from, signal);
   } catch (thrown) {
-    if (signal.aborted) return;
-    if (!(thrown instanceof api.Refusal) || thrown.code !== 'TRIMMED') throw thrown;
-    // Continue after the trimmed logs.
-    if (next !== 0) next = Math.max(next, thrown.floor + 1);
+    // After a trim, the next search begins at the new floor.
+    if (!signal.aborted && !(thrown instanceof api.Refusal && thrown.code === 'TRIMMED')) throw thrown;
   }
-}
-
-/** Sets the index at which the next stream begins. @param {AbortSignal} signal */
-async function findPosition(signal) {
-  const { committedIndex: last, floor, identity, leader } = await api.info();
-  signal.throwIfAborted();
-  // After a restore, or after the data were removed, this is another cluster with other logs.
-  if (identity !== cluster || next > last + 1) empty();
-  cluster = identity;
-  if (next !== 0 && last - next <= SKIP_LOGS) return;
-  const { from, isComplete } = await search(Math.max(floor + 1, next), last, leader !== null, signal);
-  signal.throwIfAborted();
-  if (next !== 0 && from > next) say('logs-note', 'Logs arrive too fast to show them all.', 'hint');
-  if (next === 0 && !isComplete) say('logs-searched', searchSentence(from), 'hint');
-  next = from;
 }
 
 /**
- * Finds where the list begins.
+ * Finds the logs of the page. Returns the index at which a stream continues it, or null if it stays as it is.
  *
- * @param {number} first
- * @param {number} last
- * @param {boolean} hasLeader without one, a node sends no page that reaches the end of its log
  * @param {AbortSignal} signal
  */
-async function search(first, last, hasLeader, signal) {
-  const count = LOGS_SHOWN_MAX;
-  /** @param {number} from */
-  const pageFrom = (from) => api.logPage(prefix, from, count, signal);
-  if (prefix === '') {
-    const from = Math.max(first, last - count + 1);
-    const page = hasLeader ? await pageFrom(from) : null;
-    // Unless records of consumers were left out, the last logs fill the list.
-    if (page === null || page.logs.length === page.next - from) return { from, isComplete: true };
+async function search(signal) {
+  const { committedIndex, floor, leader } = await api.info();
+  signal.throwIfAborted();
+  const end = ends.at(-1) ?? committedIndex + 1;
+  // Without a leader, a node sends no page that reaches the end of its log. It still sends a stream.
+  if (leader === null && ends.length === 0) {
+    if (source !== null) return null;
+    source = 'stream';
+    return Math.max(floor + 1, end - LOGS_SHOWN_MAX);
   }
-  return searchLast({ first, last, count }, pageFrom);
+  const found = await searchLast({ first: floor + 1, end, count: LOGS_KEPT_MAX }, (from) =>
+    api.logPage(prefix, from, LOGS_KEPT_MAX, signal),
+  );
+  signal.throwIfAborted();
+  logs = found;
+  source = 'search';
+  return end;
 }
 
-/** Shows new logs as they come, once a frame. @param {AbortSignal} signal */
-async function showComing(signal) {
-  const listed = listing.signal;
-  /** @type {import('./words.js').Entry[]} */
-  let coming = [];
-  const draw = () => {
-    if (!listed.aborted) showLogs(coming, ACTIONS);
-    coming = [];
-  };
-  for await (const item of api.follow(prefix, next, signal)) {
+/** Shows new logs as they come, once a frame. @param {number} from @param {AbortSignal} signal */
+async function showComing(from, signal) {
+  let frame = 0;
+  let count = 0;
+  for await (const entry of api.follow(prefix, from, signal)) {
     if (signal.aborted) return;
-    if ('next' in item) {
-      next = item.next;
-      continue;
-    }
-    next = item.index + 1;
-    received++;
-    if (coming.length === 0) requestAnimationFrame(draw);
-    coming.push(item);
-    if (coming.length > LOGS_SHOWN_MAX) coming.shift();
+    logs = [...logs, entry].slice(-LOGS_KEPT_MAX);
+    cancelAnimationFrame(frame);
+    frame = requestAnimationFrame(draw);
+    if (++count === STREAM_LOGS_MAX) return;
   }
+}
+
+function hasEarlier() {
+  return logs.length > LOGS_SHOWN_MAX;
+}
+
+function draw() {
+  const shown = logs.slice(-LOGS_SHOWN_MAX);
+  showLogs(shown, ACTIONS);
+  const sentence = source === 'stream' ? NOT_SEARCHED : logPageSentence(shown.length, prefix, ends.at(-1));
+  say('logs-searched', source === null ? 'Looking…' : sentence, 'hint');
+  // A button with the attribute `disabled` would lose the focus.
+  part('logs-later').setAttribute('aria-disabled', String(ends.length === 0));
+  part('logs-earlier').setAttribute('aria-disabled', String(!hasEarlier()));
 }

@@ -8,27 +8,28 @@ import {
   keyWords,
   shortKey,
   shortValue,
-  timeOfDay,
   VALUE_LENGTH_MAX,
   wholeValue,
 } from './words.js';
 
-/** Logs in the list: as many as a person reads. */
-export const LOGS_SHOWN_MAX = 50;
-
 /** @typedef {{ whole: (index: number) => void, ofKey: (key: string) => void }} LogActions the actions of a log's buttons */
 
 /**
- * Adds logs to the list, the latest on top.
+ * Shows a page of logs, the latest on top. A row stays while its log does, and so keeps the focus.
  *
  * @param {readonly import('./words.js').Entry[]} entries in their order
  * @param {LogActions} actions
  */
 export function showLogs(entries, actions) {
   const list = part('logs');
-  for (const entry of entries.slice(-LOGS_SHOWN_MAX))
-    list.prepend(logItem(entry, timeOfDay(entry.createdAt), keyButton(entry, actions), actions.whole));
-  while (list.childElementCount > LOGS_SHOWN_MAX) list.lastElementChild?.remove();
+  const ids = new Set(entries.map(({ hash }) => hash));
+  for (const item of list.querySelectorAll('li')) if (!ids.has(item.id)) item.remove();
+  for (const [at, entry] of entries.toReversed().entries()) {
+    const below = list.children.item(at);
+    if (below?.id === entry.hash) continue;
+    const item = logItem(entry, keyButton(entry, actions), actions.whole);
+    list.insertBefore(item, below).id = entry.hash;
+  }
 }
 
 /**
@@ -38,9 +39,7 @@ export function showLogs(entries, actions) {
  * @param {(index: number) => void} whole
  */
 export function showKeyLogs(entries, whole) {
-  part('key-logs').replaceChildren(
-    ...entries.map((entry) => logItem(entry, dayAndTime(entry.createdAt), null, whole)),
-  );
+  part('key-logs').replaceChildren(...entries.map((entry) => logItem(entry, null, whole)));
 }
 
 /** @param {import('./words.js').Entry} entry @param {LogActions} actions */
@@ -52,11 +51,10 @@ function keyButton({ log: { key } }, { ofKey }) {
 
 /**
  * @param {import('./words.js').Entry} entry
- * @param {string} time
  * @param {HTMLElement | null} ofKey null if all logs have the same key
  * @param {(index: number) => void} whole
  */
-function logItem(entry, time, ofKey, whole) {
+function logItem(entry, ofKey, whole) {
   const { index, log, transaction } = entry;
   const { value } = log.value;
   const item = newElement('li', '', transactionClass(entry));
@@ -73,7 +71,7 @@ function logItem(entry, time, ofKey, whole) {
   }
   item.append(
     newElement('span', `#${index}`),
-    newElement('span', time, 'at'),
+    newElement('span', dayAndTime(entry.createdAt), 'at'),
     ...(ofKey === null ? [] : [ofKey]),
     shown,
   );

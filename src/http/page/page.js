@@ -4,7 +4,7 @@ import * as api from './api.js';
 import { forgetConsumers, pollConsumers } from './consumerList.js';
 import { field, onSubmit, part, say } from './elements.js';
 import { closeKey, listenForKeys, lookUpKey } from './keyHistory.js';
-import { followLogs, forgetLogs, listenForFilters, listenForPauses, skipIfBehind } from './lastLogs.js';
+import { followLogs, forgetLogs, listenForLogs, refreshLogs } from './lastLogs.js';
 import { lookUpLog } from './logLookUp.js';
 import { showMembers } from './members.js';
 import { closePair } from './pairDialog.js';
@@ -78,7 +78,7 @@ function pollState(signal) {
     say('level', levelSentence(info), 'hint');
     say('logs-begin', beginSentence(info.floor), 'hint');
     showRate(info.committedIndex);
-    skipIfBehind(info.committedIndex);
+    refreshLogs(info);
     refreshPairs(info);
   };
   return repeat(signal, once, (thrown) => {
@@ -133,8 +133,7 @@ onSubmit('key-form', () => lookUpKey(field('key').value));
 listenForAdds(showInPairs);
 listenForKeys(showInPairs);
 listenForPairs();
-listenForPauses();
-listenForFilters();
+listenForLogs();
 addEventListener('hashchange', () => {
   if (api.takeTokenFromAddress()) start();
   drawView();

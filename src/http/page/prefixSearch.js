@@ -1,35 +1,45 @@
-/**
- * Finds where the last logs of a prefix begin. A node searches for a prefix only forwards. This file needs no
- * browser.
- */
+/** Finds the last logs of a prefix, although a node searches only forwards. This file needs no browser. */
 
-/** The search goes back by this many logs at most. A node without search indexes has to scan them. */
-export const SEARCHED_LOGS_MAX = 100_000;
+/** @typedef {import('./words.js').Entry} Entry */
+/** @typedef {{ logs: Entry[], next: number, upToDate?: boolean }} LogPage */
+/** @typedef {{ first: number, end: number, count: number }} Range `end` is the index after the last one */
+/** @typedef {(from: number) => Promise<LogPage>} PageFrom reads the first logs of the prefix from an index on */
 
 /**
- * The index from which a stream brings the last `count` logs of a prefix, and at most as many before them.
- * Each request halves the range, so there are twelve at most.
+ * The last `count` logs of a prefix in a range, in their order. It reads the last `count` indexes first,
+ * which is enough if all logs have the prefix.
  *
- * @param {{ first: number, last: number, count: number }} range
- * @param {(from: number) => Promise<{ logs: unknown[], next: number }>} pageFrom reads up to `count` logs of
- * the prefix
- * @returns {Promise<{ from: number, isComplete: boolean }>} `isComplete` is false if the limits ended the
- * search early
+ * @param {Range} range
+ * @param {PageFrom} pageFrom
  */
-export async function searchLast({ first, last, count }, pageFrom) {
-  let from = Math.max(first, last - SEARCHED_LOGS_MAX + 1);
-  if (last - from < count) return { from, isComplete: true };
-  let page = await pageFrom(from);
-  // A page also ends early at the node's limits of bytes and time.
-  let tooLate = page.next > last ? from : last + 1;
-  while (tooLate - from > count) {
-    const middle = Math.floor((from + tooLate) / 2);
-    const found = await pageFrom(middle);
-    if (found.logs.length < count && found.next > last) tooLate = middle;
-    else {
-      from = middle;
-      page = found;
-    }
-  }
-  return { from, isComplete: from === first || page.logs.length === count };
+export function searchLast(range, pageFrom) {
+  return searchParts(range, Math.max(range.first, range.end - range.count), pageFrom);
+}
+
+/**
+ * Searches from `middle` on, and before it only if logs are still missing.
+ *
+ * @param {Range} range
+ * @param {number} middle
+ * @param {PageFrom} pageFrom
+ * @returns {Promise<Entry[]>}
+ */
+async function searchParts({ first, end, count }, middle, pageFrom) {
+  const later = await searchPart({ first: middle, end, count }, pageFrom);
+  return [...(await searchPart({ first, end: middle, count: count - later.length }, pageFrom)), ...later];
+}
+
+/**
+ * Reads a page, and halves the rest of the range if the page ends early: at its limit of logs, bytes or time.
+ *
+ * @param {Range} range
+ * @param {PageFrom} pageFrom
+ */
+async function searchPart({ first, end, count }, pageFrom) {
+  if (first >= end || count === 0) return [];
+  const { logs, next, upToDate } = await pageFrom(first);
+  const rest = { first: next, end, count };
+  const later =
+    upToDate || next >= end ? [] : await searchParts(rest, Math.floor((next + end) / 2), pageFrom);
+  return [...logs.filter(({ index }) => index < end), ...later].slice(-count);
 }

@@ -144,9 +144,17 @@ export function beginSentence(floor) {
   return `The log begins with #${number(floor + 1)}. What came before was trimmed.`;
 }
 
-/** Where the search for the last logs of a prefix ended. @param {number} from */
-export function searchSentence(from) {
-  return `Logs before #${number(from)} are not listed. Look up a key to see its earlier logs.`;
+/**
+ * Says which logs a page of the list has; '' for the last logs, if there are any.
+ *
+ * @param {number} count
+ * @param {string} prefix
+ * @param {number | undefined} end the index before which the page ends, unless it is the first page
+ */
+export function logPageSentence(count, prefix, end) {
+  const which = prefix === '' ? '' : ` with the prefix ${shortKey(prefix)}`;
+  if (end === undefined) return count === 0 ? `There is no log${which}.` : '';
+  return `${counted(count, 'log')}${which} before #${number(end)}. New logs are on the first page.`;
 }
 
 /** Why a key has no logs. @param {number} floor index of the last trimmed log; 0 for none */

@@ -100,10 +100,10 @@ async function trim(index: number): Promise<void> {
     await addAll(values('full', PAGE));
     await lookUp('full');
     await page.locator('#key-note', { hasText: `${PAGE} logs` }).waitFor();
-    await page.getByRole('button', { name: 'Earlier' }).click();
+    await page.locator('#key-earlier').click();
     await page.locator('#key-note', { hasText: 'There is none before.' }).waitFor();
     expect((await shownValues()).length).toBe(PAGE);
-    expect(await page.getByRole('button', { name: 'Earlier' }).isDisabled()).toBe(true);
+    expect(await page.locator('#key-earlier').isDisabled()).toBe(true);
   });
 
   test('a key in the list opens its logs, with markup as text and long values shortened until requested', async () => {
@@ -173,7 +173,7 @@ async function trim(index: number): Promise<void> {
     expect(await page.locator('#key-result').textContent()).toBe('');
 
     await page.route('**/v1/keys/**', (route) => route.abort());
-    await page.getByRole('button', { name: 'Earlier' }).click();
+    await page.locator('#key-earlier').click();
     await page.locator('#key-note', { hasText: 'Not shown: this node does not answer.' }).waitFor();
     expect((await shownValues()).length).toBe(PAGE);
     await lookUp('told');
@@ -213,7 +213,7 @@ async function trim(index: number): Promise<void> {
     const floor = indexes[PAGE - 1] ?? 0;
     expect(await page.locator('#logs-begin').textContent()).toBe('');
     await trim(floor);
-    await page.getByRole('button', { name: 'Earlier' }).click();
+    await page.locator('#key-earlier').click();
     const trimmed = `What came before #${floor + 1} was trimmed.`;
     await page.locator('#key-note', { hasText: trimmed }).waitFor();
     await lookUp('cut');

@@ -395,5 +395,7 @@ const HOLDER_LOSES = 'that holder loses it';
     await says('pair-stored', 'repair');
     await submit('Overwrite');
     await says('pair-rows', 'lost and edited');
+    await page.locator('#log-link').press('Enter');
+    await says('logs li:nth-child(2)', 'repair');
   });
 });

@@ -33,46 +33,58 @@ describe('the text by which a value is edited', () => {
 });
 
 describe('the search for the last logs of a prefix', () => {
+  interface Log {
+    readonly index: number;
+  }
   const { searchLast } = loadScript('prefixSearch.js') as {
     searchLast: (
-      range: { first: number; last: number; count: number },
-      pageFrom: (from: number) => Promise<{ logs: number[]; next: number }>,
-    ) => Promise<{ from: number; isComplete: boolean }>;
+      range: { first: number; end: number; count: number },
+      pageFrom: (from: number) => Promise<{ logs: Log[]; next: number; upToDate: boolean }>,
+    ) => Promise<Log[]>;
   };
   const [last, count] = [1_000_000, 50];
   const spaced = (length: number, step: number, end: number): number[] =>
     Array.from({ length }, (_, at) => end - step * (length - 1 - at));
 
-  async function search(indexes: number[], first = 1, fitting = count): Promise<object> {
+  /** Checks the result, and returns the number of requests. A page has `fitting` logs, among `scanned`. */
+  async function search(
+    indexes: number[],
+    { first = 1, end = last + 1, fitting = count, scanned = last } = {},
+  ): Promise<number> {
     let requests = 0;
-    const { from, isComplete } = await searchLast({ first, last, count }, (at) => {
+    const found = await searchLast({ first, end, count }, (from) => {
       requests++;
-      expect(at).toBeGreaterThanOrEqual(Math.max(first, last - 100_000));
-      const logs = indexes.filter((index) => index >= at).slice(0, fitting);
-      return Promise.resolve({ logs, next: (logs[fitting - 1] ?? last) + 1 });
+      expect(from).toBeGreaterThanOrEqual(first);
+      const to = Math.min(from + scanned, last + 1);
+      const logs = indexes.filter((index) => index >= from && index < to).slice(0, fitting);
+      const next = (logs[fitting - 1] ?? to - 1) + 1;
+      return Promise.resolve({ logs: logs.map((index) => ({ index })), next, upToDate: next > last });
     });
-    const found = indexes.filter((index) => index >= from).length;
-    expect(requests).toBeLessThanOrEqual(12);
-    expect(found).toBeLessThanOrEqual(2 * count);
-    return { found: Math.min(found, count), isComplete };
+    const expected = indexes.filter((index) => index >= first && index < end).slice(-count);
+    expect(found.map(({ index }) => index)).toEqual(expected);
+    return requests;
   }
 
-  test.each([
-    ['all logs have it', spaced(100_000, 1, last)],
-    ['its logs are far apart', spaced(900, 1000, last)],
-    ['its logs came long ago, all at once', spaced(5000, 1, last - 90_000)],
-  ])('finds a full list in twelve requests if %s', async (_, indexes) => {
-    expect(await search(indexes)).toEqual({ found: count, isComplete: true });
-  });
+  describe.each([
+    ['all logs have it', 1, spaced(100_000, 1, last)],
+    ['no log has it', 2, []],
+    ['only the first logs have it', 2, spaced(20, 1, 20)],
+    ['its logs are far apart', 12, spaced(900, 1000, last)],
+    ['its logs came long ago, all at once', 30, spaced(5000, 1, 90_000)],
+  ])('if %s', (_, requestsMax, indexes) => {
+    test(`finds them in at most ${requestsMax} requests`, async () => {
+      expect(await search(indexes)).toBeLessThanOrEqual(requestsMax);
+    });
 
-  test('says that it ended early, unless it reached the beginning of the log', async () => {
-    const indexes = [5, last - 10];
-    expect(await search(indexes)).toEqual({ found: 1, isComplete: false });
-    expect(await search(indexes, last - 5000)).toEqual({ found: 1, isComplete: true });
-  });
-
-  test('takes few logs if they are so large that each fills a page', async () => {
-    expect(await search(spaced(500, 100, last - 1), 1, 1)).toMatchObject({ isComplete: false });
+    test.each([
+      ['each log fills a page', { fitting: 1 }],
+      ['pages end at a time limit', { scanned: 30_000 }],
+      ['the log is trimmed', { first: 89_990 }],
+      ['an earlier page is wanted', { end: indexes.at(-10) ?? 1 }],
+      ['the log has become shorter', { end: last + 500 }],
+    ])('finds them when %s', async (_, options) => {
+      await search(indexes, options);
+    });
   });
 });
 

@@ -13,6 +13,7 @@ const browser = (fetch?: (path: string, init: { signal: AbortSignal }) => Promis
   document: { hidden: false },
   sessionStorage: { getItem: () => 'token' },
   requestAnimationFrame: () => undefined,
+  cancelAnimationFrame: () => undefined,
 });
 
 const abortOf = (signal: AbortSignal): Promise<never> =>
@@ -107,59 +108,54 @@ const elements = () => ({
   say: jest.fn(),
 });
 
-test.each([
-  ['', 1, 1000],
-  ['', 0, 100_000],
-  ['busy/', 51, 1000],
-  ['quiet/', 50, 100_000],
-])(
-  'the list of the prefix %j, with %i logs since the last poll, skips ahead beyond a lag of %i',
-  async (prefix, count, lagMax) => {
-    const streams: { from: number; signal: AbortSignal }[] = [];
-    let committedIndex = 0;
-    const logAt = (index: number): object => ({ index, log: { key: prefix } });
+describe('the list of logs', () => {
+  /** Follows a node with 10,000 logs, whose streams bring `count` more. */
+  async function follow(info: { leader: number | null }, count: number) {
+    let committedIndex = 10_000;
+    const streams: number[] = [];
+    const logsFrom = (from: number, length: number): object[] =>
+      Array.from({ length }, (_, at) => ({ index: from + at }));
     const api = {
-      info: () => Promise.resolve({ committedIndex, floor: 0, identity: 'one' }),
-      logPage: (_: string, at: number) =>
-        Promise.resolve({
-          logs: Array.from({ length: Math.min(50, committedIndex - at + 1) }, (_, offset) =>
-            logAt(at + offset),
-          ),
-          next: at + 50,
-        }),
+      info: () => Promise.resolve({ committedIndex, floor: 0, ...info }),
+      logPage: (_: string, from: number, limit: number) =>
+        Promise.resolve({ logs: logsFrom(from, limit), next: from + limit }),
       async *follow(_: string, from: number, signal: AbortSignal) {
-        streams.push({ from, signal });
-        for (let at = 0; at < count; at++) yield logAt(from + at);
+        streams.push(from);
+        committedIndex += count;
+        yield* logsFrom(from, count);
         await abortOf(signal);
       },
     };
-    const { followLogs, skipIfBehind } = loadScript('lastLogs.js', browser(), {
+    const list = loadScript('lastLogs.js', browser(), {
       'api.js': api,
       'elements.js': elements(),
       'keyHistory.js': {},
       'logLookUp.js': {},
-      'logRows.js': { LOGS_SHOWN_MAX: 50, showLogs: jest.fn() },
+      'logRows.js': { showLogs: jest.fn() },
       'views.js': { isInView: () => true },
-    }) as { followLogs: (prefix: string) => void; skipIfBehind: (index: number) => void };
-    async function skipsAt(lag: number): Promise<boolean | undefined> {
-      committedIndex = 0;
-      followLogs(prefix);
-      await jest.advanceTimersByTimeAsync(0);
-      const stream = streams.at(-1);
-      skipIfBehind((committedIndex = count + 1 + lag));
-      return stream?.signal.aborted;
-    }
-    expect([await skipsAt(lagMax), await skipsAt(lagMax + 1)]).toEqual([false, true]);
-    // A poll during the search must not end it.
-    const { logPage } = api;
-    api.logPage = (...given) => {
-      skipIfBehind(committedIndex);
-      return logPage(...given);
-    };
+    }) as { followLogs: (prefix: string) => void; refreshLogs: (info: object) => void };
+    list.followLogs('');
     await jest.advanceTimersByTimeAsync(1000);
-    expect(streams.at(-1)?.from).toBeGreaterThan(committedIndex - 100);
-  },
-);
+    return { streams, list };
+  }
+
+  test.each([
+    [999, [10_001]],
+    [5000, [10_001, 15_001]],
+  ])('whose stream brings %i logs at once begins streams at %j', async (count, expected) => {
+    expect((await follow({ leader: 0 }, count)).streams).toEqual(expected);
+  });
+
+  test('that began without a leader streams the last logs, and is searched once there is one', async () => {
+    const info: { leader: number | null } = { leader: null };
+    const { streams, list } = await follow(info, 0);
+    for (const leader of [null, 0, 0]) {
+      list.refreshLogs(Object.assign(info, { leader }));
+      await jest.advanceTimersByTimeAsync(1000);
+    }
+    expect(streams).toEqual([9951, 10_001]);
+  });
+});
 
 describe('the view of pairs', () => {
   /** The number of reads, after polls that show these clusters at the same index. */
