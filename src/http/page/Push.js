@@ -10,6 +10,8 @@ const PUSH_TRIES_MAX = 5;
 
 /** One push. It may be sent again and again, and is stored once. */
 export class Push {
+  #retries = new AbortController();
+
   /** @param {Log} log @param {Condition | null} condition */
   constructor(log, condition = null) {
     this.log = log;
@@ -34,6 +36,11 @@ export class Push {
     return earlier?.isPending && contentOf(earlier) === contentOf(this) ? earlier : this;
   }
 
+  /** Ends the retries of `store`. A try in flight cannot be taken back, so `store` still reports its outcome. */
+  cancel() {
+    this.#retries.abort();
+  }
+
   /**
    * Sends the log, and tries again after a failure that may be temporary.
    *
@@ -41,6 +48,7 @@ export class Push {
    * @throws the failure of the last try
    */
   async store(onRetry) {
+    const { signal } = (this.#retries = new AbortController());
     for (let tries = 1, wait = PAUSE_MS_MIN; ; tries++, wait *= 2) {
       try {
         const entry = await this.#send();
@@ -51,9 +59,11 @@ export class Push {
         if (this.#isFinal(thrown)) this.mayBeStored = false;
         const isStale = thrown instanceof Refusal && thrown.code === 'STALE_NONCE';
         this.isPending = this.mayBeStored && !isStale;
-        if (tries === PUSH_TRIES_MAX || !(isStale ? !this.mayBeStored : isRetryable(thrown))) throw thrown;
+        const maySucceed = isStale ? !this.mayBeStored : isRetryable(thrown);
+        if (!maySucceed || tries === PUSH_TRIES_MAX || signal.aborted) throw thrown;
         onRetry(reason(thrown));
-        await pause(wait);
+        await pause(wait, signal);
+        if (signal.aborted) throw thrown;
       }
     }
   }

@@ -1,11 +1,12 @@
 /** The form "Add a log". */
 import { pair, reason, Refusal } from './api.js';
-import { field, onSubmit, part, say } from './elements.js';
+import { field, guardEnter, lockForm, onSubmit, part, say } from './elements.js';
 import { Push } from './Push.js';
-import { number, shortKey } from './words.js';
+import { CANCELLING, number, shortKey } from './words.js';
 
 /** The last push. It is sent again if its outcome is not known. @type {Push | null} */
 let last = null;
+let isBusy = false;
 
 /** Ends the look-up of the entered key's pair. */
 let checking = new AbortController();
@@ -14,10 +15,29 @@ let checked = '';
 
 /** @param {(key: string) => void} showInPairs */
 export function listenForAdds(showInPairs) {
-  onSubmit('add-form', add);
+  guardEnter('add-key', 'add-value');
+  onSubmit('add-form', () => {
+    if (!isBusy) void add();
+  });
+  part('add-cancel').addEventListener('click', () => {
+    field('add-value').focus();
+    cancelAdd();
+  });
   part('add-key').addEventListener('input', forgetCheck);
   part('add-key').addEventListener('change', () => void checkForPair(field('add-key').value));
   part('add-to-pair').addEventListener('click', () => showInPairs(checked));
+}
+
+export function cancelAdd() {
+  last?.cancel();
+  if (isBusy) say('add-result', CANCELLING);
+}
+
+/** @param {boolean} busy */
+function setBusy(busy) {
+  isBusy = busy;
+  lockForm('add-form', busy);
+  part('add-cancel').hidden = !busy;
 }
 
 function forgetCheck() {
@@ -52,10 +72,11 @@ async function add() {
   const key = field('add-key').value;
   const push = new Push({ key, value: field('add-value').value }).orPending(last);
   last = push;
+  setBusy(true);
   say('add-result', 'Adding…');
   try {
     const { index } = await push.store((why) => say('add-result', `Trying again: ${why}.`, 'bad'));
-    say('add-result', `Added as #${number(index)}.`, 'well');
+    say('add-result', `Added ${shortKey(key)} as #${number(index)}.`, 'well');
     void checkForPair(key);
     field('add-value').value = '';
     field('add-key').select();
@@ -67,4 +88,5 @@ async function add() {
     const advice = push.isPending ? ' Add again: it is stored once.' : '';
     say('add-result', `${what}: ${reason(thrown)}.${advice}`, 'bad');
   }
+  setBusy(false);
 }

@@ -68,22 +68,39 @@ export function showFields(id, fields) {
   }
 }
 
+/** @param {string} id of a form @param {() => void} submit */
+export function onSubmit(id, submit) {
+  part(id).addEventListener('submit', (event) => {
+    event.preventDefault();
+    submit();
+  });
+}
+
 /**
- * Handles the submissions of a form, one at a time.
+ * Makes a form read-only, or editable again. Text that is typed while its write is in flight would be lost.
  *
  * @param {string} id
- * @param {() => Promise<void> | void} submit
+ * @param {boolean} isLocked
  */
-export function onSubmit(id, submit) {
-  let busy = false;
-  part(id).addEventListener('submit', async (event) => {
+export function lockForm(id, isLocked) {
+  for (const input of part(id).querySelectorAll('input, textarea'))
+    input.toggleAttribute('readonly', isLocked);
+  part(id).querySelector('button:not([type])')?.setAttribute('aria-disabled', String(isLocked));
+}
+
+/**
+ * Lets Enter lead from a key's field to the value's, and never submit an empty value. The button does that.
+ *
+ * @param {string} keyId
+ * @param {string} valueId
+ */
+export function guardEnter(keyId, valueId) {
+  const value = field(valueId);
+  value.form?.addEventListener('keydown', (event) => {
+    const { key, target, isComposing } = event;
+    if (key !== 'Enter' || isComposing || !(target instanceof HTMLInputElement)) return;
+    if (target.id !== keyId && value.value !== '') return;
     event.preventDefault();
-    if (busy) return;
-    busy = true;
-    try {
-      await submit();
-    } finally {
-      busy = false;
-    }
+    value.focus();
   });
 }

@@ -1,5 +1,5 @@
 /** Takes the token, polls the state of the node that served the page, and starts the page's parts. */
-import { listenForAdds } from './addLog.js';
+import { cancelAdd, listenForAdds } from './addLog.js';
 import * as api from './api.js';
 import { forgetConsumers, pollConsumers } from './consumerList.js';
 import { field, onSubmit, part, say } from './elements.js';
@@ -20,6 +20,7 @@ let session = new AbortController();
 
 function endSession() {
   session.abort();
+  cancelAdd();
   closePair();
   closeKey();
   forgetLogs();
@@ -128,8 +129,8 @@ onSubmit('token-form', () => {
     part(`${shownView()}-link`).focus();
   }
 });
-onSubmit('look-form', () => lookUpLog(field('look-index').value));
-onSubmit('key-form', () => lookUpKey(field('key').value));
+onSubmit('look-form', () => void lookUpLog(field('look-index').value));
+onSubmit('key-form', () => void lookUpKey(field('key').value));
 listenForAdds(showInPairs);
 listenForKeys(showInPairs);
 listenForPairs();

@@ -3,13 +3,13 @@
  * as shown.
  */
 import * as api from './api.js';
-import { field, part, say } from './elements.js';
-import { enteredFields, fillFields, lockFields, refillFields, warnOfJson } from './pairFields.js';
+import { field, guardEnter, lockForm, onSubmit, part, say } from './elements.js';
+import { enteredFields, fillFields, refillFields, warnOfJson } from './pairFields.js';
 import { showPair } from './pairRows.js';
 import { conflictSentence, holderWarning } from './pairWords.js';
 import { Push } from './Push.js';
 import { recordWarning } from './records.js';
-import { keyWords, number, shortKey } from './words.js';
+import { CANCELLING, keyWords, number, shortKey } from './words.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
 /**
@@ -43,8 +43,8 @@ export function listenToDialog(changed) {
     // the person has read it.
     if (event.detail > 1) event.preventDefault();
   });
-  part('pair-form').addEventListener('submit', (event) => {
-    event.preventDefault();
+  guardEnter('pair-key', 'pair-value');
+  onSubmit('pair-form', () => {
     if (current !== null && !current.isBusy) void submit(current);
   });
   part('pair-value').addEventListener('input', warnOfJson);
@@ -67,14 +67,15 @@ export function openPair(action, pair, identity) {
   part(action === 'edit' ? 'pair-value' : 'pair-cancel').focus();
 }
 
-/** Closes the dialog. A change in flight goes on, and the view of pairs shows its outcome. */
+/** Closes the dialog. A change is not tried again, and the view of pairs shows its outcome. */
 export function closePair() {
   const task = current;
   current = null;
   dialog().close();
   fillFields('', null);
   showPair('pair-stored', null);
-  if (task?.isBusy) say('pairs-result', `The change of ${shortKey(task.key)} is still on its way.`);
+  task?.push?.cancel();
+  if (task?.isBusy) showStatus(task, CANCELLING);
   else if (task?.push?.mayBeStored)
     say('pairs-result', `The change of ${shortKey(task.key)} may have been stored.`, 'bad');
 }
@@ -83,6 +84,7 @@ export function closePair() {
 function open(given) {
   current = { ...given, conflict: '', push: null, isBusy: false };
   fillFields(given.key, given.action === 'edit' ? given.pair : null);
+  lockForm('pair-form', false);
   say('pair-result', '');
   say('pairs-result', '');
   draw(current);
@@ -123,19 +125,22 @@ async function submit(task) {
   const push = new Push({ key, ...content, kv: deletes ? 'delete' : 'put' }, condition).orPending(task.push);
   task.push = push;
   task.isBusy = true;
-  lockFields(true);
+  lockForm('pair-form', true);
   showStatus(task, deletes ? 'Deleting…' : 'Saving…');
   try {
     const { index } = await push.store((why) => showStatus(task, `Trying again: ${why}.`, 'bad'));
-    if (task === current) closePair();
-    // The button that opened the dialog is about to be removed with its row, so the title gets the focus.
-    if (deletes && current === null) part('pairs-title').focus({ preventScroll: true });
-    say('pairs-result', `${deletes ? 'Deleted' : 'Saved'} ${shortKey(key)} as #${number(index)}.`, 'well');
+    const done = `${deletes ? 'Deleted' : 'Saved'} ${shortKey(key)} as #${number(index)}.`;
+    if (task === current) {
+      closePair();
+      // The button that opened the dialog is about to be removed with its row, so the title gets the focus.
+      if (deletes) part('pairs-title').focus({ preventScroll: true });
+      say('pairs-result', done, 'well');
+    } else say('pairs-result', `Too late to cancel. ${done}`, 'bad');
   } catch (thrown) {
     await fail(task, push, thrown);
   }
   task.isBusy = false;
-  if (task === current) lockFields(false);
+  if (task === current) lockForm('pair-form', false);
   onChange();
 }
 

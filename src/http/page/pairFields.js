@@ -4,8 +4,6 @@ import { textOf, valueOf } from './pairText.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
 
-const FIELDS = ['pair-key', 'pair-value', 'pair-ttl'];
-
 /** Whether the text of the value has escapes. */
 let hasEscapes = false;
 /** Whether the stored value is JSON. */
@@ -16,7 +14,6 @@ export function fillFields(key, pair) {
   field('pair-key').value = key;
   fillValue(pair?.value ?? '');
   field('pair-ttl').value = ttlText(pair);
-  lockFields(false);
 }
 
 /**
@@ -28,15 +25,6 @@ export function fillFields(key, pair) {
 export function refillFields(read, now) {
   if (valueOf(field('pair-value').value, hasEscapes) === read?.value) fillValue(now.value);
   if (field('pair-ttl').value === ttlText(read)) field('pair-ttl').value = ttlText(now);
-}
-
-/**
- * Makes the fields read-only, or editable again. Text that is typed while a put is in flight would be lost.
- *
- * @param {boolean} isLocked
- */
-export function lockFields(isLocked) {
-  for (const id of FIELDS) field(id).readOnly = isLocked;
 }
 
 /** @returns {{ value: string, ttlMs?: number } | null} null if the value has a wrong escape */

@@ -8,9 +8,12 @@ export const PAUSE_MS_MIN = 1000;
 /** The longest pause before a lost node is tried again, ms. */
 const PAUSE_MS_MAX = 15_000;
 
-/** @param {number} ms */
-export function pause(ms) {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+/** @param {number} ms @param {AbortSignal} [signal] ends the pause early */
+export function pause(ms, signal) {
+  return new Promise((resolve) => {
+    setTimeout(resolve, ms);
+    signal?.addEventListener('abort', resolve);
+  });
 }
 
 /**

@@ -113,7 +113,7 @@ describe('the files of the page', () => {
     await page.keyboard.press('Tab');
     await page.keyboard.type('by hand');
     await page.keyboard.press('Enter');
-    await page.getByText(/^Added as #\d+\.$/).waitFor();
+    await page.getByText(/^Added \w+ as #\d+\.$/).waitFor();
     await comes(page, 'by hand');
     const added = (await page.locator('#add-result').textContent()) ?? '';
     await focusByTab(page, 'look-index');
@@ -146,7 +146,7 @@ describe('the files of the page', () => {
       await page.keyboard.press('Enter');
       await page.getByText('The log may have been added, because one try got no answer.').waitFor();
       await page.locator('#add-value').press('Enter');
-      await page.getByText(/^Added as #\d+\.$/).waitFor();
+      await page.getByText(/^Added \w+ as #\d+\.$/).waitFor();
       const answer = await fetch(`${addressOf(0)}/v1/keys/${code}/log`, {
         headers: { authorization: `Bearer ${token}` },
       });

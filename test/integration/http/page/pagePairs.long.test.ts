@@ -330,7 +330,7 @@ const HOLDER_LOSES = 'that holder loses it';
     await page.keyboard.press('Tab');
     await says('add-pair', 'The key both has a pair. Adding a log does not change that pair.');
     await page.keyboard.type('of the log\n');
-    await says('add-result', 'Added as');
+    await says('add-result', 'Added both as');
     expect(await page.locator('#add-pair').isVisible()).toBe(true);
     await page.keyboard.type('other');
     expect(await page.textContent('#add-pair')).toBe('');

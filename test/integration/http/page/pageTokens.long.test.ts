@@ -68,8 +68,9 @@ import { focusByTab, openPage, polled } from './openPage';
     expect(await page.locator('#logs .key').allTextContents()).toEqual(['billing/invoice', 'billing/rate']);
     expect([streams, await page.textContent('#logs-note')]).toEqual([0, '']);
 
+    await page.fill('#add-key', 'secret/pin');
     for (const [field, text, result] of [
-      ['add-key', 'secret/pin', 'add-result'],
+      ['add-value', '0000', 'add-result'],
       ['key', 'secret/pin', 'key-result'],
       ['look-index', '3', 'look-result'],
     ] as const) {
@@ -88,7 +89,8 @@ import { focusByTab, openPage, polled } from './openPage';
     await page.keyboard.press('ArrowDown');
     await says('pair-rows', 'x/long');
     await page.locator('#pair-new').press('Enter');
-    await page.keyboard.type('new\n');
+    await page.keyboard.type('new\nvalue');
+    await page.click('#pair-submit');
     await says('pairs-result', 'Saved x/new');
     await page.locator('#log-link').press('Enter');
     await says('logs', 'x/new');

@@ -63,6 +63,7 @@ describe('an edit', () => {
   interface Push {
     readonly isPending: boolean;
     store(onRetry: () => void): Promise<unknown>;
+    cancel(): void;
     orPending(earlier: Push): Push;
   }
   let seconds: number[];
@@ -85,6 +86,13 @@ describe('an edit', () => {
     expect(seconds).toEqual([0, 1, 3, 7, 15]);
     const later = [editOf('one'), editOf('two'), editOf('one', [], 6)];
     expect(later.map((each) => each.orPending(edit) === edit)).toEqual([true, false, false]);
+  });
+
+  test('that is cancelled in a pause ends at once, and is not tried again', async () => {
+    const edit = editOf('one');
+    setTimeout(() => edit.cancel(), 2000);
+    expect(await failureTime(edit.store(() => undefined))).toBe(2000);
+    expect([seconds, edit.isPending]).toEqual([[0, 1], true]);
   });
 
   test.each([
