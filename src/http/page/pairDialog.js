@@ -4,7 +4,7 @@
  */
 import * as api from './api.js';
 import { field, guardEnter, lockForm, onSubmit, part, say } from './elements.js';
-import { enteredFields, fillFields, refillFields, warnOfJson } from './pairFields.js';
+import { describeValue, enteredFields, fillFields, refillFields } from './pairFields.js';
 import { showPair } from './pairRows.js';
 import { conflictSentence, holderWarning } from './pairWords.js';
 import { Push } from './Push.js';
@@ -24,7 +24,6 @@ import { CANCELLING, keyWords, number, shortKey } from './words.js';
  */
 
 const TITLES = { show: 'The pair', create: 'New pair', edit: 'Edit', delete: 'Delete' };
-const WRONG_ESCAPE = String.raw`Not saved: a backslash begins no escape. Write \\ for a backslash.`;
 
 /** The state of the open dialog; null while it is closed. @type {Task | null} */
 let current = null;
@@ -47,7 +46,7 @@ export function listenToDialog(changed) {
   onSubmit('pair-form', () => {
     if (current !== null && !current.isBusy) void submit(current);
   });
-  part('pair-value').addEventListener('input', warnOfJson);
+  part('pair-value').addEventListener('input', describeValue);
   part('pair-key').addEventListener('input', () => {
     if (current === null) return;
     Object.assign(current, { key: field('pair-key').value, pair: null, conflict: '' });
@@ -117,10 +116,6 @@ async function submit(task) {
   const { action, key, pair, identity } = task;
   const deletes = action === 'delete';
   const content = deletes ? { value: '' } : enteredFields();
-  if (content === null) {
-    say('pair-result', WRONG_ESCAPE, 'bad');
-    return;
-  }
   const condition = pair === null ? { ifIndex: 0, identity: null } : { ifIndex: pair.index, identity };
   const push = new Push({ key, ...content, kv: deletes ? 'delete' : 'put' }, condition).orPending(task.push);
   task.push = push;

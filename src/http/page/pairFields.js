@@ -1,11 +1,19 @@
-/** The fields in which a person enters a pair. */
-import { field, part, say } from './elements.js';
-import { textOf, valueOf } from './pairText.js';
+/** The fields in which a person enters a pair. A value is saved as its field has it, without escapes. */
+import { field, say } from './elements.js';
+import { unseenIn } from './words.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
 
-/** Whether the text of the value has escapes. */
-let hasEscapes = false;
+/** The invisible characters that the hint names: as many as fit on a line. */
+const UNSEEN_NAMED_MAX = 8;
+
+/**
+ * A text area turns a carriage return into a line feed. So it gets this sign for each one, which the stored
+ * value does not contain; null if that has no carriage return.
+ *
+ * @type {string | null}
+ */
+let returnSign = null;
 /** Whether the stored value is JSON. */
 let wasJson = false;
 
@@ -23,32 +31,44 @@ export function fillFields(key, pair) {
  * @param {Pair} now
  */
 export function refillFields(read, now) {
-  if (valueOf(field('pair-value').value, hasEscapes) === read?.value) fillValue(now.value);
+  if (enteredFields().value === read?.value) fillValue(now.value);
   if (field('pair-ttl').value === ttlText(read)) field('pair-ttl').value = ttlText(now);
 }
 
-/** @returns {{ value: string, ttlMs?: number } | null} null if the value has a wrong escape */
+/** @returns {{ value: string, ttlMs?: number }} */
 export function enteredFields() {
-  const value = valueOf(field('pair-value').value, hasEscapes);
+  const text = field('pair-value').value;
+  const value = returnSign === null ? text : text.replaceAll(returnSign, '\r');
   const ttl = field('pair-ttl').value;
-  return value === null ? null : { value, ...(ttl === '' ? {} : { ttlMs: Number(ttl) }) };
+  return { value, ...(ttl === '' ? {} : { ttlMs: Number(ttl) }) };
 }
 
 /** @param {string} value */
 function fillValue(value) {
-  const edited = textOf(value);
-  hasEscapes = edited.hasEscapes;
-  field('pair-value').value = edited.text;
-  part('pair-escapes').hidden = !hasEscapes;
+  returnSign = value.includes('\r') ? signOutside(new Set(value)) : null;
+  field('pair-value').value = returnSign === null ? value : value.replaceAll('\r', returnSign);
   wasJson = isJson(value);
-  warnOfJson();
+  describeValue();
+}
+
+/** ␍, or else the next character that is not used. @param {Set<string>} used */
+function signOutside(used) {
+  let code = 0x240d;
+  while (used.has(String.fromCodePoint(code))) code++;
+  return String.fromCodePoint(code);
 }
 
 /**
- * Warns if the stored value is JSON and the entered one is not. A program that parses the value could crash.
+ * Names the characters that the field hides. Warns if the stored value is JSON and the entered one is not,
+ * since a program that parses the value could crash.
  */
-export function warnOfJson() {
-  const isBroken = wasJson && !isJson(enteredFields()?.value ?? '');
+export function describeValue() {
+  const { value } = enteredFields();
+  const unseen = unseenIn(value).slice(0, UNSEEN_NAMED_MAX).join(', ');
+  const named = unseen === '' ? '' : `This text has invisible characters, which are saved too: ${unseen}.`;
+  const sign = returnSign === null ? '' : String.raw` ${returnSign} stands for \x0d, a carriage return.`;
+  say('pair-unseen', named + sign, 'hint');
+  const isBroken = wasJson && !isJson(value);
   say(
     'pair-json',
     isBroken ? 'The stored value is JSON, and this text is not. Programs may refuse it.' : '',

@@ -4,11 +4,15 @@
  * Characters that are invisible, or that reverse or hide the text around them, as in
  * src/text/escapeControls.ts.
  */
-const UNSEEN = /(?![\ufe0e\ufe0f])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
-
-/** The invisible characters of UNSEEN, except line feeds and tabs. */
-const UNSEEN_ON_LINES =
-  /(?![\ufe0e\ufe0f\n\t])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
+const UNSEEN = /(?![\ufe0e\ufe0f])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/v;
+/** Emoji that are made with such characters, and drawn as one picture. */
+const JOINED_EMOJI = /(?=\p{Extended_Pictographic})[\p{RGI_Emoji_ZWJ_Sequence}\p{RGI_Emoji_Tag_Sequence}]/v;
+/** The scripts in which a joiner or a non-joiner after a letter is part of the spelling, as in Persian. */
+const JOINING = 'Arab Syrc Nkoo Mong Deva Beng Guru Gujr Orya Taml Telu Knda Mlym Sinh Mymr Khmr'.split(' ');
+const JOINER = String.raw`[\u200c\u200d](?<=[${JOINING.map((name) => `\\p{sc=${name}}`).join('')}]\p{M}{0,3}.)`;
+/** Matches a character to escape in its group, and a text to leave alone without. */
+const ESCAPED = new RegExp(`${JOINED_EMOJI.source}|${JOINER}|(${UNSEEN.source})`, 'gv');
+const CHARACTERS = new Intl.Segmenter();
 /** Spaces that look like an ordinary space. */
 const OTHER_SPACES = /(?! )\p{Zs}/gu;
 
@@ -35,7 +39,15 @@ export const CANCELLING = 'Cancelled, but one try is already sent. Waiting for i
  * @param {string} text
  */
 export function visible(text, withLines = false) {
-  return text.replace(withLines ? UNSEEN_ON_LINES : UNSEEN, escaped);
+  return text.replace(ESCAPED, (found, unseen) =>
+    unseen === undefined || (withLines && /[\n\t]/.test(unseen)) ? found : escaped(unseen),
+  );
+}
+
+/** The escapes of a text's invisible characters, each once, without line feed and tab. @param {string} text */
+export function unseenIn(text) {
+  const found = new Set(text.matchAll(ESCAPED).map(([, unseen]) => unseen ?? '\n'));
+  return [...found.difference(new Set('\n\t'))].map(escaped);
 }
 
 /** @param {string} character */
@@ -87,7 +99,7 @@ export function wholeValue(value) {
  */
 export function beginning(text, length) {
   if (text.length <= length) return text;
-  return text.slice(0, length).replace(/[\ud800-\udbff]$/, '');
+  return text.slice(0, CHARACTERS.segment(text.slice(0, length + 2)).containing(length)?.index);
 }
 
 /** @param {number} count */

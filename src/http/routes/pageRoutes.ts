@@ -16,7 +16,7 @@ const SCRIPTS = [
   ...['page', 'api', 'Push', 'repeat', 'elements', 'words', 'members', 'rates', 'views', 'tokenPrefixes'],
   ...['addLog', 'keyHistory', 'lastLogs', 'logLookUp', 'logRows', 'prefixSearch'],
   ...['consumerList', 'consumerRows', 'consumerWords', 'records'],
-  ...['pairDialog', 'pairFields', 'pairList', 'pairRows', 'pairText', 'pairWords'],
+  ...['pairDialog', 'pairFields', 'pairList', 'pairRows', 'pairWords'],
 ];
 
 /** The files of the page, with their types. No other file of the folder is served. */

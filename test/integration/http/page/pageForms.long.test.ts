@@ -109,6 +109,27 @@ const NO_LEADER = { status: 503, json: { code: 'NO_LEADER', detail: 'no leader i
     expect(await page.textContent('#look-entry')).toContain('quick');
   });
 
+  test.each([
+    ['emoji', '👩\u200d💻', '👩\u200d💻', /^$/],
+    ['persian', 'می\u200cخواهم', 'می\u200cخواهم', /^$/],
+    ['hidden', 'a\u200bb', 'a\\u200bb', /invisible characters.*\\u200b/],
+    ['return', 'a\r\nb', 'a\\x0d\\x0ab', /␍ stands for/],
+  ])(
+    'JSON that is pasted over the value of %s is stored as it was pasted',
+    async (key, value, shown, hint) => {
+      const pasted = String.raw`{"path":"C:\\temp\\x41","by":"\u0041\n"}`;
+      await openDialog('Edit', key, value);
+      expect(await page.locator('#pair-rows tr', { hasText: key }).locator('.value').textContent()).toBe(
+        shown,
+      );
+      expect(await page.textContent('#pair-unseen')).toMatch(hint);
+      await page.fill('#pair-value', pasted);
+      await button('Save').click();
+      await says('pairs-result', 'Saved');
+      expect((await log.kv().get(key))?.value).toBe(pasted);
+    },
+  );
+
   test('Enter in the key of a log leads to the value, and only the button adds an empty one', async () => {
     await page.focus('#add-key');
     await page.keyboard.type('entered\n\n');

@@ -270,12 +270,9 @@ const HOLDER_LOSES = 'that holder loses it';
     expect(await page.textContent('#pair-json')).toBe('');
   });
 
-  test('a wrong escape and a wrong time are refused, and the text stays', async () => {
-    await putAll(['wrong'], '\r');
+  test('a wrong time is refused, and the text stays', async () => {
+    await putAll(['wrong']);
     await edit('wrong');
-    await page.keyboard.type('\\');
-    await button('Save').press('Enter');
-    await says('pair-result', 'Not saved: a backslash begins no escape');
     await page.fill('#pair-value', 'right');
     await page.fill('#pair-ttl', '5');
     await page.keyboard.press('Enter');

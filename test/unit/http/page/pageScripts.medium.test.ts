@@ -6,30 +6,48 @@ test('a key with a control character looks different from one with the text of i
   expect(shown).toEqual(['a\\x00', '"a\\\\x00"', '" \\x00"', '" \\\\x00"']);
 });
 
-describe('the text by which a value is edited', () => {
-  const { textOf, valueOf } = loadScript('pairText.js') as {
-    textOf: (value: string) => { text: string; hasEscapes: boolean };
-    valueOf: (text: string, hasEscapes: boolean) => string | null;
+describe('a text with joiners', () => {
+  const { visible, shortValue } = loadScript('words.js') as Record<
+    'visible' | 'shortValue',
+    (text: string) => string
+  >;
+
+  test.each([
+    ['emoji', '👩\u200d💻 👩🏽\u200d💻 🏳\ufe0f\u200d🌈'],
+    ['the flag of Wales', '🏴\u{e0067}\u{e0062}\u{e0077}\u{e006c}\u{e0073}\u{e007f}'],
+    ['Persian', 'می\u200cخواهم خانهٔ\u200cما'],
+    ['Sinhala', 'ශ්\u200dරී'],
+  ])('is shown as it is for %s', (_, text) => {
+    expect(visible(text)).toBe(text);
+  });
+
+  test.each([
+    ['ad\u200dmin', 'ad\\u200dmin'],
+    ['😀\u200d😀', '😀\\u200d😀'],
+    ['🏴\u{e0067}', '🏴\\u{e0067}'],
+    ['ی\u200c\u200c\u202e', 'ی\u200c\\u200c\\u202e'],
+  ])('that join nothing, %j, is shown with escapes', (text, shown) => {
+    expect(visible(text)).toBe(shown);
+  });
+
+  test('is not cut inside an emoji', () => {
+    const shown = [195, 196, 197, 198, 199].map((length) => shortValue(`${'x'.repeat(length)}👩\u200d💻!`));
+    expect(shown.map((text) => text.replaceAll('x', ''))).toEqual(['👩\u200d💻…', '…', '…', '…', '…']);
+  });
+});
+
+test('the field of a value gives back every sequence of awkward parts, and has no carriage return', () => {
+  const fields: Record<string, { value: string }> = {};
+  const elements = { field: (id: string) => (fields[id] ??= { value: '' }), say: () => undefined };
+  const { fillFields, enteredFields } = loadScript('pairFields.js', {}, { 'elements.js': elements }) as {
+    fillFields: (key: string, pair: object) => void;
+    enteredFields: () => object;
   };
-
-  test('gives back every sequence of awkward parts, and has nothing that a text area changes', () => {
-    const parts = ['', '\\', '\r', '\n', '\0', 'x0d', 'u{41}', '1', '\u202e', '\u{e0001}', '😀', '$&'];
-    for (const value of parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => a + b + c)))) {
-      const { text, hasEscapes } = textOf(value);
-      expect([valueOf(text, hasEscapes), /[\r\0\u202e]/.test(text)]).toEqual([value, false]);
-    }
-  });
-
-  test('is the value itself if that has nothing invisible', () => {
-    expect(textOf('{"a":"\\n"}\n\t')).toEqual({ text: '{"a":"\\n"}\n\t', hasEscapes: false });
-  });
-
-  test.each(['\\', '\\n', '\\x4', '\\u12', '\\u{110000}', '\\\\\\'])(
-    'is refused with the escape %s',
-    (text) => {
-      expect(valueOf(text, true)).toBeNull();
-    },
-  );
+  const parts = ['', '\\', '\r', '\n', '\0', 'x0d', '␍', '␎', '\u202e', '😀', '$&'];
+  for (const value of parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => a + b + c)))) {
+    fillFields('key', { value });
+    expect([enteredFields(), fields['pair-value']?.value.includes('\r')]).toEqual([{ value }, false]);
+  }
 });
 
 describe('the search for the last logs of a prefix', () => {
