@@ -4,7 +4,7 @@ import { button, field, part, say } from './elements.js';
 import { whole } from './logLookUp.js';
 import { showEntry, showKeyLogs } from './logRows.js';
 import { showPair } from './pairRows.js';
-import { keyPageSentence, noneBefore, noneOfKey, putTrimmed, shortKey, timeOfDay } from './words.js';
+import { dayAndTime, keyPageSentence, noneBefore, noneOfKey, putTrimmed, shortKey } from './words.js';
 
 const NOT_IN_PATH =
   'Not shown: a browser cannot ask for this key’s logs. get and history of the command line can.';
@@ -150,7 +150,7 @@ function show(key, befores, page) {
   showKeyLogs(page.logs, whole);
   button('key-earlier').disabled = page.next === null;
   button('key-later').disabled = isFirst;
-  say('key-note', `${keyPageSentence(page)} Seen at ${timeOfDay(Date.now())}.`, 'hint');
+  say('key-note', `${keyPageSentence(page)} Seen at ${dayAndTime(Date.now())}.`, 'hint');
 }
 
 /** A button that is disabled loses the focus. Then the other button gets it, or the title. */

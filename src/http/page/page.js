@@ -13,7 +13,10 @@ import { showRate } from './rates.js';
 import { repeat } from './repeat.js';
 import { offerPrefixes } from './tokenPrefixes.js';
 import { drawView, shownView, showView } from './views.js';
-import { beginSentence, leaderSentence, levelSentence, problemSentence, timeOfDay } from './words.js';
+import { beginSentence, dayAndTime, leaderSentence, levelSentence, problemSentence } from './words.js';
+
+/** A node counts as lost while a poll has taken longer than this, ms. Its status waits 1 s for the leader. */
+const POLL_LATE_MS = 3000;
 
 /** Ends everything that uses the current token, when another one replaces it. */
 let session = new AbortController();
@@ -64,7 +67,9 @@ function start() {
 function pollState(signal) {
   let seenAt = 0;
   const once = async () => {
-    const [info, { members, consumerProblem }] = await Promise.all([api.info(), api.status()]);
+    const late = setTimeout(() => signal.aborted || showLost('it does not answer', seenAt), POLL_LATE_MS);
+    const answers = Promise.all([api.info(), api.status()]);
+    const [info, { members, consumerProblem }] = await answers.finally(() => clearTimeout(late));
     if (signal.aborted) return;
     if (seenAt === 0) offerPrefixes(info.prefixes ?? [], followPrefix);
     seenAt = Date.now();
@@ -85,10 +90,19 @@ function pollState(signal) {
   return repeat(signal, once, (thrown) => {
     const isRefusal = thrown instanceof api.Refusal;
     const why = isRefusal ? api.reason(thrown) : 'it does not answer';
-    const at = seenAt === 0 ? '' : ` What is below is of ${timeOfDay(seenAt)}.`;
     if (isRefusal && [401, 403].includes(thrown.status)) askForToken(`${why}.`);
-    else say('connection', `Lost this node: ${why}. Trying again every few seconds.${at}`, 'bad');
+    else showLost(why, seenAt);
   });
+}
+
+/** @param {string} why @param {number} seenAt the time of the node's last answer; 0 for none */
+function showLost(why, seenAt) {
+  const at = seenAt === 0 ? '' : ` What is below is of ${dayAndTime(seenAt)}.`;
+  say('connection', `Lost this node: ${why}. Trying again every few seconds.${at}`, 'bad');
+  say('leader', 'Lost this node');
+  say('problem', 'The state of the cluster is not known.', 'bad');
+  part('problem').hidden = false;
+  say('rate', '–');
 }
 
 /** @param {string} prefix '' for all keys */

@@ -112,11 +112,6 @@ export function counted(count, one) {
   return `${number(count)} ${count === 1 ? one : `${one}s`}`;
 }
 
-/** Time of day, to the second. @param {number} ms since 1970 */
-export function timeOfDay(ms) {
-  return new Date(ms).toLocaleTimeString('en-GB');
-}
-
 /** Day and time, to the second. @param {number} ms since 1970 */
 export function dayAndTime(ms) {
   return new Date(ms).toLocaleString('sv');

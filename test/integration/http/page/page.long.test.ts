@@ -317,6 +317,37 @@ describe('the files of the page', () => {
     await page.close();
   });
 
+  test('shows nothing green while its node is frozen, and no problem again after that', async () => {
+    const own = await cluster.leader();
+    const page = await openPage(`${addressOf(own.options.index)}/#token=${token}`);
+    await page.getByText('No problem.').waitFor();
+    const colours = "[...document.querySelectorAll('.well')].map((each) => getComputedStyle(each).color)";
+    const [green] = await page.evaluate<string[]>(colours);
+    own.signalGroup('SIGSTOP');
+    try {
+      await page.getByText('The state of the cluster is not known.').waitFor();
+      expect(await page.evaluate(colours)).not.toContain(green);
+      expect(await page.textContent('#leader')).toBe('Lost this node');
+    } finally {
+      own.signalGroup('SIGCONT');
+    }
+    await page.getByText('No problem.').waitFor();
+    await page.close();
+  });
+
+  test('counts its node as lost when a poll has had no answer for 3 s', async () => {
+    const page = await openPage('about:blank');
+    await page.clock.install({ time: 0 });
+    await page.clock.pauseAt(3_600_000);
+    await page.route('**/v1/status', () => undefined);
+    const asked = page.waitForRequest('**/v1/status');
+    await page.goto(`${addressOf(0)}/#token=${token}`);
+    await asked;
+    await page.clock.runFor(3000);
+    expect(await page.textContent('#leader')).toBe('Lost this node');
+    await page.close();
+  });
+
   test('shows a node that is down, the cluster’s problem, and the loss and return of its own node', async () => {
     const own = await cluster.leader();
     const page = await openPage(`${addressOf(own.options.index)}/#token=${token}`);
@@ -334,6 +365,7 @@ describe('the files of the page', () => {
     await page.getByText(/^Problem: 1 of 3 members are reachable and 2 are needed/).waitFor();
     await own.kill();
     await page.getByText(/^Lost this node: .*Trying again every few seconds/).waitFor();
+    expect(await page.textContent('#problem')).toBe('The state of the cluster is not known.');
     for (const node of [own, first, second]) cluster.start(node.options.index);
     await cluster.leader();
     await page.getByText(`connected to node ${own.options.index}`).waitFor();
