@@ -36,7 +36,7 @@ export class Push {
     return earlier?.isPending && contentOf(earlier) === contentOf(this) ? earlier : this;
   }
 
-  /** Ends the retries of `store`. A try in flight cannot be taken back, so `store` still reports its outcome. */
+  /** Ends the retries of `store`. A try in flight cannot be taken back, so its outcome is still reported. */
   cancel() {
     this.#retries.abort();
   }

@@ -52,8 +52,9 @@ export function takeTokenFromAddress() {
   return true;
 }
 
-/** Keeps a token until the tab is closed. @param {string} token */
+/** Keeps a token until the tab is closed, and drops the prefixes of the last one. @param {string} token */
 export function keepToken(token) {
+  sessionStorage.clear();
   sessionStorage.setItem(TOKEN_KEY, token.trim());
 }
 

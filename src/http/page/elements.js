@@ -12,6 +12,22 @@ export function field(id) {
   return /** @type {HTMLInputElement} */ (part(id));
 }
 
+/** The digits of a number's field, whose pattern allows a number as the page writes it. @param {string} id */
+export function digitsIn(id) {
+  return field(id).value.replace(/\D/g, '');
+}
+
+/** Fills a field, and keeps the text for the time after a reload. @param {string} id @param {string} text */
+export function fillAndKeep(id, text) {
+  field(id).value = text;
+  sessionStorage.setItem(id, text);
+}
+
+/** The text that {@link fillAndKeep} last gave a field; null for none. @param {string} id */
+export function keptIn(id) {
+  return sessionStorage.getItem(id);
+}
+
 /**
  * Changes a text only if it differs, since a screen reader reads each change aloud.
  *
@@ -47,25 +63,6 @@ export function newButton(text, className, onClick) {
   element.type = 'button';
   element.addEventListener('click', onClick);
   return element;
-}
-
-/**
- * Fills a description list, or hides it.
- *
- * @param {string} id
- * @param {Record<string, string | undefined> | null} fields those without a text are left out
- */
-export function showFields(id, fields) {
-  const list = part(id);
-  list.hidden = fields === null;
-  list.replaceChildren();
-  for (const [name, text] of Object.entries(fields ?? {})) {
-    if (text === undefined) continue;
-    const shown = newElement('dd', text);
-    // A long value scrolls, so the keyboard must be able to reach it.
-    if (name === 'value') shown.tabIndex = 0;
-    list.append(newElement('dt', name), shown);
-  }
 }
 
 /** @param {string} id of a form @param {() => void} submit */

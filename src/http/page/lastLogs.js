@@ -1,6 +1,6 @@
-/** The list of logs. Its first page has the last logs, and new ones as they come. Earlier pages stand still. */
+/** The list of logs. Its first page has the last logs, and new ones as they come. Earlier pages stay. */
 import * as api from './api.js';
-import { field, onSubmit, part, say } from './elements.js';
+import { field, fillAndKeep, onSubmit, part, say } from './elements.js';
 import { lookUpKey } from './keyHistory.js';
 import { whole } from './logLookUp.js';
 import { showLogs } from './logRows.js';
@@ -13,7 +13,7 @@ import { logPageSentence } from './words.js';
 const LOGS_SHOWN_MAX = 50;
 /** A page is searched with one more log, which shows that there is an earlier page. */
 const LOGS_KEPT_MAX = LOGS_SHOWN_MAX + 1;
-/** After this many logs a stream ends, and the last logs are searched anew. So the list never lags by more. */
+/** After this many logs a stream ends, and a search follows. So a busy log cannot outrun the browser. */
 const STREAM_LOGS_MAX = 1000;
 const NOT_SEARCHED = `Without a leader, only the last ${LOGS_SHOWN_MAX} logs are searched.`;
 /** @type {import('./logRows.js').LogActions} */
@@ -84,7 +84,8 @@ export function forgetLogs() {
 
 /** Shows the last logs of a prefix. @param {string} keyPrefix '' for all logs */
 export function followLogs(keyPrefix) {
-  field('logs-prefix').value = prefix = keyPrefix;
+  prefix = keyPrefix;
+  fillAndKeep('logs-prefix', prefix);
   turnTo([]);
 }
 

@@ -1,6 +1,7 @@
 /** Draws logs: as the rows of a list, or one log whole. */
-import { newButton, newElement, part, showFields } from './elements.js';
+import { newButton, newElement, part } from './elements.js';
 import { durationWords } from './pairWords.js';
+import { showFields } from './wholeFields.js';
 import {
   counted,
   dayAndTime,
@@ -9,7 +10,6 @@ import {
   shortKey,
   shortValue,
   VALUE_LENGTH_MAX,
-  wholeValue,
 } from './words.js';
 
 /** @typedef {{ whole: (index: number) => void, ofKey: (key: string) => void }} LogActions the actions of a log's buttons */
@@ -112,7 +112,7 @@ export function showEntry(id, entry) {
   showFields(id, {
     index: String(index),
     key: keyWords(log.key),
-    value: kv === 'delete' ? undefined : wholeValue(log.value.value),
+    value: kv === 'delete' ? undefined : log.value.value,
     kv: expired ? 'delete, because the pair expired' : kv,
     ttlMs: ttlMs?.toString(),
     transaction: transaction && `logs ${transaction.first} to ${transaction.last}`,

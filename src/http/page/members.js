@@ -41,9 +41,16 @@ function nameCell({ node, address, version, http }, own) {
   if (node === own) cell.append(newElement('strong', name), newElement('small', 'this page'));
   else if (http === null || !/^https?:\/\//.test(http)) cell.append(name);
   else cell.append(memberLink(name, node, http));
-  cell.append(newElement('small', visible(address.replace(/^tcp:\/\//, ''))));
+  cell.append(withAddresses(address.replace(/^tcp:\/\//, '')));
   cell.append(newElement('small', `version ${visible(version ?? 'unknown')}`));
   return cell;
+}
+
+/** A text that wraps after a dot or a colon, and so not inside a number. @param {string} text */
+function withAddresses(text) {
+  const element = newElement('small', '');
+  for (const piece of visible(text).split(/(?<=[.:])/)) element.append(piece, document.createElement('wbr'));
+  return element;
 }
 
 /**
@@ -69,7 +76,7 @@ function memberLink(name, node, http) {
 /** @param {import('./words.js').Member} member */
 function reachableCell({ reachable, reason }) {
   const cell = newElement('td', reachable ? 'yes' : 'no', reachable ? 'well' : 'bad');
-  if (!reachable && reason !== undefined) cell.append(newElement('small', visible(reason)));
+  if (!reachable && reason !== undefined) cell.append(withAddresses(reason));
   return cell;
 }
 

@@ -2,9 +2,9 @@
 import { cancelAdd, listenForAdds } from './addLog.js';
 import * as api from './api.js';
 import { forgetConsumers, pollConsumers } from './consumerList.js';
-import { field, onSubmit, part, say } from './elements.js';
+import { digitsIn, field, onSubmit, part, say } from './elements.js';
 import { closeKey, listenForKeys, lookUpKey } from './keyHistory.js';
-import { followLogs, forgetLogs, listenForLogs, refreshLogs } from './lastLogs.js';
+import { forgetLogs, listenForLogs, refreshLogs } from './lastLogs.js';
 import { lookUpLog } from './logLookUp.js';
 import { showMembers } from './members.js';
 import { closePair } from './pairDialog.js';
@@ -71,7 +71,7 @@ function pollState(signal) {
     const answers = Promise.all([api.info(), api.status()]);
     const [info, { members, consumerProblem }] = await answers.finally(() => clearTimeout(late));
     if (signal.aborted) return;
-    if (seenAt === 0) offerPrefixes(info.prefixes ?? [], followPrefix);
+    if (seenAt === 0) offerPrefixes(info.prefixes ?? []);
     seenAt = Date.now();
     document.title = `node ${info.node} – mokka-cluster`;
     say('connection', `connected to node ${info.node}`, 'well');
@@ -103,12 +103,6 @@ function showLost(why, seenAt) {
   say('problem', 'The state of the cluster is not known.', 'bad');
   part('problem').hidden = false;
   say('rate', '–');
-}
-
-/** @param {string} prefix '' for all keys */
-function followPrefix(prefix) {
-  followLogs(prefix);
-  listPairs(prefix);
 }
 
 /** @param {string} key */
@@ -143,7 +137,7 @@ onSubmit('token-form', () => {
     part(`${shownView()}-link`).focus();
   }
 });
-onSubmit('look-form', () => void lookUpLog(field('look-index').value));
+onSubmit('look-form', () => void lookUpLog(digitsIn('look-index')));
 onSubmit('key-form', () => void lookUpKey(field('key').value));
 listenForAdds(showInPairs);
 listenForKeys(showInPairs);

@@ -1,5 +1,6 @@
 /** The fields in which a person enters a pair. A value is saved as its field has it, without escapes. */
-import { field, say } from './elements.js';
+import { digitsIn, field, say } from './elements.js';
+import { isJson } from './json.js';
 import { unseenIn } from './words.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
@@ -39,7 +40,7 @@ export function refillFields(read, now) {
 export function enteredFields() {
   const text = field('pair-value').value;
   const value = returnSign === null ? text : text.replaceAll(returnSign, '\r');
-  const ttl = field('pair-ttl').value;
+  const ttl = digitsIn('pair-ttl');
   return { value, ...(ttl === '' ? {} : { ttlMs: Number(ttl) }) };
 }
 
@@ -74,16 +75,6 @@ export function describeValue() {
     isBroken ? 'The stored value is JSON, and this text is not. Programs may refuse it.' : '',
     'notice',
   );
-}
-
-/** @param {string} text */
-function isJson(text) {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** @param {Pair | null} pair */

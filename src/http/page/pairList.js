@@ -4,7 +4,7 @@
  * remove.
  */
 import * as api from './api.js';
-import { field, onSubmit, part, say } from './elements.js';
+import { field, fillAndKeep, onSubmit, part, say } from './elements.js';
 import { lookUpKey } from './keyHistory.js';
 import { createPair, listenToDialog, openPair } from './pairDialog.js';
 import { showPairs } from './pairRows.js';
@@ -58,7 +58,7 @@ export function listenForPairs() {
 
 /** Shows the first page of a prefix. @param {string} prefix */
 export function listPairs(prefix) {
-  field('prefix').value = prefix;
+  fillAndKeep('prefix', prefix);
   turnTo({ prefix, afters: [] });
 }
 

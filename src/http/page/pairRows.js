@@ -1,16 +1,8 @@
 /** Draws pairs: as the rows of a table, or one pair whole. */
-import { newButton, newElement, part, showFields } from './elements.js';
+import { newButton, newElement, part } from './elements.js';
 import { durationWords } from './pairWords.js';
-import {
-  counted,
-  dayAndTime,
-  keyWords,
-  number,
-  shortKey,
-  shortValue,
-  VALUE_LENGTH_MAX,
-  wholeValue,
-} from './words.js';
+import { showFields } from './wholeFields.js';
+import { counted, dayAndTime, keyWords, number, shortKey, shortValue, VALUE_LENGTH_MAX } from './words.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
 /** @typedef {Record<'lookUp' | 'show' | 'edit' | 'delete', (key: string) => void>} PairActions the actions of a row's buttons */
@@ -93,7 +85,7 @@ export function showPair(id, pair) {
   const { key, value, index, createdAt, ttlMs } = pair;
   showFields(id, {
     key: keyWords(key),
-    value: wholeValue(value),
+    value,
     index: String(index),
     'put at': dayAndTime(createdAt),
     ttlMs: ttlMs === undefined ? undefined : `${ttlMs} (${durationWords(ttlMs)})`,

@@ -9,7 +9,8 @@ const UNSEEN = /(?![\ufe0e\ufe0f])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_P
 const JOINED_EMOJI = /(?=\p{Extended_Pictographic})[\p{RGI_Emoji_ZWJ_Sequence}\p{RGI_Emoji_Tag_Sequence}]/v;
 /** The scripts in which a joiner or a non-joiner after a letter is part of the spelling, as in Persian. */
 const JOINING = 'Arab Syrc Nkoo Mong Deva Beng Guru Gujr Orya Taml Telu Knda Mlym Sinh Mymr Khmr'.split(' ');
-const JOINER = String.raw`[\u200c\u200d](?<=[${JOINING.map((name) => `\\p{sc=${name}}`).join('')}]\p{M}{0,3}.)`;
+const JOINING_LETTER = `[${JOINING.map((name) => String.raw`\p{sc=${name}}`).join('')}]`;
+const JOINER = String.raw`[\u200c\u200d](?<=${JOINING_LETTER}\p{M}{0,3}.)`;
 /** Matches a character to escape in its group, and a text to leave alone without. */
 const ESCAPED = new RegExp(`${JOINED_EMOJI.source}|${JOINER}|(${UNSEEN.source})`, 'gv');
 const CHARACTERS = new Intl.Segmenter();
@@ -21,8 +22,6 @@ export const KEY_LENGTH_MAX = 80;
 
 /** Characters of a value that a row shows. A button shows the rest. */
 export const VALUE_LENGTH_MAX = 200;
-/** Characters that are shown of a whole value. More make a browser slow. */
-const WHOLE_LENGTH_MAX = 2_000_000;
 
 /** What a write says from its cancel until its outcome is known. */
 export const CANCELLING = 'Cancelled, but one try is already sent. Waiting for its outcome…';
@@ -44,7 +43,7 @@ export function visible(text, withLines = false) {
   );
 }
 
-/** The escapes of a text's invisible characters, each once, without line feed and tab. @param {string} text */
+/** The escapes of all invisible characters, each once, except line feed and tab. @param {string} text */
 export function unseenIn(text) {
   const found = new Set(text.matchAll(ESCAPED).map(([, unseen]) => unseen ?? '\n'));
   return [...found.difference(new Set('\n\t'))].map(escaped);
@@ -86,18 +85,13 @@ export function shortValue(value) {
   return visible(beginning(value, VALUE_LENGTH_MAX)) + (value.length > VALUE_LENGTH_MAX ? '…' : '');
 }
 
-/** @param {string} value */
-export function wholeValue(value) {
-  return visible(beginning(value, WHOLE_LENGTH_MAX), true);
-}
-
 /**
  * The beginning of a text. It never ends in the middle of a character.
  *
  * @param {string} text
  * @param {number} length
  */
-export function beginning(text, length) {
+function beginning(text, length) {
   if (text.length <= length) return text;
   return text.slice(0, CHARACTERS.segment(text.slice(0, length + 2)).containing(length)?.index);
 }

@@ -11,6 +11,18 @@ export function overflowing(page: Page): Promise<string[]> {
   }).map((e) => e.tagName)`);
 }
 
+/** The numbers in the texts of elements that begin on one line and end on another. */
+export function brokenNumbers(page: Page, selector: string): Promise<string[]> {
+  return page.evaluate(`[...document.querySelectorAll('${selector}')].flatMap((e) => [...e.childNodes])
+    .filter((node) => node instanceof Text)
+    .flatMap((text) => [...text.data.matchAll(/[0-9]+/g)].filter(({ 0: digits, index }) => {
+      const range = new Range();
+      range.setStart(text, index);
+      range.setEnd(text, index + digits.length);
+      return range.getClientRects().length > 1;
+    }).map(([digits]) => digits))`);
+}
+
 /** The selectors whose first element has too little contrast. */
 export async function faintOf(page: Page, selectors: readonly string[]): Promise<string[]> {
   const colours = await page.evaluate<

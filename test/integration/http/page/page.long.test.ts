@@ -8,7 +8,7 @@ import { runToEnd } from '../../../support/processes/StartedProgram';
 import { Cluster, SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
 import { until } from '../../../support/until';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../../scripts/transcripts/chromium';
-import { faintOf, isDark, overflowing } from './looks';
+import { brokenNumbers, faintOf, isDark, overflowing } from './looks';
 import { focusByTab, NARROW, openPage as openPageIn, WIDE } from './openPage';
 
 /** A browser's viewport on a screen of 1366 by 768. */
@@ -266,6 +266,30 @@ describe('the files of the page', () => {
     await page.locator('#key-entry').getByText('hash').waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(size.width);
     expect(await overflowing(page)).toEqual([]);
+    await page.close();
+  });
+
+  test.each([360, 390, 1400])('no address breaks inside a number in a window of width %i', async (width) => {
+    const page = await openPage(`${addressOf(0)}/#token=${token}`);
+    await page.setViewportSize({ ...WIDE, width });
+    const hosts = [
+      '192.168.100.200',
+      '[2001:4860:4860:1234:5678:1234:5678:8888]',
+      'log-10.eu.example.internal',
+    ];
+    const answer = await fetch(`${addressOf(0)}/v1/status`, {
+      headers: { authorization: `Bearer ${token}` },
+    });
+    const members = ((await answer.json()) as { members: object[] }).members.map((member, at) => {
+      const address = `${hosts[at] ?? ''}:20000`;
+      return { ...member, address, reachable: false, reason: `${address} refuses connections` };
+    });
+    await page.route('**/v1/status', (route) => route.fulfill({ json: { members } }));
+    await page.getByText('192.168.100.200:20000 refuses').waitFor();
+    await push('order/1234567890', 'placed');
+    await comes(page, 'order/1234567890');
+    expect([await brokenNumbers(page, '#members *, #logs .key'), await overflowing(page)]).toEqual([[], []]);
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
     await page.close();
   });
 

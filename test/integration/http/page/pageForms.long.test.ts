@@ -54,7 +54,8 @@ const NO_LEADER = { status: 503, json: { code: 'NO_LEADER', detail: 'no leader i
   test.each([
     ['Cancel', () => button('Cancel').click()],
     ['Escape', () => page.keyboard.press('Escape')],
-  ])('a delete that fails after %s is not tried again', async (key, cancel) => {
+  ])('a delete that fails after %s is not tried again', async (name, cancel) => {
+    const key = `kept/${name}`;
     await openDialog('Delete', key);
     const first = await held('**/v1/log', () => button('Delete').click());
     await cancel();
@@ -129,6 +130,27 @@ const NO_LEADER = { status: 503, json: { code: 'NO_LEADER', detail: 'no leader i
       expect((await log.kv().get(key))?.value).toBe(pasted);
     },
   );
+
+  test('long JSON is shown with indents, and copied as stored', async () => {
+    const content = { text: 'x'.repeat(300), list: [1, 2] };
+    await log.kv().put('json', JSON.stringify(content));
+    await page.click('#pairs-link');
+    await button('See json whole').click();
+    expect(await page.textContent('#pair-stored dd[tabindex]')).toBe(JSON.stringify(content, null, 2));
+    await button('Copy value').click();
+    await says('pair-stored', 'Copied as stored.');
+    await button('Close').click();
+    await page.locator('#prefix').press('ControlOrMeta+V');
+    expect(await page.inputValue('#prefix')).toBe(JSON.stringify(content));
+  });
+
+  test('a TTL may be entered with commas, as the list shows it', async () => {
+    await openDialog('Edit', 'timed');
+    await page.fill('#pair-ttl', '5,400,000');
+    await page.keyboard.press('Enter');
+    await says('pairs-result', 'Saved');
+    expect(await log.kv().get('timed')).toMatchObject({ ttlMs: 5_400_000 });
+  });
 
   test('Enter in the key of a log leads to the value, and only the button adds an empty one', async () => {
     await page.focus('#add-key');

@@ -91,6 +91,34 @@ const PAGE = 50;
     await lists('burst/', 3001 - 2 * PAGE, PAGE);
   });
 
+  test.each(['#100012', '100,012', ' #100,012 '])('the index %j is looked up', async (text) => {
+    await page.fill('#look-index', text);
+    await page.keyboard.press('Enter');
+    await says('look-entry', 'index100012');
+  });
+
+  test.each(['1,5', '1.500', '-1', '#0'])('the index %j is refused', async (text) => {
+    await page.fill('#look-index', text);
+    expect(await page.locator('#look-index:invalid').count()).toBe(1);
+  });
+
+  test('a reload keeps the prefixes of logs and pairs, and a new token drops them', async () => {
+    await filter('rare/');
+    await page.click('#pairs-link');
+    await page.fill('#prefix', 'stock/');
+    await page.keyboard.press('Enter');
+    await page.reload();
+    await says('pairs-note', 'with the prefix stock/');
+    await page.click('#log-link');
+    await lists('rare/', 1, 20);
+    await page.goto(`${address()}/#token=${http.token}`);
+    await page
+      .locator('#logs li')
+      .nth(PAGE - 1)
+      .waitFor();
+    expect([await page.inputValue('#logs-prefix'), await page.inputValue('#prefix')]).toEqual(['', '']);
+  });
+
   test('a row has the day and the time of its log', async () => {
     const { createdAt } = await log.append('dated', '');
     await says('logs li:first-child', 'dated');

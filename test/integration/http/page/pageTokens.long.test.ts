@@ -95,6 +95,9 @@ import { focusByTab, openPage, polled } from './openPage';
     await page.locator('#log-link').press('Enter');
     await says('logs', 'x/new');
     expect(await page.locator('#logs .key').allTextContents()).toEqual(['x/new', 'x/long']);
+    await page.reload();
+    await says('logs', 'x/new');
+    expect(await page.inputValue('#token-prefix')).toBe('x/');
   });
 
   test('with a prefix, the filter and the view of consumers show only what the token may see', async () => {

@@ -38,7 +38,11 @@ describe('a text with joiners', () => {
 
 test('the field of a value gives back every sequence of awkward parts, and has no carriage return', () => {
   const fields: Record<string, { value: string }> = {};
-  const elements = { field: (id: string) => (fields[id] ??= { value: '' }), say: () => undefined };
+  const elements = {
+    field: (id: string) => (fields[id] ??= { value: '' }),
+    digitsIn: () => '',
+    say: () => undefined,
+  };
   const { fillFields, enteredFields } = loadScript('pairFields.js', {}, { 'elements.js': elements }) as {
     fillFields: (key: string, pair: object) => void;
     enteredFields: () => object;
@@ -48,6 +52,31 @@ test('the field of a value gives back every sequence of awkward parts, and has n
     fillFields('key', { value });
     expect([enteredFields(), fields['pair-value']?.value.includes('\r')]).toEqual([{ value }, false]);
   }
+});
+
+describe('a value that is shown whole', () => {
+  const { indented } = loadScript('json.js') as { indented: (text: string) => string };
+  const long = 'x'.repeat(80);
+
+  test('is indented if it is long JSON, whatever its strings and white space', () => {
+    const value = { long, 'a":[': ['\\', ' {,} \u00a0', {}, [], { b: [null, -1.5] }] };
+    for (const space of [0, '\t'])
+      expect(indented(JSON.stringify(value, null, space))).toBe(JSON.stringify(value, null, 2));
+  });
+
+  test('keeps its large numbers, its escapes, and its fields in their order', () => {
+    const text = `{"2":12345678901234567890,"1":1.0,"1":"\\u0041${long}"}`;
+    expect(indented(text).replace(/\s/g, '')).toBe(text);
+  });
+
+  test.each(['{"a":1}', `{"a":"${long}",}`])('stays as it is if it is short or no JSON: %s', (text) => {
+    expect(indented(text)).toBe(text);
+  });
+
+  test('grows by a fixed factor at most if it is nested deeply', () => {
+    const text = '['.repeat(2000) + ']'.repeat(2000);
+    expect(indented(text).length).toBeLessThan(30 * text.length);
+  });
 });
 
 describe('the search for the last logs of a prefix', () => {

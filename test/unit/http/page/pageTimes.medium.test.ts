@@ -112,7 +112,7 @@ describe('an edit', () => {
 /** Stands for the scripts that draw. */
 const elements = () => ({
   part: () => ({ replaceChildren: jest.fn(), setAttribute: jest.fn() }),
-  field: () => ({}),
+  fillAndKeep: jest.fn(),
   say: jest.fn(),
 });
 
