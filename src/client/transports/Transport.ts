@@ -42,7 +42,8 @@ export type Transport = (url: string, request: OutgoingRequest) => Transfer;
 /** No connection was made, so the node has certainly not got the request. */
 export class NotSent extends Error {
   override readonly name = 'NotSent';
-  constructor(cause: unknown) {
+  constructor(thrown: unknown) {
+    const cause = thrown instanceof NotSent ? thrown.cause : thrown;
     super(reasonOf(cause), { cause });
   }
 }

@@ -82,28 +82,26 @@ export class LineEditor {
   press(key: string): void {
     // Escape alone edits nothing, and readline would join it with the next key.
     if (key === '\x1b') return;
-    const { line } = this.readline;
+    const { line, cursor } = this.readline;
     // `write` would delay the key while the stream is paused, so that later text could overtake it.
     this.keys.emit('data', key);
     this.deleteWholeMarkers(line);
+    this.leaveMarker(cursor);
   }
 
   /** Inserts text at the cursor. A long one, or one with line ends, becomes a marker. */
   insert(text: string): void {
     if (text === '') return;
     const { line, cursor } = this.readline;
-    const touched = markersIn(line).find(({ start, end }) => start < cursor && cursor <= end);
-    const at = touched?.end ?? cursor;
-    if (at !== cursor) this.edit(line, at);
     if (line.length + text.length <= EDITED_LENGTH_MAX && !NOT_EDITABLE.test(text) && !hasMarker(text)) {
       this.readline.write(text);
       return;
     }
     // A paste may come in parts. They share one marker, so that the line does not grow.
-    const before = line.slice(0, touched?.start ?? at);
-    const marker = this.pastes.keep(text, touched && line.slice(touched.start, at));
-    if (touched === undefined) this.readline.write(marker);
-    else this.edit(before + marker + line.slice(at), before.length + marker.length);
+    const start = markersIn(line).find(({ end }) => end === cursor)?.start;
+    const marker = this.pastes.keep(text, start === undefined ? undefined : line.slice(start, cursor));
+    if (start === undefined) this.readline.write(marker);
+    else this.edit(line.slice(0, start) + marker + line.slice(cursor), start + marker.length);
   }
 
   /** Empties the line. */
@@ -156,6 +154,13 @@ export class LineEditor {
     const from = Math.min(cursor, cut[0]?.start ?? cursor);
     if (cut.length > 0)
       this.edit(before.slice(0, from) + before.slice(Math.max(deletedTo, cut.at(-1)?.end ?? 0)), from);
+  }
+
+  /** Moves the cursor on to the edge of a marker that it has entered from the offset `from`. */
+  private leaveMarker(from: number): void {
+    const { line, cursor } = this.readline;
+    const entered = markersIn(line).find(({ start, end }) => start < cursor && cursor < end);
+    if (entered !== undefined) this.edit(line, cursor < from ? entered.start : entered.end);
   }
 
   private edit(line: string, cursor: number): void {

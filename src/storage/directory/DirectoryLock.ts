@@ -107,7 +107,7 @@ export class DirectoryLock {
  * does.
  */
 export function lockingPid(directory: string): string | null {
-  for (const name of readdirSync(directory)) {
+  for (const name of existsSync(directory) ? readdirSync(directory) : []) {
     const pid = LOCK_NAME.exec(name)?.[1];
     if (pid !== undefined && isRunning(Number(pid))) return pid;
   }

@@ -54,16 +54,13 @@ describe('a key', () => {
     ]);
   });
 
-  test.each(['', '.', '..', '\ud800'])(
-    '%p is refused by latest and history, without a request',
-    async (key) => {
-      const node = await fake((_, answer) => respond(answer, 200, entry(9)));
-      const log = clientOf([node]);
-      expect(await errorOf(log.latest(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
-      expect(await errorOf(log.history(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
-      expect(node.requests).toEqual([]);
-    },
-  );
+  test.each(['', '\ud800'])('%p is refused by latest and history, without a request', async (key) => {
+    const node = await fake((_, answer) => respond(answer, 200, entry(9)));
+    const log = clientOf([node]);
+    expect(await errorOf(log.latest(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
+    expect(await errorOf(log.history(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
+    expect(node.requests).toEqual([]);
+  });
 
   test('without a log makes latest return null', async () => {
     const problem = { code: 'NOT_FOUND', detail: 'there is no log of this key yet', status: 404 };

@@ -122,7 +122,7 @@ test('a list ends with its first page if the next one is trimmed meanwhile', asy
   const logs = sourceOf(client).upwards(1, 5);
   expect((await logs.next()).value).toMatchObject({ index: 1 });
   client.floor = 5;
-  expect((await logs.next()).done).toBe(true);
+  expect(await Array.fromAsync(logs)).toEqual([expect.any(Number)]);
 });
 
 test('a list of several pages does not count the hidden logs between its logs', async () => {

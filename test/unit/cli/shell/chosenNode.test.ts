@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { chosenNode, type NodeChoice } from '../../../../src/cli/shell/chosenNode';
 
-const local = (node: number): object => ({ directory: join('data', `node-${node}`) });
-const remote = (url: string): object => ({ cluster: { endpoints: [url] } });
+const local = (node: number): object => ({ endpoints: [join('data', `node-${node}`)], isLocal: true });
+const remote = (url: string): object => ({ endpoints: [url] });
 
 test.each<[NodeChoice, NodeJS.ProcessEnv, object]>([
   [{}, {}, local(0)],

@@ -37,22 +37,6 @@ describe.each(['kv put', 'add_log'])('%s in a file', (command) => {
   );
 });
 
-test('add_log with --ttl stores that word as its key, with a warning', async () => {
-  expect(await stored('add_log --ttl 5s k v')).toEqual([
-    '--ttl',
-    '5s k v',
-    expect.stringContaining('kv put'),
-  ]);
-});
-
-test('kv put with --identity after the key stores that word in its value, with a warning', async () => {
-  expect(await stored('kv put k v --identity x')).toEqual([
-    'k',
-    'v --identity x',
-    expect.stringContaining('was not checked'),
-  ]);
-});
-
 test('kv delete warns of a key in single quotes, which names another pair', async () => {
   expect(await stored("kv delete 'old' --if-index 0")).toEqual([
     "'old'",

@@ -29,7 +29,7 @@ test.each([
   ['kv set k v', 'use one of kv put,'],
   ['kv get', 'a key is missing'],
   ['kv put k ', 'a value is missing'],
-  ['kv put k v --if-index 3', 'put options before the key'],
+  ['kv put k v --if-index 3', 'would be stored'],
   ['kv put --ifindex 3 k v', 'no such option'],
   ['kv put --if-index -1 k v', 'the index of the pair'],
   ['kv put --empty k v', 'either'],

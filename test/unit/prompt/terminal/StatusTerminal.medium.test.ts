@@ -1,12 +1,13 @@
+import { setTimeout as pause, setImmediate as turn } from 'node:timers/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { setImmediate as turn } from 'node:timers/promises';
 import { PromptHistory } from '../../../../src/prompt/terminal/PromptHistory';
 import { localTarget } from '../../../../src/prompt/commands/CommandTarget';
 import { TerminalPrompt } from '../../../../src/prompt/terminal/TerminalPrompt';
 import { FakeNode } from '../FakeNode';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { Screen } from './Screen';
+import { PASTE_PAUSE_MS } from '../../../../src/prompt/terminal/TerminalInput';
 
 /** The status line as it is seen under a prompt, on a screen of 40 columns and 14 rows. */
 const COLUMNS = 40;
@@ -56,6 +57,8 @@ async function type(keys: string): Promise<string[]> {
   for (const key of keys) {
     input.write(key);
     await turn();
+    // Without this pause, the line end would be that of a paste.
+    if (key === '\r') await pause(PASTE_PAUSE_MS + 1).then(() => turn());
   }
   return settled();
 }

@@ -23,7 +23,6 @@ const CTRL_W = '\x17';
 const CTRL_Z = '\x1a';
 const UNDO = '\x1f';
 const BACKSPACE = '\x7f';
-const HOME = '\x1b[H';
 const LEFT = '\x1b[D';
 const UP = '\x1b[A';
 /** The size of a terminal's chunks on Linux. */
@@ -105,8 +104,7 @@ describe.each([
   test.each([
     ['Backspace', [BACKSPACE]],
     ['Ctrl-W', [CTRL_W]],
-    ['Backspace in its middle', [LEFT, LEFT, LEFT, BACKSPACE]],
-    ['Ctrl-K in its middle', [LEFT, LEFT, '\x0b']],
+    ['Delete', [LEFT, '\x1b[3~']],
   ])('is deleted whole by %s, and undo brings it back', async (_key, keys) => {
     await send('add_log k a');
     await paste('x'.repeat(5000));
@@ -116,16 +114,17 @@ describe.each([
     expect(stored()).toEqual(['a', `a${'y'.repeat(5000)}`]);
   });
 
-  test('is not split by text that is typed inside its marker', async () => {
-    await paste(`add_log k ${'x'.repeat(5000)}`);
-    await send(LEFT, LEFT, '!', '\r');
-    expect(stored()).toEqual([`${'x'.repeat(5000)}!`]);
-  });
-
-  test('whose marker was damaged by a swap of two letters is refused', async () => {
+  test('is passed by the cursor in one step', async () => {
     await send('add_log k ');
     await paste('x'.repeat(5000));
-    await send(LEFT, '\x14', '\r');
+    await send(LEFT, '<', '\x1b[C', '>', '\r');
+    expect(stored()).toEqual([`<${'x'.repeat(5000)}>`]);
+  });
+
+  test('is refused if the line has only the start of a marker', async () => {
+    await send('add_log k ');
+    await paste('x'.repeat(5000));
+    await send(LEFT, '\x1bd', ...Array.from('[pasted 5'), '\r');
     expect([stored(), screen.written]).toEqual([[], expect.stringContaining('no longer kept')]);
   });
 
@@ -179,9 +178,9 @@ describe.each([
     await send('\r');
     expect(screen.shown.slice(1, -3)).toEqual([
       'As one value, for add_log a:',
-      ...['  | 1', '  |', '  | nonsense', '  | add_log b {', '  | }', '  and 2 more lines'],
+      ...['  | 1', '  | ', '  | nonsense', '  | add_log b {', '  | }', '  and 2 more lines'],
       'As commands:',
-      ...['  | add_log a 1', '  |', '  | nonsense', '  | add_log b {', '  | }', '  and 2 more lines'],
+      ...['  | add_log a 1', '  | ', '  | nonsense', '  | add_log b {', '  | }', '  and 2 more lines'],
     ]);
     expect(node.calls).toEqual([]);
     await send('c\r');
@@ -207,7 +206,9 @@ describe.each([
   });
 
   test('of a transaction in several lines runs at Enter', async () => {
-    const transact = jest.spyOn(node.transactions, 'transact').mockResolvedValue([]);
+    const transact = jest
+      .spyOn(node.transactions, 'transact')
+      .mockImplementation((() => Promise.resolve([])) as never);
     await paste('transaction {\n"logs": [{"key": "a", "value": "1"}]\n}\n');
     expect(transact).not.toHaveBeenCalled();
     await send('\r');
