@@ -51,9 +51,8 @@ spec:
               # A new series begins when no whole backup is under a week old.
               args:
                 - |
-                  set -- --into . --url "$MOKKA_URL"
-                  mokka-cluster backup "$@"
-                  find [0-9]*/*.backup -mtime -7 | grep -q . || mokka-cluster backup "$@" --full
+                  mokka-cluster backup --into .
+                  find [0-9]*/*.backup -mtime -7 | grep -q . || mokka-cluster backup --into . --full
               env:
                 - { name: MOKKA_URL, value: 'http://mokka-cluster:2100' }
                 - name: MOKKA_TOKEN

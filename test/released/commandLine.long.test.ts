@@ -85,6 +85,9 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
   const tokenFile = (): string => join(cluster.dataDirectory, SHARED_TOKEN_NAME);
   const remote = (): string[] => ['--url', url(), '--token-file', tokenFile()];
 
+  /** The lines of the earlier shell still work at a local node. Today's shell needs today's node there. */
+  const nearest = (): string[] => (users === TODAY ? remote() : []);
+
   /** Runs a command that must succeed, and returns its stdout. */
   async function run(words: readonly string[], release = users): Promise<string> {
     const ended = await start(words, release).ended;
@@ -94,7 +97,7 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
 
   async function expectAnswers(commands: typeof COMMANDS, group: readonly string[] = []): Promise<void> {
     for (const [words, status, part] of commands) {
-      const ended = await start(['--json', ...group, ...words]).ended;
+      const ended = await start([...nearest(), '--json', ...group, ...words]).ended;
       const answer = status === 0 ? { ok: true, result: part } : { ok: false, error: part };
       expect({ words, ...ended, stdout: JSON.parse(ended.stdout) as unknown }).toMatchObject({
         ...{ words, status, stderr: '' },
@@ -105,7 +108,7 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
 
   test('each command has its answer and its exit status', async () => {
     await expectAnswers(COMMANDS);
-    const shown = await Promise.all(TEXTS.map(([words]) => start(words).ended));
+    const shown = await Promise.all(TEXTS.map(([words]) => start([...nearest(), ...words]).ended));
     expect(shown).toMatchObject(
       TEXTS.map(([, text]) => ({ status: 0, stderr: '', stdout: expect.stringMatching(text) as string })),
     );
@@ -120,11 +123,33 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
       await run([...remote(), ...line.split(' ')]);
   });
 
-  describe.each([
-    { way: 'at a local node', access: (): string[] => [] },
-    { way: 'with --url', access: remote },
-  ])('$way', ({ way, access }) => {
-    const shell = (...words: string[]) => run([words[0] ?? '', ...access(), ...words.slice(1)]);
+  test('a program at a local node says which side to upgrade', async () => {
+    const advice =
+      users === TODAY ? /earlier release:\s+restart it/ : /earlier release than this node: upgrade it/;
+    const programs = ['members', 'export', 'consumers', `backup --into ${newFolder()}`];
+    for (const line of [
+      ...programs,
+      ...(users === TODAY ? ['kv get k', 'add_log k v', 'tail --follow'] : []),
+    ]) {
+      const { status, stderr } = await start(line.split(' ')).ended;
+      expect({ line, isFailure: status !== 0, stderr }).toEqual({
+        line,
+        isFailure: true,
+        stderr: expect.stringMatching(advice),
+      });
+    }
+  });
+
+  test('info and status work at a local node', async () => {
+    expect(await run(['info'])).toMatch(/^node +0/m);
+    expect(JSON.parse(await run(['--node', '1', '--json', 'status']))).toMatchObject({
+      result: { members: [{}, {}, {}] },
+    });
+  });
+
+  describe('with --url', () => {
+    const way = 'over HTTP';
+    const shell = (...words: string[]) => run([words[0] ?? '', ...remote(), ...words.slice(1)]);
 
     test('a transaction is stored, exported, and deleted by its prefix', async () => {
       const logs = ['a', 'b'].map((name) => ({ key: `sold/${name}`, value: way, kv: 'put' }));
@@ -181,7 +206,7 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
 
   test('tail --follow goes on over a restart of its node', async () => {
     const { index } = await cluster.node(1).addLog('followed', 'before');
-    const follower = start(['--json', 'tail', '--follow', '--from', String(index)]);
+    const follower = start([...nearest(), '--json', 'tail', '--follow', '--from', String(index)]);
     const shown = (count: number): Promise<true> =>
       until(
         SERVES_WITHIN_MS,
