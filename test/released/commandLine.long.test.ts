@@ -237,7 +237,7 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
     const folder = newFolder();
     const file = join(folder, 'log.backup');
     const restored = { DATA_DIR: folder, INDEX: '2' };
-    const taken = resultOf(await start(['backup', '--json', file]).ended);
+    const taken = resultOf(await start(['backup', ...remote(), '--json', file]).ended);
     const made = resultOf(await start(['restore', '--same-cluster', '--json', file], nodes, restored).ended);
     const { entries, logs, headHash } = taken;
     expect(logs).toBeGreaterThan(0);

@@ -71,15 +71,16 @@ test('a pipe gets a long value whole', async () => {
 });
 
 test('backup copies the cluster of MOKKA_URL, but with --node, --all or --unconfirmed a local node', async () => {
-  await Promise.all([local.log.append('k', 'v'), remote.log.append('k', 'v')]);
-  const [here, there] = [(await local.log.info()).identity, (await remote.log.info()).identity];
-  const identities = [];
+  await Promise.all([local.log.append('k', 'v'), local.log.append('k', 'v'), remote.log.append('k', 'v')]);
+  const [here, there] = [(await local.log.info()).index, (await remote.log.info()).index];
+  expect(here).not.toBe(there);
+  const copied = [];
   for (const options of [[], ['--node', '0'], ['--all'], ['--unconfirmed']]) {
     const words = ['backup', '--json', ...options, join(temporaryFolder(), 'backup')];
     const { stdout, stderr } = await run(words, { MOKKA_URL: remote.url, MOKKA_TOKEN: remote.token });
-    identities.push([JSON.parse(stdout).result.identity, stderr.includes('MOKKA_URL is ignored')]);
+    copied.push([JSON.parse(stdout).result.logs, stderr.includes('MOKKA_URL is ignored')]);
   }
-  expect(identities).toEqual([
+  expect(copied).toEqual([
     [there, false],
     [here, false],
     [here, true],

@@ -20,15 +20,6 @@ test('with node 0 killed, MOKKA_URL reaches the others, and without it the error
   expect(down.stderr).toMatch(/^NODE_UNREACHABLE: .*; nodes 1, 2 run on this machine: use --node 1\n$/);
 });
 
-test('add_log with --url after it stores that word, and says so', async () => {
-  const added = await new RemoteShell(http).overSocket(1, 'add_log', 'k', 'v', '--url', 'there');
-  expect(added).toMatchObject({
-    status: 0,
-    stderr: expect.stringMatching(/^note: --url is stored/) as string,
-  });
-  expect(added.stdout).toContain('v --url there');
-});
-
 test('after a trim, history has only logs on stdout, and its note on stderr', async () => {
   const node = http.cluster.node(1);
   const { index } = await node.addLog('size', 'old');

@@ -256,15 +256,12 @@ describe.each([
       expect(await all(log.follow({ key }), 1)).toEqual([entry]);
     });
 
-    test.each(['.', '..'])(
-      'the key %j is found by entries, and refused by latest and history',
-      async (key) => {
-        const entries = await add(key);
-        expect((await log.entries({ key })).logs).toEqual(entries);
-        await refused(log.latest(key), 'BAD_ARGUMENT');
-        await refused(log.history(key), 'BAD_ARGUMENT');
-      },
-    );
+    test.each(['.', '..'])('the key %j is found by entries, latest and history', async (key) => {
+      const entries = await add(key);
+      expect((await log.entries({ key })).logs).toEqual(entries);
+      expect([await log.latest(key)]).toEqual(entries);
+      expect((await log.history(key)).logs).toEqual(entries);
+    });
 
     test.each([
       ['an empty value', 'empty', ''],

@@ -174,7 +174,7 @@ describe('readOptions', () => {
 
   test('refuses a run whose options npm has kept to itself', () => {
     const env = { npm_lifecycle_event: 'bench', npm_config_catch_up: '5' };
-    expect(refusal('--json', env)).toMatch(/npm took --catch-up for itself: .* npm run bench -- --catch-up/);
+    expect(refusal('--json', env)).toMatch(/npm took --catch-up for itself.* npm run bench -- … --catch-up/);
     expect(readOptions([], { npm_config_json: 'true' })).toMatchObject({ json: false });
   });
 });

@@ -21,7 +21,7 @@ test.each([
   expect(await whyUnreachable(directory, error)).toEqual({ state, cause: expect.stringContaining(words) });
 });
 
-test('a command for a stopped node names the node that runs, and consumers uses that one', async () => {
+test('a command for a stopped node names the node that runs, and export uses that one', async () => {
   const env = { DATA_DIR: temporaryFolder() };
   mkdirSync(join(env.DATA_DIR, 'node-0'));
   const socket = await openRoutes(join(env.DATA_DIR, 'node-2'));
@@ -29,7 +29,7 @@ test('a command for a stopped node names the node that runs, and consumers uses 
     status: 1,
     stderr: expect.stringContaining('use --node 2'),
   });
-  expect(await runInProcess(['consumers', '--json'], { env })).toMatchObject({ status: 0 });
+  expect(await runInProcess(['export', '--key', 'k'], { env })).toMatchObject({ status: 0 });
   await socket.stop();
 });
 

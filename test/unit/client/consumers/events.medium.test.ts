@@ -136,7 +136,8 @@ describe('a failing event', () => {
     const times: number[] = [];
     await node.start({ retryMs }, () => times.push(performance.now()) && fail());
     await pass(17_000);
-    expect(times.slice(1).map((at, n) => Math.round((at - (times[n] ?? 0)) / 1000))).toEqual(pauses);
+    // A pause is longer by up to a tenth, at random.
+    expect(times.slice(1).map((at, n) => Math.floor((at - (times[n] ?? 0)) / 1000))).toEqual(pauses);
   });
 
   test('runs at once at a new instance, which counts on, and deletes its record', async () => {

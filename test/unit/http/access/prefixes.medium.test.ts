@@ -101,6 +101,8 @@ const OF_KEY: Record<string, (key: string) => Request[]> = {
   ],
   getLatest: (key) => [get(`/v1/keys/${encoded(key)}`)],
   getHistory: (key) => [get(`/v1/keys/${encoded(key)}/log`)],
+  getLatestByQuery: (key) => [get(`/v1/key?key=${encoded(key)}`)],
+  getHistoryByQuery: (key) => [get(`/v1/key/log?key=${encoded(key)}`)],
   getPairs: (key) => ['key', 'keyPrefix'].map((name) => get(`/v1/kv?${name}=${encoded(key)}`)),
   getPair: (key) => [get(`/v1/kv/${encoded(key)}`)],
   readPairs: (key) =>

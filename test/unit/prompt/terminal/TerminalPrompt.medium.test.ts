@@ -1,13 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as turn, setTimeout as pause } from 'node:timers/promises';
 import { PromptHistory } from '../../../../src/prompt/terminal/PromptHistory';
 import { localTarget } from '../../../../src/prompt/commands/CommandTarget';
 import { TerminalPrompt } from '../../../../src/prompt/terminal/TerminalPrompt';
 import { FOLLOW_POLL_MS } from '../../../../src/prompt/commands/logLists';
 import { FakeNode, noLeader } from '../FakeNode';
 import { temporaryFolder } from '../../../support/temporaryFolder';
+import { PASTE_PAUSE_MS } from '../../../../src/prompt/terminal/TerminalInput';
 
 const CTRL_C = '\x03';
 const CTRL_D = '\x04';
@@ -41,8 +42,13 @@ class Terminal {
 
   /** Types, and gives what is written meanwhile and after it, as one text. */
   async type(keys: string): Promise<string> {
-    this.input.write(keys);
-    for (let count = 0; count < 50; count++) await turn();
+    for (const line of keys.split(/(?<=\r)/)) {
+      this.input.write(line);
+      await turn();
+      // A line end in the same chunk as its text may begin a paste, which ends at a pause.
+      if (line.endsWith('\r')) await pause(PASTE_PAUSE_MS + 1);
+      for (let count = 0; count < 50; count++) await turn();
+    }
     const text = this.#text;
     this.#text = '';
     return text;
@@ -116,7 +122,9 @@ describe('TerminalPrompt', () => {
 
   test('lines that are pasted together are all answered, in order', async () => {
     const lines = Array.from({ length: 300 }, (_, at) => `add_log k${at} v\r`).join('');
-    terminal.input.write(`${lines}get_log 300\r`);
+    terminal.input.write(`\x1b[200~${lines}get_log 300\r\x1b[201~`);
+    await terminal.type('\rc');
+    terminal.input.write('\r');
     const text = await until(
       () => terminal.type(''),
       (all) => all.match(/^hash/gm)?.length === 301,
@@ -225,7 +233,8 @@ describe('TerminalPrompt', () => {
   });
 
   test('a tail does not follow if more lines are waiting', async () => {
-    expect(await terminal.type('tail\rinfo\r')).not.toContain('press any key');
+    terminal.input.write('\x1b[200~tail\rinfo\r\x1b[201~');
+    expect(await terminal.type('\rc\r')).not.toContain('press any key');
   });
 
   test('Ctrl-C twice ends the prompt', async () => {
