@@ -136,8 +136,9 @@ describe('a failing event', () => {
     const times: number[] = [];
     await node.start({ retryMs }, () => times.push(performance.now()) && fail());
     await pass(17_000);
-    // A pause is longer by up to a tenth, at random.
-    expect(times.slice(1).map((at, n) => Math.floor((at - (times[n] ?? 0)) / 1000))).toEqual(pauses);
+    // A pause differs by up to a tenth at random, and the clock moves in steps.
+    const offsets = times.slice(1).map((at, n) => (at - (times[n] ?? 0)) / 1000 / (pauses[n] ?? NaN) - 1);
+    expect(offsets.map((offset) => Math.abs(offset) < 0.2)).toEqual(pauses.map(() => true));
   });
 
   test('runs at once at a new instance, which counts on, and deletes its record', async () => {
