@@ -23,9 +23,8 @@ const DIRECTORY_MODE = 0o700;
 const IGNORED = '*\n!.gitignore\n!cluster.json\n';
 
 /**
- * Writes files into a directory, which is created (mode 0700) if it is missing, with a .gitignore for
- * all but cluster.json. Its parent must exist. Either
- * all files are written or none. Existing files are never changed.
+ * Writes all files into a directory, or none. Existing files are never changed. A missing directory is
+ * created in its existing parent, with the mode 0700, and a .gitignore for all but cluster.json.
  *
  * @throws Error when a file exists already or cannot be written.
  */

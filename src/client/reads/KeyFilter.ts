@@ -1,7 +1,7 @@
 import { askedKeyOf, checkKey } from '../arguments/checkArguments';
 import { badArgument } from '../../shared/requestErrors';
 import type { KeyOptions, LogEntry } from '../../shared/contract';
-import { isReserved } from '../../shared/consumers/records';
+import { hidesReserved, isReserved } from '../../shared/consumers/records';
 
 /** The `key` or `keyPrefix` of a read. Nodes apply it. A proxy may drop it, so readers check each log too. */
 export class KeyFilter {
@@ -18,7 +18,7 @@ export class KeyFilter {
     this.isPrefix = key === undefined;
     this.text = this.isPrefix && keyPrefix === undefined ? '' : askedKeyOf(this.isPrefix ? keyPrefix : key);
     if (!this.isPrefix || this.text !== '') checkKey(this.text);
-    this.hides = !isReserved(this.text);
+    this.hides = hidesReserved({ key: this.text });
     const name = this.isPrefix ? 'keyPrefix' : 'key';
     this.query = this.text === '' ? '' : `&${name}=${encodeURIComponent(this.text)}`;
   }
