@@ -64,7 +64,7 @@ export interface Guards {
 
 export interface HttpServerOptions {
   readonly tls: Certificate | null;
-  /** null: every request has all scopes. Such a server cannot listen, and only gets connections by `accept`. */
+  /** null: every request has all scopes. Such a server cannot listen, and only has `accept`. */
   readonly guards: Guards | null;
   /** Called with errors that are answered as INTERNAL, and with errors of the server itself. */
   readonly unexpected: (error: Error) => void;

@@ -135,7 +135,7 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
       expect({ line, isFailure: status !== 0, stderr }).toEqual({
         line,
         isFailure: true,
-        stderr: expect.stringMatching(advice),
+        stderr: expect.stringMatching(advice) as string,
       });
     }
   });

@@ -80,10 +80,11 @@ export class PromptNode implements WatchedNode {
     const { life, startMsMax } = this;
     const refuse = (why: string): RequestError =>
       new RequestError('NODE_UNREACHABLE', `the node of this prompt ${why}, or switch nodes with use N`);
-    for (const endsAt = performance.now() + startMsMax; ; await pause(START_POLL_MS)) {
+    for (const endsAt = performance.now() + startMsMax; ;) {
       if (!life.isRunning()) throw refuse('does not answer: start it');
       if (life.isServing()) return;
       if (performance.now() > endsAt) throw refuse(`has not started within ${startMsMax} ms: wait`);
+      await pause(START_POLL_MS);
     }
   }
 }

@@ -224,7 +224,7 @@ async function parseAdd(
   return { command, given: { key, value, condition } };
 }
 
-/** Waits for some work, or until the user ends the wait. `writesTo`: the cluster, if the work stores a log. */
+/** Waits for some work, or until the user ends the wait. `writesTo`: the cluster, if the work writes. */
 async function waitFor(
   work: Promise<unknown>,
   writesTo: Cluster | null,

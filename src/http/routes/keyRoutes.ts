@@ -74,7 +74,8 @@ export function found(body: JsonText): HttpAnswer {
  * The same route with the key in the query. `fetch` and proxies would take the keys `.` and `..` in a path
  * for steps between folders.
  */
-export function withKeyInQuery({ pathSchema: _, ...route }: Route): Route {
+export function withKeyInQuery(byPath: Route): Route {
+  const { pathSchema: _, ...route } = byPath;
   return {
     ...route,
     path: route.path.replace('keys/{key}', 'key'),

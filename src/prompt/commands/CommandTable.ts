@@ -230,6 +230,10 @@ function warningFor(given: StoredWords, text: string): string | null {
   return lineWarning(given, text, JOINED);
 }
 
+/** For 0.8.0: the hidden commands with which its shell begins a program. */
+const EARLIER_SHELL =
+  /^(?:backup_head(?:_all)?|(?:cluster|change)_members|key_page|http_address|tail_base64)$/;
+
 /** The longest part of an unknown command that the answer repeats, in characters. */
 const NAME_SHOWN_MAX = 64;
 
@@ -268,6 +272,9 @@ function splitWord(line: string): SplitLine | null {
 export function findCommand(name: string, commands: readonly Command[] = COMMANDS): Command {
   for (const command of commands) if (isNamed(command, name)) return command;
   for (const command of FOR_PROGRAMS) if (isNamed(command, name)) return command;
+  // That shell would blame the node for a BAD_COMMAND.
+  if (EARLIER_SHELL.test(name))
+    throw badArgument('the shell is of an earlier release than this node: upgrade it, or use --url');
   const names = shownCommands(commands).map((each) => each.name);
   throw unknownCommand(name, names, shellAdvice(name, names));
 }

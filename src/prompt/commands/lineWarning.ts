@@ -1,4 +1,4 @@
-/** Warns of quotes and white space that a typed line stores by accident. The line is still stored as it is. */
+/** Warns of quotes and white space that a typed line stores by accident. The line is still stored. */
 import type { JoinedCommands } from './suggestions';
 
 /**

@@ -73,10 +73,6 @@ export type ProgramName = (typeof PROGRAM_NAMES)[number];
 /** The first words of lines that the manual shows for a shell. */
 const SHELL_WORDS = ['npx', 'npm', 'mokka-cluster'];
 
-/** For 0.8.0: the hidden commands with which its shell begins a program. */
-const EARLIER_SHELL =
-  /^(?:backup_head(?:_all)?|(?:cluster|change)_members|key_page|http_address|tail_base64)$/;
-
 /** The longest word that is compared with the names of programs, in characters. */
 const NAME_LENGTH_MAX = 32;
 
@@ -91,8 +87,6 @@ export function isProgram(word: string): boolean {
  */
 export function shellAdvice(word: string, commands: readonly string[]): string | null {
   if (SHELL_WORDS.includes(word)) return 'type this line at a shell, not at the prompt of a node';
-  if (EARLIER_SHELL.test(word))
-    return 'the shell is of an earlier release than this node: upgrade it, or use --url';
   if (word.length > NAME_LENGTH_MAX) return null;
   // A typo in a command is more likely than one in a program.
   if (!isProgram(word) && nearestName(word, commands) !== null) return null;

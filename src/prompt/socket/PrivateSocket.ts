@@ -10,7 +10,7 @@ import { errorOf } from '../../system/systemErrors';
 const DIRECTORY_MODE = 0o700;
 const SOCKET_MODE = 0o600;
 
-/** The paths of this process's sockets. It has locked their directories, so nobody else has a socket there. */
+/** The paths of this process's sockets. It has locked their directories, so nobody else has one there. */
 const openPaths = new Set<string>();
 
 /** A socket in a data directory, which only the directory's owner can open. */

@@ -36,7 +36,7 @@ export class PromptHistory {
     return lines.reverse();
   }
 
-  /** Adds a line. Lines over HISTORY_LINE_LENGTH_MAX are not kept, nor are those with line ends or other controls. */
+  /** Adds a line, unless it is over HISTORY_LINE_LENGTH_MAX, or has a line end or another control. */
   add(line: string): void {
     if (line.length > HISTORY_LINE_LENGTH_MAX || /[^\P{Control}\t]/u.test(line)) return;
     this.attempt(() => {

@@ -65,7 +65,8 @@ const IGNORED = new RegExp(String.raw`^(?:[\x00\x07]|${ESC}\[[\d;]*[mK])$`);
 /**
  * Reads a terminal, and splits its input into keys and texts. A paste becomes one text, although it arrives
  * in chunks. Most terminals mark its start and end ("bracketed paste"). With the others, it begins with a
- * large chunk, or with a line end that other input is close to, and ends at a pause. A marked paste outlasts any pause, since a network may delay its rest.
+ * large chunk, or with a line end that other input is close to, and ends at a pause. A marked paste outlasts
+ * any pause, since a network may delay its rest.
  *
  * Ctrl-C does not wait behind other input. It drops all input that has not been taken.
  */

@@ -178,10 +178,11 @@ test('a trim past a stopped consumer needs --force at each input, and skip --tri
   await (await started('lost')).stop();
   const line = 'consumers skip lost --trimmed';
   expect(await resultOf(line)).toEqual({ lost: null });
+  // npm's own --force never forces a trim.
   const npm = { npm_lifecycle_event: 'cli', npm_config_force: 'true' };
   for (const env of [{}, remote, npm]) {
     const to = await append('lost/a');
-    const stderr = having(env === npm ? 'npm took --force' : '"lost"');
+    const stderr = having('"lost"');
     expect(await run(`trim ${to} --yes`, env)).toMatchObject({ status: 18, stderr });
     expect(await run(`trim ${to} --force`, env)).toMatchObject({
       status: 2,

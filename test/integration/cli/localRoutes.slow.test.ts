@@ -29,7 +29,11 @@ function run(words: string[], env: NodeJS.ProcessEnv = {}, options: string[] = [
   });
 }
 
-const printed = (text: string) => ({ status: 0, stderr: '', stdout: expect.stringContaining(text) });
+const printed = (text: string) => ({
+  status: 0,
+  stderr: '',
+  stdout: expect.stringContaining(text) as string,
+});
 
 test('import, export, hold, consumers, members and health need neither a token nor a port', async () => {
   const file = join(temporaryFolder(), 'logs.ndjson');
@@ -78,7 +82,10 @@ test('backup copies the cluster of MOKKA_URL, but with --node, --all or --unconf
   for (const options of [[], ['--node', '0'], ['--all'], ['--unconfirmed']]) {
     const words = ['backup', '--json', ...options, join(temporaryFolder(), 'backup')];
     const { stdout, stderr } = await run(words, { MOKKA_URL: remote.url, MOKKA_TOKEN: remote.token });
-    copied.push([JSON.parse(stdout).result.logs, stderr.includes('MOKKA_URL is ignored')]);
+    copied.push([
+      (JSON.parse(stdout) as { result: { logs: number } }).result.logs,
+      stderr.includes('MOKKA_URL is ignored'),
+    ]);
   }
   expect(copied).toEqual([
     [there, false],

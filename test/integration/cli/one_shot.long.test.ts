@@ -83,7 +83,7 @@ test.each([
   [['key', ''], 'key', ''],
   [['key', 'two\nlines\r\n\u2028'], 'key', 'two\nlines\r\n\u2028'],
   [['"key"', '"value"'], '"key"', '"value"'],
-  [['--json', '--help'], '--json', '--help'],
+  [['--', '--json', '--help'], '--json', '--help'],
   [['key', '-', '-'], 'key', '- -'],
 ])('add_log %j: the first word is the key and the rest the value', async (words, key, value) => {
   const { index, log } = logOf(await cli('--json', 'add_log', ...words));
@@ -176,7 +176,7 @@ test('tail --follow prints one line per log, across a restart of the node, until
   const { status, stderr, stdout } = await follower.ended;
   expect({ status, stderr }).toEqual({
     status: 0,
-    stderr: 'the node does not answer; waiting for it to come back\n',
+    stderr: expect.stringMatching(/^.*; waiting for a node \(Ctrl-C to stop\)\n$/) as string,
   });
   const logs = stdout
     .trimEnd()

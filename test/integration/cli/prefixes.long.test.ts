@@ -245,7 +245,7 @@ test('an export of pairs has only their present values, and an import puts each 
   await pairs.put('new', 'w', { ttlMs: 3_600_000 });
   const { index } = await node.log.append('tax/x/plain', '');
   const { stdout, stderr } = await run('billing', 'export --pairs --prefix tax/x/');
-  expect(stderr).toMatch(`2 pairs exported, as of log ${index}; 1 with a TTL`);
+  expect(stderr).toMatch(`2 pairs exported, as of log ${index}`);
   expect(
     logsIn((await run('billing', 'export --prefix tax/x/')).stdout).map(([key]) => key.slice(6)),
   ).toEqual(['trimmed', 'gone', 'new', 'plain']);

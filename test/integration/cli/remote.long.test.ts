@@ -187,7 +187,7 @@ test('with all nodes down a command names each address, and tail --follow waits 
   expect((await tail.ended).stderr.trimEnd().split('\n')).toHaveLength(1);
 });
 
-test('local programs refuse --url, and with MOKKA_URL backup says that it works on this machine', async () => {
+test('local programs refuse --url, and backup uses MOKKA_URL unless it gets --node', async () => {
   const env = { DATA_DIR: http.cluster.dataDirectory, MOKKA_URL: shell.urlOf(1), INDEX: '1' };
   const file = `${http.cluster.dataDirectory}/backup`;
   for (const words of [
@@ -199,9 +199,8 @@ test('local programs refuse --url, and with MOKKA_URL backup says that it works 
       stderr: expect.stringContaining('takes no --url: run it on the') as string,
     });
   expect(await startShell(env, 'backup', file).ended).toMatchObject({
-    status: 0,
-    stderr:
-      'note: MOKKA_URL is ignored: backup copies the log of a node of this machine, unless you give --url\n',
+    status: 1,
+    stderr: expect.stringContaining('needs a token') as string,
   });
   expect(await startShell(env, 'backup', '--node', '1', `${file}2`).ended).toMatchObject({
     status: 0,

@@ -91,12 +91,10 @@ test('two imports of one file store each line once, after Ctrl-C of an earlier o
   await expectOnce(count);
 });
 
-test('with keys of their own the nodes are found, a token is asked for, and stdin, trims and a closed stdout are handled', async () => {
+test('with keys of their own the nodes are found, no token is needed, and stdin, trims and a closed stdout are handled', async () => {
   http = await HttpCluster.calm();
-  expect(await run(['export']).ended).toMatchObject({
-    status: 2,
-    stderr: expect.stringContaining('MOKKA_TOKEN or use --token-file') as unknown,
-  });
+  expect(await run(['export']).ended).toMatchObject({ status: 0, stderr: '' });
+  // A script of 0.8.0 had to give a token.
   const token = ['--token-file', fileOf(http, 'my-token', http.token)];
 
   // Its stdin stays open.

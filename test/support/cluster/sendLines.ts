@@ -9,5 +9,7 @@ export async function sendLines(
 ): Promise<{ ok: boolean; result?: unknown }[]> {
   const socket = await localSockets.connect(directory, LINE_SOCKET_NAME);
   const answers = await text(socket.end(lines.map((line) => `${line}\n`).join('')));
-  return answers.split('\n').flatMap((answer) => (answer === '' ? [] : JSON.parse(answer)));
+  return answers
+    .split('\n')
+    .flatMap((answer) => (answer === '' ? [] : (JSON.parse(answer) as { ok: boolean })));
 }

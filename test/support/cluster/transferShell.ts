@@ -5,15 +5,24 @@ import { MOKKA_CLUSTER } from '../processes/programs';
 import { StartedProgram } from '../processes/StartedProgram';
 import type { HttpCluster } from './HttpCluster';
 
-/** Starts `mokka-cluster` with the DATA_DIR of a cluster, and no other variable of its nodes. */
+/**
+ * Starts `mokka-cluster` with the DATA_DIR of a cluster, and no other variable of its nodes. With another
+ * token than the cluster's, it uses the nodes' ports, where a token counts.
+ */
 export function start(
-  { cluster }: HttpCluster,
+  http: HttpCluster,
   args: readonly string[],
   env: NodeJS.ProcessEnv = {},
 ): StartedProgram {
+  const isLimited = (env['MOKKA_TOKEN'] ?? http.token) !== http.token;
   return new StartedProgram([process.execPath, ...MOKKA_CLUSTER, ...args], {
     input: true,
-    env: { ...process.env, DATA_DIR: cluster.dataDirectory, ...env },
+    env: {
+      ...process.env,
+      DATA_DIR: http.cluster.dataDirectory,
+      ...(isLimited && { MOKKA_URL: urlsOf(http) }),
+      ...env,
+    },
   });
 }
 

@@ -64,7 +64,7 @@ export class LeaderWatch {
       .on('error', () => undefined)
       .on('line', (line) => {
         // A killed node may leave half a line.
-        const answer = parse(line) as { result?: NodeInfo } | null;
+        const answer: { result?: NodeInfo } | null = parse(line);
         if (answer?.result !== undefined) this.note(index, answer.result);
         setTimeout(() => client.write('info\n'), POLL_MS);
       });

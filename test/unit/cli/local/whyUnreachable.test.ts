@@ -18,7 +18,10 @@ test.each([
   [failure('ENOENT'), 'down', 'no node runs'],
 ])('%j makes a local node %s: "%s"', async (error, state, words) => {
   const directory = join(temporaryFolder(), 'node-0');
-  expect(await whyUnreachable(directory, error)).toEqual({ state, cause: expect.stringContaining(words) });
+  expect(await whyUnreachable(directory, error)).toEqual({
+    state,
+    cause: expect.stringContaining(words) as string,
+  });
 });
 
 test('a command for a stopped node names the node that runs, and export uses that one', async () => {
@@ -27,7 +30,7 @@ test('a command for a stopped node names the node that runs, and export uses tha
   const socket = await openRoutes(join(env.DATA_DIR, 'node-2'));
   expect(await runInProcess(['info'], { env })).toEqual({
     status: 1,
-    stderr: expect.stringContaining('use --node 2'),
+    stderr: expect.stringContaining('use --node 2') as string,
   });
   expect(await runInProcess(['export', '--key', 'k'], { env })).toMatchObject({ status: 0 });
   await socket.stop();
@@ -40,7 +43,7 @@ test('health names the failed checks, and the problem with its controls escaped'
   const socket = await openRoutes(join(env.DATA_DIR, 'node-0'), {}, node);
   expect(await runInProcess(['health'], { env })).toEqual({
     status: 1,
-    stdout: expect.stringMatching(/^not ok: leader known.*\na[ -~]+$/),
+    stdout: expect.stringMatching(/^not ok: leader known.*\na[ -~]+$/) as string,
   });
   expect(await runInProcess(['health', '--live'], { env })).toEqual({ status: 0, stdout: 'ok' });
   await socket.stop();

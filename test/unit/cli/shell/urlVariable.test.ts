@@ -29,10 +29,10 @@ function chosen(variables: NodeJS.ProcessEnv) {
 
 test('a trim beside another cluster is refused only if a variable names that cluster', async () => {
   const env = { MOKKA_TOKEN: 'token-of-admin' };
-  expect(await chosen(env)).toBeUndefined();
+  await expect(chosen(env)).resolves.toBeUndefined();
   await expect(chosen({ ...env, DATA_DIR: 'data' })).rejects.toThrow('Nothing was changed');
 });
 
 test('a trim whose token may not read goes to MOKKA_URL, where it gets its own error', async () => {
-  expect(await chosen({ MOKKA_TOKEN: 'token-of-append', DATA_DIR: 'data' })).toBeUndefined();
+  await expect(chosen({ MOKKA_TOKEN: 'token-of-append', DATA_DIR: 'data' })).resolves.toBeUndefined();
 });

@@ -32,8 +32,11 @@ async function outcomeOf(write: () => Promise<unknown>) {
 
 const line = (text: string) => outcomeOf(async () => (await sendLines(join(dataDir, 'node-0'), text))[0]);
 const shell = (...words: string[]) =>
-  outcomeOf(async () =>
-    JSON.parse((await runInProcess(['--json', ...words], { env: { DATA_DIR: dataDir } })).stdout ?? ''),
+  outcomeOf(
+    async () =>
+      JSON.parse(
+        (await runInProcess(['--json', ...words], { env: { DATA_DIR: dataDir } })).stdout ?? '',
+      ) as unknown,
   );
 
 test('the refused words are the options of the commands', () => {
