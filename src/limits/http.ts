@@ -42,16 +42,16 @@ export const HTTP_OPEN_READS_MAX = 512;
 export const HTTP_KEEP_OPEN_READS_MAX = 384;
 
 /**
- * Bytes of one JSON body, or of one NDJSON line: the largest log, with a margin for the characters that JSON
- * escapes.
+ * Bytes of a JSON body that is no write. A long write reserves this much first: the largest log, with a
+ * margin for the usual escapes.
  */
 export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 
 /**
- * The JSON of one transaction, bytes. A transaction cannot be split, and JSON may escape each of its bytes
+ * The JSON of one log or transaction, bytes. Neither can be split, and JSON may escape each of its bytes
  * with six bytes. The rest is for the names of its fields, and for indentation.
  */
-export const HTTP_TRANSACTION_BYTES_MAX = 6 * TRANSACTION_BYTES_MAX + 256 * KiB;
+export const HTTP_WRITE_BYTES_MAX = 6 * TRANSACTION_BYTES_MAX + 256 * KiB;
 
 /**
  * Fields, items and brackets in one body or line. The largest transaction has 1,800, and a read a thousand.

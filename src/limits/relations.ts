@@ -24,9 +24,9 @@ const LOG_BYTES_MAX = KEY_BYTES_MAX + log.VALUE_BYTES_MAX;
 const WRITE_BYTES_MAX = Math.max(LOG_BYTES_MAX, TRANSACTION_BYTES_MAX);
 
 assertBelow(LOG_BYTES_MAX, prompt.LINE_BYTES_MAX, 'the largest log fits into a command');
-assertBelow(LOG_BYTES_MAX, http.HTTP_BODY_BYTES_MAX, 'the largest log fits into a body');
+assertBelow(6 * LOG_BYTES_MAX, http.HTTP_WRITE_BYTES_MAX, 'the largest log fits a body with any escapes');
 assertBelow(ESCAPED * LOG_BYTES_MAX, transfer.IMPORT_LINE_BYTES_MAX, 'each exported log can be imported');
-assertBelow(http.HTTP_TRANSACTION_BYTES_MAX, http.HTTP_BYTES_MAX, 'the largest body gets its memory');
+assertBelow(http.HTTP_WRITE_BYTES_MAX, http.HTTP_BYTES_MAX, 'the largest body gets its memory');
 assertBelow(
   Math.max(replication.APPEND_BYTES_MAX, pushes.FORWARD_BYTES_MAX) + WRITE_BYTES_MAX,
   connections.PACKET_BYTES_MAX,

@@ -4,7 +4,7 @@ import { decodeText, parseJson } from '../../config/input/textFile';
 import { FileError, toError } from '../../shared/errors';
 import { RequestError, badArgument } from '../../shared/requestErrors';
 import { hasTooManyParts } from '../../http/requests/requestBody';
-import { HTTP_TRANSACTION_BYTES_MAX, JSON_PARTS_MAX } from '../../limits/http';
+import { HTTP_WRITE_BYTES_MAX, JSON_PARTS_MAX } from '../../limits/http';
 import { transaction, TRANSACTION } from '../../prompt/commands/transactionCommand';
 import { checkTransaction, isJsonObject, transactionWords } from '../../prompt/commands/transactionWords';
 import { requireOwnStdin } from '../remote/remoteCluster';
@@ -26,7 +26,7 @@ export async function readTransaction({ words: [, ...words], choice }: OneShot):
   return { command: transaction.variantFor?.(given) ?? transaction, given };
 }
 
-/** Reads a file, or stdin for `-`. It stops with TOO_LARGE after HTTP_TRANSACTION_BYTES_MAX bytes. */
+/** Reads a file, or stdin for `-`. It stops with TOO_LARGE after HTTP_WRITE_BYTES_MAX bytes. */
 async function readAll(file: string, source: string): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let length = 0;
@@ -36,13 +36,13 @@ async function readAll(file: string, source: string): Promise<Buffer> {
       : createReadStream(file)) as AsyncIterable<Buffer>) {
       chunks.push(chunk);
       length += chunk.length;
-      if (length > HTTP_TRANSACTION_BYTES_MAX) break;
+      if (length > HTTP_WRITE_BYTES_MAX) break;
     }
   } catch (cause) {
     throw new FileError('FILE_FAILED', `${source} cannot be read (${toError(cause).message})`, { cause });
   }
-  if (length <= HTTP_TRANSACTION_BYTES_MAX) return Buffer.concat(chunks);
-  throw tooLarge(source, `${HTTP_TRANSACTION_BYTES_MAX} bytes`);
+  if (length <= HTTP_WRITE_BYTES_MAX) return Buffer.concat(chunks);
+  throw tooLarge(source, `${HTTP_WRITE_BYTES_MAX} bytes`);
 }
 
 function tooLarge(source: string, limit: string): RequestError {

@@ -4,15 +4,8 @@ import { isTtl, KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '
 import type { PairWrite } from '../../entry/payload';
 import { toError } from '../../shared/errors';
 import { RequestError, badArgument } from '../../shared/requestErrors';
-import { HTTP_BODY_BYTES_MAX } from '../../limits/http';
 import { VALUE_BYTES_MAX } from '../../limits/log';
 import { jsonFields, stringOf, type JsonField } from './jsonFields';
-
-/**
- * Bytes that a log's line in a request has beside its key and value: field names, a nonce and a since,
- * rounded up.
- */
-const IMPORT_REQUEST_BYTES_OWN = 128;
 
 /** A log of the input. */
 export interface InputLog {
@@ -49,9 +42,8 @@ const OF_ENTRY_VALUE = ['value', 'nonce'];
 /** Fields that a line may have in an append over HTTP, but that an import refuses. */
 const OF_APPEND = ['ifLast', 'ifKeyLast', 'ifIndex', 'idempotencyKey', 'session', 'nonce', 'since'];
 
-/** A character of a string has at most this many bytes in UTF-8, and as JSON. */
+/** A character of a string has at most this many bytes in UTF-8. */
 const UTF8_BYTES_A_CHARACTER = 3;
-const JSON_BYTES_A_CHARACTER = 6;
 
 /** An error quotes at most this many characters of a field's name. */
 const NAME_LENGTH_SHOWN = 40;
@@ -69,7 +61,6 @@ export function logOfLine(text: string, line: number): InputLog {
   if (key === '') throw badArgument('the key is empty: give one of at least one character');
   checkText('key', key, KEY_BYTES_MAX);
   checkText('value', value, VALUE_BYTES_MAX);
-  checkRequest(key, value, ttlMs);
   if (kv === 'delete' && value !== '') throw badArgument('a delete stores no value: make "value" empty');
   return kv === undefined ? { key, value, line } : { key, value, kv, ttlMs, createdAt, line };
 }
@@ -228,21 +219,5 @@ function checkText(name: string, text: string, bytesMax: number): void {
     throw new RequestError(
       'TOO_LARGE',
       `the ${name} has ${bytes} bytes, and at most ${bytesMax} are allowed`,
-    );
-}
-
-/**
- * Refuses a log whose JSON is too long for an HTTP request. A value of mostly quotes or control characters
- * may be so, although it is within its own limit.
- */
-function checkRequest(key: string, value: string, ttlMs: number | undefined): void {
-  const ttlBytes = ttlMs === undefined ? 0 : `,"ttlMs":${ttlMs}`.length;
-  const bytesMax = HTTP_BODY_BYTES_MAX - IMPORT_REQUEST_BYTES_OWN - ttlBytes;
-  if (JSON_BYTES_A_CHARACTER * (key.length + value.length) <= bytesMax) return;
-  const bytes = Buffer.byteLength(JSON.stringify(key + value));
-  if (bytes > bytesMax)
-    throw new RequestError(
-      'TOO_LARGE',
-      `escaped as JSON, the key and the value have ${bytes} bytes, and at most ${bytesMax} can be sent over HTTP`,
     );
 }

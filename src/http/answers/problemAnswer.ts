@@ -51,7 +51,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   ],
   TOO_LARGE: [
     413,
-    'The key is over 1 KiB, the value over 1 MiB, the body or line over 2 MiB, or a transaction over its limits; nothing was stored',
+    'The key is over 1 KiB, the value over 1 MiB, the body or line over 6.25 MiB, or a transaction over its limits; nothing was stored',
     'send less; split a long value into several logs',
   ],
   NONCE_REUSED: [

@@ -4,7 +4,7 @@ import { passableIndex, isConflict } from '../../shared/isPassed';
 import { TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import { Deque } from '../../collections/Deque';
 import { RequestError } from '../../shared/requestErrors';
-import { HTTP_BYTES_OWN, HTTP_IDLE_MS, HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
+import { HTTP_BYTES_OWN, HTTP_IDLE_MS, HTTP_WRITE_BYTES_MAX } from '../../limits/http';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';
@@ -94,7 +94,7 @@ const STALLED_UNANSWERED = new RequestError(
  * them.
  */
 export class NdjsonAppends {
-  private readonly reader = new LineReader(HTTP_TRANSACTION_BYTES_MAX);
+  private readonly reader = new LineReader(HTTP_WRITE_BYTES_MAX);
   private readonly slots = new Deque<Slot>();
   private readonly window: LineWindow;
   /** The reserved memory of a long line that is not complete yet. */

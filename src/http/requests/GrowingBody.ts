@@ -1,4 +1,4 @@
-import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
+import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_WRITE_BYTES_MAX } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 
 /** The length that a body may reach with no reservation of memory, with one reservation, and with two. */
@@ -6,8 +6,8 @@ const LENGTHS = [HTTP_BYTES_OWN, HTTP_BODY_BYTES_MAX, Infinity];
 
 /**
  * Reserves memory for a body or line whose length is not known yet, in two steps. A long body first reserves
- * the maximum size of an append. Only if it outgrows that, it reserves up to the maximum size of a
- * transaction. With a single step, far fewer long appends could arrive at once.
+ * the size of a long append. Only if it outgrows that, it reserves up to the maximum size of a
+ * write. With a single step, far fewer long appends could arrive at once.
  */
 export class GrowingBody {
   private readonly releases: Release[] = [];
@@ -23,7 +23,7 @@ export class GrowingBody {
     this.releases.push(
       await (this.releases.length === 0
         ? take(this.budget, HTTP_BODY_BYTES_MAX)
-        : take(this.budget.extra, HTTP_TRANSACTION_BYTES_MAX - HTTP_BODY_BYTES_MAX)),
+        : take(this.budget.extra, HTTP_WRITE_BYTES_MAX - HTTP_BODY_BYTES_MAX)),
     );
   }
 

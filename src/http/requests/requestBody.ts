@@ -118,15 +118,12 @@ export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema
 }
 
 /**
- * Parses the JSON of a body or line, after checking its size.
+ * Parses the JSON of a body or line, after counting its parts.
  *
  * @param advice ends the error message for JSON with too many fields and items
- * @throws RequestError BAD_ARGUMENT; TOO_LARGE if the text exceeds HTTP_BODY_BYTES_MAX and is no transaction
+ * @throws RequestError BAD_ARGUMENT
  */
 export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
-  // A character has at most three bytes.
-  const isLong = 3 * text.length > HTTP_BODY_BYTES_MAX && Buffer.byteLength(text) > HTTP_BODY_BYTES_MAX;
-  if (isLong && text.search(FIELD_OF_TRANSACTION) < 0) throw tooLarge(HTTP_BODY_BYTES_MAX);
   if (hasTooManyParts(text))
     throw badArgument(`this has more than ${JSON_PARTS_MAX} fields, items or brackets: ${advice}`);
   let content: unknown;

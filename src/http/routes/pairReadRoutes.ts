@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { NodePairs, PairPage } from '../../api';
 import { PAGE_LOGS_DEFAULT, TRANSACTION_CONDITIONS_MAX, PAGE_LOGS_MAX } from '../../shared/limits';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
+import { HTTP_WRITE_BYTES_MAX } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE, NDJSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
@@ -148,7 +148,7 @@ const checkRoute: Route = {
 export const pairReadRoutes: readonly Route[] = [listRoute, getRoute, readRoute, checkRoute];
 
 async function readContent(exchange: HttpExchange, { bytes }: RouteContext): Promise<unknown> {
-  return parseJson(await readBody(exchange, bytes, HTTP_TRANSACTION_BYTES_MAX), FEWER_PARTS);
+  return parseJson(await readBody(exchange, bytes, HTTP_WRITE_BYTES_MAX), FEWER_PARTS);
 }
 
 async function check(exchange: HttpExchange, { node }: RouteContext, content: unknown): Promise<void> {

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { PushOptions } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
+import { HTTP_WRITE_BYTES_MAX } from '../../limits/http';
 import type { Wording } from '../../shared/errorParts';
 import { etagOf, jsonAnswer, JSON_TYPE, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
@@ -192,7 +192,7 @@ async function write(
   if (hasLines(incoming)) return appendLines(exchange, context);
   requireJson(exchange, 'a log', `, or one log per line with ${NDJSON_TYPE}`);
   const name = pushNameOf(withoutRepeats(incoming));
-  const content = parseJson(await readBody(exchange, context.bytes, HTTP_TRANSACTION_BYTES_MAX));
+  const content = parseJson(await readBody(exchange, context.bytes, HTTP_WRITE_BYTES_MAX));
   if (transacts(content)) return transact(exchange, context, name, content);
   return store(exchange, context, name, checked(content, appendSchema));
 }
@@ -228,7 +228,13 @@ export async function appendOne(
   needsPair = false,
 ): Promise<void> {
   const name = pushNameOf(withoutRepeats(exchange.incoming));
-  return store(exchange, context, name, logIn(await readBody(exchange, context.bytes)), needsPair);
+  return store(
+    exchange,
+    context,
+    name,
+    logIn(await readBody(exchange, context.bytes, HTTP_WRITE_BYTES_MAX)),
+    needsPair,
+  );
 }
 
 async function store(

@@ -10,6 +10,7 @@ import { loneMember } from '../../support/embedded/startedNodes';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd } from '../../support/processes/StartedProgram';
 import { temporaryFolder } from '../../support/temporaryFolder';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 
 /** A node of a cluster with its own keys, without HTTP and tokens. */
 let local: EmbeddedNode;
@@ -65,6 +66,18 @@ test.each(['.', '..'])('the key %s has its last log and its history, locally and
     for (const words of [['get'], ['history'], ['tail', '--key']])
       expect(await run([...words, key], env)).toMatchObject(printed(`of ${key}!`));
   }
+});
+
+test('the largest value is put and imported, although JSON escapes each of its characters', async () => {
+  const value = '\u0001'.repeat(VALUE_BYTES_MAX);
+  const client = remote.connect();
+  await client.kv().put('escaped', value);
+  await client.close();
+  const file = join(temporaryFolder(), 'logs.ndjson');
+  const env = { MOKKA_URL: remote.url, MOKKA_TOKEN: remote.token };
+  writeFileSync(file, (await run(['export', '--key', 'escaped'], env)).stdout);
+  expect(await run(['import', file])).toMatchObject(printed('1 log'));
+  expect((await local.log.kv().get('escaped'))?.value === value).toBe(true);
 });
 
 test('a pipe gets a long value whole', async () => {

@@ -1,7 +1,7 @@
 import { request } from 'node:http';
 import { entryHashHex, type LogEntry } from '../../../src/entry/Entry';
 import { RequestError } from '../../../src/shared/requestErrors';
-import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
+import { HTTP_WRITE_BYTES_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;
@@ -32,12 +32,12 @@ describe('a body', () => {
     expect(await pushChunked(log(1))).toBe(201);
     expect(await pushChunked(log(3 * HTTP_BYTES_OWN))).toBe(201);
     expect(opened.node.log[1]?.log.value.value).toHaveLength(3 * HTTP_BYTES_OWN);
-    expect(await pushChunked(log(HTTP_BODY_BYTES_MAX))).toBe(413);
+    expect(await pushChunked(log(HTTP_WRITE_BYTES_MAX))).toBe(413);
     expect(opened.node.log).toHaveLength(2);
   });
 
-  test('of exactly HTTP_BODY_BYTES_MAX is accepted, and a longer one is 413', async () => {
-    const padded = JSON.stringify(LOG).padEnd(HTTP_BODY_BYTES_MAX);
+  test('of exactly HTTP_WRITE_BYTES_MAX is accepted, and a longer one is 413', async () => {
+    const padded = JSON.stringify(LOG).padEnd(HTTP_WRITE_BYTES_MAX);
     expect((await opened.post(padded)).status).toBe(201);
     expect((await opened.post(`${padded} `)).status).toBe(413);
   });

@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { HTTP_TRANSACTION_BYTES_MAX } from '../../../src/limits/http';
+import { HTTP_WRITE_BYTES_MAX } from '../../../src/limits/http';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;
@@ -114,7 +114,7 @@ describe('a request with Expect: 100-continue', () => {
 
   test.each([
     ['without a token', post(`${expects}Content-Length: 23\r\n`, '').replace(TOKEN, ''), 401],
-    ['that is too long', post(`${expects}Content-Length: ${HTTP_TRANSACTION_BYTES_MAX + 1}\r\n`, ''), 413],
+    ['that is too long', post(`${expects}Content-Length: ${HTTP_WRITE_BYTES_MAX + 1}\r\n`, ''), 413],
     ['of another type', post(`${expects}Content-Length: 23\r\n`, '').replace('/json', '/xml'), 415],
   ])('%s is refused without 100 Continue, and its connection closed', async (_, sent, status) => {
     expect(await answersTo(sent)).toMatch(

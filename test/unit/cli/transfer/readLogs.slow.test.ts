@@ -119,7 +119,6 @@ describe('a bad line', () => {
   test.each([
     ['the key has 1026 bytes', { key: '€'.repeat(342), value: '' }],
     ['the value has 1048577 bytes', { key: 'k', value: 'v'.repeat(VALUE_BYTES_MAX + 1) }],
-    ['can be sent over HTTP', { key: 'k', value: '"'.repeat(VALUE_BYTES_MAX) }],
   ])('is TOO_LARGE if a node would refuse it: %s', async (words, log) => {
     await expect(logsOf(JSON.stringify(log))).rejects.toMatchObject(refusal('TOO_LARGE', words));
   });

@@ -5,7 +5,7 @@ import {
   TRANSACTION_LOGS_MAX,
 } from '../../../../src/shared/limits';
 import type { LogEntry } from '../../../../src/entry/Entry';
-import { HTTP_BODY_BYTES_MAX, HTTP_TRANSACTION_BYTES_MAX } from '../../../../src/limits/http';
+import { HTTP_WRITE_BYTES_MAX } from '../../../../src/limits/http';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
@@ -162,11 +162,7 @@ describe('a node with transactions', () => {
 
   test.each([
     ['one log too many', JSON.stringify({ logs: Array<object>(TRANSACTION_LOGS_MAX + 1).fill(LOG) })],
-    ['a transaction over the limit', JSON.stringify({ logs: [LOG] }).padEnd(HTTP_TRANSACTION_BYTES_MAX + 1)],
-    [
-      'an append that only quotes a transaction',
-      JSON.stringify({ ...LOG, value: '{"logs":[]}' }).padEnd(HTTP_BODY_BYTES_MAX + 1),
-    ],
+    ['a transaction over the limit', JSON.stringify({ logs: [LOG] }).padEnd(HTTP_WRITE_BYTES_MAX + 1)],
   ])('a line with %s is TOO_LARGE', async (_, line) => {
     expect(await post('/v1/log', line, NDJSON)).toMatchObject([200, { error: { code: 'TOO_LARGE' } }]);
   });
