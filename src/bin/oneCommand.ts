@@ -1,5 +1,5 @@
 /** `mokka-cluster COMMAND…`: runs one command on a node. */
-import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../prompt/commands/CommandTable';
+import { COMMANDS, isCommand, unknownCommand } from '../prompt/commands/CommandTable';
 import { isPairCommand, KV } from '../prompt/commands/pairWords';
 import { runOneShot } from '../cli/shell/oneShot';
 import { parseOptions } from '../cli/shell/parseOptions';
@@ -24,7 +24,7 @@ export function commandProgram(
     check: () => {
       // The word after an unknown option may be its value, and not a mistyped command.
       parseOptions(leading, COMMAND_OPTIONS);
-      const names = [...shownCommands(COMMANDS), ...PROGRAMS].map((each) => each.name);
+      const names = [...COMMANDS, ...PROGRAMS].map((each) => each.name);
       const isHelpOfKv = name === KV && parseOptions(args, COMMAND_OPTIONS).wantsHelp;
       if (name !== undefined && !isCommand(name) && !isHelpOfKv) throw unknownCommand(name, names);
       checkBareKey(unescaped[0] ?? '');

@@ -4,7 +4,7 @@ import { entryBounds } from './entryFrames';
 
 /**
  * Where a store's file has some committed entries, in the form of `encodeEntries`. Those bytes never change,
- * so another thread or process can read them while the node works.
+ * so they can be read without the store while the node works.
  */
 export interface EntryExtent {
   /** The store's directory, and the file's path inside it. */

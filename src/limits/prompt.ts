@@ -1,4 +1,4 @@
-/** The prompt, pipes, and the command socket with its clients. */
+/** The prompt, pipes, and the shell at a local node. */
 
 import { KiB, MiB } from './bytes';
 import { VALUE_BYTES_MAX } from './log';

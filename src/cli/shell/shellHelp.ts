@@ -1,7 +1,7 @@
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { LIST_ENTRIES_DEFAULT } from '../../limits/reads';
 import { DURATION_FORMS } from '../../text/duration';
-import { findCommand, shownCommands, COMMANDS } from '../../prompt/commands/CommandTable';
+import { findCommand, COMMANDS } from '../../prompt/commands/CommandTable';
 import { isPairCommand, KV } from '../../prompt/commands/pairWords';
 import { renderHelp, type Style } from '../../prompt/render/render';
 import { TIME_FORMS } from './indexOrTime';
@@ -98,7 +98,7 @@ export function shellHelp(
       .join('\n')
       .trimEnd();
   }
-  const commands = shownCommands(COMMANDS).filter(({ effect }) => effect !== 'exit');
+  const commands = COMMANDS.filter(({ effect }) => effect !== 'exit');
   const rows = [...commands, ...OPTIONS].map(({ usage, summary }) => ({ name: usage, usage, summary }));
   return [
     'npx mokka-cluster [--node N | --url A,B,C] [--json] COMMAND…   sends one command to a running node:',

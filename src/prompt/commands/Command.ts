@@ -85,8 +85,6 @@ export interface Command<Arguments = unknown, Result = unknown> {
   readonly details?: string;
   readonly effect: Effect;
   readonly options?: LineOptions;
-  /** true: only programs use the command, and no list of commands shows it. */
-  readonly internal?: true;
   /**
    * Parses the text after the name and one space.
    *

@@ -80,7 +80,6 @@ const addBase64: Command<AddWords, LogEntry> = {
   usage: 'add_base64 KEY VALUE [[key] INDEX]',
   summary:
     'like add_log, with KEY and VALUE in base64; with INDEX like add_log_if; with key INDEX like add_log_if_key',
-  internal: true,
   parse: parseExactAdd,
   warning: () => null,
 };
@@ -189,13 +188,12 @@ export function helpOf(word: string, commands: readonly Command[] = COMMANDS): H
     };
   if (isProgram(word))
     throw badArgument(`${word} is a program: run npx mokka-cluster ${word} --help at a shell`);
-  const shown = shownCommands(commands);
   const errors = parseErrorHelp(
     word,
-    shown.map(({ name }) => name),
+    commands.map(({ name }) => name),
   );
   if (errors !== null) return { errors };
-  return { commands: shown.map(({ name, usage, summary }) => ({ name, usage, summary })) };
+  return { commands: commands.map(({ name, usage, summary }) => ({ name, usage, summary })) };
 }
 
 /** All commands of a node, in the order in which help shows them. */
@@ -221,7 +219,7 @@ export const COMMANDS: readonly Command[] = [
 ];
 
 /** Commands for programs. Every input accepts them, and no list shows them. */
-export const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands];
+const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands];
 
 /** Recognises commands in the rest of a line. */
 export const JOINED = new JoinedCommands([...COMMANDS, ...FOR_PROGRAMS].map(({ name }) => name));
@@ -275,7 +273,7 @@ export function findCommand(name: string, commands: readonly Command[] = COMMAND
   // That shell would blame the node for a BAD_COMMAND.
   if (EARLIER_SHELL.test(name))
     throw badArgument('the shell is of an earlier release than this node: upgrade it, or use --url');
-  const names = shownCommands(commands).map((each) => each.name);
+  const names = commands.map((each) => each.name);
   throw unknownCommand(name, names, shellAdvice(name, names));
 }
 
@@ -348,11 +346,6 @@ export function unknownCommand(
     cause ?? separatorAdvice(name) ?? (isInName ? null : spaceAdvice(name)) ?? clusterAdvice(name) ?? guess;
   const shown = escapeControls(JSON.stringify(shownName(name)));
   return new RequestError('BAD_COMMAND', `there is no command ${shown}: ${advice}`);
-}
-
-/** The commands that people see in lists. */
-export function shownCommands(commands: readonly Command[]): readonly Command[] {
-  return commands.filter(({ internal }) => internal !== true);
 }
 
 /** A command's name for an answer, cut if it is long. */

@@ -61,12 +61,11 @@ export function trimmedNote(floor: number | undefined): string[] {
 
 /** `get` and `history` with the key in base64, for keys that a line cannot contain. */
 export const exactKeyCommands: readonly Command[] = [
-  { ...get, name: 'get_base64', usage: 'get_base64 KEY', internal: true, parse: parseExactGet },
+  { ...get, name: 'get_base64', usage: 'get_base64 KEY', parse: parseExactGet },
   {
     ...history,
     name: 'history_base64',
     usage: 'history_base64 KEY [COUNT] [--before INDEX]',
-    internal: true,
     parse: parseExactHistory,
   },
 ];

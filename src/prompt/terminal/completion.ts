@@ -1,7 +1,7 @@
 import { KEY_BYTES_MAX } from '../../shared/limits';
 import { HISTORY_LINE_LENGTH_MAX } from '../../limits/prompt';
 import type { Command } from '../commands/Command';
-import { COMMANDS, shownCommands, splitLine } from '../commands/CommandTable';
+import { COMMANDS, splitLine } from '../commands/CommandTable';
 
 /** Recent keys that completion offers. */
 export const RECENT_KEYS_MAX = 100;
@@ -45,12 +45,7 @@ export function complete(
   if (line.length > HISTORY_LINE_LENGTH_MAX) return [[], line];
   const word = line.trimStart();
   if (/^(?:kv )?[^ ]*$/.test(word))
-    return [
-      shownCommands(commands)
-        .map(({ name }) => `${name} `)
-        .filter((name) => name.startsWith(word)),
-      word,
-    ];
+    return [commands.map(({ name }) => `${name} `).filter((name) => name.startsWith(word)), word];
   const key = BEGUN_KEY.exec(word)?.[1];
   return key === undefined ? [[], line] : [keys.startingWith(key).map((each) => `${each} `), key];
 }

@@ -1,7 +1,7 @@
-import { COMMANDS, shownCommands } from '../../../../src/prompt/commands/CommandTable';
+import { COMMANDS } from '../../../../src/prompt/commands/CommandTable';
 import { nearestName } from '../../../../src/prompt/commands/suggestions';
 
-const names = shownCommands(COMMANDS).map(({ name }) => name);
+const names = COMMANDS.map(({ name }) => name);
 
 test.each([
   ['addlog', 'add_log'],
