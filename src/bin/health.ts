@@ -36,7 +36,9 @@ export const program = defineProgram(USAGE, {
     const { checks = [], problem = null } = await probe(directory, live);
     const failed = checks.filter((check) => !check.ok).map(({ name }) => name);
     const ok = failed.length === 0;
-    const lines = ok ? ['ok'] : [`not ok: ${failed.join(', ')}`, ...(problem === null ? [] : [problem])];
+    const lines = ok
+      ? ['ok']
+      : [`not ok, these checks failed: ${failed.join(', ')}`, ...(problem === null ? [] : [problem])];
     return {
       lines: json ? [stdoutJson({ ok, checks, problem })] : lines.map((line) => escapeControls(line)),
       status: ok ? 0 : 1,

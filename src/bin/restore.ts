@@ -20,7 +20,7 @@ const USAGE = `npx mokka-cluster restore [--same-cluster] [--until INDEX|TIME] [
 Creates the data directory of a stopped node from a backup FILE, a series, or the last series in a FOLDER.
 Use the same environment as for the node: INDEX, DATA_DIR, CLUSTER_CONFIG and so on.
 Restore every member to the same point before you start any of them.
-A TIME is like ${TIME_FORMS}. A date alone is refused.`;
+A TIME is like ${TIME_FORMS}. It must not be after the backup’s last entry.`;
 
 export const program = defineProgram(USAGE, {
   options: {

@@ -133,7 +133,7 @@ async function outside({ backup, until, onProgress }: EndChoice): Promise<Error>
   );
   return badArgument(
     `${untilInWords(until)} is outside ${pathOf(backup)}; nothing was restored. ${ranges.join('; ')}. ` +
-      'For an earlier point, name an earlier series or file: one that begins after a trim may lack the pairs of its first logs. For the last point, leave out --until',
+      'For the last point, leave out --until. For an earlier point, name an earlier series or file: one that begins after a trim may lack the pairs of its first logs',
   );
 }
 

@@ -47,11 +47,15 @@ export function clusterCommands(control: ClusterControl): readonly Command[] {
       await control.kill(node);
       return `killed node ${node}${lostMajority(control)}`;
     }),
-    row('start', 'start node N again', (node) => {
-      if (control.isRunning(node)) throw badArgument(`node ${node} is already running`);
-      control.start(node);
-      return `starting node ${node}`;
-    }),
+    // Like a write, it does not wait for earlier writes, which may be waiting for this node.
+    {
+      ...row('start', 'start node N again', (node) => {
+        if (control.isRunning(node)) throw badArgument(`node ${node} is already running`);
+        control.start(node);
+        return `starting node ${node}`;
+      }),
+      effect: 'write' as const,
+    },
   ];
   const [exit, ...others] = [...COMMANDS].reverse();
   return [

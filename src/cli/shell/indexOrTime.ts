@@ -7,7 +7,7 @@ import { wholeNumber } from '../../prompt/commands/wholeNumber';
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
 
 /** The forms of a time, for help and errors. */
-export const TIME_FORMS = '2026-11-27, "2026-11-27 16:34", 2026-11-27T16:34:29Z, or an age: 90s, 15m, 2h, 7d';
+export const TIME_FORMS = '"2026-11-27 16:34", 2026-11-27T16:34:29Z, or an age: 90s, 15m, 2h, 7d';
 
 /**
  * Parses the value of `--from`. A time with two meanings has the earlier one.

@@ -258,7 +258,7 @@ async function follow(
   const show = (entry: LogEntry): void =>
     json ? out(stdoutJson(entry)) : printer.print((style) => renderLogs([entry], style));
   using node = new ClusterOverHttp(cluster, signal, (why) =>
-    err(escapeControls(`${why}; waiting for a node (Ctrl-C to stop)`)),
+    err(escapeControls(`${why}; waiting for ${cluster.isLocal ? 'this' : 'a'} node (Ctrl-C to stop)`)),
   );
   try {
     if (from === null && prefix === undefined) {

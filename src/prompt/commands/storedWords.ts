@@ -59,15 +59,15 @@ function storedOption(option: string): Error {
 
 function beginningIn(value: string): string | null {
   if (PEM_START.test(value)) return 'a PEM block';
-  if (!JSON_START.test(value) || isClosed(value)) return null;
+  if (!JSON_START.test(value) || closingOffset(value) !== null) return null;
   // A text such as `[draft` is no JSON.
   const isLikeJson =
     /^[\s[{]*(?:"|\/[/*]|-?[\d.]+\s*$)/.test(value) || /[[\]{},:]/.test(value.trimEnd().slice(-1));
   return isLikeJson ? 'JSON' : null;
 }
 
-/** Whether the first bracket of a text is closed. Strings are skipped. */
-function isClosed(json: string): boolean {
+/** The offset of the bracket that closes the first one; null if it stays open. Strings are skipped. */
+export function closingOffset(json: string): number | null {
   let depth = 0;
   let isInString = false;
   for (let at = 0; at < json.length; at++) {
@@ -75,9 +75,9 @@ function isClosed(json: string): boolean {
     if (character === '"') isInString = !isInString;
     else if (isInString) at += character === '\\' ? 1 : 0;
     else if (character === '{' || character === '[') depth++;
-    else if ((character === '}' || character === ']') && --depth === 0) return true;
+    else if ((character === '}' || character === ']') && --depth === 0) return at;
   }
-  return false;
+  return null;
 }
 
 export function isJson(text: string): boolean {

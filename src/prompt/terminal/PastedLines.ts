@@ -1,6 +1,6 @@
 import { escapeControls } from '../../text/escapeControls';
 import { splitLine } from '../commands/CommandTable';
-import { isJson } from '../commands/storedWords';
+import { closingOffset, isJson } from '../commands/storedWords';
 import { TRANSACTION } from '../commands/transactionCommand';
 import { fitColumns, wrap } from '../render/render';
 import { typedWrite, type TypedWrite } from './typedWrite';
@@ -39,9 +39,21 @@ export class PastedLines {
     return `Nothing has run yet. Enter ${this.mayBeValue ? 'v to store the value, or ' : ''}c to run the commands. Ctrl-C drops the paste.`;
   }
 
-  /** The lines that are not blank, one by one. */
+  /** The lines that are not blank, one by one. A write of JSON keeps all its lines. */
   *commands(): Generator<string> {
-    for (const [line] of this.text.matchAll(/[^\n]+/g)) if (line.trim() !== '') yield line;
+    // After one bracket that begins no such write, none is tried: each try may read the whole text.
+    let joins = true;
+    for (let rest = this.text; rest !== '';) {
+      let command = upToLineEnd(rest, 0);
+      const bracket = command.search(/ [[{]/);
+      if (joins && bracket !== -1 && closingOffset(command.slice(bracket)) === null) {
+        const whole = upToLineEnd(rest, bracket + (closingOffset(rest.slice(bracket)) ?? 0));
+        joins = new PastedLines(whole).isJson;
+        if (joins) command = whole;
+      }
+      rest = rest.slice(command.length + 1);
+      if (command.trim() !== '') yield command;
+    }
   }
 
   /** Shows the meanings of the text, in lines that fit `columns`. */
@@ -58,6 +70,11 @@ export class PastedLines {
       lines.unshift(wrap(escapeControls(`As one value it is refused: ${refusal.message}`), columns));
     return lines.join('\n');
   }
+}
+
+function upToLineEnd(text: string, from: number): string {
+  const end = text.indexOf('\n', from);
+  return end === -1 ? text : text.slice(0, end);
 }
 
 function firstLines(text: string): string[] {

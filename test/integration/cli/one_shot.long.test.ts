@@ -176,7 +176,7 @@ test('tail --follow prints one line per log, across a restart of the node, until
   const { status, stderr, stdout } = await follower.ended;
   expect({ status, stderr }).toEqual({
     status: 0,
-    stderr: expect.stringMatching(/^.*; waiting for a node \(Ctrl-C to stop\)\n$/) as string,
+    stderr: expect.stringMatching(/^.*; waiting for this node \(Ctrl-C to stop\)\n$/) as string,
   });
   const logs = stdout
     .trimEnd()

@@ -4,6 +4,7 @@ import {
   type ClusterControl,
 } from '../../../../src/cli/cluster/clusterCommands';
 import { COMMANDS, findCommand } from '../../../../src/prompt/commands/CommandTable';
+import { CommandQueue } from '../../../../src/prompt/lines/CommandQueue';
 
 class Control implements ClusterControl {
   readonly size = 3;
@@ -86,4 +87,18 @@ test('help lists a node’s commands, then use, kill and start, and exit last', 
   const { commands: rows } = (await run('help')) as { commands: { name: string }[] };
   const names = COMMANDS.map(({ name }) => name).filter((name) => name !== 'exit');
   expect(rows.map(({ name }) => name)).toEqual([...names, 'use', 'kill', 'start', 'exit']);
+});
+
+test('start does not wait for an earlier write, which may need its node', async () => {
+  await run('kill', '2');
+  const waiting = clusterTarget(commands, () => ({ run: () => new Promise(() => undefined) }));
+  const nothing = () => undefined;
+  const queue = new CommandQueue(waiting, {
+    deliver: nothing,
+    progress: nothing,
+    unexpected: nothing,
+    isStrictlyOrdered: true,
+  });
+  for (const line of ['add_log k v', 'start 2']) queue.offer(line);
+  expect(control.isRunning(2)).toBe(true);
 });

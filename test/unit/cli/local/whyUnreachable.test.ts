@@ -43,7 +43,7 @@ test('health names the failed checks, and the problem with its controls escaped'
   const socket = await openRoutes(join(env.DATA_DIR, 'node-0'), {}, node);
   expect(await runInProcess(['health'], { env })).toEqual({
     status: 1,
-    stdout: expect.stringMatching(/^not ok: leader known.*\na[ -~]+$/) as string,
+    stdout: expect.stringMatching(/^not ok, these checks failed: leader known.*\na[ -~]+$/) as string,
   });
   expect(await runInProcess(['health', '--live'], { env })).toEqual({ status: 0, stdout: 'ok' });
   await socket.stop();

@@ -174,13 +174,13 @@ describe.each([
   });
 
   test('of commands is shown in both meanings, and runs only when the user chooses the commands', async () => {
-    await paste('add_log a 1\n\nnonsense\nadd_log b {\n}\nadd_log c 3\nadd_log d 4\n');
+    await paste('add_log a 1\n\nnonsense\nadd_log b {\n]\nadd_log c 3\nadd_log d 4\n');
     await send('\r');
     expect(screen.shown.slice(1, -3)).toEqual([
       'As one value, for add_log a:',
-      ...['  | 1', '  | ', '  | nonsense', '  | add_log b {', '  | }', '  and 2 more lines'],
+      ...['  | 1', '  | ', '  | nonsense', '  | add_log b {', '  | ]', '  and 2 more lines'],
       'As commands:',
-      ...['  | add_log a 1', '  | ', '  | nonsense', '  | add_log b {', '  | }', '  and 2 more lines'],
+      ...['  | add_log a 1', '  | ', '  | nonsense', '  | add_log b {', '  | ]', '  and 2 more lines'],
     ]);
     expect(node.calls).toEqual([]);
     await send('c\r');
@@ -203,6 +203,14 @@ describe.each([
     await paste('add_log k 1\nadd_log k 2');
     await send('\r', keys, 'c\r');
     expect([stored(), screen.written]).toEqual([values, expect.stringContaining('the paste was dropped')]);
+  });
+
+  test('of commands keeps the lines of each JSON value together', async () => {
+    await paste(
+      `add_log a 1\nadd_log_if 1 b ${JSON_LINES}\n\nadd_log c [1,\n2]\nadd_log d [draft\nadd_log e 5]`,
+    );
+    await send('\r', 'c\r');
+    expect(stored()).toEqual(['1', JSON_LINES, '[1,\n2]', '[draft', '5]']);
   });
 
   test('of a transaction in several lines runs at Enter', async () => {
