@@ -25,6 +25,8 @@ export class ImportFilter {
   readonly releases = new Set<number>();
   /** By the hash of a key: the kind of its present pair, or the line of a delete that followed no put. */
   private readonly keys = new Map<string, 'imported' | 'lock' | number>();
+  /** The hashes of the keys whose lock is deleted. Further deletes of them are left out too. */
+  private readonly released = new Set<string>();
 
   /** Returns the logs to import. Call it with all logs, in their order. */
   pass(logs: readonly InputLog[]): InputLog[] {
@@ -42,6 +44,9 @@ export class ImportFilter {
     const key = hash('sha256', log.key, 'binary');
     const last = this.keys.get(key);
     const isLock = mayBeLock(log);
+    if (log.kv === 'delete' && this.released.has(key)) return true;
+    if (log.kv === 'put') this.released.delete(key);
+    else if (last === 'lock' && this.released.size < IMPORT_KEYS_MAX) this.released.add(key);
     if (log.kv === 'delete' && typeof last === 'string') this.keys.delete(key);
     else if (last !== undefined || this.keys.size < IMPORT_KEYS_MAX)
       this.keys.set(key, log.kv === 'delete' ? log.line : isLock ? 'lock' : 'imported');

@@ -15,6 +15,8 @@ const logsOf = (writes: string): InputLog[] =>
 
 test.each([
   ['lock delete lock lock delete', []],
+  ['lock delete delete', []],
+  ['lock delete put delete', [3, 4]],
   ['lock append delete', [2]],
   ['login delete', [1, 2]],
   ['delete put delete', [1, 2, 3]],
