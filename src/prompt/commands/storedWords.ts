@@ -6,7 +6,7 @@ import { badArgument } from '../../shared/requestErrors';
 
 /** The options of all commands, at a shell or a prompt. */
 export const OPTION_NAMES = [
-  ...['node', 'url', 'token-file', 'ca', 'json'],
+  ...['node', 'url', 'token-file', 'ca', 'json', 'help', 'version'],
   ...['if-index', 'identity', 'ttl', 'empty', 'after', 'limit', 'base64', 'raw'],
   ...['follow', 'from', 'key', 'prefix', 'before', 'yes', 'force'],
 ];
@@ -17,6 +17,9 @@ const OPTION_AS_ARGUMENT = new RegExp(`^${OPTION}(?!\\s)`);
 
 /** The start of an object or array. It may follow a quote, as at a shell. */
 const JSON_START = /^\s*['`]?[[{]/;
+
+/** A part of JSON, or a comment. The line may end inside a string. */
+const JSON_TOKEN = /(?<!\w)"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*|true|false|null|[\s[\]{},:]|\/[/*].*/gs;
 
 /** The first line of a certificate or a private key. */
 const PEM_START = /^\s*-----BEGIN [A-Z\d ]+-----\s*$/;
@@ -60,9 +63,9 @@ function storedOption(option: string): Error {
 function beginningIn(value: string): string | null {
   if (PEM_START.test(value)) return 'a PEM block';
   if (!JSON_START.test(value) || closingOffset(value) !== null) return null;
-  // A text such as `[draft` is no JSON.
+  // An object may be written loosely. But a text such as `[draft` is no JSON.
   const isLikeJson =
-    /^[\s[{]*(?:"|\/[/*]|-?[\d.]+\s*$)/.test(value) || /[[\]{},:]/.test(value.trimEnd().slice(-1));
+    /^[\s'`[]*\{/.test(value) || value.replace(JSON_START, '').replace(JSON_TOKEN, '') === '';
   return isLikeJson ? 'JSON' : null;
 }
 

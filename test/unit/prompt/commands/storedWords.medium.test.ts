@@ -40,7 +40,7 @@ const shell = (...words: string[]) =>
   );
 
 test('the refused words are the options of the commands', () => {
-  expect(OPTION_NAMES.toSorted()).toEqual(Object.keys(COMMAND_OPTIONS).sort());
+  expect(OPTION_NAMES.toSorted()).toEqual([...Object.keys(COMMAND_OPTIONS), 'help', 'version'].sort());
 });
 
 describe.each(['add_log', 'kv put'])('a line with %s', (command) => {
@@ -53,6 +53,12 @@ describe.each(['add_log', 'kv put'])('a line with %s', (command) => {
       ' [{',
       '{"a": {"b": 1}',
       '[1,',
+      '[1, 2',
+      '[true',
+      '["a',
+      '[ // ports',
+      '{name: "ann"',
+      '[{ # config',
       '{"a": "}\\"}"',
       "'{",
       '{ // ports',
@@ -70,6 +76,8 @@ describe.each(['add_log', 'kv put'])('a line with %s', (command) => {
     'a -- b',
     '{"run": "git push --force now"}',
     '[draft',
+    '[0, 1) is the range:',
+    '[5" disk] ok:',
     '[a] {',
     '{"a": "\\\\"}',
   ])('stores the value %j', async (value) =>
