@@ -5,6 +5,16 @@ import type { CursorPosition, StatusTerminal } from './StatusTerminal';
 
 const PROMPT = 'enter command > ';
 
+const CTRL_D = '\x04';
+
+/** What the keys of a dumb terminal erase at the end of the line: Backspace in two forms, Ctrl-W, Ctrl-U. */
+const ERASED: Readonly<Record<string, RegExp>> = {
+  '\b': /.$/su,
+  '\x7f': /.$/su,
+  '\x17': /\S*\s*$/,
+  '\x15': /.*/s,
+};
+
 /**
  * Text that would make the line longer than this is kept aside. The line then fits a terminal of 80 by 24:
  * readline cannot draw a line again that has scrolled off the screen.
@@ -83,6 +93,10 @@ export class LineEditor {
     // Escape alone edits nothing, and readline would join it with the next key.
     if (key === '\x1b') return;
     const { line, cursor } = this.readline;
+    if (this.isDumb && key !== '\n' && (key !== CTRL_D || line !== '')) {
+      this.pressDumb(key);
+      return;
+    }
     // `write` would delay the key while the stream is paused, so that later text could overtake it.
     this.keys.emit('data', key);
     this.deleteWholeMarkers(line);
@@ -143,6 +157,15 @@ export class LineEditor {
 
   close(): void {
     this.readline.close();
+  }
+
+  /** readline would add each key of a dumb terminal to the line, where nobody sees it. */
+  private pressDumb(key: string): void {
+    const { line } = this.readline;
+    const rest = line.replace(ERASED[key] ?? '', '');
+    this.setLine(rest, rest.length);
+    this.deleteWholeMarkers(line);
+    this.terminal.write('\b \b'.repeat(Array.from(line.slice(this.readline.cursor)).length));
   }
 
   /** If a key has deleted a part of a marker from the line `before`, the rest goes too. */

@@ -12,20 +12,19 @@ const PASTE_CHUNK_BYTES_MIN = 512;
 /** A line end that comes within this many ms after other input was not typed. It begins such a paste too. */
 const PASTE_GAP_MS = 10;
 
-/** A paste that the terminal has not marked ends at a pause of this many ms. A person hardly notices it. */
+/** A paste ends at a pause of this many ms, which a person hardly notices. */
 export const PASTE_PAUSE_MS = 50;
 
-/** A marked paste ends at a pause of this many ms. Otherwise a lost end mark would block the prompt. */
+/** Before its end mark, a paste stalls at a pause of this many ms, since that mark may be lost. */
 export const PASTE_BRACKETED_PAUSE_MS = 1000;
 
 /** How long the prompt waits for the rest of a key's escape sequence, ms: as long as readline does. */
 const ESCAPE_PAUSE_MS = 500;
 
-/** Typed or pasted text. Its lines end with LF. */
+/** Typed or pasted text. Its line ends are LF, and enter nothing. */
 export interface TextInput {
   readonly text: string;
-  /** Whether the terminal has marked it as a paste. */
-  readonly isBracketed: boolean;
+  readonly isPasted: boolean;
 }
 
 interface KeyInput {
@@ -63,26 +62,31 @@ const UNFINISHED_SEQUENCE = new RegExp(`${ESC}(?:${SEQUENCE_MIDDLE})?$`);
 const IGNORED = new RegExp(String.raw`^(?:[\x00\x07]|${ESC}\[[\d;]*[mK])$`);
 
 /**
- * Reads a terminal, and splits its input into keys and texts. A paste becomes one text, although it arrives
- * in chunks. Most terminals mark its start and end ("bracketed paste"). With the others, it begins with a
- * large chunk, or with a line end that other input is close to, and ends at a pause. A marked paste outlasts
- * any pause, since a network may delay its rest.
+ * Reads a terminal, and splits its input into keys and texts. Most terminals mark the start and end of a
+ * paste ("bracketed paste"). With the others, it begins with a large chunk, or with a line end that other
+ * input is close to. Each paste ends at a pause after its end mark, since its text may contain that mark.
  *
- * Ctrl-C does not wait behind other input. It drops all input that has not been taken.
+ * A paste of several lines becomes one text, whatever controls it has. So no part of it acts as a key.
+ *
+ * Ctrl-C does not wait behind other input. It drops all input that has not been taken, and the rest of a
+ * paste.
  */
 export class TerminalInput {
   private readonly decoder = new StringDecoder('utf8');
   private readonly onData = (chunk: Buffer): void => this.read(chunk);
   private waiting = new Deque<Input>();
   private waitingLength = 0;
-  /** Text that later chunks may continue. */
-  private text = '';
+  /** The parts of the paste that is arriving, and their length. */
+  private parts: Input[] = [];
+  private partsLength = 0;
+  /** Whether the start of that paste was passed on already, or dropped by Ctrl-C. */
+  private start: 'held' | 'passed' | 'dropped' = 'held';
   /** The beginning of an escape sequence at the end of the last chunk. */
   private unfinished = '';
   private endedWithCr = false;
   private lastChunkAt = -Infinity;
-  /** The paste that is arriving. A bracketed one is 'stalled' in a pause, and 'cancelled' after Ctrl-C. */
-  private paste: 'none' | 'plain' | 'bracketed' | 'stalled' | 'cancelled' = 'none';
+  /** The paste that is arriving. A bracketed one is 'stalled' in a pause, and 'plain' after its end mark. */
+  private paste: 'none' | 'plain' | 'bracketed' | 'stalled' = 'none';
   private pauseTimer: NodeJS.Timeout | undefined;
   private state: 'open' | 'ended' | 'closed' = 'open';
 
@@ -109,7 +113,7 @@ export class TerminalInput {
   /** Removes and returns the oldest input. */
   take(): Input | undefined {
     const input = this.waiting.shift();
-    if (input !== undefined) this.count(-lengthOf(input));
+    if (input !== undefined) this.count(-textOf(input).length);
     return input;
   }
 
@@ -131,7 +135,10 @@ export class TerminalInput {
     if (this.paste === 'none' && isPasted) this.paste = 'plain';
     if (this.paste === 'none' && (all === '\n' || all === '\t')) this.add({ key: all });
     else this.split(all.slice(0, all.length - this.unfinished.length));
-    if (this.paste === 'none' || this.text.length >= INPUT_WAITING_LENGTH_MAX) this.endText();
+    if (this.partsLength >= INPUT_WAITING_LENGTH_MAX) {
+      this.start = 'passed';
+      this.passPaste();
+    }
     this.awaitPause();
     this.listeners.onInput();
   }
@@ -154,28 +161,50 @@ export class TerminalInput {
   private split(input: string): void {
     for (const [at, part] of input.split(KEY).entries()) {
       const isText = at % 2 === 0 || this.paste === 'bracketed';
-      if (part === CTRL_C) this.interrupt();
-      else if (part === PASTE_START || part === PASTE_END) {
-        this.endText();
-        this.paste = part === PASTE_START ? 'bracketed' : 'none';
-      } else if (this.paste === 'cancelled') continue;
-      else if (isText) this.text += part;
-      else if (!IGNORED.test(part)) {
-        this.endText();
-        this.add({ key: part });
-      }
+      if (part === PASTE_START) this.paste = 'bracketed';
+      else if (part === PASTE_END) this.paste = 'plain';
+      else if (part === '' || this.start === 'dropped') continue;
+      else if (part === CTRL_C) this.interrupt();
+      else if (isText) this.receive({ text: part, isPasted: this.paste !== 'none' });
+      else if (!IGNORED.test(part)) this.receive({ key: part });
     }
   }
 
-  private interrupt(): void {
+  private receive(input: Input): void {
     if (this.paste === 'none') {
-      // Keys that were typed just before Ctrl-C can be in its chunk.
-      this.endText();
-      this.listeners.onInput();
+      this.add(input);
+      return;
     }
-    const hasDropped = this.hasInput || this.text !== '';
-    if (this.paste === 'bracketed') this.paste = 'cancelled';
-    this.text = '';
+    const last = this.parts.at(-1);
+    if (last !== undefined && 'text' in last && 'text' in input)
+      this.parts[this.parts.length - 1] = { ...last, text: last.text + input.text };
+    else this.parts.push(input);
+    this.partsLength += textOf(input).length;
+  }
+
+  /** Passes the parts of a paste on. A single line may be fast typing, so its keys and its Enter count. */
+  private passPaste(): void {
+    const { parts } = this;
+    this.parts = [];
+    this.partsLength = 0;
+    const text = parts.map(textOf).join('');
+    const lineEnd = text.indexOf('\n');
+    if (this.start === 'passed' || (lineEnd !== -1 && lineEnd < text.length - 1)) {
+      this.add({ text, isPasted: true });
+      return;
+    }
+    for (const part of parts)
+      this.add('text' in part ? { ...part, text: part.text.replace('\n', '') } : part);
+    if (lineEnd !== -1) this.add({ key: '\n' });
+  }
+
+  private interrupt(): void {
+    // Keys that were typed just before Ctrl-C can be in its chunk.
+    if (this.paste === 'none') this.listeners.onInput();
+    else this.start = 'dropped';
+    const hasDropped = this.hasInput || this.partsLength > 0 || this.paste === 'bracketed';
+    this.parts = [];
+    this.partsLength = 0;
     this.waiting = new Deque();
     this.count(-this.waitingLength);
     if (this.state === 'open') this.listeners.onInterrupt(hasDropped);
@@ -196,12 +225,13 @@ export class TerminalInput {
   }
 
   private onPause(): void {
-    if (this.paste === 'bracketed') {
+    if (this.paste === 'bracketed' && this.start !== 'dropped') {
       this.paste = 'stalled';
       this.listeners.onStall();
       return;
     }
-    this.endText();
+    this.passPaste();
+    this.start = 'held';
     if (this.unfinished !== '' && !this.unfinished.startsWith(MARK_BEGINNING)) {
       this.add({ key: ESC });
       this.unfinished = '';
@@ -212,20 +242,16 @@ export class TerminalInput {
 
   private pauseMs(): number | null {
     if (this.paste === 'stalled') return null;
-    if (this.paste === 'bracketed' || this.paste === 'cancelled') return PASTE_BRACKETED_PAUSE_MS;
+    if (this.paste === 'bracketed') return PASTE_BRACKETED_PAUSE_MS;
     if (this.unfinished !== '') return ESCAPE_PAUSE_MS;
     return this.paste === 'plain' ? PASTE_PAUSE_MS : null;
   }
 
-  private endText(): void {
-    const { text, paste } = this;
-    if (text !== '') this.add({ text, isBracketed: paste === 'bracketed' });
-    this.text = '';
-  }
-
   private add(input: Input): void {
+    const { length } = textOf(input);
+    if (length === 0) return;
     this.waiting.push(input);
-    this.count(lengthOf(input));
+    this.count(length);
   }
 
   /** Counts waiting characters. The terminal is not read while there are too many. */
@@ -241,11 +267,11 @@ export class TerminalInput {
   private end(): void {
     if (this.state !== 'open') return;
     this.state = 'ended';
-    this.endText();
+    this.passPaste();
     this.listeners.onInput();
   }
 }
 
-function lengthOf(input: Input): number {
-  return 'key' in input ? input.key.length : input.text.length;
+function textOf(input: Input): string {
+  return 'key' in input ? input.key : input.text;
 }

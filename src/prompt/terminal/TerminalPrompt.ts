@@ -174,21 +174,19 @@ export class TerminalPrompt implements Prompt {
     // Ctrl-Z suspends the job, and new logs continue when the job does.
     const endsFollowing = this.state.is === 'following' && !('key' in input && input.key === CTRL_Z);
     if (endsFollowing || this.state.is === 'interrupted') this.enter({ is: 'typing' });
-    // The key that stops the new logs is not typed. A marked paste is no key.
+    // The key that stops the new logs is not typed. A paste is no key.
     if (!('key' in input))
       this.type(
-        endsFollowing && !input.isBracketed ? { ...input, text: input.text.replace(/^./su, '') } : input,
+        endsFollowing && !input.isPasted ? { ...input, text: input.text.replace(/^./su, '') } : input,
       );
     else if (!endsFollowing) this.editor.press(input.key);
   }
 
-  /** Types a text. Its line end enters the line only if it is the text's only one, and its last character. */
-  private type({ text, isBracketed }: TextInput): void {
-    const enters = text !== '' && text.indexOf('\n') === text.length - 1;
+  private type({ text, isPasted }: TextInput): void {
     // A typed Tab can arrive together with the letters before it. In a value, there is nothing to complete.
-    const completes = !isBracketed && /^.*\t$/.test(text) && !this.isInValue(text);
-    this.editor.insert(enters || completes ? text.slice(0, -1) : text);
-    if (enters || completes) this.editor.press(text.slice(-1));
+    const completes = !isPasted && text.endsWith('\t') && !this.isInValue(text);
+    this.editor.insert(completes ? text.slice(0, -1) : text);
+    if (completes) this.editor.press('\t');
   }
 
   private isInValue(text: string): boolean {
@@ -223,7 +221,7 @@ export class TerminalPrompt implements Prompt {
   }
 
   private take(entered: string): void {
-    const line = entered.includes('\n') ? withoutOuterLineEnds(entered) : entered;
+    const line = entered.includes('\n') ? withoutBlankEnds(entered) : entered;
     const paste = line.includes('\n') ? new PastedLines(line) : null;
     if (line.trim() !== '') this.environment.history.add(line);
     if (paste === null || paste.isJson) this.submit(line);
@@ -446,10 +444,11 @@ function stopProcessGroup(): void {
   process.kill(0, 'SIGTSTP');
 }
 
-function withoutOuterLineEnds(text: string): string {
-  let end = text.length;
-  while (text[end - 1] === '\n') end--;
-  return text.slice(0, end).replace(/^\n+/, '');
+/** Removes the blank lines at both ends of a text. */
+function withoutBlankEnds(text: string): string {
+  const start = text.lastIndexOf('\n', text.length - text.trimStart().length) + 1;
+  const end = text.indexOf('\n', text.trimEnd().length);
+  return text.slice(start, end === -1 ? undefined : end);
 }
 
 function checkLine(line: string): InputLine {

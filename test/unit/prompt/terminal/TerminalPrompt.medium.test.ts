@@ -40,6 +40,13 @@ class Terminal {
     });
   }
 
+  async paste(text: string): Promise<void> {
+    this.input.write(`\x1b[200~${text}\x1b[201~`);
+    await turn();
+    await pause(PASTE_PAUSE_MS + 1);
+    await turn();
+  }
+
   /** Types, and gives what is written meanwhile and after it, as one text. */
   async type(keys: string): Promise<string> {
     for (const line of keys.split(/(?<=\r)/)) {
@@ -122,7 +129,7 @@ describe('TerminalPrompt', () => {
 
   test('lines that are pasted together are all answered, in order', async () => {
     const lines = Array.from({ length: 300 }, (_, at) => `add_log k${at} v\r`).join('');
-    terminal.input.write(`\x1b[200~${lines}get_log 300\r\x1b[201~`);
+    await terminal.paste(`${lines}get_log 300\r`);
     await terminal.type('\rc');
     terminal.input.write('\r');
     const text = await until(
@@ -233,7 +240,7 @@ describe('TerminalPrompt', () => {
   });
 
   test('a tail does not follow if more lines are waiting', async () => {
-    terminal.input.write('\x1b[200~tail\rinfo\r\x1b[201~');
+    await terminal.paste('tail\rinfo\r');
     expect(await terminal.type('\rc\r')).not.toContain('press any key');
   });
 
@@ -287,4 +294,15 @@ describe('TerminalPrompt', () => {
     await terminal.type('quit\r');
     await expect(terminal.prompt.ended).resolves.toBe('exit');
   });
+});
+
+test('a dumb terminal erases with Backspace, Ctrl-W and Ctrl-U, and stores no key', async () => {
+  const env = jest.replaceProperty(process, 'env', { ...process.env, TERM: 'dumb' });
+  const terminal = new Terminal(temporaryFolder());
+  env.restore();
+  await terminal.type(
+    'add_log k ab\x7fc\x1b[D\x04\radd_log k a b\x17c\radd_log k wrong\x15add_log k right\r',
+  );
+  expect(terminal.node.entries.map(({ log }) => log.value.value)).toEqual(['ac', 'a c', 'right']);
+  await terminal.prompt.stop(0);
 });

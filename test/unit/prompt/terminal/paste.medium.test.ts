@@ -223,6 +223,35 @@ describe.each([
     expect(transact).toHaveBeenCalledTimes(1);
   });
 
+  test.each(['\f', '\x1b(B', '\x1b[1A', '\x15\x04', END])(
+    'with %j after its first line runs nothing',
+    async (code) => {
+      await paste(`add_log k first\n${code}add_log k second\n`);
+      await send('\r');
+      expect(node.calls).toEqual([]);
+      await send('v\r');
+      expect(stored()).toEqual([expect.stringMatching(/^first\n.*add_log k second$/)]);
+    },
+  );
+
+  test('with Ctrl-C twice does not stop the node', async () => {
+    await paste(`add_log k a\nb${CTRL_C}c${CTRL_C}d\n`);
+    await send('add_log k next\r');
+    expect(stored()).toEqual(['next']);
+  });
+
+  test('of one line between blank ones is that line', async () => {
+    await paste(' \nadd_log k 1\n\n  \n');
+    await send('\r');
+    expect(stored()).toEqual(['1']);
+  });
+
+  test('during tail keeps its first letter', async () => {
+    await send('tail\r');
+    await paste('add_log k 1\n');
+    expect(stored()).toEqual(['1']);
+  });
+
   test('with Ctrl-C in its middle stores nothing', async () => {
     await paste(`add_log k ${'x'.repeat(5000)}${CTRL_C}${'x'.repeat(5000)}\n`);
     await send('add_log k next\r');
@@ -254,7 +283,7 @@ test('a paste of slow commands lets the event loop turn between them', async () 
 test('a bracketed paste that arrives byte by byte keeps its controls, and takes CRLF as one line end', async () => {
   const text = `add_log a \x1b[1m\x04\t\n${JSON_LINES}\n`.replaceAll('\n', '\r\n');
   for (const byte of Buffer.from(START + text + END)) input.write(Buffer.of(byte));
-  await send('\r', 'v\r');
+  await send('', '\r', 'v\r');
   expect(stored()).toEqual([`\x1b[1m\x04\t\n${JSON_LINES}`]);
 });
 
@@ -313,6 +342,11 @@ test('a bracketed paste without its end mark ends at Enter after a pause', async
   await pause(PASTE_BRACKETED_PAUSE_MS);
   await send('\r');
   expect(stored()).toEqual(['v']);
+});
+
+test('a line that arrives in one chunk with its Backspace is edited, not stored with that key', async () => {
+  await send(`add_log k ab${BACKSPACE}c\r`);
+  expect(stored()).toEqual(['ac']);
 });
 
 test('JSON that arrives key by key stores nothing', async () => {
