@@ -319,6 +319,12 @@ describe('a folder whose cluster had logs 1 to 5', () => {
     expect(await newest()).toMatchObject({ end: 8 });
   });
 
+  test('gives its last series after a restore, although the earlier series is damaged', async () => {
+    await log.add(logs(2)).restore(8).backUp();
+    truncateSync(log.file(0), statSync(log.file(0)).size - 1);
+    expect(await newest()).toMatchObject({ end: 9 });
+  });
+
   test('needs a name once a restored cluster has come back empty', async () => {
     await log.restore(6).backUp();
     await cameBackEmpty().backUp();

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CommandSocket } from '../../../../src';
 import { PromptNode } from '../../../../src/cli/cluster/PromptNode';
+import { inspectNode } from '../../../../src/cli/local/inspectNode';
 import { toBase64 } from '../../../../src/prompt/commands/addWords';
 import { findCommand } from '../../../../src/prompt/commands/CommandTable';
 import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
@@ -137,4 +138,40 @@ test('polls and reads do not wait for an earlier add', async () => {
   ]);
   held.resolve();
   await added;
+});
+
+test('an add shares the session of an unanswered add, also when an earlier one is answered', async () => {
+  await start();
+  const [first, second] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  node.held = first.promise;
+  const answered = run('add_log', 'a v');
+  await until(30_000, 'the first add is at the node', () => node.pushes[0]);
+  node.held = second.promise;
+  const unanswered = run('add_log', 'b v');
+  first.resolve();
+  await answered;
+  await until(30_000, 'the second add is at the node', () => node.pushes[1]);
+  const last = run('add_log', 'c v');
+  second.resolve();
+  await Promise.all([unanswered, last]);
+  const session = node.pushes[0]?.options.session;
+  expect(node.pushes).toMatchObject(['a', 'b', 'c'].map((key) => ({ key, options: { session } })));
+});
+
+test('a stop of the sockets waits for the answer to an add that the node has taken', async () => {
+  await start();
+  const held = Promise.withResolvers<void>();
+  node.held = held.promise;
+  const added = run('add_log', 'key value');
+  await until(30_000, 'the add is at the node', () => node.pushes[0]);
+  const storedAtStop = socket?.stop(30_000).then(() => node.log.length);
+  setImmediate(held.resolve);
+  expect(await storedAtStop).toBe(1);
+  await added;
+});
+
+test.each(['key=a&key=b', 'key=K%F6ln'])('a read of one key by the query %s is refused', async (query) => {
+  await start();
+  for (const path of ['/v1/key', '/v1/key/log'])
+    expect(await inspectNode(directory, `${path}?${query}`)).toMatchObject({ status: 400 });
 });

@@ -1,7 +1,12 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { resultOf } from '../../../../src/cli/local/localNodes';
+import { otherNodesAdvice } from '../../../../src/cli/local/runningNodes';
 import { whyUnreachable } from '../../../../src/cli/local/whyUnreachable';
+import { PrivateSocket } from '../../../../src/prompt/socket/PrivateSocket';
+import { LINE_SOCKET_NAME } from '../../../../src/prompt/socket/socketNames';
 import { StartError } from '../../../../src/shared/errors';
+import { text } from '../../../../src/shared/shapes';
 import { CALM_INFO } from '../../../support/fakes/calmInfo';
 import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
 import { openRoutes } from '../../../support/fakes/openRoutes';
@@ -22,6 +27,22 @@ test.each([
     state,
     cause: expect.stringContaining(words) as string,
   });
+});
+
+test('a node with only the socket for lines is of an earlier release, and does not count as down', async () => {
+  const directory = temporaryFolder();
+  using cleanup = new DisposableStack();
+  const lines = cleanup.adopt(new PrivateSocket(directory, LINE_SOCKET_NAME), (socket) => socket.close());
+  await lines.open((client) => client.destroy());
+  await expect(resultOf(directory, '/v1/status', text)).rejects.toThrow('runs an earlier release');
+});
+
+test('a node with both sockets is of no earlier release, and is not offered in place of itself', async () => {
+  const directory = join(temporaryFolder(), 'node-0');
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.adopt(await openRoutes(directory), (socket) => socket.stop());
+  expect(await whyUnreachable(directory, failure('ENOENT'))).toMatchObject({ state: 'down' });
+  expect(await otherNodesAdvice(directory)).toBe('');
 });
 
 test('a command for a stopped node names the node that runs, and export uses that one', async () => {

@@ -280,6 +280,12 @@ describe('after an interrupted import', () => {
     expect(cluster.values.slice(10)).toEqual(['0', '1', '2']);
   });
 
+  test('another cluster is refused, even if a changed file would be allowed', async () => {
+    await expect(run(new ForgetfulCluster('b'.repeat(32)), true)).rejects.toMatchObject({
+      code: 'POSITION_FOREIGN',
+    });
+  });
+
   test('another cluster is refused, even an empty one', async () => {
     await expect(run(new ForgetfulCluster('b'.repeat(32)))).rejects.toMatchObject(
       refusal('POSITION_FOREIGN', 'partly imported'),

@@ -25,6 +25,23 @@ test.each([
   },
 );
 
+test('an import of stdin passes a control pair on once, however many lines follow it', async () => {
+  const lines = ['{"key":"_mokka/consumers/c#control","value":"{}","kv":"put"}', '{"key":"k","value":""}'];
+  const names: string[] = [];
+  const appendMany: LogClient['appendMany'] = async (logs) => ({
+    count: (await Array.fromAsync(logs)).length,
+    last: null,
+  });
+  await importStream(
+    Readable.from(lines.map((line) => Buffer.from(`${line}\n`))),
+    { since: () => Promise.resolve(''), appendMany },
+    new AbortController().signal,
+    () => undefined,
+    (controls) => Promise.resolve(void names.push(...controls.keys())),
+  );
+  expect(names).toEqual(['c']);
+});
+
 test('an import of stdin reports a wrong token before it waits for a line', async () => {
   const since = (): Promise<never> => Promise.reject(new RequestError('UNAUTHENTICATED', 'wrong token'));
   await expect(run({ since })).rejects.toThrow('wrong token; nothing was stored');

@@ -59,6 +59,8 @@ describe.each(['add_log', 'kv put'])('a line with %s', (command) => {
       '[ // ports',
       '{name: "ann"',
       '[{ # config',
+      '[1, ',
+      '[-1.5',
       '{"a": "}\\"}"',
       "'{",
       '{ // ports',
@@ -104,6 +106,7 @@ test.each([
   [['add_log', 'k', 'v', '--url', 'http://other'], REFUSED],
   [['add_log', 'k', 'v', '--node=1'], REFUSED],
   [['add_log', '--if-last', '3', 'k', 'v'], REFUSED],
+  [['add_log_if_key', '0', '--other', 'v'], REFUSED],
   [
     ['add_log', '--', 'k', 'v', '--url'],
     ['k', 'v --url'],

@@ -129,3 +129,11 @@ test('a missing directory fails with a one-line STORE_FAILED', async () => {
     message: expect.stringMatching(/^cannot make .*gone\/commands\.sock, .*: check that [^\n]*$/) as string,
   });
 });
+
+test('a socket that failed to open can be opened once its directory exists', async () => {
+  const later = join(directory, 'later');
+  await expect(open(later)).rejects.toMatchObject({ code: 'STORE_FAILED' });
+  mkdirSync(later);
+  await open(later);
+  expect(readdirSync(later)).toEqual([NAME]);
+});

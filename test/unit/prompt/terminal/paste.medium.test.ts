@@ -13,7 +13,7 @@ import { VALUE_BYTES_MAX } from '../../../../src/limits/log';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { FakeNode } from '../FakeNode';
 import { Screen } from './Screen';
-import { PASTES_LENGTH_MAX } from '../../../../src/prompt/terminal/Pastes';
+import { Pastes, PASTES_LENGTH_MAX } from '../../../../src/prompt/terminal/Pastes';
 import { EDITED_LENGTH_MAX } from '../../../../src/prompt/terminal/LineEditor';
 
 const START = '\x1b[200~';
@@ -114,6 +114,13 @@ describe.each([
     expect(stored()).toEqual(['a', `a${'y'.repeat(5000)}`]);
   });
 
+  test('stays when a key deletes the character before or after its marker', async () => {
+    await send('add_log k <');
+    await paste('x'.repeat(5000));
+    await send('>', BACKSPACE, LEFT, BACKSPACE, '\r');
+    expect(stored()).toEqual(['x'.repeat(5000)]);
+  });
+
   test('is passed by the cursor in one step', async () => {
     await send('add_log k ');
     await paste('x'.repeat(5000));
@@ -187,7 +194,7 @@ describe.each([
     expect(stored()).toEqual(['1', '3', '4']);
   });
 
-  test.each(['info\nadd_log a 1', 'add_log a\nb c', 'add_log a 1\nb --force'])(
+  test.each(['info\nadd_log a 1', 'add_log a\nb c', 'add_log a\nb c\nd', 'add_log a 1\nb --force'])(
     'of %j cannot be stored as a value',
     async (text) => {
       await paste(text);
@@ -388,4 +395,34 @@ test('a line of several rows returns after Ctrl-Z, and overwrites nothing above 
   const { shown } = screen;
   await send(CTRL_Z);
   expect(screen.shown).toEqual(shown);
+});
+
+test('the oldest paste is dropped when the pastes are too long together, and the later ones are kept', () => {
+  const pastes = new Pastes();
+  const half = 'x'.repeat(PASTES_LENGTH_MAX / 2);
+  const oldest = pastes.keep('oldest');
+  const later = [pastes.keep(half), pastes.keep(half)];
+  expect(() => pastes.expand(oldest)).toThrow('no longer kept');
+  expect(later.map((marker) => pastes.expand(marker) === half)).toEqual([true, true]);
+});
+
+test('a paste with an escape sequence is shown for the choice without it', async () => {
+  await send(`${START}add_log k 1\r\x1b]0;title${END}`, '\r');
+  expect(screen.written).toContain('As commands:');
+  expect(screen.written).not.toContain('\x1b]0;');
+});
+
+test('a paste that is refused as one value says why', async () => {
+  await send(`${START}add_log k 1\rb --force${END}`, '\r');
+  expect(screen.written).toContain('As one value it is refused: --force would be stored');
+});
+
+test('a choice in capitals and with a space is accepted', async () => {
+  await send(`${START}add_log k 1\r2${END}`, '\r', 'V \r');
+  expect(stored()).toEqual(['1\n2']);
+});
+
+test('a pasted command between empty lines runs at Enter, without a choice', async () => {
+  await send(`${START}\r\radd_log k 1\r\r${END}`, '\r');
+  expect(stored()).toEqual(['1']);
 });
