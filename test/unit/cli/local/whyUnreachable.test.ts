@@ -12,6 +12,7 @@ import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
 import { openRoutes } from '../../../support/fakes/openRoutes';
 import { runInProcess } from '../../../support/processes/runInProcess';
 import { temporaryFolder } from '../../../support/temporaryFolder';
+import { findCluster } from '../../../../src/cli/transfer/findCluster';
 
 const failure = (code?: string) => Object.assign(new Error('it failed'), { code });
 
@@ -45,7 +46,7 @@ test('a node with both sockets is of no earlier release, and is not offered in p
   expect(await otherNodesAdvice(directory)).toBe('');
 });
 
-test('a command for a stopped node names the node that runs, and export uses that one', async () => {
+test('a command for a stopped node names the node that runs, and a program uses that one', async () => {
   const env = { DATA_DIR: temporaryFolder() };
   mkdirSync(join(env.DATA_DIR, 'node-0'));
   const socket = await openRoutes(join(env.DATA_DIR, 'node-2'));
@@ -53,7 +54,7 @@ test('a command for a stopped node names the node that runs, and export uses tha
     status: 1,
     stderr: expect.stringContaining('use --node 2') as string,
   });
-  expect(await runInProcess(['export', '--key', 'k'], { env })).toMatchObject({ status: 0 });
+  expect((await findCluster({}, env)).endpoints).toEqual([join(env.DATA_DIR, 'node-2')]);
   await socket.stop();
 });
 
