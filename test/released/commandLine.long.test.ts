@@ -123,9 +123,11 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
       await run([...remote(), ...line.split(' ')]);
   });
 
-  test('a program at a local node says which side to upgrade', async () => {
+  test('a program at a local node says what to do', async () => {
     const advice =
-      users === TODAY ? /earlier release:\s+restart it/ : /earlier release than this node: upgrade it/;
+      users === TODAY
+        ? /earlier release:\s+restart it/
+        : /(?:upgrade it, or use|give the addresses with) --url/;
     const programs = ['members', 'export', 'consumers', `backup --into ${newFolder()}`];
     for (const line of [
       ...programs,

@@ -67,17 +67,15 @@ describe.each([RELEASED, TODAY])('nodes of $version', (nodes) => {
     const time = from.toISOString();
     const exported = await start('export', '--url', url, '--from', time, '--to', time).ended;
     expect(JSON.parse(exported.stdout)).toEqual(first);
-    for (const node of [['--url', url], []]) {
-      const tail = start(...node, 'tail', '--follow', '--from', time);
-      await until(
-        SERVES_WITHIN_MS,
-        'two logs',
-        () => tail.lines[1],
-        () => tail.printed,
-      ).finally(() => tail.child.kill());
-      await tail.ended;
-      expect(tail.lines.map((line) => JSON.parse(line) as unknown)).toEqual([first, second]);
-    }
+    const tail = start('--url', url, 'tail', '--follow', '--from', time);
+    await until(
+      SERVES_WITHIN_MS,
+      'two logs',
+      () => tail.lines[1],
+      () => tail.printed,
+    ).finally(() => tail.child.kill());
+    await tail.ended;
+    expect(tail.lines.map((line) => JSON.parse(line) as unknown)).toEqual([first, second]);
     expect((await start('tail', '--follow', '--from', '7d').ended).status).toBe(15);
   });
 

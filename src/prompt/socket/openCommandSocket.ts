@@ -34,13 +34,14 @@ export interface CommandSocket {
  */
 export async function openCommandSocket(
   mokka: TCPMokka,
-  {
+  options: CommandSocketOptions,
+): Promise<CommandSocket> {
+  const {
     dataDirectory,
     unexpected = (error) => mokka.emit('error', error),
     load,
     tokensFile = null,
-  }: CommandSocketOptions,
-): Promise<CommandSocket> {
+  } = options;
   const node = mokka.served;
   // The socket for lines is never open without the other. By that the shell recognises a node of 0.8.0.
   const routes = new RouteSocket(dataDirectory, node, tokensFile, unexpected);

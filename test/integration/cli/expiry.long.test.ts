@@ -29,7 +29,7 @@ test('kv put --ttl gives a pair a time over the socket and over HTTP, and only i
     await shell.overSocket(1, 'kv', 'put', '--ttl', '2h', 'a', '1').then(({ stdout }) => stdout),
   ).toMatch(/^ttl +2h$/m);
   await shell.start(1, 'kv', 'put', 'b', '2', '--ttl=1001ms').ended;
-  await http.cluster.node(1).expectOk('kv put c --ttl 3s');
+  await http.cluster.node(1).expectOk('kv put -- c --ttl 3s');
   await expiryOf('b');
   expect((await shell.bothWays('kv', 'get', 'a')).stdout).toMatch(/^ttl +2h$/m);
   expect((await shell.bothWays('--json', 'kv', 'get', 'a')).stdout).toContain('"ttlMs":7200000');

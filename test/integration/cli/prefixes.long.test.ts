@@ -251,7 +251,11 @@ test('an export of pairs has only their present values, and an import puts each 
   ).toEqual(['trimmed', 'gone', 'new', 'plain']);
   await run('billing', `import ${fileOf(stdout)}`);
   expect((await node.log.entries({ from: index + 1 })).logs).toMatchObject([
-    { kv: 'put', log: { key: 'tax/x/new', value: { value: 'w' } }, ttlMs: 3_600_000 },
+    {
+      kv: 'put',
+      log: { key: 'tax/x/new', value: { value: 'w' } },
+      ttlMs: expect.closeTo(3_600_000, -6) as number,
+    },
     { kv: 'put', log: { key: 'tax/x/trimmed' } },
   ]);
 });

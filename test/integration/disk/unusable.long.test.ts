@@ -241,7 +241,7 @@ describe('backup', () => {
     mountSmall(full, 1);
     mounts.push(full);
     fillUp(join(full, 'filler'));
-    await expect(takeBackup(unasked, join(full, 'out'))).rejects.toMatchObject({
+    await expect(takeBackup(sourceOf(buildLog(logs(3))), join(full, 'out'))).rejects.toMatchObject({
       code: 'FILE_FAILED',
       message: expect.stringMatching(/ENOSPC.*check that this user may write there/) as string,
     });

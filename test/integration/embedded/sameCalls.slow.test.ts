@@ -281,7 +281,6 @@ describe.each([
     test.each([
       ['a key that is one byte too long', 'k'.repeat(KEY_BYTES_MAX + 1), 'value'],
       ['a value that is one byte too long', 'key', 'v'.repeat(VALUE_BYTES_MAX + 1)],
-      ['a value whose JSON exceeds 2 MiB', 'key', '\u0001'.repeat(VALUE_BYTES_MAX / 2)],
     ])('%s is TOO_LARGE, alone and among other appends', async (_name, key, value) => {
       await refused(write(log.append(key, value)), 'TOO_LARGE');
       const [before, , after] = await Promise.all([
@@ -290,6 +289,14 @@ describe.each([
         add('c'),
       ]);
       expect(await added()).toEqual([...before, ...after]);
+    });
+
+    test('the largest value is stored with six bytes of JSON for each, alone and among other appends', async () => {
+      const value = '\u0001'.repeat(VALUE_BYTES_MAX);
+      const append = () => log.append('key', value);
+      const [alone, [, among]] = [await append(), await Promise.all([add('a'), append(), add('b')])];
+      for (const { index } of [alone, among])
+        expect((await log.get(index))?.log.value.value === value).toBe(true);
     });
 
     test('appendMany stores no logs, more than one request holds, and those of an async source', async () => {

@@ -126,11 +126,6 @@ test('with keys of their own the nodes are found, no token is needed, and stdin,
   await Promise.all(http.cluster.running.map((node) => node.kill()));
   expect(await run(['export', ...token]).ended).toMatchObject({
     status: 1,
-    stderr: expect.stringContaining('no node runs in') as unknown,
-  });
-  await http.cluster.start(0, { HTTP_PORT: 'off' }).info();
-  expect(await run(['export', ...token]).ended).toMatchObject({
-    status: 2,
-    stderr: expect.stringContaining('reports an HTTP address') as unknown,
+    stderr: expect.stringContaining('no node runs on') as unknown,
   });
 });

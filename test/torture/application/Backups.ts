@@ -6,6 +6,7 @@ import type { Backup } from './backupChecks';
 import { MEMBERS, type Nodes } from './Nodes';
 import type { Observer } from './Observer';
 import type { Supervisor } from './Supervisor';
+import { LAST_VERSION } from '../../released/lastPackage';
 
 /** Far shorter than retention, so that a series usually goes on. */
 const PAUSE_MS = 2000;
@@ -75,8 +76,10 @@ export class Backups {
     const { nodes, supervisor, folder } = this;
     const node = this.random.pick(MEMBERS);
     const before = { version: nodes.versionOf(node), committed: this.observer.lastIndex };
-    const words = ['backup', '--into', folder, '--node', String(node), '--json'];
-    const program = supervisor.startCommand(words, nodes.cluster.environmentOf(node));
+    // Today's shell reaches a node of the last release only at its port.
+    const way = before.version === LAST_VERSION ? `--url=${String(nodes.endpoints[node])}` : `--node=${node}`;
+    const env = { ...nodes.cluster.environmentOf(node), MOKKA_TOKEN: nodes.token };
+    const program = supervisor.startCommand(['backup', '--into', folder, way, '--json'], env);
     const ending = await (isKilled ? this.killWhileItWrites(program) : supervisor.endOf(program));
     if (isKilled && ending.signal === 'SIGKILL') {
       this.unfinished.push('killed');

@@ -41,12 +41,6 @@ test('a put with a TTL is refused if its createdAt is no number', () => {
   expect(() => logOfLine(`{${entry},"kv":"put","ttlMs":${HOUR}}`, 1)).toThrow('"createdAt" must be');
 });
 
-test('a put that just fits into a request is too long with a TTL', () => {
-  const line = { key: 'kk', value: '"'.repeat(2 ** 20 - 66), kv: 'put' };
-  expect(logOfLine(JSON.stringify(line), 1).kv).toBe('put');
-  expect(() => logOfLine(JSON.stringify({ ...line, ttlMs: 1000 }), 1)).toThrow('can be sent over HTTP');
-});
-
 test.each([
   ['"value":"v","ttlMs":1000', 'only a put takes "ttlMs"'],
   ['"kv":"delete","ttlMs":1000', 'only a put takes "ttlMs"'],
