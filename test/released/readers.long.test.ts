@@ -76,7 +76,7 @@ describe.each([RELEASED, TODAY])('nodes of $version', (nodes) => {
     ).finally(() => tail.child.kill());
     await tail.ended;
     expect(tail.lines.map((line) => JSON.parse(line) as unknown)).toEqual([first, second]);
-    expect((await start('tail', '--follow', '--from', '7d').ended).status).toBe(15);
+    expect((await start('--url', url, 'tail', '--follow', '--from', '7d').ended).status).toBe(15);
   });
 
   test('with trimmedAsMissing, reads without from begin after the floor, and a trimmed key is missing', async () => {

@@ -217,6 +217,6 @@ describe('the options of gen-keys', () => {
 
   test('are refused with a hint when npm consumes them because -- is missing', async () => {
     expectRefusal(await npmGenKeys('--out=somewhere'), /npm run gen-keys -- … --out/);
-    expectRefusal(await npmGenKeys('--nodes', '5'), /npm run gen-keys -- --nodes/);
+    expectRefusal(await npmGenKeys('--nodes', '5'), /npm run gen-keys -- … --nodes/);
   });
 });
