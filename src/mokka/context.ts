@@ -7,7 +7,14 @@ import {
   FORWARD_PUSHES_MAX,
   PUSH_RETRY_MS,
 } from '../limits/pushes';
-import { CHECKPOINT_AFTER_BYTES, COPY_BYTES_MAX, PAIRS_MAX, PAIR_BYTES_MAX } from '../limits/pairs';
+import {
+  CHECKPOINT_AFTER_BYTES,
+  COPY_BYTES_MAX,
+  PAIRS_MAX,
+  PAIR_BYTES_MAX,
+  RECORDS_MAX,
+  RECORD_BYTES_MAX,
+} from '../limits/pairs';
 import { FLUSH_ENTRIES_MAX, REMEMBERED_PUSHES_MAX, UNCOMMITTED_BYTES_MAX } from '../limits/log';
 import { ANSWER_MS_MAX } from '../limits/connections';
 import type { LogMessage } from './messages/LogMessage';
@@ -159,6 +166,8 @@ export const LOG_LIMITS = {
   QUORUM_GAP_MS_MAX,
   READ_DEADLINE_MS,
   RECENT_ENTRIES_MAX,
+  RECORDS_MAX,
+  RECORD_BYTES_MAX,
   REMEMBERED_PUSHES_MAX,
   REMEMBER_STEP_ENTRIES,
   UNCOMMITTED_BYTES_MAX,

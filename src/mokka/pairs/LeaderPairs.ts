@@ -3,11 +3,21 @@ import { keyTextOf, payloadKey, payloadPairBytes, payloadPairWrite } from '../..
 import type { LogLimits } from '../context';
 import type { CommittedPairs } from './CommittedPairs';
 import type { PairLocation } from './PairIndex';
+import { isReserved } from '../../shared/consumers/records';
 
 /** A put or delete of this leader. A delete has the log number 0, and no bytes. */
 type Write = PairLocation;
 
 const NO_PAIR: Write = { entryIndex: 0, logNumber: 0, bytes: 0 };
+
+/** How many more pairs and bytes fit. */
+interface Room {
+  count: number;
+  bytes: number;
+}
+
+/** The pairs of users and the records of this package each have their own limits. */
+type Rooms = Readonly<Record<'ofUsers' | 'ofRecords', Room>>;
 
 /**
  * On a leader, for one term: the pairs at the end of its log. These are the committed pairs, and its own
@@ -18,7 +28,7 @@ export class LeaderPairs {
   private newer = new Map<string, Write>();
   private older = new Map<string, Write>();
   private lastOlder = 0;
-  private size: { count: number; bytes: number } | null = null;
+  private rooms: Rooms | null = null;
 
   /** @param firstIndex the index of the leader's first entry in its term */
   constructor(
@@ -50,22 +60,19 @@ export class LeaderPairs {
 
   /** Whether the pairs stay within their limits after a put, or after all logs of a transaction. */
   fits(payloads: readonly Buffer[]): boolean {
-    let { count, bytes } = this.presentSize;
+    const { ofUsers, ofRecords } = this.presentRooms;
     // If the payloads fit even as new pairs, no key has to be looked up.
     let addedBytes = 0;
     for (const payload of payloads) addedBytes += payloadPairBytes(payload);
-    if (this.isWithinLimits(count + payloads.length, bytes + addedBytes)) return true;
+    const isAmple = ({ count, bytes }: Room): boolean => payloads.length <= count && addedBytes <= bytes;
+    if (isAmple(ofUsers) && isAmple(ofRecords)) return true;
 
     const lastWrites = new Map<string, Buffer>();
     for (const payload of payloads)
       if (payloadPairWrite(payload) !== null) lastWrites.set(keyTextOf(payloadKey(payload)), payload);
-    for (const [keyText, payload] of lastWrites) {
-      const before = this.pairOf(keyText);
-      const isPut = payloadPairWrite(payload) === 'put';
-      count += Number(isPut) - Math.sign(before.logNumber);
-      bytes += (isPut ? payloadPairBytes(payload) : 0) - before.bytes;
-    }
-    return this.isWithinLimits(count, bytes);
+    const rooms = { ofUsers: { ...ofUsers }, ofRecords: { ...ofRecords } };
+    const used = [...lastWrites].map(([keyText, payload]) => this.take(rooms, keyText, payload));
+    return used.every(({ count, bytes }) => count >= 0 && bytes >= 0);
   }
 
   /** The leader has made the entry of a payload. */
@@ -77,10 +84,7 @@ export class LeaderPairs {
       kind === 'put'
         ? { entryIndex, logNumber, bytes: payloadPairBytes(payload) }
         : { ...NO_PAIR, entryIndex };
-    const size = this.presentSize;
-    const before = this.pairOf(keyText);
-    size.count += Math.sign(write.logNumber) - Math.sign(before.logNumber);
-    size.bytes += write.bytes - before.bytes;
+    this.take(this.presentRooms, keyText, payload);
     this.newer.set(keyText, write);
     if (this.lastOlder > this.committed.indexedTo) return;
     this.older = this.newer;
@@ -88,13 +92,24 @@ export class LeaderPairs {
     this.lastOlder = entryIndex;
   }
 
-  private isWithinLimits(count: number, bytes: number): boolean {
-    return count <= this.limits.PAIRS_MAX && bytes <= this.limits.PAIR_BYTES_MAX;
+  /** Takes the room for a put, or frees that of a deleted pair. Returns the room that has changed. */
+  private take(rooms: Rooms, keyText: string, payload: Buffer): Room {
+    const room = isReserved(keyText) ? rooms.ofRecords : rooms.ofUsers;
+    const before = this.pairOf(keyText);
+    const isPut = payloadPairWrite(payload) === 'put';
+    room.count -= Number(isPut) - Math.sign(before.logNumber);
+    room.bytes -= (isPut ? payloadPairBytes(payload) : 0) - before.bytes;
+    return room;
   }
 
-  private get presentSize(): { count: number; bytes: number } {
-    const { index } = this.committed;
-    return (this.size ??= { count: index.count, bytes: index.bytes });
+  private get presentRooms(): Rooms {
+    if (this.rooms !== null) return this.rooms;
+    const { ofUsers, records } = this.committed.index;
+    const { PAIRS_MAX, PAIR_BYTES_MAX, RECORDS_MAX, RECORD_BYTES_MAX } = this.limits;
+    return (this.rooms = {
+      ofUsers: { count: PAIRS_MAX - ofUsers.count, bytes: PAIR_BYTES_MAX - ofUsers.bytes },
+      ofRecords: { count: RECORDS_MAX - records.count, bytes: RECORD_BYTES_MAX - records.bytes },
+    });
   }
 
   private pairOf(keyText: string): Write {

@@ -5,6 +5,7 @@ import { PAIR_HEADER_BYTES, TTL_BYTES } from '../../entry/copy';
 import { ENTRY_BYTES_MIN } from '../../entry/Entry';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import { PairEntries } from './PairEntries';
+import { isReserved } from '../../shared/consumers/records';
 
 /** Where a pair is in the log. The value is read from there, and is not kept in memory. */
 export interface PairLocation {
@@ -58,6 +59,8 @@ export class PairIndex {
   /** The bytes of all keys and values, and those of the keys alone. */
   bytes = 0;
   keyBytes = 0;
+  /** The part of all pairs that is under `_mokka/`. */
+  readonly records = { count: 0, bytes: 0 };
   /** {@link heldBytes} of the entries up to the end of the log's first file. */
   heldInFirstFile = 0;
   /** The last index of the log's first file; Infinity while that file grows. */
@@ -77,6 +80,11 @@ export class PairIndex {
 
   get count(): number {
     return this.slots.size;
+  }
+
+  /** The pairs that are no {@link records}. */
+  get ofUsers(): { count: number; bytes: number } {
+    return { count: this.count - this.records.count, bytes: this.bytes - this.records.bytes };
   }
 
   /** The index of the oldest entry that holds a present pair; Infinity if there are no pairs. */
@@ -185,7 +193,7 @@ export class PairIndex {
     numbers[at] = entryIndex;
     numbers[at + 1] = logNumber;
     numbers[at + 2] = bytes;
-    this.bytes += bytes;
+    this.changeSize(slot, 1, bytes);
     if (ttl === null) return;
     numbers[at + 3] = ttl.createdAt;
     numbers[at + TTL_MS_AT] = ttl.ttlMs;
@@ -198,8 +206,15 @@ export class PairIndex {
     const hadTtl = this.ttlAt(slot) !== null;
     this.numbers[SLOT_LENGTH * slot + TTL_MS_AT] = 0;
     this.ttlCount -= Number(hadTtl);
-    this.bytes -= bytes;
+    this.changeSize(slot, -1, -bytes);
     this.changeHeld(entryIndex, -PAIR_HEADER_BYTES - bytes - (hadTtl ? TTL_BYTES : 0));
+  }
+
+  private changeSize(slot: number, count: number, bytes: number): void {
+    this.bytes += bytes;
+    if (!isReserved(this.keyTextAt(slot))) return;
+    this.records.count += count;
+    this.records.bytes += bytes;
   }
 
   private changeHeld(entryIndex: number, change: number): void {

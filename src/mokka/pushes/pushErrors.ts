@@ -5,7 +5,7 @@ import {
   TrimmedError,
 } from '../../shared/requestErrors';
 import { MiB } from '../../limits/bytes';
-import { PAIR_BYTES_MAX, PAIRS_MAX } from '../../limits/pairs';
+import { PAIR_BYTES_MAX, PAIRS_MAX, RECORDS_MAX } from '../../limits/pairs';
 import type { RefusedAnswer } from '../messages/LogMessage';
 import type { PairCondition } from '../messages/pushCondition';
 import type { PushContent } from './PendingPushes';
@@ -256,7 +256,7 @@ function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
  */
 export function storeFull(mayBeStored: boolean, atPairLimit = false): RequestError {
   const what = atPairLimit
-    ? `a cluster keeps at most ${PAIRS_MAX} pairs, with ${PAIR_BYTES_MAX / MiB} MiB of keys and values (see info)`
+    ? `a cluster keeps at most ${PAIRS_MAX} pairs, with ${PAIR_BYTES_MAX / MiB} MiB of keys and values (see info), and ${RECORDS_MAX} records of consumers`
     : 'the disks of the cluster have no space for more logs (info says how to make room)';
   const advice = atPairLimit ? 'delete pairs' : 'make room';
   return mayBeStored

@@ -422,7 +422,7 @@ export class NodeView {
     const others = this.options.warnings.map((warning) => warning());
     const file = this.options.members.isFileOlder ? FILE_OLDER : null;
     const { pairs, localLog } = replicatedLog;
-    const pairLimits = describePairLimits(pairs.index, localLog.limits);
+    const pairLimits = describePairLimits(pairs.index.ofUsers, localLog.limits);
     const warnings = [
       second,
       this.room(name),

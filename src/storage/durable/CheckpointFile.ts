@@ -1,6 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { HASH_BYTES } from '../../entry/LogPoint';
-import { PAIR_BYTES_MAX } from '../../limits/pairs';
+import { PAIR_BYTES_MAX, RECORD_BYTES_MAX } from '../../limits/pairs';
 import { errorOf } from '../../system/systemErrors';
 import type { StoredCheckpoint } from '../LogStore';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
@@ -13,9 +13,9 @@ const UNFINISHED_NAME = 'pairs.new';
 const LAYOUT = 'mokka pairs 1';
 /**
  * The largest valid checkpoint, bytes. It has the keys of all pairs, and its other data are less than
- * PAIR_BYTES_MAX too. A longer file is damaged, and is not read into memory.
+ * their limits of bytes too. A longer file is damaged, and is not read into memory.
  */
-const FILE_BYTES_MAX = 2 * PAIR_BYTES_MAX;
+const FILE_BYTES_MAX = 2 * (PAIR_BYTES_MAX + RECORD_BYTES_MAX);
 
 /** The store that the file belongs to. */
 interface CheckpointOwner {

@@ -99,7 +99,8 @@ export class PairChecks {
 
   private checkLimits(): void {
     const { PAIRS_MAX, PAIR_BYTES_MAX } = { ...LOG_LIMITS, ...this.world.settings.limits };
-    const [count, bytes] = [this.present.size, bytesOf([...this.present.values()])];
+    const ofUsers = [...this.present.values()].filter(({ key }) => !key.startsWith('_mokka/'));
+    const [count, bytes] = [ofUsers.length, bytesOf(ofUsers)];
     if (count > PAIRS_MAX || bytes > PAIR_BYTES_MAX)
       this.world.violated(
         `${count} pairs have ${bytes} bytes, and the limits are ${PAIRS_MAX} and ${PAIR_BYTES_MAX}`,

@@ -73,6 +73,16 @@ test('at the limit of pairs a new key is refused, until a delete makes room', ()
   expect(bus.write('put', 'k2')).toMatchObject(stored(6));
 });
 
+test('the pairs of users and the records of consumers each have their own limit, also at a new leader', () => {
+  const bus = new PairBus({ PAIRS_MAX: 1, RECORDS_MAX: 1 });
+  bus.write('put', 'k0');
+  expect(bus.write('put', '_mokka/a')).toMatchObject(stored(2));
+  bus.elect((bus.leading = 'b'), 2);
+  expect([bus.write('put', 'k1'), bus.write('put', '_mokka/b')]).toEqual(['PAIRS_FULL', 'PAIRS_FULL']);
+  bus.write('delete', 'k0');
+  expect([bus.write('put', '_mokka/b'), bus.write('put', 'k1')]).toMatchObject(['PAIRS_FULL', stored(4)]);
+});
+
 test.each([{ PAIRS_MAX: 2 }, { PAIR_BYTES_MAX: 5 }])(
   'with %j a transaction is refused if its puts fit only one by one',
   (limits) => {

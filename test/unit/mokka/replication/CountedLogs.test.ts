@@ -51,9 +51,12 @@ test.each([false, true])(
 test.each([
   [1, [LOCK]],
   [2, [LOCK, BORDER_KEY]],
-])('with a limit of %i pairs, a record that asks for the border leaves the pairs %j', (PAIRS_MAX, keys) => {
-  const bus = new PairBus({ PAIRS_MAX });
-  putRecord(bus);
-  bus.run();
-  expect(bus.pairsOf('a').map((pair) => pair.split('=')[0])).toEqual(keys);
-});
+])(
+  'with a limit of %i records, a record that asks for the border leaves the pairs %j',
+  (RECORDS_MAX, keys) => {
+    const bus = new PairBus({ RECORDS_MAX });
+    putRecord(bus);
+    bus.run();
+    expect(bus.pairsOf('a').map((pair) => pair.split('=')[0])).toEqual(keys);
+  },
+);
