@@ -73,7 +73,7 @@ export class TCPMokka extends ReplicatedMokka {
   private readonly identity: LinkIdentity & Pick<NodeCertificate, 'tlsOptions'>;
   private readonly refusals = new RefusalLog((message) => this.loggerOf('refused').error(message));
   /** @internal */
-  private readonly nodeConsumers = this.guardTrims((node) => new NodeConsumers(node));
+  private readonly nodeConsumers = this.withConsumers((node) => new NodeConsumers(node));
 
   /**
    * @throws StartError BAD_CONFIG; BAD_KEY when secretKey is no key, or not that of `address`.

@@ -1,4 +1,5 @@
 import type { ConsumerList } from './shared/consumers/consumerStatus';
+import type { Reached, Ticket, WorkAnswer, WorkRequest } from './shared/consumers/work';
 import type {
   KeyOptions,
   LogHistory,
@@ -540,12 +541,28 @@ export interface ConsumerSelection {
   readonly prefixes?: readonly string[] | undefined;
 }
 
-/** @internal Reports the consumers of a cluster. */
+/** @internal A worker's request. Without a ticket, the worker gets a pair with these fields. */
+export interface WorkCall extends Omit<WorkRequest, 'worker'> {
+  readonly worker: Ticket | undefined;
+  readonly pair: { readonly instance: string; readonly shared: boolean; readonly ttlMs: number };
+}
+
+/** @internal An answer whose events are in their stored form. */
+export interface StoredWork {
+  readonly content: Omit<WorkAnswer, 'events'>;
+  readonly entries: readonly Entry[];
+}
+
+/** @internal Reports the consumers of a cluster, and serves their workers. */
 export interface ConsumerApi {
   /** Reads them after a confirmed read. @throws RequestError NOT_FOUND for a name; as {@link PairReader} */
   list(selection?: ConsumerSelection): Promise<ConsumerList>;
   /** The last known list, for metrics and `status`. It comes quickly, even without a leader. */
   recent(selection?: Pick<ConsumerSelection, 'prefixes'>): Promise<ConsumerList>;
+  /** Takes a worker's results, and returns its next events. @param signal ends the wait for them */
+  work(call: WorkCall, signal: AbortSignal): Promise<StoredWork>;
+  /** How far a consumer is, also by its unsaved results; null if there is none. */
+  reached(name: string, signal: AbortSignal): Promise<Reached | null>;
 }
 
 /** The part of a node that the commands use. */

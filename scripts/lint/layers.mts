@@ -33,7 +33,7 @@ const LAYERS: readonly (readonly (readonly string[])[])[] = [
     ],
     ['backup'],
   ],
-  [['consumers', 'metrics', 'TCPMokka']],
+  [[...within('consumers', ['records', 'backlog', 'keys', 'workers', 'leader', '']), 'metrics', 'TCPMokka']],
   [
     within('prompt', ['answers', 'render', 'commands', 'lines', 'terminal', 'socket', '']),
     [

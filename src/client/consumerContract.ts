@@ -67,30 +67,36 @@ export interface HandlingOptions<Value = string> {
    * Where a new consumer begins. An existing one ignores it. By default it begins at the first log that
    * exists, and follows trims until its first save.
    *
-   * A consumer exists once an instance has got its lock. If the first instance ends before that, `'end'`
-   * finds a later end.
+   * A consumer exists once the leader has answered an instance. If the first instance ends before that,
+   * `'end'` finds a later end.
    */
   readonly from?: LogStart | undefined;
   /** Parses the values, as `JSON` does. A returned promise is awaited. */
   readonly codec?: Codec<Value> | { parse(text: string): Value | PromiseLike<Value> } | undefined;
   /**
-   * An event runs only when its `createdAt` is this old, ms, by the clock of the instance. A date in the
-   * future counts as the time when the instance first knew of that index. Each restart begins that wait anew.
+   * An event runs only when its `createdAt` is this old, ms, by the leader's clock. A date in the future
+   * counts as the time when the leader first knew of that index. The newest instance's value counts.
    */
   readonly minAgeMs?: number | undefined;
   /**
-   * The most calls of the handler at once; 16 by default. Retries take at most half of them, rounded up.
-   * Those with the fewest attempts usually come first.
+   * Lets all instances with this name work, each with its own `concurrency`. A key's events still run in
+   * order, at one instance at a time. Without it, one instance works, and the others wait to take over.
+   */
+  readonly shared?: boolean | undefined;
+  /**
+   * The most calls of the handler at once in this instance; 16 by default. Retries take at most half of them,
+   * rounded up. Those with the fewest attempts usually come first.
    */
   readonly concurrency?: number | undefined;
   /** A call fails after this time, ms; 60,000 by default. The reads and the commit of `tx` do not count. */
   readonly timeoutMs?: number | undefined;
   /**
    * The pause after an event's first failure, ms. It doubles with each further failure. Two numbers also set
-   * the longest pause; `[1000, 300_000]` by default. Pauses vary by up to 10 %.
+   * the longest pause; `[1000, 300_000]` by default. Pauses vary by up to 10 %. The newest instance's value
+   * counts.
    */
   readonly retryMs?: number | readonly [first: number, longest: number] | undefined;
-  /** Another instance takes over this long after a crash, ms: 1,000 to 300,000; 5,000 by default. */
+  /** Its events go to other instances this long after a crash, ms: 1,000 to 300,000; 5,000 by default. */
   readonly ttlMs?: number | undefined;
   /** Runs instead of the handler for a value that the codec refuses. The event is done when it returns. */
   readonly onInvalid?: ((key: string, error: RequestError, entry: LogEntry) => unknown) | undefined;
@@ -109,16 +115,15 @@ export interface Consumer {
    * Finishes the running calls, saves the progress, and hands over to another instance. Calls that still run
    * at the deadline are aborted, and their events are repeated. Errors of the consumer go to `done` only.
    *
-   * After the deadline, it waits up to 4 s for aborted calls to return. If one runs on, the next instance
-   * waits until the lock expires. If no node answers, it resolves up to 4.5 s after the deadline, and the
+   * After the deadline, it waits up to 4 s for aborted calls to return. If one runs on, its key waits until
+   * the instance's lock expires. If no node answers, it resolves up to 4.5 s after the deadline, and the
    * process may live on for `ttlMs`.
    *
    * @param options the deadline, ms; 10,000 by default
    */
   readonly stop: (options?: { readonly deadline?: number | undefined }) => Promise<void>;
   /**
-   * Waits until all events of the consumer up to this index are done, at whichever instance. The working
-   * instance resolves as soon as they are. Others wait for its next save, up to a second later.
+   * Waits until all events of the consumer up to this index are done, at whichever instance.
    *
    * @throws RequestError, with BUSY if an event is not done at the deadline; the signal's reason; the error
    * of `done`

@@ -7,7 +7,7 @@ import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
 import { noSuchLog } from '../mokka/requests/TrimRequests';
 import { BackgroundRead } from './BackgroundRead';
 import { nameConsumers, readPassed, readPassedInTime } from './passedConsumers';
-import { readConsumers } from './readConsumers';
+import { readConsumers } from './records/readConsumers';
 import { RecentNeeded } from './RecentNeeded';
 
 /** Keeps trims from removing the logs that consumers need. It reads their pairs only on demand. */

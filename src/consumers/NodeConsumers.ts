@@ -1,4 +1,4 @@
-import type { ConsumerApi, ConsumerSelection } from '../api';
+import type { ConsumerApi, ConsumerSelection, StoredWork, WorkCall } from '../api';
 import { describeFault, noSuchConsumer } from '../shared/consumers/consumerWords';
 import { FAILING_KEYS_MAX } from '../shared/consumers/recordLimits';
 import { CONSUMERS_PREFIX, isName, recordPrefixOf, type RecordFault } from '../shared/consumers/records';
@@ -7,15 +7,19 @@ import type { ConsumerList, ConsumerStatus, FailingEvent } from '../shared/consu
 import { logParts } from '../entry/Entry';
 import { RequestError } from '../shared/requestErrors';
 import { LISTED_CONSUMERS_MAX, RECENT_AGE_MS_MAX, RECENT_WAIT_MS, STUCK_MS } from '../limits/consumers';
-import type { GuardedNode } from '../mokka/requests/KeptLogs';
+import type { ConsumerNode } from '../mokka/requests/ConsumerNode';
+import type { Reached } from '../shared/consumers/work';
+import { workingCount } from '../shared/consumers/workerPairs';
 import { waitAtMost } from '../system/waitAtMost';
 import { BackgroundRead } from './BackgroundRead';
 import { ConsumerGuard } from './ConsumerGuard';
 import { hasAge } from './hasAge';
+import type { WorkerLoad } from './leader/ConsumerWork';
 import { problemsOf } from './problemsOf';
-import { readConsumers } from './readConsumers';
+import { readConsumers } from './records/readConsumers';
 import type { WaitingEvents } from './WaitingEvents';
 import { WaitingScan } from './WaitingScan';
+import { WorkRequests } from './WorkRequests';
 
 /** The lists that a node makes at once. People and pages ask every few seconds, and each takes up to one. */
 export const CONSUMER_LISTS_MAX = 32;
@@ -28,7 +32,8 @@ export const RECENT_PAUSE_MS = 10_000;
 
 /** A consumer whose count may still be in progress. */
 interface Row {
-  readonly status: Omit<ConsumerStatus, 'waiting' | 'hasMoreWaiting' | 'oldest' | 'problems'>;
+  readonly status: Omit<ConsumerStatus, 'waiting' | 'hasMoreWaiting' | 'oldest' | 'problems' | 'workers'>;
+  readonly workers: SavedConsumer['workers'];
   readonly fault: RecordFault | null;
   readonly events: WaitingEvents | null;
   /** The `createdAt` of an event that became due when its records were read. */
@@ -38,14 +43,17 @@ interface Row {
 interface Rows {
   readonly rows: readonly Row[];
   readonly unlisted: number;
+  /** What the leader knows of each worker, by the index of its pair; null if it has not answered. */
+  readonly loads: ReadonlyMap<number, WorkerLoad> | null;
 }
 
-const NONE: Rows = { rows: [], unlisted: 0 };
+const NONE: Rows = { rows: [], unlisted: 0, loads: null };
 
-/** The consumers of a cluster, as a node reports and protects them. It only reads. */
+/** The consumers of a cluster, as a node reports, protects and serves them. */
 export class NodeConsumers implements ConsumerApi {
   readonly guard: ConsumerGuard;
   private readonly scan: WaitingScan;
+  private readonly requests: WorkRequests;
   private lists = 0;
   private last = { ...NONE, at: -Infinity };
   private refreshAt = 0;
@@ -56,9 +64,18 @@ export class NodeConsumers implements ConsumerApi {
     if (this.last.at - begunAt > RECENT_WAIT_MS) this.refreshAt = this.last.at + RECENT_PAUSE_MS;
   });
 
-  constructor(private readonly node: GuardedNode) {
+  constructor(private readonly node: ConsumerNode) {
     this.guard = new ConsumerGuard(node);
     this.scan = new WaitingScan(node.reads);
+    this.requests = new WorkRequests(node);
+  }
+
+  work(call: WorkCall, signal: AbortSignal): Promise<StoredWork> {
+    return this.requests.work(call, signal);
+  }
+
+  reached(name: string, signal: AbortSignal): Promise<Reached | null> {
+    return this.requests.reached(name, signal);
   }
 
   async list(selection: ConsumerSelection = {}): Promise<ConsumerList> {
@@ -67,11 +84,15 @@ export class NodeConsumers implements ConsumerApi {
     this.lists++;
     try {
       const { name, prefixes } = selection;
-      const { rows, unlisted } = name === undefined || isName(name) ? await this.readRows(selection) : NONE;
+      const { rows, unlisted, loads } =
+        name === undefined || isName(name) ? await this.readRows(selection) : NONE;
       if (name !== undefined && rows.length === 0)
         throw new RequestError('NOT_FOUND', noSuchConsumer(name).message);
       await waitAtMost(COUNT_WAIT_MS, this.scan.run());
-      return { consumers: rows.map((row) => statusOf(row, this.node.areDisksFull(), prefixes)), unlisted };
+      return {
+        consumers: rows.map((row) => statusOf(row, loads, this.node.areDisksFull(), prefixes)),
+        unlisted,
+      };
     } finally {
       this.lists--;
     }
@@ -84,10 +105,11 @@ export class NodeConsumers implements ConsumerApi {
         this.refresh.run().then(() => this.scan.run()),
       );
     else this.last = { ...NONE, at: 0 };
-    const { rows, unlisted } = performance.now() - this.last.at <= RECENT_AGE_MS_MAX ? this.last : NONE;
+    const { rows, unlisted, loads } =
+      performance.now() - this.last.at <= RECENT_AGE_MS_MAX ? this.last : NONE;
     const own = rows.filter(({ status }) => isWithin(status.name, prefixes));
     return {
-      consumers: own.map((row) => statusOf(row, this.node.areDisksFull(), prefixes)),
+      consumers: own.map((row) => statusOf(row, loads, this.node.areDisksFull(), prefixes)),
       unlisted: prefixes === undefined ? unlisted : 0,
     };
   }
@@ -108,7 +130,21 @@ export class NodeConsumers implements ConsumerApi {
       else if ((consumer.needed ?? Infinity) <= (furthest?.needed ?? reached)) furthest = consumer;
     }
     if (furthest !== null) rows.push(this.rowOf(furthest, due));
-    return { rows, unlisted: count - rows.length };
+    const loads = rows.some(({ workers }) => workers.length > 0) ? await this.readLoads() : null;
+    return { rows, unlisted: count - rows.length, loads };
+  }
+
+  private async readLoads(): Promise<Rows['loads']> {
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), COUNT_WAIT_MS);
+    try {
+      return new Map((await this.requests.loads(late.signal)).map((load) => [load.index, load]));
+    } catch (thrown) {
+      if (thrown instanceof RequestError) return null;
+      throw thrown;
+    } finally {
+      clearTimeout(timer);
+    }
   }
 
   private rowOf(consumer: SavedConsumer, due: number, failing?: Pick<ConsumerStatus, 'failing'>): Row {
@@ -125,7 +161,14 @@ export class NodeConsumers implements ConsumerApi {
       fault: fault && describeFault(fault),
       ...failing,
     };
-    return { status, fault, events: this.scan.add(consumer), dueDate: Date.now() - consumer.minAgeMs };
+    const { workers } = consumer;
+    return {
+      status,
+      workers,
+      fault,
+      events: this.scan.add(consumer),
+      dueDate: Date.now() - consumer.minAgeMs,
+    };
   }
 
   /** A consumer whose `minAgeMs` is longer than the retention always keeps logs. That alone is no trouble. */
@@ -154,14 +197,21 @@ export class NodeConsumers implements ConsumerApi {
 
 /** A token gets no count of events beyond its prefixes. By trying prefixes, it could spell out their keys. */
 function statusOf(
-  { status, fault, events: all, dueDate }: Row,
+  { status, workers, fault, events: all, dueDate }: Row,
+  loads: Rows['loads'],
   areDisksFull: boolean,
   prefixes?: readonly string[],
 ): ConsumerStatus {
   const events = all !== null && isWithin(all.keyPrefix, prefixes) ? all : null;
   const oldest = events?.oldest ?? null;
+  const working = workingCount(workers);
   const counted = {
     ...status,
+    workers: workers.map(({ index, instance }, at) => ({
+      instance,
+      events: loads && (loads.get(index)?.events ?? 0),
+      isStandby: at >= working,
+    })),
     waiting: events?.count ?? null,
     hasMoreWaiting: events?.hasMore ?? false,
     oldest: oldest && {
@@ -170,7 +220,10 @@ function statusOf(
       ageMs: Math.max(0, dueDate - oldest.createdAt),
     },
   };
-  return { ...counted, problems: problemsOf(counted, fault, areDisksFull) };
+  // The leader has no loads while an instance of 0.8.0 works.
+  const known = workers.flatMap(({ index }) => loads?.get(index) ?? []);
+  const isUntaken = known.length > 0 && !known.some(({ isTaking }) => isTaking);
+  return { ...counted, problems: problemsOf(counted, fault, areDisksFull, isUntaken) };
 }
 
 function isWithin(text: string, prefixes: readonly string[] = ['']): boolean {

@@ -3,7 +3,7 @@ import type { RecentFirstKept } from '../mokka/requests/KeptLogs';
 import { waitAtMost } from '../system/waitAtMost';
 import { BackgroundRead } from './BackgroundRead';
 import { readPassed } from './passedConsumers';
-import type { Reads } from './readConsumers';
+import type { Reads } from './records/readConsumers';
 
 /** The first log that a consumer needs, for `info`. Probes call that too, so all callers share one read. */
 export class RecentNeeded implements RecentFirstKept {

@@ -5,7 +5,7 @@ import { CONSUMERS_PREFIX } from '../shared/consumers/records';
 import { RequestError } from '../shared/requestErrors';
 import { PASSED_WAIT_MS } from '../limits/consumers';
 import { waitAtMost } from '../system/waitAtMost';
-import { readConsumers, type Reads } from './readConsumers';
+import { readConsumers, type Reads } from './records/readConsumers';
 
 /** The consumers that a trim names. More would bury its advice. */
 const NAMED_CONSUMERS_MAX = 10;

@@ -4,11 +4,16 @@ import type { RecordFault } from '../shared/consumers/records';
 import type { ConsumerStatus } from '../shared/consumers/consumerStatus';
 import { STUCK_MS } from '../limits/consumers';
 
-/** A consumer's troubles, the worst first, each with its way out. */
+/**
+ * A consumer's troubles, the worst first, each with its way out.
+ *
+ * @param isUntaken whether its workers ask for no events
+ */
 export function problemsOf(
   status: Omit<ConsumerStatus, 'problems'>,
   fault: RecordFault | null,
   areDisksFull: boolean,
+  isUntaken = false,
 ): string[] {
   const { name, needed, failingKeys, instance, oldest } = status;
   const problems: string[] = [];
@@ -27,6 +32,10 @@ export function problemsOf(
       `has ${failingKeys} failing ${failingKeys === 1 ? 'key' : 'keys'}: mend the cause and run ${commandFor('retry', name)}, or skip the events`,
     );
   if (oldest !== null && instance === null) problems.push('has waiting events, but does not run: start it');
+  else if (oldest !== null && isUntaken)
+    problems.push(
+      'has waiting events, but no worker takes any: check that its workers run, and reach a node',
+    );
   else if (oldest !== null && oldest.ageMs >= STUCK_MS && failingKeys === 0)
     problems.push(
       `is over ${STUCK_MS / 60_000} minutes behind, at event ${oldest.index}: if it stays there, check whether that event hangs or crashes the handler, or gets RetryLater`,

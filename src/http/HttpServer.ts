@@ -238,10 +238,12 @@ export class HttpServer {
   }
 
   private serveAdmitted(exchange: HttpExchange, { route }: RouteMatch): Promise<void> | void {
-    const prefixes =
-      route.scope === null ? undefined : this.authorizer?.check(exchange.incoming, route.scope);
+    const { authorizer } = this;
+    const prefixes = route.scope === null ? undefined : authorizer?.check(exchange.incoming, route.scope);
     if (route.scope !== null) {
       exchange.isAuthorized = true;
+      if (authorizer !== null)
+        exchange.checkReads = (prefix) => authorizer.checkReads(exchange.incoming, prefix);
       refuseUnsupported(exchange.incoming);
       if (route.scope !== 'read' && exchange.incoming.method !== 'GET' && !exchange.isHead)
         refuseIgnored(exchange.incoming, exchange.query, route.headers);

@@ -17,6 +17,7 @@ import type {
   StoredLogs,
   TransactionApi,
 } from '../api';
+import { recordKeysOf } from '../shared/consumers/records';
 import { InvariantError } from '../shared/errors';
 import { ConfinedKeys } from './access/ConfinedKeys';
 import type { RouteContext } from './contract/Route';
@@ -131,10 +132,21 @@ function confinedRenewals(api: RenewalApi, keys: ConfinedKeys): RenewalApi {
   };
 }
 
-function confinedConsumers(api: ConsumerApi, { prefixes }: ConfinedKeys): ConsumerApi {
+/** The route checks the prefix of a worker's events, since a second token may allow them. */
+function confinedConsumers(api: ConsumerApi, keys: ConfinedKeys): ConsumerApi {
+  const { prefixes } = keys;
   return {
     list: (selection) => api.list({ ...selection, prefixes }),
     recent: () => api.recent({ prefixes }),
+    work: (call, signal) => {
+      keys.key(recordKeysOf(call.name).control);
+      for (const { logs = [], conditions = [] } of call.results) keys.each([...logs, ...conditions]);
+      return api.work(call, signal);
+    },
+    reached: (name, signal) => {
+      keys.key(recordKeysOf(name).progress);
+      return api.reached(name, signal);
+    },
   };
 }
 

@@ -1,4 +1,4 @@
-/** How a node reports and protects consumers. The limits of a consumer itself are in the client. */
+/** How a node reports and protects consumers. `work.ts` has how a leader serves their workers. */
 
 import { MiB } from './bytes';
 

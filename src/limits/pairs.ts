@@ -12,8 +12,8 @@ export const PAIRS_MAX = 1_048_576;
 export const PAIR_BYTES_MAX = 256 * MiB;
 
 /**
- * The pairs under `_mokka/`, and their bytes. They count apart from those of users, so that full pairs stop no
- * consumer. That is enough for half a million failing keys with short errors.
+ * The pairs under `_mokka/`, and their bytes. They count apart from those of users, so that full pairs stop
+ * no consumer. That is enough for half a million failing keys with short errors.
  */
 export const RECORDS_MAX = 655_360;
 export const RECORD_BYTES_MAX = 128 * MiB;

@@ -6,6 +6,7 @@ import type { PushIntake } from './pushes/PushIntake';
 import type { LogApi } from './pushes/LogApi';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
 import type { ConfirmedReads } from './requests/ConfirmedReads';
+import type { LeaderCalls } from './requests/LeaderCalls';
 import type { ReaderReports } from './requests/ReaderReports';
 import type { RenewalRequests } from './requests/RenewalRequests';
 import type { TrimRequests } from './requests/TrimRequests';
@@ -20,6 +21,7 @@ interface MessageReceiverParts extends NodeContext {
   readonly reads: ConfirmedReads;
   readonly readerReports: ReaderReports;
   readonly renewals: RenewalRequests;
+  readonly calls: LeaderCalls;
   readonly trims: TrimRequests;
   readonly memberRequests: MemberRequests;
   readonly lagRequests: LagRequests;
@@ -80,6 +82,10 @@ export class MessageReceiver {
       case 'renew':
       case 'renewed':
         this.parts.renewals.receive(from, message);
+        break;
+      case 'call':
+      case 'called':
+        this.parts.calls.receive(from, message);
         break;
       case 'askLags':
         if (log.leads) outbox.send(from, { type: 'lags', id: message.id, lags: view.lags });

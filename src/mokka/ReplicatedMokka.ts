@@ -42,7 +42,9 @@ import { PushIntake } from './pushes/PushIntake';
 import { LogApi } from './pushes/LogApi';
 import { ReplicatedLog } from './replication/ReplicatedLog';
 import { ConfirmedReads } from './requests/ConfirmedReads';
-import { KeptLogs, type GuardedNode, type TrimGuard } from './requests/KeptLogs';
+import type { ConsumerNode } from './requests/ConsumerNode';
+import { KeptLogs, type TrimGuard } from './requests/KeptLogs';
+import { LeaderCalls } from './requests/LeaderCalls';
 import { NodeReads } from './requests/NodeReads';
 import { ReaderReports } from './requests/ReaderReports';
 import { RenewalRequests } from './requests/RenewalRequests';
@@ -102,6 +104,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly pairLoading: PairLoading;
   private readonly readerReports: ReaderReports;
   private readonly renewalRequests: RenewalRequests;
+  private readonly leaderCalls: LeaderCalls;
   private readonly keptLogs: KeptLogs;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
@@ -171,17 +174,14 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
     const handover = (this.handover = this.newHandover());
     const trims = (this.trims = new TrimRequests(context, log, gate, reads, kept));
-    const renewals = (this.renewalRequests = new RenewalRequests({
-      ...context,
-      log,
-      election,
-      gate,
-      features,
-    }));
+    const ofRequests = { ...context, log, election, gate, features };
+    const renewals = (this.renewalRequests = new RenewalRequests(ofRequests));
+    const onEntries = (count: number): void => void this.emit('handOut', count);
+    const calls = (this.leaderCalls = new LeaderCalls({ ...ofRequests, onEntries }));
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
     const { subscriptions } = this.nodeReads;
     const readerReports = (this.readerReports = new ReaderReports(context, log, subscriptions));
-    const requests = { logApi, reads, lagRequests, trims, memberRequests, readerReports, renewals };
+    const requests = { logApi, reads, lagRequests, trims, memberRequests, readerReports, renewals, calls };
     this.receiver = new MessageReceiver({ ...context, ...requests, log, election, intake, view });
 
     const { retain } = settings;
@@ -248,8 +248,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.trims.trim(index, options);
   }
 
-  /** @internal Makes the part that knows which logs trims must keep, and returns it. */
-  protected guardTrims<Part extends { readonly guard: TrimGuard }>(make: (node: GuardedNode) => Part): Part {
+  /** @internal Makes the part that serves consumers, and knows which logs trims must keep for them. */
+  protected withConsumers<Part extends { readonly guard: TrimGuard }>(
+    make: (node: ConsumerNode) => Part,
+  ): Part {
     const { nodeReads: reads, log: logger } = this;
     const retention = this.timed.find((each) => each instanceof Retention);
     const part = make({
@@ -257,6 +259,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       logger,
       dueLogNumber: () => reads.readNow(() => retention?.dueLogNumber() ?? 0),
       areDisksFull: () => this.keptLogs.areDisksFull,
+      identity: () => this.replicatedLog.localLog.identity,
+      logApi: this.logApi,
+      renewals: this.renewalRequests,
+      calls: this.leaderCalls,
     });
     this.keptLogs.guard = part.guard;
     return part;
@@ -348,6 +354,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.earlyTicks.end();
     this.groupCommit.endWait();
     this.gate.close();
+    this.leaderCalls.close();
     await super.disconnect();
     const { logApi, reads, answered, trims, renewalRequests: renewals, lagRequests, memberRequests } = this;
     for (const part of [logApi, reads, answered, trims, renewals, lagRequests, memberRequests]) part.close();
@@ -597,6 +604,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.knownTerm = this.term;
     this.leaderAnswers.clear();
     this.intake.clear();
+    if (this.gate.isOpen) this.leaderCalls.leaderChanged();
     this.pushesGoTo(this.leader, this.term);
   }
 
@@ -644,6 +652,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   private linkChanged(publicKey: string, connected: boolean): void {
     this.view.linkChanged(publicKey, connected);
+    this.leaderCalls.linkChanged(publicKey);
     if (connected) {
       this.joined.reached(publicKey);
       // Messages that were sent on the earlier link, or while there was none, may be lost.

@@ -9,8 +9,8 @@ import {
 } from '../system/v8Flags';
 
 /**
- * A node is under load while it commits this many logs in this time, ms. Below that, early optimising makes
- * no add faster, and the compiler takes as much CPU as the node.
+ * A node is under load while it commits or hands out this many logs in this time, ms. Below that, early
+ * optimising makes no add faster, and the compiler takes as much CPU as the node.
  */
 const LOAD_LOGS_MIN = 50;
 const LOAD_WINDOW_MS = 500;
@@ -49,9 +49,9 @@ const HEAP_FIT_MS = 1000;
 
 let heapGrowth = HEAP_GROWTH_MAX;
 
-/** The event of a node by which its load is measured. */
+/** The events of a node by which its load is measured. */
 interface Commits {
-  on(event: 'commit', listener: (logNumber: number) => void): unknown;
+  on(event: 'commit' | 'handOut', listener: (number: number) => void): unknown;
 }
 
 /**
@@ -82,6 +82,8 @@ export function tuneForLoad(): void {
 
 /** Switches between {@link tuneForLoad} and {@link tuneForIdle}, as the load of a node comes and goes. */
 export function tuneByLoad(node: Commits): void {
+  let committed = 0;
+  let handedOut = 0;
   let latest = 0;
   let windowFrom = 0;
   let commits = 0;
@@ -101,8 +103,8 @@ export function tuneByLoad(node: Commits): void {
     if (isEarly || isLoaded) tuneForIdle();
     isCounting = isEarly = isLoaded = false;
   };
-  node.on('commit', (logNumber) => {
-    latest = logNumber;
+  const count = (): void => {
+    latest = committed + handedOut;
     if (!isCounting) beginWindow();
     if (++commits <= FIRST_COMMITS && !isEarly) {
       isEarly = true;
@@ -112,6 +114,16 @@ export function tuneByLoad(node: Commits): void {
     isLoaded = true;
     tuneForLoad();
     limitYoungGeneration(YOUNG_BYTES);
+  };
+  node.on('commit', (logNumber) => {
+    committed = logNumber;
+    count();
+  });
+  node.on('handOut', (events) => {
+    // A worker may ask for a thousand at first.
+    if (!isCounting) beginWindow();
+    handedOut += events;
+    count();
   });
 }
 

@@ -31,6 +31,12 @@ export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
   return (value): value is T[] => Array.isArray(value) && value.every((each) => shape(each));
 }
 
+/** An object with any names. */
+export function recordOf<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> {
+  return (value): value is Record<string, T> =>
+    typeof value === 'object' && value !== null && Object.values(value).every((each) => shape(each));
+}
+
 /** A shape for each field of a type. The compiler reports a field that has none. */
 export type FieldShapes<T> = { readonly [Name in keyof Required<T>]: Shape<T[Name]> };
 

@@ -20,7 +20,7 @@ const NAME = ['idempotencyKey', 'nonce', 'since'];
 const OF_PAIRS = ['kv', 'ifIndex', 'identity', 'ttlMs'];
 const OF_HANDLING = [
   ...['keyPrefix', 'order', 'from', 'codec', 'source', 'minAgeMs', 'timeoutMs', 'retryMs', 'ttlMs'],
-  ...['onInvalid', 'onError'],
+  ...['shared', 'onInvalid', 'onError'],
 ];
 
 /** The options of other writes, which a row must not have. */
@@ -95,7 +95,7 @@ type Call = keyof typeof OPTIONS;
 
 /** The options with a simple type. The others are checked where they are converted. */
 const TYPES: ReadonlyMap<string, 'boolean' | 'function'> = new Map([
-  ...['force', 'allKeys', 'trimmedAsMissing'].map((name) => [name, 'boolean'] as const),
+  ...['force', 'allKeys', 'shared', 'trimmedAsMissing'].map((name) => [name, 'boolean'] as const),
   ...['fetch', 'onError', 'onInvalid'].map((name) => [name, 'function'] as const),
 ]);
 

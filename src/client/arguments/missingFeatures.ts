@@ -56,7 +56,7 @@ export const OF_TRANSACTIONS = featuresOf({
 export const OF_READERS = featuresOf({
   prefix: 'write keyPrefix',
   'group groupId consumerGroup':
-    'each reader gets all logs, so divide them by key or keyPrefix, and save each reader’s position yourself',
+    'each reader gets all logs; to divide events among processes, use consume with shared: true',
 });
 
 const OF_CONSUMERS = {
@@ -66,6 +66,7 @@ const OF_CONSUMERS = {
   'delay delayMs minAge': 'to let each event wait, pass minAgeMs; to let one wait, throw RetryLater',
   'attempts maxAttempts retries': 'a handler gives up an event by returning',
   'signal deadline timeout': 'timeoutMs limits a call, and stop() ends a consumer',
+  'group groupId partitions workers': 'with shared: true, all instances of a name work',
   fromBeginning: "a new consumer begins at the first log, unless you pass from, such as from: 'end'",
 };
 

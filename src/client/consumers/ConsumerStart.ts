@@ -3,14 +3,13 @@ import type { LogStart } from '../contract';
 import type { HeldLock } from '../locks/HeldLock';
 import { LogPages } from '../reads/LogPages';
 import { firstIndex } from '../reads/readers';
-import { removed, trimmedStart } from './consumerErrors';
-import { theConsumer } from '../../shared/consumers/consumerWords';
+import type { WorkRequest } from '../../shared/consumers/work';
+import { theConsumer, wasRemoved } from '../../shared/consumers/consumerWords';
 import { READ_DEADLINE_MS, START_DEADLINE_MS } from './consumerLimits';
-import { controlIn } from './ConsumerStore';
-import { warnWhileWaiting } from './ownProcess';
+import { warnOfEarlier } from './ownProcess';
 import type { Settings } from './settings';
 
-/** Decides whether an instance may work, and where a new consumer begins. */
+/** Checks the clients of an instance, and decides where a new consumer begins. */
 export class ConsumerStart {
   /** The identity of the cluster in which this instance has seen the consumer's records. */
   seenIn: string | null = null;
@@ -30,23 +29,15 @@ export class ConsumerStart {
       settings.from === 'end' ? firstIndex(settings.log.calls, 'end', request).catch(() => null) : null;
   }
 
-  /**
-   * Checks the options, and what the tokens may read, before the instance waits for the lock. So such a
-   * mistake shows while the old instance still works.
-   */
+  /** Checks what the tokens may read, before the instance puts its pair. */
   async check(): Promise<void> {
     const { settings } = this;
     const { log, source, keys, keyPrefix } = settings;
     const request = { deadline: START_DEADLINE_MS, signal: this.stopping };
     const identity = await log.clusterIdentity(request);
-    if (this.firstCluster === null)
-      warnWhileWaiting({ name: settings.name, identity, stopping: this.stopping });
+    if (this.firstCluster === null) warnOfEarlier({ name: settings.name, identity, stopping: this.stopping });
     this.firstCluster ??= identity;
-    const control = await log.kv().get(keys.control, request);
-    if (control !== null) {
-      controlIn(settings, control);
-      this.seenIn = identity;
-    }
+    if ((await log.kv().get(keys.control, request)) !== null) this.seenIn = identity;
     await new LogPages(source.calls, { keyPrefix }, request).read(Number.MAX_SAFE_INTEGER, Infinity, 1);
     if (source === log || (await source.clusterIdentity(request)) === identity) return;
     // A restore may have come between the two answers.
@@ -56,26 +47,18 @@ export class ConsumerStart {
       );
   }
 
-  /** The first index of a consumer that has no records in the cluster of this lock. */
-  async find(lock: HeldLock, signal: AbortSignal): Promise<number> {
+  /** Where the consumer begins; undefined if it has records in the cluster of this pair. */
+  async find(lock: HeldLock, signal: AbortSignal): Promise<WorkRequest['from']> {
     const { settings } = this;
-    const { log, from } = settings;
-    // Beginning again by itself, the instance could send every old mail once more.
-    if (this.seenIn === lock.identity) throw removed(settings);
+    const { log, keys, from } = settings;
     const request = { deadline: READ_DEADLINE_MS, signal };
+    if ((await log.kv().get(keys.control, request)) !== null) return undefined;
+    // Beginning again by itself, the instance could send every old mail once more.
+    if (this.seenIn === lock.identity) throw wasRemoved(settings);
+    if (from === null) return 'first';
     const indexOf = (start: LogStart): Promise<number> => firstIndex(log.calls, start, request);
-    const { floor } = await log.info(request);
-    if (from === null) return floor + 1;
+    if (lock.identity === this.firstCluster) return (await this.end) ?? indexOf(from);
     // After a restore to before the consumer's first start, `from` could skip the events since that restore.
-    const index =
-      lock.identity === this.firstCluster
-        ? ((await this.end) ?? (await indexOf(from)))
-        : Math.min(await indexOf(from), await indexOf(this.startedAt));
-    if (index <= floor) throw trimmedStart(settings, index, floor);
-    if (index === from && index > lock.index + 1)
-      throw badArgument(
-        `${theConsumer(settings)} cannot begin at log ${index}, because the log ends at ${lock.index}: give an earlier from, 'end', or a Date for a time`,
-      );
-    return index;
+    return Math.min(await indexOf(from), await indexOf(this.startedAt));
   }
 }

@@ -4,8 +4,7 @@ import type { RequestOptions } from '../contract';
 import { LogPages } from '../reads/LogPages';
 import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
 import { ENDED, NOTHING, waitAtMost } from '../waits';
-import type { Backlog } from './Backlog';
-import { explainForbidden, isRetryable } from './consumerErrors';
+import { explainForbidden, isOfOldNodes, isRetryable } from './consumerErrors';
 import { theConsumer } from '../../shared/consumers/consumerWords';
 import {
   HANDLED_PAGE_LOGS,
@@ -13,9 +12,9 @@ import {
   HANDLED_POLL_MS_MAX,
   HANDLED_WAITS_MAX,
 } from './consumerLimits';
-import { controlIn, progressIn } from './ConsumerStore';
 import type { Instance } from './Instance';
-import { isEvent, type Progress } from '../../shared/consumers/records';
+import { isEvent } from '../../shared/consumers/records';
+import { readReached } from './workRequests';
 
 interface Wait extends WaitingCall {
   readonly index: number;
@@ -39,10 +38,6 @@ export class HandledWaits {
   private obstacle = NO_ANSWER;
   private pauseMs = 0;
   private wake = NOTHING;
-  /** Whether a call has come since the last read of the control pair began. A reset may have preceded it. */
-  private hasNewWait = false;
-  /** The generation that this read has found. */
-  private generation: string | null = null;
 
   constructor(private readonly instance: Instance) {}
 
@@ -63,7 +58,6 @@ export class HandledWaits {
       const endsAt = performance.now() + deadline;
       this.waits.add({ index, deadline, endsAt, signal, hasEnded: false, resolve, reject });
       this.pauseMs = 1;
-      this.hasNewWait = true;
       this.wake();
       if (this.polling === null) void this.poll((this.polling = new AbortController()));
     });
@@ -95,39 +89,16 @@ export class HandledWaits {
 
   private async findObstacle(request: RequestOptions): Promise<Obstacle> {
     try {
-      const progress = (await this.ownProgress(request)) ?? (await this.readProgress(request));
+      const progress = await readReached(this.instance.settings, request);
       if (progress === null) return [0, 'no instance has begun to work'];
       const { needed, next } = progress;
       if (needed < next) return [needed, `event ${needed} still runs, keeps failing, pauses, or was trimmed`];
       return await this.findEvent(next, request);
     } catch (thrown) {
       if (isRetryable(thrown)) return NO_ANSWER;
+      if (isOfOldNodes(thrown)) return [0, 'a running node is older than release 0.9.0'];
       throw thrown;
     }
-  }
-
-  /** The unsaved progress; null unless this instance works. An instance learns of a reset only later. */
-  private async ownProgress(request: RequestOptions): Promise<Backlog | null> {
-    const { backlog, settings } = this.instance;
-    if (backlog === null) return null;
-    if (this.hasNewWait || this.generation !== backlog.generation) {
-      this.hasNewWait = false;
-      this.generation = null;
-      const control = await settings.log.kv().get(settings.keys.control, request);
-      this.generation = control && controlIn(settings, control).generation;
-    }
-    return this.generation === backlog.generation ? backlog : null;
-  }
-
-  private async readProgress(request: RequestOptions): Promise<Progress | null> {
-    const { settings } = this.instance;
-    const { log, keys } = settings;
-    const { result } = await log.transaction(
-      (tx) => Promise.all([tx.kv().get(keys.control), tx.kv().get(keys.progress)]),
-      request,
-    );
-    const [control, saved] = result;
-    return control && progressIn(settings, control, saved);
   }
 
   /** Searches the logs that the progress has not passed, because a consumer without events seldom saves. */

@@ -1,32 +1,27 @@
-import type { LogEntry } from '../../shared/contract';
+import { formatRecord } from '../../shared/consumers/records';
 import { RequestError } from '../../shared/requestErrors';
+import type { HandlerContext } from '../consumerContract';
 import type { HeldLock } from '../locks/HeldLock';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
-import type { Backlog } from './Backlog';
-import type { BehindKey } from './BehindKey';
 import { explainTooLarge, isFinalRefusal, skipped } from './consumerErrors';
 import { COMMIT_DEADLINE_MS } from './consumerLimits';
-import { GenerationEnded, type ConsumerStore } from './ConsumerStore';
+import { GenerationEnded, type ControlPair } from './ControlPair';
 import { HandlerRun } from './HandlerRun';
-import { formatRecord } from '../../shared/consumers/records';
-import type { Saves } from './Saves';
+import type { Run } from './HeldEvents';
 import type { Settings } from './settings';
 import type { SharedCommits } from './SharedCommits';
 import type { TimeSlices } from './TimeSlices';
-import type { HandleEvent } from './withCodec';
 
-/** The parts of the working instance that a call uses. */
+/** The parts of a worker that a call uses. */
 export interface CallParts {
   readonly settings: Settings;
+  /** The worker's pair. */
   readonly lock: HeldLock;
-  readonly store: ConsumerStore;
-  readonly backlog: Backlog;
-  readonly saves: Saves;
+  readonly control: ControlPair;
   readonly commits: SharedCommits;
-  readonly handle: HandleEvent;
-  /** Aborted when the work under this lock ends. From then on, no result of a call counts. */
+  /** Aborted when the work under this pair ends. From then on, no result of a call counts. */
   readonly signal: AbortSignal;
-  /** Ends the work under this lock with an error. */
+  /** Ends the work under this pair with an error. */
   readonly fail: (thrown: unknown) => void;
 }
 
@@ -39,17 +34,22 @@ export interface CallParts {
 export class HandlerCall {
   /** Resolves when the code of the last run has ended, even after an abort. Only this class sets it. */
   returned = Promise.resolve();
+  /** How often a conflict has run the handler again. Only this class sets it. */
+  conflicts = 0;
   private run: HandlerRun | null = null;
   /** Whether the last run has ended well, so that its commit may have been sent. */
   private isCommitting = false;
+  private readonly index: number;
 
   constructor(
     private readonly parts: CallParts,
     private readonly slices: TimeSlices,
-    private readonly key: BehindKey,
-    private readonly event: LogEntry,
-    private readonly attempt: number,
-  ) {}
+    /** Its event is the first unfinished one of these. */
+    readonly events: Run,
+    private readonly handle: (context: HandlerContext) => unknown,
+  ) {
+    this.index = events.indexes[events.at] ?? 0;
+  }
 
   /** Resolves when the event is done, and rejects when it has failed. */
   start(): Promise<void> {
@@ -68,27 +68,25 @@ export class HandlerCall {
   }
 
   private begin(run: HandlerRun): Promise<void> {
-    const { handle } = this.parts;
     this.run = run;
-    this.returned = run.start((context) => handle(this.event, context), this.attempt);
+    this.returned = run.start(this.handle, this.events.attempt);
     return run.ended;
   }
 
   private async transact(first: HandlerRun): Promise<void> {
-    const { settings, store, backlog, signal, fail } = this.parts;
+    const { settings, control, signal, fail } = this.parts;
     try {
-      const index = await store.transact(
+      await control.transact(
         { deadline: settings.timeoutMs + COMMIT_DEADLINE_MS, signal },
-        (transaction) => this.mark(transaction),
         (transaction) => {
           if (first.transaction !== null) return this.runAgain(transaction);
           first.join(transaction, this.slices);
           return first.ended;
         },
+        (transaction) => this.mark(transaction),
       );
-      backlog.committedTo(index);
     } catch (thrown) {
-      // Only a new lock makes sure that a commit with an unknown outcome can no longer be stored.
+      // Only a new pair makes sure that a commit with an unknown outcome can no longer be stored.
       if (thrown instanceof GenerationEnded || this.mayBeStored(thrown)) fail(thrown);
       this.abort(thrown);
       const isTooLarge = thrown instanceof RequestError && thrown === this.run?.transaction?.size.exceeded;
@@ -98,6 +96,7 @@ export class HandlerCall {
 
   private runAgain(transaction: TransactionAttempt): Promise<void> {
     this.isCommitting = false;
+    this.conflicts++;
     // A handler that loops on an old state is given up while it still runs.
     this.abort(this.run?.transaction?.conflict);
     this.throwIfSkipped();
@@ -107,22 +106,24 @@ export class HandlerCall {
   }
 
   private mark(transaction: TransactionAttempt): void {
-    const { settings, backlog, saves, commits } = this.parts;
+    const { settings, control, commits } = this.parts;
     this.throwIfSkipped();
-    const mark = backlog.beginCommit(this.key);
+    const mark = {
+      generation: control.generation,
+      done: [{ keyHash: control.hashOf(this.events.key), index: this.index }],
+    };
     const markLog = { key: settings.keys.marks, value: formatRecord(mark) };
     transaction.write(markLog);
     // A task that the handler has not awaited may write after the mark.
     transaction.commit = () => {
       const writes = transaction.writes.filter((log) => log !== markLog);
-      const send = (): Promise<LogEntry[]> => commits.add(transaction, mark, writes);
-      return saves.commitBegins(this.key)?.then(send) ?? send();
+      return commits.add(transaction, mark, writes);
     };
     this.isCommitting = true;
   }
 
   private throwIfSkipped(): void {
-    if (this.parts.store.isSkipped(this.event.index)) throw skipped(this.event.index);
+    if (this.parts.control.isSkipped(this.index)) throw skipped(this.index);
   }
 
   private mayBeStored(thrown: unknown): boolean {

@@ -1,40 +1,54 @@
+import { formatRecord } from '../../shared/consumers/records';
+import { randomSession } from '../arguments/sessions';
 import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
 import type { HeldLock } from '../locks/HeldLock';
 import { fromOs, runtime } from '../transports/Transport';
 import { ENDED, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
-import type { Backlog } from './Backlog';
+import { Batches } from './Batches';
 import { callsLate, explainForbidden, explainLoss, isRetryable } from './consumerErrors';
-import { RESTART_PAUSE_MS, STOP_OVERRUN_MS } from './consumerLimits';
+import { BLOCK_SHARE_MAX, RESTART_PAUSE_MS, STOP_OVERRUN_MS } from './consumerLimits';
 import { ConsumerStart } from './ConsumerStart';
-import { GenerationEnded } from './ConsumerStore';
-import { ConsumerWork } from './ConsumerWork';
-import { DueTimes } from './DueTimes';
-import { OwnLocks } from './OwnLocks';
-import { formatRecord, ASKS_FOR_LEVEL } from '../../shared/consumers/records';
-import { reportOf, type Report } from './reports';
+import { GenerationEnded } from './ControlPair';
+import { ProcessCalls } from './ProcessCalls';
+import { reportOf } from './reports';
 import type { Settings } from './settings';
+import { Worker, type InstanceParts } from './Worker';
 
-/** One call of `consume`. It works whenever it has the lock, until it is stopped or a person is needed. */
+/**
+ * One call of `consume`. It is a worker whenever it has its pair, until it is stopped or a person is needed.
+ */
 export class Instance {
   /** Resolves when the instance has ended, also after a failure. */
   readonly ended: Promise<void>;
   private failure: { readonly thrown: unknown } | null = null;
-  private work: ConsumerWork | null = null;
+  private work: Worker | null = null;
   /** The error that has ended the last work. */
   private workError: unknown;
   private readonly stopping = new AbortController();
-  private readonly ownLocks = new OwnLocks();
-  private readonly report: Report;
-  private readonly start: ConsumerStart;
-  private readonly dueTimes: DueTimes;
+  private readonly parts: InstanceParts;
+  /** The last pair, if no event can have caused its end. */
+  private outlived: HeldLock | null = null;
   /** The listeners, and the timers of stops; null when the instance has ended. */
   private cancels: Cancel[] | null;
   private end = NOTHING;
 
   constructor(readonly settings: Settings) {
-    this.report = reportOf(settings);
-    this.start = new ConsumerStart(settings, this.stopping.signal);
-    this.dueTimes = new DueTimes(settings);
+    const { handler, ttlMs } = settings;
+    const stopping = this.stopping.signal;
+    const report = reportOf(settings);
+    const process = ProcessCalls.join(ttlMs);
+    const batches =
+      'handle' in handler
+        ? null
+        : new Batches({ settings, report, blocks: process.blocks }, handler.handleBatch);
+    this.parts = {
+      settings,
+      report,
+      stopping,
+      process,
+      batches,
+      start: new ConsumerStart(settings, stopping),
+    };
     const closing = new AbortController();
     const clients = [settings.log.calls, settings.source.calls];
     this.cancels = clients.map((calls) => calls.link(closing, undefined));
@@ -48,13 +62,9 @@ export class Instance {
       .then(() => {
         for (const cancel of this.cancels ?? []) cancel();
         this.cancels = null;
+        process.leave(ttlMs);
         this.stopping.abort(ENDED);
       });
-  }
-
-  /** The progress with all unsaved results; null unless this instance works. */
-  get backlog(): Backlog | null {
-    return this.work?.backlog ?? null;
   }
 
   /** @throws the error that has ended the instance */
@@ -81,18 +91,18 @@ export class Instance {
   }
 
   private async run(): Promise<void> {
-    const { settings, report } = this;
-    const { log, keys, ttlMs } = settings;
+    const { settings, report, start } = this.parts;
+    const { log, keys, ttlMs, shared } = settings;
     const { signal } = this.stopping;
     const put = {
-      key: keys.lock,
-      value: formatRecord({ ...ASKS_FOR_LEVEL, instance: processName() }),
+      key: keys.worker + randomSession(),
+      value: formatRecord({ instance: processName(), shared }),
       ttlMs,
     };
-    const onError = (error: unknown): void => report(explainLoss(settings, error));
+    const onError = (error: unknown): void => report(explainLoss(settings, error, this.blockedMs));
     while (!signal.aborted)
       try {
-        await this.start.check();
+        await start.check();
         const options = { ttlMs, signal, graceMs: Infinity, onError };
         await log.locks.keepHolding(put, options, (ending, lock) => this.workUnder(lock, ending));
         return;
@@ -104,20 +114,22 @@ export class Instance {
         }
         if (!isRetryable(thrown)) throw thrown;
         onError(thrown);
-        // Without a lock, a consumer that was just reset would look stopped, and could be removed.
+        // Without a pair, a consumer that was just reset would look stopped, and could be removed.
         if (!(thrown instanceof GenerationEnded)) await wait(RESTART_PAUSE_MS, signal);
       }
   }
 
   /** @param ending aborts when the lock is lost, at a stop, and when the client begins to close */
   private async workUnder(lock: HeldLock, ending: AbortSignal): Promise<void> {
-    const { settings, report, start, ownLocks, dueTimes } = this;
     const unlisten = onAbort(ending, () => {
       if (lock.end === null) this.closed();
     });
-    const stopping = this.stopping.signal;
-    dueTimes.begin(lock);
-    this.work = new ConsumerWork({ settings, report, start, ownLocks, dueTimes, stopping }, lock);
+    const { outlived } = this;
+    this.work = new Worker(
+      this.parts,
+      lock,
+      outlived?.identity === lock.identity ? outlived.index : undefined,
+    );
     try {
       await this.work.run();
     } catch (thrown) {
@@ -126,7 +138,17 @@ export class Instance {
     } finally {
       unlisten();
       this.work = null;
+      const isBlocked = this.blockedMs > 0;
+      this.outlived = isBlocked ? null : lock;
+      if (isBlocked) this.parts.batches?.blocked();
     }
+  }
+
+  /** The length of a recent block of the event loop that may have cost a pair, ms; 0 if there was none. */
+  private get blockedMs(): number {
+    const { ttlMs } = this.settings;
+    const ms = this.parts.process.blocks.longestSince(performance.now() - ttlMs);
+    return ms > BLOCK_SHARE_MAX * ttlMs ? Math.round(ms) : 0;
   }
 }
 

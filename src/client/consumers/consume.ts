@@ -23,8 +23,8 @@ export interface ConsumeBatchesOptions<Value = string> extends Omit<
 
 /**
  * Calls the handler until it has succeeded once for each event, in the order of the event's key. The progress
- * is stored in the cluster, under the name. Of all instances with that name, one works, and the others take
- * over. See docs/consumers.md.
+ * is stored in the cluster, under the name. With `shared`, all instances with that name work. Otherwise one
+ * works, and the others take over. See docs/consumers.md.
  *
  * @throws RequestError BAD_ARGUMENT; BAD_COMMAND if the client is closed. Later errors reject `done`.
  */

@@ -1,15 +1,15 @@
 /** The errors of a consumer, each with its way out, and which of them a retry may end. */
 import { isTemporary } from '../answers/answers';
 import {
-  badArgument,
   ForbiddenKeyError,
   RequestError,
   TransactionRefusedError,
   TrimmedError,
 } from '../../shared/requestErrors';
-import { CONSUMERS_PREFIX, type Control, type RecordFault } from '../../shared/consumers/records';
+import { CONSUMERS_PREFIX } from '../../shared/consumers/records';
+import type { Notice } from '../../shared/consumers/work';
 import type { Settings } from './settings';
-import { theConsumer, commandFor, faultAdvice } from '../../shared/consumers/consumerWords';
+import { theConsumer } from '../../shared/consumers/consumerWords';
 
 /** After these errors, and after temporary ones, an instance begins again. */
 const RETRYABLE = [
@@ -34,52 +34,34 @@ export function isFinalRefusal(thrown: unknown): boolean {
   return thrown instanceof RequestError && REFUSALS.includes(thrown.code);
 }
 
-export function otherOption(
-  settings: Settings,
-  option: 'keyPrefix' | 'order',
-  control: Control,
-): RequestError {
-  return badArgument(
-    `${theConsumer(settings)} has the ${option} ${JSON.stringify(control[option])}, not ${JSON.stringify(settings[option])}: keep that ${option}, or use a new name; or else stop its instances, and run ${commandFor('remove', settings.name)}`,
+/** Whether a node has refused a worker because it, or another running member, is of 0.8.0. */
+export function isOfOldNodes(thrown: unknown): thrown is RequestError {
+  return (
+    thrown instanceof RequestError && (thrown.code === 'BAD_COMMAND' || thrown.code === 'CHANGE_REFUSED')
   );
 }
 
-export function unusableRecord(settings: Settings, fault: RecordFault): RequestError {
-  return badArgument(`${theConsumer(settings)} cannot go on, because ${faultAdvice(settings.name, fault)}`);
+/** After these errors a worker keeps its events, and repeats its request. */
+export function isWorthWaiting(thrown: unknown): thrown is RequestError {
+  return (
+    isOfOldNodes(thrown) ||
+    (thrown instanceof RequestError && (isTemporary(thrown) || thrown.code === 'STORE_FULL'))
+  );
 }
 
-export function removed(settings: Settings): RequestError {
+/** Says why a worker waits during an upgrade. Returns other errors as they are. */
+export function explainOldNodes(settings: Settings, cause: RequestError): RequestError {
+  if (cause.code !== 'BAD_COMMAND' && cause.code !== 'CHANGE_REFUSED') return cause;
+  const which = cause.code === 'BAD_COMMAND' ? 'a node does not know /v1/work' : cause.parts.cause;
   return new RequestError(
-    'NOT_FOUND',
-    `${theConsumer(settings)} was removed while this instance ran: a new start begins at the option from, or else at the first log`,
+    'CHANGE_REFUSED',
+    `${theConsumer(settings)} waits, because ${which}: upgrade all running nodes to release 0.9.0 or later, and only then the programs`,
+    { cause },
   );
 }
 
-export function trimmedStart(settings: Settings, from: number, floor: number): TrimmedError {
-  return new TrimmedError(
-    floor,
-    `${theConsumer(settings)} cannot begin at log ${from}, because the logs up to ${floor} are trimmed: give a later from, or none`,
-  );
-}
-
-export function trimmedEvents(settings: Settings, needed: number, floor: number): TrimmedError {
-  return new TrimmedError(
-    floor,
-    `${theConsumer(settings)} needs the logs from ${needed} on, but those up to ${floor} are trimmed, so events may be lost: to go on without them, run ${commandFor('skip', settings.name, '--trimmed')}`,
-  );
-}
-
-/** @param key null if this instance has never seen the key */
-export function trimmedKey(
-  settings: Settings,
-  key: string | null,
-  index: number,
-  floor: number,
-): TrimmedError {
-  return new TrimmedError(
-    floor,
-    `${theConsumer(settings)} has stopped ${key === null ? 'a key' : `the key ${JSON.stringify(key)}`}, because its event ${index} was trimmed before it was saved as done; other keys go on: to go on without that event, run ${commandFor('skip', settings.name, '--trimmed')}`,
-  );
+export function errorOf({ code, message, floor }: Notice): RequestError {
+  return floor === undefined ? new RequestError(code, message) : new TrimmedError(floor, message);
 }
 
 /** Adds the way out to the refusal of a token with prefixes. Returns other errors as they are. */
@@ -95,12 +77,21 @@ export function explainForbidden(settings: Settings, thrown: unknown): unknown {
   return new ForbiddenKeyError(prefixes, `${message}; for ${theConsumer(settings)}, ${advice}`);
 }
 
-/** Replaces the advice of a lost lock, since an instance needs none. Returns other errors as they are. */
-export function explainLoss(settings: Settings, cause: unknown): unknown {
+/**
+ * Replaces the advice of a lost lock, since an instance needs none. Returns other errors as they are.
+ *
+ * @param blockedMs the length of a block of the event loop just before; 0 if none was seen
+ */
+export function explainLoss(settings: Settings, cause: unknown, blockedMs: number): unknown {
   if (!(cause instanceof RequestError && cause.code === 'LOCK_LOST')) return cause;
+  const block = `, after the event loop was blocked for ${blockedMs} ms, which is too long for ttlMs ${settings.ttlMs}`;
   return new RequestError('LOCK_LOST', {
     ...cause.parts,
-    advice: `the next instance of ${theConsumer(settings)} that gets the lock repeats the events since the last save`,
+    cause: cause.parts.cause + (blockedMs > 0 ? block : ''),
+    advice:
+      blockedMs > 0
+        ? 'raise ttlMs, or move the work to a worker thread'
+        : `${theConsumer(settings)} repeats the events that this instance was running`,
   });
 }
 
@@ -114,7 +105,7 @@ export function callsLate(settings: Settings, ms: number): RequestError {
 export function callsRunOn(settings: Settings): RequestError {
   return new RequestError(
     'BUSY',
-    `an aborted call of ${theConsumer(settings)} still runs, so the next instance waits until the lock expires: let the handler end at its signal`,
+    `an aborted call of ${theConsumer(settings)} still runs, so its key waits until this instance’s lock expires: let the handler end at its signal`,
   );
 }
 
@@ -140,16 +131,6 @@ export function explainTooLarge(cause: RequestError): RequestError {
     advice:
       'the consumer itself needs one write and two reads of these; append events for the rest of the work',
   });
-}
-
-/** The failure of the only event that ran when a lock ended. @param blockedMs 0 if no block was seen */
-export function endedLock({ ttlMs }: Settings, blockedMs: number): RequestError {
-  return new RequestError(
-    'LOCK_LOST',
-    blockedMs > 0
-      ? `the event loop was blocked for ${blockedMs} ms while only this event ran, which is too long for a lock with ttlMs ${ttlMs}: raise ttlMs, or move the work to a worker thread`
-      : `the process ended or lost its lock while only this event ran: check whether the event crashes it, or blocks it for most of ttlMs (${ttlMs}); an unrelated crash can be blamed on an event too`,
-  );
 }
 
 export function callsBlock(settings: Settings, callMs: number, slots: number): RequestError {

@@ -4,6 +4,7 @@ import type {
   ConsumerStatus,
   FailingEvent,
   OldestEvent,
+  WorkerStatus,
 } from '../../shared/consumers/consumerStatus';
 import type { RequestOptions } from '../contract';
 import type { LogClient } from '../LogClient';
@@ -13,6 +14,9 @@ const isStatus = objectOf<ConsumerStatus>({
   name: text,
   keyPrefix: nullable(text),
   instance: nullable(text),
+  workers: optional(
+    listOf(objectOf<WorkerStatus>({ instance: text, events: nullable(whole), isStandby: flag })),
+  ),
   waiting: nullable(whole),
   hasMoreWaiting: flag,
   oldest: nullable(objectOf<OldestEvent>({ index: whole, key: text, ageMs: number })),

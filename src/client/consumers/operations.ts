@@ -22,6 +22,7 @@ import { RECORD_NUMBER_MAX, SKIPPED_MAX } from '../../shared/consumers/recordLim
 import {
   formatRecord,
   isEvent,
+  isLeadersLock,
   MISSING_PROGRESS,
   parseRecordKey,
   recordKeysOf,
@@ -137,7 +138,7 @@ export async function resetConsumer(
 /**
  * Deletes a consumer's pairs, and returns whether it had any. It works on full disks, and can be repeated.
  *
- * @throws RequestError CHANGE_REFUSED while an instance has the lock
+ * @throws RequestError CHANGE_REFUSED while an instance runs
  */
 export async function removeConsumer(
   log: LogClient,
@@ -147,23 +148,34 @@ export async function removeConsumer(
   const request = requestOf('removeConsumer', log, name, options);
   const keys = recordKeysOf(name);
   const identity = await log.clusterIdentity(request);
-  const indexes = new Map<string, number>();
-  for await (const { key, index } of pairsOf(log, name, request))
-    if (parseRecordKey(key) !== null) indexes.set(key, index);
   const refusal = new RequestError(
     'CHANGE_REFUSED',
     `${theConsumer({ name })} is in use, and was not removed: stop its instances, and try again; after a crash, its lock lasts for ttlMs`,
   );
-  if (indexes.has(keys.lock)) throw refusal;
+  const remove = ({ key, index: ifIndex }: Pair): Promise<unknown> =>
+    log
+      .kv()
+      .delete(key, { ...request, ifIndex, identity })
+      .catch((thrown: unknown) => {
+        if (!(thrown instanceof ConditionFailedError)) throw thrown;
+        if ((key === keys.control || key === keys.lock) && thrown.lastIndex > 0) throw refusal;
+      });
+  const readPairs = async (): Promise<Pair[]> => {
+    const pairs = (await Array.fromAsync(pairsOf(log, name, request))).filter(
+      ({ key }) => parseRecordKey(key) !== null,
+    );
+    const isInUse = ({ key, value }: Pair): boolean =>
+      key === keys.lock ? !isLeadersLock(value) : key.startsWith(keys.worker);
+    if (pairs.some(isInUse)) throw refusal;
+    return pairs;
+  };
+  const pairs = await readPairs();
+  const lock = pairs.find(({ key }) => key === keys.lock);
+  // A leader may still be about to save, after the last worker. Without its lock it cannot.
+  if (lock !== undefined) await remove(lock);
   // The control pair comes first. The conditions keep the pairs of an instance that begins anew meanwhile.
-  for (const [key, ifIndex] of indexes)
-    try {
-      await log.kv().delete(key, { ...request, ifIndex, identity });
-    } catch (thrown) {
-      if (!(thrown instanceof ConditionFailedError)) throw thrown;
-      if (key === keys.control && thrown.lastIndex > 0) throw refusal;
-    }
-  return indexes.size > 0;
+  for (const pair of lock === undefined ? pairs : await readPairs()) await remove(pair);
+  return pairs.length > 0;
 }
 
 /** @internal The index of a reset's start, and the index after the log's end. */

@@ -1,6 +1,6 @@
-/** Finds instances that wait for another one of their own process, as after a hot reload. */
-import { inBackground, NOTHING, onAbort, type Cancel } from '../waits';
+/** Finds instances that run beside an earlier one of their own process, as after a hot reload. */
 import { theConsumer } from '../../shared/consumers/consumerWords';
+import { inBackground, onAbort } from '../waits';
 import { OWN_PROCESS_CHECK_MS } from './consumerLimits';
 
 /** A reload may load this package anew, so all its copies share the list. Keep the fields of its items. */
@@ -13,32 +13,25 @@ interface LocalInstance {
   readonly stopping: AbortSignal;
 }
 
-/** The instances of this process that have their consumer's lock. */
+/** The instances of this process that are not stopped. */
 export function working(): Set<LocalInstance> {
   return ((globalThis as { [WORKING]?: Set<LocalInstance> })[WORKING] ??= new Set());
 }
 
-/** Lists an instance as the one that has its consumer's lock, until the result is called. */
-export function listAsWorking(instance: LocalInstance): Cancel {
-  working().add(instance);
-  return () => void working().delete(instance);
-}
-
-/** Prints one warning if another instance of this process has the lock, and is not about to release it. */
-export function warnWhileWaiting({ name, identity, stopping }: LocalInstance): void {
-  let cancelTimer = NOTHING;
-  const holdsLock = (other: LocalInstance): boolean =>
-    other.name === name &&
-    other.identity === identity &&
-    other.stopping !== stopping &&
-    !other.stopping.aborted;
-  const check = (): void => {
-    if (![...working()].some(holdsLock)) cancelTimer = inBackground(OWN_PROCESS_CHECK_MS, check);
-    else
+/** Lists an instance until its stop. Prints one warning if an earlier one of its consumer keeps running. */
+export function warnOfEarlier(instance: LocalInstance): void {
+  const { name, identity, stopping } = instance;
+  if (stopping.aborted) return;
+  const earlier = [...working()].filter((other) => other.name === name && other.identity === identity);
+  const cancel = inBackground(OWN_PROCESS_CHECK_MS, () => {
+    if (earlier.some((other) => !other.stopping.aborted))
       console.warn(
-        `mokka-cluster: an instance of ${theConsumer({ name })} waits for another one in the same process, whose handler gets every event. After a hot reload, stop the old one first: await globalThis.consumer?.stop(); globalThis.consumer = consume(…)`,
+        `mokka-cluster: an earlier instance of ${theConsumer({ name })} still runs in the same process, so its handler gets events. After a hot reload, stop the old one first: await globalThis.consumer?.stop(); globalThis.consumer = consume(…)`,
       );
-  };
-  if (!stopping.aborted) cancelTimer = inBackground(OWN_PROCESS_CHECK_MS, check);
-  onAbort(stopping, () => cancelTimer());
+  });
+  working().add(instance);
+  onAbort(stopping, () => {
+    cancel();
+    working().delete(instance);
+  });
 }

@@ -1,4 +1,5 @@
 import { RequestError } from '../../shared/requestErrors';
+import type { LogEntry } from '../../shared/contract';
 import type { FailedEvent } from '../consumerContract';
 import { fieldsOf } from '../transports/Transport';
 import { WARNINGS_INTERVAL_MS, WARNINGS_MAX } from './consumerLimits';
@@ -37,6 +38,10 @@ export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>):
       (thrown: unknown) => warn(error, event, what, `; onError has failed too: ${describeError(thrown)}`),
     );
   };
+}
+
+export function failedEventOf(entry: LogEntry, attempt: number): FailedEvent {
+  return { id: entry.hash, key: entry.log.key, index: entry.index, entry, attempt };
 }
 
 /** As {@link describeError}, for a consumer's records. Their readers may have no right to the value. */

@@ -8,20 +8,8 @@ import type { BatchHandler, EventHandler, HandlingOptions } from '../consumerCon
 import type { LogStart } from '../contract';
 import { LogClient } from '../LogClient';
 import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
-import {
-  BATCH_EVENTS,
-  BATCH_EVENTS_MAX,
-  CONCURRENCY,
-  LOCK_TTL_MS,
-  RETRY_MS,
-  TIMEOUT_MS,
-} from './consumerLimits';
-import {
-  BEHIND_KEYS_MAX,
-  FAILING_KEYS_MAX,
-  NAME_LENGTH_MAX,
-  RECORD_NUMBER_MAX,
-} from '../../shared/consumers/recordLimits';
+import { BATCH_EVENTS, CONCURRENCY, TIMEOUT_MS } from './consumerLimits';
+import { BEHIND_KEYS_MAX, NAME_LENGTH_MAX, RECORD_NUMBER_MAX } from '../../shared/consumers/recordLimits';
 import {
   isName,
   NAME_END,
@@ -31,6 +19,7 @@ import {
   isReserved,
 } from '../../shared/consumers/records';
 import { batchesWithCodec, withCodec, type HandleBatch, type HandleEvent } from './withCodec';
+import { BATCH_EVENTS_MAX, RETRY_MS, WORKER_TTL_MS } from '../../shared/consumers/work';
 
 /** The checked arguments of a consumer. */
 export interface Settings {
@@ -42,8 +31,7 @@ export interface Settings {
   readonly order: 'key' | 'log';
   readonly from: LogStart | null;
   readonly concurrency: number;
-  /** With this many failing keys, the main reader waits. */
-  readonly failingKeysMax: number;
+  readonly shared: boolean;
   readonly timeoutMs: number;
   readonly retryMs: readonly [first: number, longest: number];
   readonly ttlMs: number;
@@ -90,7 +78,6 @@ export function batchSettingsOf<Value>(
     ...sharedSettingsOf(log, name, options),
     order: 'log',
     concurrency: 1,
-    failingKeysMax: 1,
     maxEvents: between(1, BATCH_EVENTS_MAX, 'maxEvents', options.maxEvents ?? BATCH_EVENTS),
     handler: { handleBatch: batchesWithCodec(handler, options) },
   };
@@ -124,10 +111,10 @@ function sharedSettingsOf<Value>(
     order: orderOf(options.order ?? 'key'),
     from: options.from == null ? null : fromOf(name, options.from),
     concurrency: between(1, BEHIND_KEYS_MAX, 'concurrency', options.concurrency ?? CONCURRENCY),
-    failingKeysMax: options.order === 'log' ? 1 : FAILING_KEYS_MAX,
+    shared: options.shared === true,
     timeoutMs: timeoutMs === Infinity ? Infinity : between(1, TIMER_MS_MAX, 'timeoutMs', timeoutMs),
     retryMs: retryMsOf(options.retryMs ?? RETRY_MS),
-    ttlMs: between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs', options.ttlMs ?? LOCK_TTL_MS),
+    ttlMs: between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs', options.ttlMs ?? WORKER_TTL_MS),
     minAgeMs: minAgeMsOf(options.minAgeMs ?? 0),
     onError: onError && ((...report) => inContext(() => onError(...report))),
     inContext,

@@ -4,6 +4,9 @@ import type { Endpoints } from './Endpoints';
 /** While requests go to a follower, the other endpoints are probed for the leader this often, ms. */
 const CLIENT_FIND_LEADER_MS = 2_000;
 
+/** A request whose answer names the node's role. */
+export const ROLE_PROBE = { path: '/readyz?quorum', isShared: true };
+
 /**
  * Moves a client from a follower to the leader, if that is among its endpoints. There a request takes one
  * network hop less.

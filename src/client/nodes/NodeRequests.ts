@@ -33,6 +33,8 @@ export interface RequestContent {
   readonly isShared?: boolean;
   /** How long, in ms, the node may wait on purpose before it answers. */
   readonly waitMs?: number;
+  /** The longest answer, in characters, if that may exceed CLIENT_ANSWER_LENGTH_MAX. */
+  readonly lengthMax?: number;
   /**
    * Only for requests that change the log: the text of the error when an earlier try without an answer may
    * have succeeded, or may yet.
@@ -50,7 +52,8 @@ export class NodeRequests {
   /** The response times of all requests except appends, which wait for disks. */
   readonly times = new AnswerTimes();
   readonly leaderSearch: LeaderSearch;
-  private readonly authorization: Readonly<Record<string, string>>;
+  /** The header with the token, if there is one. */
+  readonly authorization: { readonly authorization?: string };
   private readonly search: NodeSearch;
 
   constructor(
@@ -139,7 +142,7 @@ export class NodeRequests {
   ): Promise<NodeAnswer> {
     try {
       const head = await this.begin(request, content, timeout());
-      return answerOf(request.node, head, await request.readAll(timeout));
+      return answerOf(request.node, head, await request.readAll(timeout, content.lengthMax));
     } finally {
       request.close();
     }

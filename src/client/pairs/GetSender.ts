@@ -5,9 +5,7 @@ import type { NodeRequests } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
 import { ENDED } from '../waits';
 import { NO_RESULTS, requestForKeys, resultsIn, type KeyResults } from './pairRequests';
-
-/** The request that searches for the leader. It needs no token, and its response has the node's role. */
-const ROLE_PROBE = { path: '/readyz?quorum', isShared: true };
+import { ROLE_PROBE } from '../nodes/LeaderSearch';
 
 /** The support for batches of gets that a node has announced in the headers of its latest answer. */
 interface Offer {

@@ -1,9 +1,10 @@
 import { timingSafeEqual } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { SOURCE_HEADER } from '../../shared/consumers/work';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { Connection, Incoming } from '../answers/messages';
 import { StatusError } from '../answers/problemAnswer';
-import { describePrefixes } from './ConfinedKeys';
+import { ConfinedKeys, describePrefixes } from './ConfinedKeys';
 import { allows, type Grant, type Scope } from './tokenFile';
 import type { Tokens } from './Tokens';
 
@@ -61,6 +62,18 @@ export class Authorizer {
       `the token lacks the scope ${scope}: it only has ${scopes.join(', ')}${keys}`,
       { 'www-authenticate': `${CHALLENGE}, error="insufficient_scope", scope="${scope}"` },
     );
+  }
+
+  /**
+   * Checks that a worker's request may read events, by the token of its `source` if it has one.
+   *
+   * @throws as {@link check}
+   */
+  checkReads({ headers, socket }: RequestHead, keyPrefix: string): void {
+    const source = headers[SOURCE_HEADER.toLowerCase()];
+    const authorization = typeof source === 'string' ? source : headers.authorization;
+    const prefixes = this.check({ headers: { authorization }, socket }, 'read');
+    if (prefixes !== undefined) new ConfinedKeys(prefixes).selection({ keyPrefix });
   }
 
   /** Ends those requests in progress that the present tokens do not allow. */

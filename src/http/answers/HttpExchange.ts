@@ -27,6 +27,8 @@ const SINCE_HEADER = 'mokka-since';
  */
 const ENDED = new Error('the request has ended');
 
+const allowAll = (): void => undefined;
+
 /** One request and its answer. */
 export class HttpExchange {
   /** Whether the request had a token that allows it. */
@@ -46,6 +48,11 @@ export class HttpExchange {
    * it.
    */
   refusal: RequestError | null = null;
+  /**
+   * Checks that the request may read the events with this prefix, by its second token if it has one. A server
+   * without tokens allows all. @throws RequestError UNAUTHENTICATED, FORBIDDEN
+   */
+  checkReads: (keyPrefix: string) => void = allowAll;
   private ending: AbortController | null = null;
 
   constructor(

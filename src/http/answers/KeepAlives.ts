@@ -2,6 +2,8 @@ import type { ServedNode } from '../../api';
 import { RequestError } from '../../shared/requestErrors';
 import { FOLLOW_COMMENT_MS } from '../../limits/http';
 import type { HttpExchange } from './HttpExchange';
+import { JSON_TYPE, STREAMED } from './jsonAnswer';
+import { problemAnswer } from './problemAnswer';
 import { QuorumWatch } from './QuorumWatch';
 
 /**
@@ -81,6 +83,47 @@ export class KeepAlives {
       reader.ticksLeft = reader.everyTicks;
       reader.due(isServing);
     }
+  }
+}
+
+/**
+ * Serves a request that waits. If its client asks for keep-alives, the headers are sent at once, with the
+ * status 200. Empty lines follow, and then the JSON of the answer or the error.
+ */
+export async function withKeepAlives(
+  exchange: HttpExchange,
+  keepAlives: KeepAlives,
+  answer: () => Promise<void>,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const { incoming, outgoing } = exchange;
+  const sendLine = (): void => {
+    if (!exchange.gone && !outgoing.writableEnded) outgoing.write('\n');
+  };
+  let end: (error: RequestError) => void = () => undefined;
+  const keepAlive = keepAlives.start(exchange, (isServing) => {
+    if (isServing) sendLine();
+    else end(refuseReader(exchange));
+  });
+  if (keepAlive === null) return answer();
+  // The status 200 is sent before the answer is known, so that cannot be 304.
+  delete incoming.headers['if-none-match'];
+  outgoing.writeHead(200, {
+    ...STREAMED,
+    'content-type': JSON_TYPE,
+    ...headers,
+    ...exchange.sinceHeader(),
+    ...keepAlive.headers,
+  });
+  sendLine();
+  exchange.onProbe = sendLine;
+  try {
+    await Promise.race([answer(), new Promise((_, reject) => (end = reject))]);
+  } catch (thrown) {
+    if (!(thrown instanceof RequestError)) throw thrown;
+    exchange.answer(problemAnswer(thrown));
+  } finally {
+    keepAlive.stop();
   }
 }
 

@@ -13,7 +13,19 @@ export const consumerQuerySchema = z.strictObject({
 const consumerSchema = z.object({
   name: z.string(),
   keyPrefix: z.string().nullable().describe('selects its events'),
-  instance: z.string().nullable().describe('host:pid of the instance that works; null if none runs'),
+  instance: z
+    .string()
+    .nullable()
+    .describe('host:pid of the instance that has worked longest; null if none runs'),
+  workers: z
+    .array(
+      z.object({
+        instance: z.string(),
+        events: z.int().nullable().describe('the number of events that it has; null if unknown'),
+        isStandby: z.boolean().describe('it only waits to take over'),
+      }),
+    )
+    .describe('its running instances, the oldest first'),
   waiting: z
     .int()
     .nullable()

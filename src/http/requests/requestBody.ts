@@ -126,14 +126,18 @@ export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema
 export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
   if (hasTooManyParts(text))
     throw badArgument(`this has more than ${JSON_PARTS_MAX} fields, items or brackets: ${advice}`);
-  let content: unknown;
+  const content = parseText(text);
+  if (isTransaction(content)) refuseRepeatedList(text);
+  return content;
+}
+
+/** Parses JSON whose parts were counted. @throws RequestError BAD_ARGUMENT */
+export function parseText(text: string): unknown {
   try {
-    content = JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
+    return JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
   } catch (thrown) {
     throw badArgument(`this is not JSON in UTF-8: ${toError(thrown).message}`);
   }
-  if (isTransaction(content)) refuseRepeatedList(text);
-  return content;
 }
 
 /**
@@ -146,16 +150,16 @@ function refuseRepeatedList(text: string): void {
   if (repeated !== undefined) throw badArgument(`this JSON has the field ${repeated} twice: send one list`);
 }
 
-/** Whether JSON has more than JSON_PARTS_MAX commas and opening brackets outside strings. */
-export function hasTooManyParts(json: string): boolean {
-  if (json.length <= JSON_PARTS_MAX) return false;
+/** Whether JSON has more than `max` commas and opening brackets outside strings. */
+export function hasTooManyParts(json: string, max = JSON_PARTS_MAX): boolean {
+  if (json.length <= max) return false;
   let parts = 0;
-  for (let at = 0; at < json.length && parts <= JSON_PARTS_MAX; at++) {
+  for (let at = 0; at < json.length && parts <= max; at++) {
     const character = json[at];
     if (character === '"') at = closingQuote(json, at);
     else if (character === ',' || character === '[' || character === '{') parts++;
   }
-  return parts > JSON_PARTS_MAX;
+  return parts > max;
 }
 
 /** The position of the quote that ends a string, or else the length of the text. */

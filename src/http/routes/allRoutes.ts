@@ -14,6 +14,7 @@ import { pairWriteRoutes } from './pairWriteRoutes';
 import { entryRoute, logRoute } from './readRoutes';
 import { renewRoute } from './renewRoute';
 import { consumersRoute, infoRoute, metricsRoute, statusRoute } from './stateRoutes';
+import { reachedRoute, workRoute } from './workRoutes';
 import { appendRoute, transactionRoute, trimRoute } from './writeRoutes';
 
 /** All routes, including that of the OpenAPI document. */
@@ -49,6 +50,8 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     infoRoute,
     statusRoute,
     consumersRoute,
+    workRoute,
+    reachedRoute,
     ...backupRoutes(),
     ...(hasMetrics ? [metricsRoute] : []),
     documentRoute,

@@ -4,10 +4,10 @@ import { entryHashHex, type Entry } from '../../entry/Entry';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import { HTTP_IDLE_MS } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
-import { NOT_STORED, revalidated, JSON_TYPE, STREAMED } from '../answers/jsonAnswer';
+import { NOT_STORED, revalidated, JSON_TYPE } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
-import { refuseReader } from '../answers/KeepAlives';
-import { problemAnswer, type HttpAnswer } from '../answers/problemAnswer';
+import { withKeepAlives } from '../answers/KeepAlives';
+import type { HttpAnswer } from '../answers/problemAnswer';
 import type { RouteContext, Route } from '../contract/Route';
 import {
   entryPathSchema,
@@ -127,39 +127,9 @@ interface PageRequest {
   readonly keys: KeyOptions;
 }
 
-/**
- * Serves a page with `wait`. With keep-alives, the headers are sent at once, with the status 200. Empty lines
- * follow, and then the page or the error.
- */
-async function longPoll(exchange: HttpExchange, context: RouteContext, request: PageRequest): Promise<void> {
-  const { incoming, outgoing } = exchange;
-  const sendLine = (): void => {
-    if (!exchange.gone && !outgoing.writableEnded) outgoing.write('\n');
-  };
-  let end: (error: RequestError) => void = () => undefined;
-  const keepAlive = context.keepAlives.start(exchange, (isServing) => {
-    if (isServing) sendLine();
-    else end(refuseReader(exchange));
-  });
-  if (keepAlive === null) return readPage(exchange, context, request);
-  // The status 200 is sent before the page is known, so the answer cannot be 304.
-  delete incoming.headers['if-none-match'];
-  outgoing.writeHead(200, {
-    ...STREAMED,
-    'content-type': JSON_TYPE,
-    ...exchange.sinceHeader(),
-    ...keepAlive.headers,
-  });
-  sendLine();
-  exchange.onProbe = sendLine;
-  try {
-    await Promise.race([readPage(exchange, context, request), new Promise((_, reject) => (end = reject))]);
-  } catch (thrown) {
-    if (!(thrown instanceof RequestError)) throw thrown;
-    exchange.answer(problemAnswer(thrown));
-  } finally {
-    keepAlive.stop();
-  }
+/** Serves a page with `wait`. */
+function longPoll(exchange: HttpExchange, context: RouteContext, request: PageRequest): Promise<void> {
+  return withKeepAlives(exchange, context.keepAlives, () => readPage(exchange, context, request));
 }
 
 async function readPage(

@@ -66,6 +66,11 @@ export const HIDDEN_RECORDS: StoredFeature = {
 };
 
 /**
+ * The leader hands out the events of consumers. That stores nothing new, but a leader must know the calls.
+ */
+export const WORKERS: StoredFeature = { ...HIDDEN_RECORDS, name: 'the workers of consumers' };
+
+/**
  * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0.
  *
  * An upgrade alone changes nothing that an earlier release could not read. So every node can be downgraded.

@@ -27,6 +27,8 @@ type RequestMessage =
   | FiltersMessage
   | RenewMessage
   | RenewedMessage
+  | CallMessage
+  | CalledMessage
   | AskLagsMessage
   | LagsMessage
   | TrimMessage
@@ -244,6 +246,22 @@ export interface RenewedMessage {
    * or does not know the pairs yet.
    */
   readonly results: RenewalResult[] | null;
+}
+
+/** A follower passes a request on to its leader's consumers. */
+export interface CallMessage {
+  readonly type: 'call';
+  readonly id: number;
+  /** null: nobody waits for the call with this id any more. */
+  readonly request: object | null;
+}
+
+export interface CalledMessage {
+  readonly type: 'called';
+  readonly id: number;
+  /** null if the node does not lead, or its consumer has begun anew. The follower then calls again. */
+  readonly content: object | null;
+  readonly entries: readonly Entry[];
 }
 
 /** A follower asks how many entries each member lacks, for `status`. */

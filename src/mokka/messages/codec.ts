@@ -4,19 +4,20 @@ import type { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../transport/
 import { invariant, ProtocolError } from '../../shared/errors';
 import type { LogMessage } from './LogMessage';
 import type { AllCodecs, Codecs, Messages } from './fields';
+import { CALL_CODECS } from './callCodecs';
 import { PUSH_CODECS } from './pushCodecs';
 import { REPLICATION_CODECS } from './replicationCodecs';
 import { REQUEST_CODECS } from './requestCodecs';
 
-const ALL = { ...REPLICATION_CODECS, ...PUSH_CODECS, ...REQUEST_CODECS };
+const OF_11 = { ...REPLICATION_CODECS, ...PUSH_CODECS, ...REQUEST_CODECS };
 
 /**
  * The codecs of each protocol version. The latest has a codec for every message: the compiler reports a
  * missing one.
  */
 const CODECS: Record<typeof PROTOCOL_VERSION_LOWEST, Codecs> & Record<typeof PROTOCOL_VERSION, AllCodecs> = {
-  11: ALL,
-  12: ALL,
+  11: OF_11,
+  12: { ...OF_11, ...CALL_CODECS },
 };
 
 /** Decodes a message from an array that starts with the tag of its codec. */

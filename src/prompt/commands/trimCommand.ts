@@ -3,7 +3,7 @@ import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promi
 import type { Pair, PairReader, PassedConsumers, Trimmed } from '../../api';
 import { CONSUMERS_PREFIX, recordKeysOf } from '../../shared/consumers/records';
 import { nameConsumers, readPassedInTime } from '../../consumers/passedConsumers';
-import { readConsumers } from '../../consumers/readConsumers';
+import { readConsumers } from '../../consumers/records/readConsumers';
 import { badArgument, ConditionFailedError, RequestError } from '../../shared/requestErrors';
 import { escapeControls } from '../../text/escapeControls';
 import type { Command, CommandNode } from './Command';

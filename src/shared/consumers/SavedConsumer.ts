@@ -1,6 +1,12 @@
 /** Reads consumers from their pairs, for operators and for nodes. Any token may have written the values. */
 import type { NodePair } from '../contract';
-import { BEHIND_KEYS_MAX, ERROR_LENGTH_MAX, FAILING_KEYS_MAX } from './recordLimits';
+import {
+  BEHIND_KEYS_MAX,
+  ERROR_LENGTH_MAX,
+  FAILING_KEYS_MAX,
+  INSTANCE_LENGTH_MAX,
+  WORKERS_MAX,
+} from './recordLimits';
 import { keyHashOf } from './keyHash';
 import {
   isControl,
@@ -17,6 +23,7 @@ import {
   type RecordFault,
 } from './records';
 import { shortened } from './shortened';
+import { workerPairOf, type WorkerPair } from './workerPairs';
 
 type RecordPair = Pick<NodePair, 'key' | 'value' | 'index'>;
 
@@ -28,8 +35,12 @@ export class SavedConsumer {
   fault: RecordFault | null = MISSING_PROGRESS;
   /** The first log that trims must keep. Even a progress that cannot be used may name it. */
   needed: number | null = null;
-  /** The instance that has the lock; null if none has. */
-  instance: string | null = null;
+  /** The instance of a release before 0.9.0 that has the lock; null if none has. */
+  lockedBy: string | null = null;
+  /** Whether a leader has the lock, for the workers. */
+  isLockedByLeader = false;
+  /** The oldest is first. */
+  readonly workers: WorkerPair[] = [];
   /** The failures of waiting events, by rising index. */
   readonly failures = new Map<number, Failure>();
   readonly skipped: ReadonlySet<number>;
@@ -54,16 +65,22 @@ export class SavedConsumer {
     let consumer: SavedConsumer | null = null;
     for await (const { key, value, index } of pairs) {
       const record = parseRecordKey(key);
-      // A name's keys begin with control, and end with progress. Without a control pair it is no consumer.
+      // A name's keys begin with control, and its failures come before its progress.
       if (record?.kind === 'control') {
         if (consumer !== null) yield consumer;
         consumer = new SavedConsumer(record.name, value);
       } else if (consumer === null || record?.name !== consumer.name) continue;
       else if (record.kind === 'failing') consumer.takeFailure(record.index, value);
       else if (record.kind === 'lock') consumer.takeLock(value);
+      else if (record.kind === 'worker') consumer.takeWorker({ key, value, index });
       else if (record.kind === 'progress') consumer.takeProgress(value, index);
     }
     if (consumer !== null) yield consumer;
+  }
+
+  /** The instance that has worked longest; null if none runs. */
+  get instance(): string | null {
+    return this.lockedBy ?? this.workers[0]?.instance ?? null;
   }
 
   /** Whether it takes no new events until some keys have caught up. */
@@ -107,8 +124,17 @@ export class SavedConsumer {
 
   private takeLock(value: string): void {
     const lock = parseRecord(value, isLock);
-    this.instance =
-      typeof lock === 'string' ? `(the record is ${lock})` : shortened(lock.instance, ERROR_LENGTH_MAX);
+    if (typeof lock === 'string') this.lockedBy = `(the record is ${lock})`;
+    else if (lock.isOfLeader === true) this.isLockedByLeader = true;
+    else this.lockedBy = shortened(lock.instance, INSTANCE_LENGTH_MAX);
+  }
+
+  private takeWorker(pair: RecordPair): void {
+    if (this.workers.length >= WORKERS_MAX) return;
+    const worker = workerPairOf(pair);
+    const at = this.workers.findLastIndex(({ index }) => index < worker.index) + 1;
+    this.workers.splice(at, 0, worker);
+    this.length += worker.key.length + worker.instance.length;
   }
 
   private takeProgress(value: string, index: number): void {

@@ -17,13 +17,25 @@ export interface FailingEvent {
   readonly error: string;
 }
 
+/** A running instance of a consumer. */
+export interface WorkerStatus {
+  /** As `host:pid`. */
+  readonly instance: string;
+  /** The number of events that it has; null if the leader has not said that in time. */
+  readonly events: number | null;
+  /** Whether it only waits to take over, since it or an older worker is not `shared`. */
+  readonly isStandby: boolean;
+}
+
 /** A consumer, as of its last save. */
 export interface ConsumerStatus {
   readonly name: string;
   /** null if the control record cannot be used. */
   readonly keyPrefix: string | null;
-  /** The instance that has the lock, as `host:pid`; null if none runs. */
+  /** The instance that has worked longest, as `host:pid`; null if none runs. */
   readonly instance: string | null;
+  /** The oldest is first. Nodes of 0.8.0 leave this out, and instances of 0.8.0 are not listed. */
+  readonly workers?: readonly WorkerStatus[] | undefined;
   /**
    * The consumer's events that are due and not done, up to 10,000; null if that is not known. While the node
    * scans further logs, a count above 0 may be up to two minutes old.

@@ -28,6 +28,13 @@ export function faultAdvice(name: string, fault: RecordFault): string {
   return `${cause}${origin}: choose an index, a time or end, and run ${commandFor('reset', name, '--from START')}`;
 }
 
+export function wasRemoved(consumer: { readonly name: string }): RequestError {
+  return new RequestError(
+    'NOT_FOUND',
+    `${theConsumer(consumer)} was removed while this instance ran: a new start begins at the option from, or else at the first log`,
+  );
+}
+
 export function noSuchConsumer(name: string): RequestError {
   return new RequestError(
     'NOT_FOUND',

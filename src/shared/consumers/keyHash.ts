@@ -1,6 +1,6 @@
 import type { Control } from './records';
 
-const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
+const DIGITS = new TextEncoder().encode('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_');
 
 type State = readonly [number, number, number];
 
@@ -25,7 +25,7 @@ export function keyHashOf({
   const seed = mix([1, 2, 3], generation);
   return (key) => {
     const [, b, c] = mix(seed, key);
-    return digitsOf(b) + digitsOf(c);
+    return digitsOf(b, c);
   };
 }
 
@@ -42,9 +42,15 @@ function mix([a, b, c]: State, text: string): State {
   return [a, b, c];
 }
 
-/** 32 bits as six digits, the lowest first. `toString(36)` would take longer than the hash. */
-function digitsOf(bits: number): string {
-  let digits = '';
-  for (let shift = 0; shift < 32; shift += 6) digits += DIGITS.charAt((bits >>> shift) & 63);
-  return digits;
+/**
+ * Twice 32 bits as six digits each, the lowest first. One call makes the text, since joining takes longer
+ * than the hash.
+ */
+function digitsOf(one: number, other: number): string {
+  const digit = (bits: number, at: number): number => DIGITS[(bits >>> (6 * at)) & 63] ?? 0;
+  // prettier-ignore
+  return String.fromCharCode(
+    digit(one, 0), digit(one, 1), digit(one, 2), digit(one, 3), digit(one, 4), digit(one, 5),
+    digit(other, 0), digit(other, 1), digit(other, 2), digit(other, 3), digit(other, 4), digit(other, 5),
+  );
 }

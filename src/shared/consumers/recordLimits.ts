@@ -1,4 +1,4 @@
-/** The limits of a consumer's records. Its instances write within them, and nodes read within them. */
+/** The limits of a consumer's records. A leader writes within them, and nodes read within them. */
 
 /** The length of a name. With three bytes for each character, a record's key stays below 1 KiB. */
 export const NAME_LENGTH_MAX = 256;
@@ -8,6 +8,12 @@ export const FAILING_KEYS_MAX = 1000;
 
 /** With this many keys behind, the main reader waits. The progress then has about 300 kB. */
 export const BEHIND_KEYS_MAX = 10_000;
+
+/** The workers of one consumer. Its progress lists them. */
+export const WORKERS_MAX = 1000;
+
+/** The length of a worker's name for people. A host's name has at most 253 characters. */
+export const INSTANCE_LENGTH_MAX = 300;
 
 /** The length of an error's text in a record or a warning. */
 export const ERROR_LENGTH_MAX = 1000;

@@ -2,7 +2,7 @@
  * The keys and values of a consumer. They are released data: docs/consumer-design.md has their format.
  * A release that changes the meaning of any record raises the version of the control record.
  */
-import { parse, flag, listOf, objectOf, optional, text, whole, type Shape } from '../shapes';
+import { parse, flag, listOf, objectOf, optional, recordOf, text, whole, type Shape } from '../shapes';
 import type { KeyOptions, LogEntry, NodePair } from '../contract';
 import { KEY_BYTES_MAX } from '../limits';
 import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX, RECORD_NUMBER_MAX, RECORD_PARTS_MAX } from './recordLimits';
@@ -47,58 +47,83 @@ export interface Control extends OfGeneration {
   readonly retries?: number | undefined;
 }
 
+/** An index for each of some keys, by the key's hash. */
+export type IndexesByKey = Readonly<Record<string, number>>;
+
 /** An event before `next` is done, unless its key is behind at that index or an earlier one. */
 export interface Progress extends OfGeneration {
   /** The first log that the main reader has not passed. */
   readonly next: number;
-  /** The index of the first unfinished event of each key that is behind, by the key's hash. */
-  readonly behind: Readonly<Record<string, number>>;
+  /** The first unfinished event of each key that is behind. */
+  readonly behind: IndexesByKey;
   /** Each mark before this index is of an event that this record shows as done. */
   readonly marksFrom: number;
   /** The first log that the consumer still needs. Every later version keeps this field. */
   readonly needed: number;
-  /** Release 0.7.0 ignores the following fields, and saves none of them. */
-  readonly work?: SavedWork | undefined;
-  /** The option of the instance that has saved, if above 0. Nodes count no younger event as waiting. */
+  /** Releases before 0.9.0 ignore this field, and 0.7.0 also the following ones. */
+  readonly crashes?: SavedCrashes | undefined;
+  /** The option of the newest worker, if above 0. Nodes count no younger event as waiting. */
   readonly minAgeMs?: number | undefined;
   /** The index after the last event that a handler of `consumeBatches` has finished. `consume` saves none. */
   readonly finishedBefore?: number | undefined;
 }
 
-/**
- * The calls that an instance may be running. After a crash, the next lock searches them for its cause. No
- * event counts as done by these fields.
- */
-export interface SavedWork {
-  /** The index of the lock that has saved it. The saves of a clean end have none. */
-  readonly lock?: number | undefined;
-  /** The events that may run until the next save, and how many other calls may start. No number: any. */
-  readonly running?: readonly number[] | undefined;
-  readonly otherCalls?: number | undefined;
-  /** If `running` has one event: its failed attempts before that call. */
-  readonly attempts?: number | undefined;
-  /** If `running` has the first event of a batch: the most events of that batch. No number: one. */
-  readonly batchSize?: number | undefined;
-  /** How many more calls must be listed in `running` before they start, and whether each has one event. */
-  readonly lostCalls?: number | undefined;
-  readonly splitsBatch?: boolean | undefined;
-  /** The events that were listed at a crash, and have not ended a call since, oldest crash first. */
-  readonly alone?: readonly number[] | undefined;
-  /** The control record's `retries` when an event was last listed. */
+/** The search for events that end their process. No event counts as done by these fields. */
+export interface SavedCrashes {
+  /** The workers that may have events, by the indexes of their pairs. */
+  readonly workers?: Readonly<Record<string, HeldEvents>> | undefined;
+  /** The unfinished events up to this index count as held by a worker that was lost. */
+  readonly suspectedTo?: number | undefined;
+  /** The events of these keys run alone, up to these indexes. */
+  readonly alone?: IndexesByKey | undefined;
+  /** Up to this index, each hand-out is saved before it is sent. */
+  readonly guardedTo?: number | undefined;
+  /** The last workers that were lost with events, each with the event that was blamed. */
+  readonly losses?: readonly Loss[] | undefined;
+  /** Whether a worker was lost with suspects, and none has begun since. */
+  readonly followsCrash?: boolean | undefined;
+  /** The control record's `retries`, as last obeyed. */
   readonly retries?: number | undefined;
-  /** How long a call blocks the event loop, ms, while that limits the concurrency. It outlasts deploys. */
-  readonly blockMs?: number | undefined;
+}
+
+/** The events of one worker. Without `to`, it may have any. */
+export interface HeldEvents {
+  /** The highest index of its events, or 0. */
+  readonly to?: number | undefined;
+  /** The last event of each key that it got as a suspect. */
+  readonly suspects?: IndexesByKey | undefined;
+  /** The event that it runs alone. */
+  readonly alone?: number | undefined;
+}
+
+export interface Loss {
+  /** The index of the worker's pair. */
+  readonly worker: number;
+  readonly blamed?: number | undefined;
+}
+
+/** The right to write a consumer's progress. */
+export interface LockRecord {
+  /** For people: its holder. */
+  readonly instance: string;
+  /** Set by a leader. Before 0.9.0, the instance that worked had the lock. */
+  readonly isOfLeader?: boolean | undefined;
+}
+
+/** A worker's own pair. It has a TTL, and the worker's events move only after its delete. */
+export interface WorkerRecord {
+  /** For people: `host:pid`. */
+  readonly instance: string;
+  readonly shared?: boolean | undefined;
 }
 
 /** How often an event has failed, and its last error. */
 export interface Failure {
   readonly attempts: number;
   readonly error: string;
-  /**
-   * When it last failed, by that instance's clock: ms since 1970. Release 0.7.0 saves neither of these two.
-   */
+  /** When it last failed, ms since 1970. Release 0.7.0 saves neither of these two. */
   readonly failedAt?: number | undefined;
-  /** Whether it was the only event to run when a lock ended without a last save. */
+  /** Whether it was the only event to run when its worker was lost. */
   readonly endedLock?: boolean | undefined;
 }
 
@@ -118,8 +143,7 @@ const positive = (value: unknown): value is number =>
 const isKeyPrefix = (value: unknown): value is string =>
   text(value) && value.isWellFormed() && new TextEncoder().encode(value).length <= KEY_BYTES_MAX;
 
-const isBehind = (value: unknown): value is Progress['behind'] =>
-  typeof value === 'object' && value !== null && Object.values(value).every(positive);
+const isIndexesByKey = recordOf(positive);
 
 export const isControl = objectOf<Control>({
   generation: text,
@@ -129,23 +153,26 @@ export const isControl = objectOf<Control>({
   skippedTo: optional(positive),
   retries: optional(positive),
 });
-export const isLock = objectOf<{ readonly instance: string }>({ instance: text });
-const isWork = objectOf<SavedWork>({
-  lock: optional(positive),
-  running: optional(listOf(positive)),
-  otherCalls: optional(whole),
-  attempts: optional(whole),
-  batchSize: optional(positive),
-  lostCalls: optional(positive),
-  splitsBatch: optional(flag),
-  alone: optional(listOf(positive)),
-  retries: optional(positive),
-  blockMs: optional(positive),
+export const isLock = objectOf<LockRecord>({ instance: text, isOfLeader: optional(flag) });
+export const isWorker = objectOf<WorkerRecord>({ instance: text, shared: optional(flag) });
+const isHeld = objectOf<HeldEvents>({
+  to: optional(whole),
+  suspects: optional(isIndexesByKey),
+  alone: optional(positive),
 });
-export const isProgress = objectOf<Omit<Progress, 'work' | 'minAgeMs' | 'finishedBefore'>>({
+const isCrashes = objectOf<SavedCrashes>({
+  workers: optional(recordOf(isHeld)),
+  suspectedTo: optional(positive),
+  alone: optional(isIndexesByKey),
+  guardedTo: optional(positive),
+  losses: optional(listOf(objectOf<Loss>({ worker: positive, blamed: optional(positive) }))),
+  followsCrash: optional(flag),
+  retries: optional(positive),
+});
+export const isProgress = objectOf<Omit<Progress, 'crashes' | 'minAgeMs' | 'finishedBefore'>>({
   generation: text,
   next: positive,
-  behind: isBehind,
+  behind: isIndexesByKey,
   marksFrom: positive,
   needed: positive,
 });
@@ -161,8 +188,10 @@ export const isMark = objectOf<Mark>({
   done: listOf(objectOf<MarkedEvent>({ keyHash: text, index: positive })),
 });
 
-/** The keys of one consumer. The key of a failure is `failing`, followed by the index of its event. */
-export type RecordKeys = Readonly<Record<'lock' | 'control' | 'progress' | 'failing' | 'marks', string>>;
+/** The keys of one consumer. `failing` is followed by the index of an event, and `worker` by an id. */
+export type RecordKeys = Readonly<
+  Record<'lock' | 'control' | 'progress' | 'failing' | 'marks' | 'worker', string>
+>;
 
 export function isName(name: string): boolean {
   return name !== '' && name.length <= NAME_LENGTH_MAX && !/[#\p{Cc}\p{Cs}]/u.test(name);
@@ -180,17 +209,19 @@ export function recordKeysOf(name: string): RecordKeys {
     progress: `${prefix}progress`,
     failing: `${prefix}failing/`,
     marks: `${prefix}marks`,
+    worker: `${prefix}worker/`,
   };
 }
 
 /** The parts of a record's key; null for any other key. `index` is that of a failure's event, or 0. */
 export function parseRecordKey(key: string): { name: string; kind: keyof RecordKeys; index: number } | null {
   if (!key.startsWith(CONSUMERS_PREFIX)) return null;
-  const [, name = '', kind = 'failing', index = 0] =
-    /^([^#]*)#(?:(lock|control|progress|marks)|failing\/([1-9]\d*))$/.exec(
+  const [, name = '', single, index = 0, worker] =
+    /^([^#]*)#(?:(lock|control|progress|marks)|failing\/([1-9]\d*)|(worker)\/\w+)$/.exec(
       key.slice(CONSUMERS_PREFIX.length),
     ) ?? [];
-  return isName(name) ? { name, kind: kind as keyof RecordKeys, index: Number(index) } : null;
+  const kind = (single ?? worker ?? 'failing') as keyof RecordKeys;
+  return isName(name) ? { name, kind, index: Number(index) } : null;
 }
 
 /** The prefixes of the records of all consumers whose names begin with one of these texts. */
@@ -199,7 +230,7 @@ export function recordPrefixesOf(namePrefixes: readonly string[]): string[] {
 }
 
 export function formatRecord(
-  record: Control | Progress | Mark | (Failure & OfGeneration) | { readonly instance: string },
+  record: Control | Progress | Mark | (Failure & OfGeneration) | LockRecord | WorkerRecord,
 ): string {
   return JSON.stringify({ version: VERSION, ...record });
 }
@@ -244,17 +275,22 @@ export function parseProgress(
   if (next > index) return 'ahead of its own index, as if imported from another cluster';
   const first = skippedTo + 1;
   // A consumer can go on without these fields, so a malformed one is no fault.
-  const { work, minAgeMs, finishedBefore }: Partial<Record<keyof Progress, unknown>> = progress;
+  const { crashes, minAgeMs, finishedBefore }: Partial<Record<keyof Progress, unknown>> = progress;
   return {
     generation,
     next: Math.max(next, first),
     behind,
     marksFrom,
     needed: Math.max(needed, first),
-    work: isWork(work) ? work : undefined,
+    crashes: isCrashes(crashes) ? crashes : undefined,
     minAgeMs: positive(minAgeMs) ? minAgeMs : undefined,
     finishedBefore: positive(finishedBefore) ? finishedBefore : undefined,
   };
+}
+
+export function isLeadersLock(value: string): boolean {
+  const lock = parseRecord(value, isLock);
+  return typeof lock === 'object' && lock.isOfLeader === true;
 }
 
 /** The field `needed` of a progress of any version; null if it has none. */

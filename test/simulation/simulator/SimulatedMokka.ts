@@ -54,7 +54,7 @@ export class SimulatedMokka extends ReplicatedMokka {
 
   /** Makes trims wait for consumers, as TCPMokka does. */
   protectConsumers(): void {
-    this.guardTrims((node) => new NodeConsumers(node));
+    this.withConsumers((node) => new NodeConsumers(node));
   }
 
   override write(address: string, packet: Buffer): void {

@@ -1,0 +1,210 @@
+import type { WorkAnswer, WorkRequest } from '../../shared/consumers/work';
+import { RequestError } from '../../shared/requestErrors';
+import { onAbort, onTimeout, wait, type Cancel } from '../waits';
+import type { Calls, CallsParts, Wanted } from './Calls';
+import { errorOf, explainOldNodes, isWorthWaiting } from './consumerErrors';
+import { GATHER_RESULTS_MS, POLL_MS, RESTART_PAUSE_MS } from './consumerLimits';
+import { failedEventOf } from './reports';
+import { UnsavedResults } from './UnsavedResults';
+import { sendWork } from './workRequests';
+
+/** The request whose answer counts. */
+interface Sent {
+  readonly request: WorkRequest;
+  /** Whether a later request may replace it, since its answer can take long. */
+  mayBeReplaced: boolean;
+}
+
+interface ExchangeParts extends CallsParts {
+  /** The fields that only the first requests have. */
+  readonly first: Pick<WorkRequest, 'from' | 'outlived'>;
+  /** Ends the requests. */
+  readonly givingUp: AbortSignal;
+  /** Called when a leader has opened the consumer for this worker. */
+  readonly onOpen: () => void;
+}
+
+/**
+ * Sends one worker's results to the leader, and fetches its events. Each request says all that the worker
+ * has. Only the answer to the latest request counts, so a late or lost one gives no event to two workers.
+ */
+export class Exchange {
+  private sent: Sent | null = null;
+  private number = 0;
+  /** The leader's epoch, and the last one in which this worker has reported. */
+  private epoch = 0;
+  private reportedIn = 0;
+  private readonly unsaved = new UnsavedResults();
+  /**
+   * Whether the last answer had fewer events than were wanted, so that the next request should wait for some.
+   */
+  private wasShort = true;
+  private stopped: PromiseWithResolvers<void> | null = null;
+  private isEnded = false;
+  private cancelTimer: Cancel | null = null;
+
+  constructor(
+    private readonly parts: ExchangeParts,
+    private readonly calls: Calls,
+  ) {
+    calls.onChange = () => this.update();
+    onAbort(parts.givingUp, () => this.stopped?.reject(parts.givingUp.reason));
+    this.update();
+  }
+
+  /**
+   * Sends the last results, and resolves when they are saved.
+   *
+   * @throws RequestError; the reason of `givingUp`
+   */
+  async stop(): Promise<void> {
+    try {
+      this.parts.givingUp.throwIfAborted();
+      // No leader gives events to a worker that does not know its epoch.
+      if (this.epoch === 0) return;
+      this.stopped = Promise.withResolvers();
+      this.update();
+      await this.stopped.promise;
+    } finally {
+      this.isEnded = true;
+      this.cancelTimer?.();
+    }
+  }
+
+  /** Sends a request if one is due. @param hasWaited whether results have had their time to gather */
+  private update(hasWaited = false): void {
+    const { sent, calls } = this;
+    const isStop = this.stopped !== null;
+    if (this.isEnded || sent?.mayBeReplaced === false || (this.parts.signal.aborted && !isStop)) return;
+    const { held, wanted } = calls;
+    const { limit, ahead, alone } = wanted;
+    const hasNews =
+      held.hasNews || (isStop && sent?.request.stop !== true) || alone !== (sent?.request.alone ?? alone);
+    if (sent !== null && !hasNews && (limit === 0 || sent.request.limit > 0)) return;
+    const isUrgent = isStop || this.mustReport || held.hasEndings || held.size === 0 || alone === 'now';
+    if (hasWaited || isUrgent || limit > 0 || (ahead > 0 && 2 * ahead >= calls.fetchAhead.events))
+      void this.send(this.requestOf(wanted));
+    else
+      this.cancelTimer ??= onTimeout(GATHER_RESULTS_MS, () => {
+        this.cancelTimer = null;
+        this.update(true);
+      });
+  }
+
+  private get mustReport(): boolean {
+    return this.epoch !== this.reportedIn;
+  }
+
+  private requestOf(wanted: Wanted): WorkRequest {
+    const { settings, lock, control, batches, first } = this.parts;
+    const { name, keyPrefix, order, minAgeMs, retryMs, concurrency } = settings;
+    const { held, isContended } = this.calls;
+    const { epoch, mustReport } = this;
+    const stop = this.stopped !== null;
+    // Running calls would keep replacing a request that waits. And only a success can be sent twice.
+    const isQuiet =
+      held.size === 0 || (!held.hasNews && (this.wasShort || wanted.limit + wanted.ahead === 0));
+    const waits = isQuiet && !stop && !mustReport && !held.hasEndings;
+    const news = held.takeNews();
+    const number = ++this.number;
+    const { index, identity } = lock;
+    this.unsaved.add(number, news);
+    this.calls.isContended = false;
+    return {
+      ...{ name, keyPrefix, order, minAgeMs, retryMs, concurrency: order === 'log' ? 1 : concurrency },
+      ...(this.reportedIn === 0 && first),
+      worker: {
+        id: lock.key.slice(settings.keys.worker.length),
+        index,
+        identity,
+        generation: control.generation,
+        epoch,
+        number,
+      },
+      done: this.sent === null ? news.done : [...this.sent.request.done, ...news.done],
+      results: news.results,
+      running: held.indexes,
+      unsaved: mustReport ? this.unsaved.format(control.hashOf) : undefined,
+      finishedBefore: batches?.finishedBefore,
+      isContended: isContended || undefined,
+      ...wanted,
+      waitMs: waits ? Math.min(POLL_MS, Math.floor(settings.log.calls.requests.idle / 2)) : 0,
+      stop,
+    };
+  }
+
+  private async send(request: WorkRequest): Promise<void> {
+    const sent = (this.sent = { request, mayBeReplaced: request.waitMs > 0 });
+    this.cancelTimer?.();
+    this.cancelTimer = null;
+    try {
+      const answer = await this.answerTo(sent);
+      if (answer === null) return;
+      sent.mayBeReplaced = false;
+      await this.take(request, answer);
+      this.sent = null;
+    } catch (thrown) {
+      if (this.sent !== sent) return;
+      // The next request, if there is one, repeats its successes.
+      sent.mayBeReplaced = true;
+      if (thrown instanceof RequestError && thrown.code === 'LOCK_LOST') this.parts.lock.changed();
+      else if (request.stop) this.stopped?.reject(thrown);
+      else this.parts.fail(thrown);
+    }
+    this.update();
+  }
+
+  /** Repeats a request while the cluster cannot serve it. Returns null if a later one has replaced it. */
+  private async answerTo(sent: Sent): Promise<WorkAnswer | null> {
+    const { settings, report, givingUp } = this.parts;
+    for (let lastCode = ''; this.sent === sent && !this.isEnded;)
+      try {
+        const sentAt = performance.now();
+        const answer = await sendWork(settings, sent.request, givingUp);
+        this.calls.fetchAhead.answered(performance.now() - sentAt);
+        if (this.sent === sent && !this.isEnded) return answer;
+      } catch (thrown) {
+        if (this.sent !== sent || sent.request.stop || !isWorthWaiting(thrown)) throw thrown;
+        if (thrown.code !== lastCode) report(explainOldNodes(settings, thrown));
+        lastCode = thrown.code;
+        sent.mayBeReplaced = this.stopped !== null || sent.mayBeReplaced;
+        this.update();
+        await wait(RESTART_PAUSE_MS, givingUp);
+      }
+    return null;
+  }
+
+  private async take(request: WorkRequest, answer: WorkAnswer): Promise<void> {
+    const { control, batches, signal, onOpen } = this.parts;
+    const { epoch, generation } = answer.worker;
+    if (control.generation === '' && generation !== '') {
+      control.begin(generation);
+      onOpen();
+    }
+    if (epoch === request.worker.epoch) this.reportedIn = epoch;
+    this.epoch = epoch;
+    this.unsaved.savedTo(answer.savedTo);
+    this.wasShort = answer.events.length < request.limit + request.ahead || answer.events.length === 0;
+    for (const notice of answer.notices) void this.tell(notice);
+    if (request.stop && !this.mustReport) {
+      this.isEnded = true;
+      this.stopped?.resolve();
+    }
+    if (signal.aborted) return;
+    if (answer.control > control.index) await control.read({ signal });
+    // Otherwise this worker may have finished a batch since.
+    if (batches !== null && request.running.length === 0 && answer.events.length > 0)
+      batches.finishedBefore = answer.finishedBefore;
+    this.calls.take(answer);
+  }
+
+  private async tell(notice: WorkAnswer['notices'][number]): Promise<void> {
+    const { settings, report, givingUp: signal } = this.parts;
+    const { index, attempts = 1 } = notice;
+    const entry =
+      index === undefined
+        ? null
+        : await settings.source.calls.readLog(index, { signal }, true).catch(() => null);
+    report(errorOf(notice), entry === null ? undefined : failedEventOf(entry, attempts));
+  }
+}

@@ -1,0 +1,173 @@
+import { KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
+import { KEY_SHARES_MIN } from '../../limits/work';
+import { keyHashOf } from '../../shared/consumers/keyHash';
+import type { Control, Failure, MarkedEvent, Progress } from '../../shared/consumers/records';
+import { BehindKey } from './BehindKey';
+
+/** A key's last event that is done, although the progress cannot show that yet. */
+interface DoneAhead {
+  readonly event: number;
+  /** The index of its mark; null if it has none. */
+  at: number | null;
+}
+
+/**
+ * Knows which events are done. It is the saved progress with all that has happened since. It sends nothing,
+ * and has no timer.
+ */
+export class Backlog {
+  /** The first log that the main reader has not passed. */
+  next: number;
+  /** That field of the progress. Only workers of batches set it. */
+  finishedBefore: number | undefined;
+  /** The marks up to this index were trimmed before this leader could read them; 0 if none were. */
+  marksFloor = 0;
+  /** The keys with unfinished events before `next`, by their hashes. Only this class changes it. */
+  readonly behind = new Map<string, BehindKey>();
+  /** The failures by the indexes of their events. */
+  readonly failures = new Map<number, Failure>();
+  readonly memory = { bytes: 0 };
+  readonly isInLogOrder: boolean;
+  private readonly doneAhead = new Map<string, DoneAhead>();
+  private readonly hashOfName: (key: string) => string;
+
+  constructor(
+    control: Pick<Control, 'generation' | 'order'>,
+    private readonly saved: Progress,
+    /** The memory that this consumer may use now, in bytes. */
+    readonly budget: () => number,
+  ) {
+    this.isInLogOrder = control.order === 'log';
+    this.hashOfName = keyHashOf(control);
+    this.next = saved.next;
+    this.finishedBefore = saved.finishedBefore;
+    for (const [hash, first] of Object.entries(saved.behind))
+      this.behind.set(hash, new BehindKey(hash, this.memory, first));
+  }
+
+  /** The first log that is still needed. All events before it are done. */
+  get needed(): number {
+    let needed = this.next;
+    for (const { first } of this.behind.values()) needed = Math.min(needed, first);
+    return needed;
+  }
+
+  /** `next` for a save. In the log's order it is just past the unfinished event, since 0.8.0 reads it so. */
+  get nextToSave(): number {
+    return this.isInLogOrder ? Math.min(this.next, this.needed + 1) : this.next;
+  }
+
+  /** The bytes of the events that one key may keep in memory. Half of the budget is for first events. */
+  get keyBudget(): number {
+    const budget = this.budget();
+    if (this.isInLogOrder) return budget;
+    return this.memory.bytes > budget / 2 ? 0 : budget / Math.max(KEY_SHARES_MIN, this.behind.size);
+  }
+
+  /** The results that only a mark can save, and that have none. */
+  get unmarkedAhead(): MarkedEvent[] {
+    const events: MarkedEvent[] = [];
+    for (const [keyHash, { event: index, at }] of this.doneAhead)
+      if (index < this.firstOf(keyHash)) this.doneAhead.delete(keyHash);
+      else if (at === null) events.push({ keyHash, index });
+    return events;
+  }
+
+  hashOf(event: Entry): string {
+    return this.hashOfName(nameOf(event));
+  }
+
+  /** The record to save. @param position all marks up to this index were given to {@link finish} */
+  progress(position: number): Progress {
+    const { needed, nextToSave: next, finishedBefore } = this;
+    const behind = Object.fromEntries(this.behind.values().map(({ hash, first }) => [hash, first]));
+    const marksFrom = this.marksFrom(needed, position);
+    return { generation: this.saved.generation, next, behind, marksFrom, needed, finishedBefore };
+  }
+
+  /** Takes a mark from before this leader's lock, which has the index `at`. Call it before any event. */
+  inheritMark({ keyHash, index }: MarkedEvent, at: number): void {
+    if (index < this.firstOf(keyHash)) return;
+    // The key's earlier events are done too, and may be trimmed.
+    if (index < this.next) this.behind.set(keyHash, new BehindKey(keyHash, this.memory, index));
+    else this.behind.delete(keyHash);
+    this.finish(keyHash, index, at);
+  }
+
+  /** Takes the failures that were saved, if their events are still unfinished. */
+  inheritFailures(saved: ReadonlyMap<number, Failure | null>): void {
+    for (const { hash, first } of this.behind.values()) {
+      const failure = saved.get(first);
+      if (failure != null && !this.isDone(hash, first)) this.failures.set(first, failure);
+    }
+  }
+
+  /** Takes the main reader's next event. Returns its key, if that was not behind before and is now. */
+  add(event: Entry): BehindKey | null {
+    const name = nameOf(event);
+    const hash = this.hashOfName(name);
+    const known = this.behind.get(hash);
+    const isDone = known === undefined && this.doneAhead.size > 0 && this.isDone(hash, event.logNumber);
+    this.next = event.logNumber + 1;
+    if (isDone) return null;
+    const key = known ?? new BehindKey(hash, this.memory);
+    key.name ??= name;
+    key.add(event, known === undefined || this.isInLogOrder ? Infinity : this.keyBudget);
+    if (known !== undefined) return null;
+    this.behind.set(hash, key);
+    return key;
+  }
+
+  /** Records that no event is left to take before this index. */
+  passTo(next: number): void {
+    this.next = Math.max(this.next, next);
+  }
+
+  isDone(hash: string, index: number): boolean {
+    return index < this.firstOf(hash) || index <= (this.doneAhead.get(hash)?.event ?? 0);
+  }
+
+  /** Whether a mark or a report covers the first event of a key that is behind. */
+  isDoneAhead({ hash, first }: BehindKey): boolean {
+    return this.doneAhead.size > 0 && first <= (this.doneAhead.get(hash)?.event ?? 0);
+  }
+
+  /** A key's events up to an index are done. @param at the index of the mark that says so, if one does */
+  finish(hash: string, index: number, at: number | null = null, key = this.behind.get(hash)): void {
+    if (key !== undefined && key.first <= index) {
+      if (this.failures.size > 0) this.failures.delete(key.first);
+      key.dropTo(index);
+      if (key.first === Infinity) this.behind.delete(hash);
+    }
+    if (index < Math.min(key?.first ?? Infinity, this.next)) return;
+    const known = this.doneAhead.get(hash);
+    if (known === undefined || known.event < index) this.doneAhead.set(hash, { event: index, at });
+    else if (known.event === index) known.at ??= at;
+  }
+
+  /** Ends the read that has searched a stopped key's first event after a trim. Returns whether it has one. */
+  resume(key: BehindKey, found: number): boolean {
+    key.endRead([], found);
+    if (key.first === Infinity) this.behind.delete(key.hash);
+    return key.first < Infinity;
+  }
+
+  /** The key's first log that the progress does not show as done. */
+  private firstOf(hash: string): number {
+    return this.behind.get(hash)?.first ?? this.next;
+  }
+
+  /** The lowest index of a mark whose event the progress does not show as done. */
+  private marksFrom(needed: number, position: number): number {
+    // The next leader may not have trimmed these marks and their events yet.
+    if (needed <= this.marksFloor) return this.saved.marksFrom;
+    let from = position + 1;
+    for (const [hash, { event, at }] of this.doneAhead)
+      if (at !== null && event >= this.firstOf(hash)) from = Math.min(from, at);
+    return from;
+  }
+}
+
+export function nameOf({ bytes }: Entry): string {
+  return bytes.toString('utf8', KEY_AT, keyEnd(bytes));
+}

@@ -1,0 +1,111 @@
+import type { Entry } from '../../entry/Entry';
+import { EVENT_BYTES_OWN } from '../../limits/work';
+
+/** Counts the memory of one consumer's events. */
+export interface EventMemory {
+  bytes: number;
+}
+
+const NONE: Entry[] = [];
+const FORGOTTEN = Buffer.alloc(0);
+
+/**
+ * The unfinished events of one key, up to the main reader's position. The first ones may be in memory. The
+ * others are only in the log, from `unread` on. So each event is in exactly one of these two parts.
+ */
+export class BehindKey {
+  /** null until this leader has read an event of the key. */
+  name: string | null = null;
+  /** The first events. Only this class changes them, and `bytes`. */
+  events = NONE;
+  bytes = 0;
+  /** The first event that the main reader has passed since {@link beginRead}; Infinity: none. */
+  private passed = Infinity;
+
+  constructor(
+    readonly hash: string,
+    private readonly memory: EventMemory,
+    /** The index of the first unfinished event that is not in memory; Infinity: none. */
+    private unread = Infinity,
+  ) {}
+
+  /** The index of the first unfinished event; Infinity when the key has caught up. */
+  get first(): number {
+    return this.events.length === 0 ? this.unread : (this.events[0]?.logNumber ?? 0);
+  }
+
+  get isWhole(): boolean {
+    return this.unread === Infinity;
+  }
+
+  /** Takes the key's next event. It stays in memory if it is the first, or fits the budget. */
+  add(event: Entry, budget: number): void {
+    if (this.unread < Infinity) this.passed = Math.min(this.passed, event.logNumber);
+    else if (this.bytes + bytesOf(event) > budget && this.events.length > 0) this.unread = event.logNumber;
+    else {
+      // An empty array would grow to 17 elements, and most keys have one event.
+      if (this.events.length === 0) this.events = [event];
+      else this.events.push(event);
+      this.count(bytesOf(event));
+    }
+  }
+
+  /** Removes the events in memory up to an index, which are done. */
+  dropTo(index: number): void {
+    const { events } = this;
+    let count = 0;
+    for (const event of events) {
+      if (event.logNumber > index) break;
+      this.count(-bytesOf(event));
+      count++;
+    }
+    this.events = count === events.length ? NONE : events.slice(count);
+  }
+
+  /** Frees the memory of all events. They are read again when they are needed. */
+  unload(): void {
+    this.unread = this.first;
+    this.events = NONE;
+    this.count(-this.bytes);
+  }
+
+  /** Keeps only the indexes of the events up to this one, which a worker has. */
+  forgetTo(index: number): void {
+    this.events = this.events.map((event) => {
+      if (event.logNumber > index) return event;
+      this.count(-event.bytes.length);
+      return { ...event, bytes: FORGOTTEN };
+    });
+  }
+
+  /** Call it when no worker has the key any more. */
+  returned(): void {
+    if (this.events[0]?.bytes === FORGOTTEN) this.unload();
+  }
+
+  /** Call it when a read begins that ends at the main reader's present position. */
+  beginRead(): void {
+    this.passed = Infinity;
+  }
+
+  /**
+   * Takes the result of that read.
+   *
+   * @param following the index of the next event within the read's range; Infinity if there is none
+   */
+  endRead(events: readonly Entry[], following: number): void {
+    const rest = Math.min(following, this.passed);
+    this.unread = Infinity;
+    for (const event of events) this.add(event, Infinity);
+    this.unread = rest;
+  }
+
+  private count(bytes: number): void {
+    this.bytes += bytes;
+    this.memory.bytes += bytes;
+  }
+}
+
+export function bytesOf({ bytes }: Entry): number {
+  return EVENT_BYTES_OWN + bytes.length;
+}

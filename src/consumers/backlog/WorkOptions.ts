@@ -1,0 +1,32 @@
+import { RETRY_MS, type WorkRequest } from '../../shared/consumers/work';
+import { DueTimes } from './DueTimes';
+
+/** The options that a consumer's workers have together. Only this class sets its fields. */
+export class WorkOptions {
+  /** These two are those of the newest worker. */
+  retryMs: WorkRequest['retryMs'] = RETRY_MS;
+  dueTimes: DueTimes;
+  /** The calls that may run at once. */
+  slots = 0;
+  /** The events that the workers may ask for next. */
+  wanted = 0;
+
+  constructor(
+    minAgeMs: number,
+    private readonly log: { readonly committedLogNumber: number },
+  ) {
+    this.dueTimes = new DueTimes(minAgeMs, log);
+  }
+
+  /** Takes the last request of each worker that works, the oldest worker first. */
+  update(requests: readonly WorkRequest[]): void {
+    const { minAgeMs = this.dueTimes.minAgeMs, retryMs = this.retryMs } = requests.at(-1) ?? {};
+    this.retryMs = retryMs;
+    if (minAgeMs !== this.dueTimes.minAgeMs) this.dueTimes = new DueTimes(minAgeMs, this.log);
+    this.slots = this.wanted = 0;
+    for (const { concurrency, batch = 1, ahead } of requests) {
+      this.slots += concurrency;
+      this.wanted += concurrency * batch + ahead;
+    }
+  }
+}

@@ -1,0 +1,341 @@
+import type { StoredWork } from '../../api';
+import { IDLE_CHECK_MS, IDLE_WORKER_MS } from '../../limits/work';
+import type { Control, Progress } from '../../shared/consumers/records';
+import type { Reached, WorkRequest } from '../../shared/consumers/work';
+import type { WorkerPair } from '../../shared/consumers/workerPairs';
+import { RequestError } from '../../shared/requestErrors';
+import { EventReads } from '../backlog/EventReads';
+import { MainReader } from '../backlog/MainReader';
+import { Saves, type SavedWorkers } from '../backlog/Saves';
+import { WorkOptions } from '../backlog/WorkOptions';
+import { KeyQueue } from '../keys/KeyQueue';
+import { Notices } from '../keys/Notices';
+import { Suspects } from '../keys/Suspects';
+import type { FailureRecords } from '../records/FailureRecords';
+import { lostWorker, outdatedLeader, outdatedRequest, tooManyWorkers } from '../records/workErrors';
+import { HandOuts } from '../workers/HandOuts';
+import { Results } from '../workers/Results';
+import { ResultWrites } from '../workers/ResultWrites';
+import type { HandOut, Lease, Worker } from '../workers/Worker';
+import { Workers, type WorkerParts } from '../workers/Workers';
+
+/** The saved state with which an epoch begins. */
+export interface OpenedRecords extends Pick<WorkerParts, 'node' | 'records' | 'store' | 'backlog'> {
+  readonly epoch: number;
+  readonly progress: Progress;
+  readonly failureRecords: FailureRecords;
+  /** See {@link MainReader}. */
+  readonly followsTrims: boolean;
+  /** Ends the leader's hold on the consumer. It then begins anew, with the saved records and the reports. */
+  readonly end: (thrown: unknown) => void;
+}
+
+/** What a worker has, for people. */
+export interface WorkerLoad {
+  /** The index of its pair. */
+  readonly index: number;
+  readonly events: number;
+  /** Whether it has events, or asks for some. */
+  readonly isTaking: boolean;
+}
+
+/** Only a person can mend these. Any other error ends the leader's hold. */
+const LASTING = ['TRIMMED', 'BAD_ARGUMENT'];
+
+/** The work of one consumer in one epoch: under one leader's lock, and in one generation. */
+export class ConsumerWork implements SavedWorkers {
+  /** The error that each worker gets until the control pair changes. Only this class sets it. */
+  failure: RequestError | null = null;
+  readonly parts: WorkerParts & { readonly reads: EventReads };
+  private readonly reader: MainReader;
+  private readonly workers: Workers;
+  private readonly writes: ResultWrites;
+  private readonly results: Results;
+  private readonly handOuts: HandOuts;
+  private readonly ending = new AbortController();
+  private readonly idleTimer: NodeJS.Timeout;
+  private hasBegun = false;
+  /** The control record's `retries`, as last obeyed. */
+  private retries: number | undefined;
+  private isDispatchDue = false;
+
+  constructor(private readonly opened: OpenedRecords) {
+    const { node, records, store, backlog, progress } = opened;
+    const { crashes = {}, minAgeMs = 0 } = progress;
+    const base = { node, records, store, backlog, signal: this.ending.signal, fail: this.fail };
+    const read = {
+      ...base,
+      reads: new EventReads(base),
+      saves: new Saves(base, opened.failureRecords),
+      options: new WorkOptions(minAgeMs, node.reads),
+      suspects: new Suspects(crashes),
+      notices: new Notices(),
+    };
+    const parts = (this.parts = { ...read, keys: new KeyQueue(read), reported: new Map<string, Lease>() });
+    this.retries = crashes.retries;
+    this.reader = new MainReader(parts, opened.followsTrims);
+    this.workers = new Workers(parts, crashes);
+    this.writes = new ResultWrites(parts);
+    this.results = new Results(parts, this.writes);
+    this.handOuts = new HandOuts(parts, this.workers);
+    parts.keys.onReady = () => this.dispatchSoon();
+    parts.notices.onNotice = (notice) => {
+      for (const worker of this.workers.working) worker.notify(notice);
+      this.handOuts.answerAll();
+    };
+    let savedNext = 0;
+    this.idleTimer = setInterval(() => {
+      if (savedNext === (savedNext = parts.saves.savedNext)) this.guarded(() => this.saveIfOutdated());
+    }, IDLE_CHECK_MS);
+    parts.saves.run(this).catch(this.end);
+    this.workersChanged();
+  }
+
+  get reached(): Reached {
+    this.reader.passOtherLogs();
+    const { needed, next } = this.parts.backlog;
+    return { needed, next };
+  }
+
+  get loads(): WorkerLoad[] {
+    return [...this.workers.all.values()].map((worker) => {
+      const { pair, eventCount: events, request, askedAt } = worker;
+      const asks = this.handOuts.isWaiting(worker) || performance.now() - askedAt < IDLE_WORKER_MS;
+      return {
+        index: pair.index,
+        events,
+        isTaking: worker.mayWork && (events > 0 || (asks && request?.limit !== 0)),
+      };
+    });
+  }
+
+  /** Takes a request's results, and returns its events; null if this epoch has ended meanwhile. */
+  async serve(request: WorkRequest, signal: AbortSignal): Promise<StoredWork | null> {
+    const { epoch, number, index } = request.worker;
+    if (!this.workers.all.has(index)) this.workers.readPairs();
+    const worker = this.workers.all.get(index);
+    if (worker === undefined) throw tooManyWorkers(request.name);
+    if (epoch > this.opened.epoch) throw outdatedLeader();
+    if (number < worker.number) throw outdatedRequest();
+    worker.number = number;
+    worker.askedAt = performance.now();
+    this.handOuts.answer(worker);
+    if (epoch < this.opened.epoch) {
+      // A try of this request may still get events from an earlier leader. So it cannot count as a report.
+      worker.earlier = request;
+      worker.isNew ||= epoch === 0;
+      return this.answerOf(worker, request, null);
+    }
+    await (worker.turn = worker.turn.then(() => this.takeResults(worker, request)).catch(this.end));
+    const handOut = await this.handOutFor(worker, request, signal);
+    const maySend = (await handOut?.saved) !== false;
+    if (this.ending.signal.aborted) return null;
+    if (worker.isLost) throw lostWorker(request.name);
+    if (this.failure !== null && !request.stop) throw this.failure;
+    return this.answerOf(worker, request, maySend ? handOut : null);
+  }
+
+  takeMark(value: string, at: number): void {
+    const { store, keys } = this.parts;
+    for (const { keyHash, index } of store.eventsOfMark(value)) keys.finish(keyHash, index, at);
+  }
+
+  workerEnded(pair: WorkerPair): void {
+    const worker = this.workers.all.get(pair.index);
+    this.workers.ended(pair);
+    if (worker !== undefined) this.handOuts.answer(worker);
+  }
+
+  /** Call it when a worker's pair was put or has ended. */
+  workersChanged(): void {
+    this.workers.readPairs();
+    this.update();
+  }
+
+  /** Carries out the skips and the retry of an operator. Each put is also a request to save. */
+  obey(control: Control, index: number): void {
+    const { store, keys, saves } = this.parts;
+    store.takeControl(control, index);
+    this.obeyRetries();
+    this.handOuts.requeue();
+    keys.obeySkips();
+    this.reader.passOtherLogs();
+    saves.requested();
+    this.handOuts.answerAll();
+    this.reader.wake();
+  }
+
+  close(): void {
+    this.ending.abort();
+    clearInterval(this.idleTimer);
+    this.handOuts.isOpen = false;
+    this.handOuts.answerAll();
+    this.parts.keys.close();
+  }
+
+  resultsSaving(): () => void {
+    const numbers = [...this.workers.all.values()].map((worker) => [worker, worker.takenTo] as const);
+    return () => numbers.forEach(([worker, number]) => (worker.savedTo = number));
+  }
+
+  progressSaving(): ReturnType<SavedWorkers['progressSaving']> {
+    const { backlog, keys, suspects, options } = this.parts;
+    const search = suspects.record(this.hasBegun ? keys.firstActive : 0, backlog.needed);
+    const { workers, saved } = this.workers.listing();
+    const crashes = { workers, ...search, retries: this.retries };
+    return { fields: { crashes, minAgeMs: options.dueTimes.minAgeMs || undefined }, saved };
+  }
+
+  saveEnded(newRefusal: RequestError | null): void {
+    const { saves, notices } = this.parts;
+    if (newRefusal !== null)
+      notices.add({ code: newRefusal.code, message: newRefusal.message }, () => saves.refusal !== null);
+    this.dispatchSoon();
+  }
+
+  private readonly end = (thrown: unknown): void => {
+    if (!this.ending.signal.aborted) this.opened.end(thrown);
+  };
+
+  private readonly fail = (thrown: unknown): void => {
+    if (!(thrown instanceof RequestError && LASTING.includes(thrown.code))) return this.end(thrown);
+    this.failure ??= thrown;
+    this.handOuts.isOpen = false;
+    this.handOuts.answerAll();
+  };
+
+  private async takeResults(worker: Worker, request: WorkRequest): Promise<void> {
+    const { keys } = this.parts;
+    const wasPaused = keys.pausesAll;
+    if (this.ending.signal.aborted) return;
+    if (request.outlived !== undefined) this.workers.reportedBack(request.outlived);
+    await (worker.request === null
+      ? this.results.takeReport(worker, request)
+      : this.results.take(worker, request));
+    worker.request = request;
+    worker.takenTo = request.worker.number;
+    if (worker.handOut?.number !== worker.takenTo) worker.handOut = null;
+    this.workers.reported(worker);
+    if (request.isContended === true) this.workers.contended(worker);
+    // The other workers must not begin what they have fetched ahead.
+    if (keys.pausesAll && !wasPaused) this.handOuts.answerAll();
+    this.update();
+  }
+
+  private async handOutFor(
+    worker: Worker,
+    request: WorkRequest,
+    signal: AbortSignal,
+  ): Promise<HandOut | null> {
+    const { store, saves } = this.parts;
+    const { number, generation } = request.worker;
+    if (this.ending.signal.aborted || worker.isLost || number < worker.number) return null;
+    if (request.stop && worker.mayWork) {
+      this.reader.passOtherLogs();
+      saves.requested();
+      if (!(await saves.now()) && saves.refusal !== null) throw saves.refusal;
+    }
+    if (request.stop || this.failure !== null || generation !== store.generation) return null;
+    const hasNews = worker.notices.length > 0 || this.abortedOf(worker).length > 0;
+    return (
+      worker.handOut ?? this.handOuts.poll(worker, hasNews ? { ...request, waitMs: 0 } : request, signal)
+    );
+  }
+
+  private answerOf(worker: Worker, request: WorkRequest, handOut: HandOut | null): StoredWork {
+    const { store, backlog, keys } = this.parts;
+    const { worker: ticket, running } = request;
+    // A worker learns of a new generation only when it has no event of the old one.
+    const isStale = ticket.generation !== store.generation && running.length > 0;
+    const generation = isStale ? ticket.generation : store.generation;
+    const drains = this.handOuts.isDraining(worker) ? 'soon' : undefined;
+    const content: StoredWork['content'] = {
+      worker: { ...ticket, generation, epoch: this.opened.epoch, number: ticket.number + 1 },
+      attempts: handOut?.attempts ?? [],
+      abort: isStale ? running : this.abortedOf(worker),
+      notices: ticket.number === worker.number ? worker.notices.splice(0) : [],
+      control: store.controlIndex,
+      savedTo: worker.savedTo,
+      alone: worker.runsAlone ? 'now' : drains,
+      isPaused: keys.pausesAll || undefined,
+      finishedBefore: backlog.finishedBefore,
+    };
+    return { content, entries: handOut?.entries ?? [] };
+  }
+
+  private abortedOf(worker: Worker): number[] {
+    const { store } = this.parts;
+    if (store.control.skipped === undefined && store.skippedTo === 0) return [];
+    return worker.leases.flatMap(({ indexes }) => indexes.filter((index) => store.isSkipped(index)));
+  }
+
+  /** Follows a change of the workers, or of their options. */
+  private update(): void {
+    const { options, saves } = this.parts;
+    const { dueTimes } = options;
+    const { working, haveReported } = this.workers;
+    options.update(working.flatMap(({ request }) => request ?? []));
+    if (options.dueTimes !== dueTimes) saves.progressChanged();
+    if (this.handOuts.isOpen) this.workers.beginWork();
+    else if (!this.hasBegun && haveReported && working.length > 0) this.begin().catch(this.fail);
+    this.dispatchSoon();
+  }
+
+  private async begin(): Promise<void> {
+    const { keys, signal } = this.parts;
+    this.hasBegun = true;
+    keys.begin();
+    for (const worker of this.workers.all.values())
+      if (worker.deferred.length > 0) await this.writes.commitDeferred(worker).catch(this.end);
+    if (signal.aborted) return;
+    this.obeyRetries();
+    this.workers.beginWork();
+    this.handOuts.isOpen = true;
+    this.dispatchSoon();
+    await this.reader.run(keys);
+  }
+
+  private obeyRetries(): void {
+    const { store, keys, suspects } = this.parts;
+    if (!this.hasBegun || store.control.retries === this.retries) return;
+    this.retries = store.control.retries;
+    suspects.followsCrash = false;
+    keys.endPauses();
+  }
+
+  /** Hands out events when this turn of the event loop has brought all that it will. */
+  private dispatchSoon(): void {
+    if (this.isDispatchDue) return;
+    const { backlog, keys } = this.parts;
+    const { next } = backlog;
+    this.isDispatchDue = true;
+    setImmediate(() => {
+      this.isDispatchDue = false;
+      // A batch gets all events that are there, and the reader may need several turns for those.
+      if (backlog.isInLogOrder && backlog.next > next && keys.hasCapacity) {
+        this.reader.wake();
+        return this.dispatchSoon();
+      }
+      this.guarded(() => this.handOuts.dispatch());
+      // The answers leave first, so that the next events are read while the workers are busy.
+      setImmediate(() => this.reader.wake());
+    });
+  }
+
+  /** Keeps the saved progress near the end of the log while no event ends, so that no trim passes it. */
+  private saveIfOutdated(): void {
+    const { backlog, saves, reads } = this.parts;
+    this.reader.passOtherLogs();
+    // A node judges by the date of the first needed log whether the consumer is late.
+    const hasReachedEvent = this.reader.awaitsDue && backlog.nextToSave > saves.savedNext;
+    if (hasReachedEvent || reads.isOutdated(saves.savedNext)) saves.logsPassed();
+  }
+
+  private guarded(work: () => void): void {
+    try {
+      work();
+    } catch (thrown) {
+      this.fail(thrown);
+    }
+  }
+}

@@ -1,0 +1,115 @@
+import { READ_AHEAD_BYTES, SAVE_INTERVAL_MS } from '../../limits/work';
+import type { ConsumerNode } from '../../mokka/requests/ConsumerNode';
+import type { LeaderService, Reply } from '../../mokka/requests/LeaderCalls';
+import { theConsumer } from '../../shared/consumers/consumerWords';
+import {
+  CONSUMERS_PREFIX,
+  isControl,
+  parseProgress,
+  parseRecord,
+  recordKeysOf,
+} from '../../shared/consumers/records';
+import type { Reached, WorkRequest } from '../../shared/consumers/work';
+import { toError } from '../../shared/errors';
+import { RequestError } from '../../shared/requestErrors';
+import { readConsumers } from '../records/readConsumers';
+import { lostWorker, unusableRecord } from '../records/workErrors';
+import { ActiveConsumer } from './ActiveConsumer';
+import { replyOfError, type ConsumerCall } from './consumerCalls';
+
+/** The consumers that have workers, on a leader, for one term. Any other consumer costs nothing. */
+export class LeaderConsumers implements LeaderService {
+  private readonly active = new Map<string, ActiveConsumer>();
+  private isClosed = false;
+  private searchTimer: NodeJS.Timeout | undefined;
+
+  constructor(private readonly node: ConsumerNode) {
+    if (node.reads.pairs.mayHave(CONSUMERS_PREFIX)) this.searchAfter(0);
+  }
+
+  async serve(given: object, signal: AbortSignal): Promise<Reply | null> {
+    const call = given as ConsumerCall;
+    try {
+      if (call.kind === 'work') return await this.work(call.request, signal);
+      if (call.kind === 'reached')
+        return { content: { reached: await this.reached(call.name) }, entries: [] };
+      return {
+        content: { loads: [...this.active.values()].flatMap(({ work }) => work?.loads ?? []) },
+        entries: [],
+      };
+    } catch (thrown) {
+      if (this.isClosed) return null;
+      if (thrown instanceof RequestError) return replyOfError(thrown);
+      this.logBug('a call of a consumer', thrown);
+      return replyOfError(
+        new RequestError('INTERNAL', 'the request failed at the leader: see that node’s log'),
+      );
+    }
+  }
+
+  close(): void {
+    this.isClosed = true;
+    clearTimeout(this.searchTimer);
+    for (const consumer of this.active.values()) consumer.end();
+  }
+
+  private async work(request: WorkRequest, signal: AbortSignal): Promise<Reply | null> {
+    const { name, worker } = request;
+    if (this.active.get(name)?.knows(worker) !== true) {
+      const pair = await this.node.reads.pairs.get(recordKeysOf(name).worker + worker.id);
+      if (pair?.index !== worker.index) throw lostWorker(name);
+    }
+    if (worker.identity !== this.node.identity()) throw lostWorker(name);
+    return this.isClosed ? null : this.activate(name).serve(request, signal);
+  }
+
+  /** The control pair is read first, so a reset before the call is never missed. */
+  private async reached(name: string): Promise<Reached | null> {
+    const { pairs } = this.node.reads;
+    const keys = recordKeysOf(name);
+    const pair = await pairs.get(keys.control);
+    if (pair === null) return null;
+    const control = parseRecord(pair.value, isControl);
+    if (typeof control === 'string') throw unusableRecord(name, { record: 'control', flaw: control });
+    const work = this.active.get(name)?.work;
+    if (work?.parts.store.generation === control.generation) return work.reached;
+    const saved = await pairs.get(keys.progress);
+    const progress = saved === null ? 'missing' : parseProgress(saved, control);
+    if (typeof progress === 'object') return { needed: progress.needed, next: progress.next };
+    if ((await pairs.get(keys.control))?.index !== pair.index) return this.reached(name);
+    throw unusableRecord(name, { record: 'progress', flaw: progress });
+  }
+
+  private activate(name: string): ActiveConsumer {
+    const { node, active } = this;
+    const onEnd = (thrown: unknown): void => {
+      active.delete(name);
+      if (thrown === undefined || this.isClosed) return;
+      if (!(thrown instanceof RequestError)) this.logBug(theConsumer({ name }), thrown);
+      this.searchAfter(SAVE_INTERVAL_MS);
+    };
+    const budget = (): number => READ_AHEAD_BYTES / Math.max(1, active.size);
+    return active.getOrInsertComputed(name, () => new ActiveConsumer(name, { node, budget, onEnd }));
+  }
+
+  private searchAfter(ms: number): void {
+    this.searchTimer ??= setTimeout(() => {
+      this.searchTimer = undefined;
+      this.search().catch((thrown: unknown) => {
+        if (!(thrown instanceof RequestError)) this.logBug('the search for consumers', thrown);
+        else if (!this.isClosed) this.searchAfter(SAVE_INTERVAL_MS);
+      });
+    }, ms);
+  }
+
+  /** Takes over the locks of earlier holds. Their workers may be gone, and send no request. */
+  private async search(): Promise<void> {
+    for await (const { name, isLockedByLeader } of readConsumers(this.node.reads, CONSUMERS_PREFIX))
+      if (isLockedByLeader && !this.isClosed) this.activate(name);
+  }
+
+  private logBug(what: string, thrown: unknown): void {
+    const err = toError(thrown);
+    this.node.logger.error({ event: 'command_failed', err }, `${what} has failed: ${err.message}`);
+  }
+}

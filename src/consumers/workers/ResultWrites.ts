@@ -1,0 +1,77 @@
+import type { EventResult } from '../../shared/consumers/work';
+import { RequestError, TransactionRefusedError } from '../../shared/requestErrors';
+import type { EventReads } from '../backlog/EventReads';
+import { CONTROL_CONDITION } from '../records/RecordStore';
+import type { Lease, Worker } from './Worker';
+import type { WorkerParts } from './Workers';
+
+/** With these codes, the writes of a result are not stored, and its event fails. */
+const REFUSALS = ['BAD_ARGUMENT', 'TOO_LARGE', 'STORE_FULL'];
+
+export function hasWrites({ logs, conditions }: EventResult): boolean {
+  return logs !== undefined || conditions !== undefined;
+}
+
+/**
+ * Stores the writes that results carry, each in one transaction with its event's mark. The leader does that,
+ * since it knows whether the event is done. Our client commits by itself, and sends no writes.
+ */
+export class ResultWrites {
+  constructor(private readonly parts: WorkerParts & { readonly reads: EventReads }) {}
+
+  /** Returns the results without their writes. It leaves out those whose events must run again. */
+  async commitAll(
+    worker: Worker,
+    leases: readonly Lease[],
+    results: readonly EventResult[],
+  ): Promise<EventResult[]> {
+    const hashes = new Map(
+      leases.filter(({ kind }) => kind !== 'stale').map(({ hash, indexes }) => [indexes[0], hash]),
+    );
+    const commits = results.map((result) => {
+      const hash = hashes.get(result.index);
+      hashes.delete(result.index);
+      if (hash === undefined) return Promise.resolve(null);
+      return hasWrites(result) ? this.commit(worker, hash, result) : Promise.resolve(result);
+    });
+    return (await Promise.all(commits)).filter((result) => result !== null);
+  }
+
+  /**
+   * Call it when all workers have reported. An earlier leader may have given such an event to another one.
+   */
+  async commitDeferred(worker: Worker): Promise<void> {
+    const { reads, reported, keys } = this.parts;
+    for (const result of worker.deferred.splice(0)) {
+      const [hash] = (await reads.byKeys([result.index])).keys();
+      if (hash === undefined || reported.has(hash)) continue;
+      const stored = await this.commit(worker, hash, result);
+      if (stored !== null && stored.error === undefined) keys.finish(hash, result.index);
+    }
+  }
+
+  /** @throws RequestError if the lock is lost, or the writes may still be stored */
+  private async commit(worker: Worker, keyHash: string, result: EventResult): Promise<EventResult | null> {
+    const { store, backlog, signal } = this.parts;
+    const { index, logs = [], conditions = [] } = result;
+    if (backlog.isDone(keyHash, index)) return { index };
+    if (store.isSkipped(index) || signal.aborted) return null;
+    try {
+      const holdsPair = { key: worker.pair.key, ifIndex: worker.pair.index };
+      await store.write([store.markOf([{ keyHash, index }]), ...logs], [holdsPair, ...conditions]);
+      return { index };
+    } catch (thrown) {
+      const condition = thrown instanceof TransactionRefusedError ? thrown.condition : null;
+      if (condition === CONTROL_CONDITION)
+        return store.readControl().then(() => this.commit(worker, keyHash, result));
+      if (!(thrown instanceof RequestError) || condition === 0) throw thrown;
+      if (condition === null && !REFUSALS.includes(thrown.code)) throw thrown;
+      const { code, message } = thrown;
+      worker.notify({ code, message, index });
+      // A conflict is no failure. But a condition on an index beyond the log would never hold.
+      return thrown instanceof TransactionRefusedError && thrown.final
+        ? null
+        : { index, error: `${code}: ${message}` };
+    }
+  }
+}

@@ -1,0 +1,142 @@
+/** How a leader hands out the events of consumers, and saves their progress. */
+
+import { MiB } from './bytes';
+
+/** The events that all consumers keep in a leader's memory, in bytes. Those that have workers share it. */
+export const READ_AHEAD_BYTES = 32 * MiB;
+
+/** The memory of an event beside its entry's bytes. So the budget also limits their number. */
+export const EVENT_BYTES_OWN = 256;
+
+/** A consumer's budget has at least this many shares, so that a few busy keys leave most of it to others. */
+export const KEY_SHARES_MIN = 32;
+
+/** The new keys that the main reader keeps ready. Each is in the next progress. */
+export const READY_KEYS_MAX = 2000;
+
+/**
+ * Beyond this share of the budget, the main reader takes only this many events of busy keys in this time, ms.
+ * So a new key behind a million of them waits for 40 s.
+ */
+export const SURPLUS_FROM_SHARE = 1 / 16;
+export const SURPLUS_EVENTS = 250;
+export const SURPLUS_MS = 10;
+
+/** The keys whose events wait to be read again. Each may then have an event of a megabyte. */
+export const KEY_LOADS_MAX = 16;
+
+/** The entries of one answer, in bytes, unless it has a batch: about a millisecond of work. */
+export const ANSWER_BYTES = MiB;
+
+/** A pause is longer by up to this fraction, at random. Keys that fail together then drift apart. */
+export const PAUSE_SPREAD = 0.1;
+
+/** One in this many retries is the one that has waited longest. So no key with many attempts starves. */
+export const OLDEST_RETRY_TURN = 4;
+
+/** A pause is checked at least this often, ms. No timer can wait longer than 24 days. */
+export const PAUSE_TIMER_MS_MAX = 2 ** 31 - 1;
+
+/** While an event is not due, the clock is read this often, ms. It may be set meanwhile. */
+export const DUE_CHECK_MS = 500;
+
+/**
+ * A leader notes the end of the log about this often within `minAgeMs`, and keeps at most twice as many
+ * notes. An event with a future date is late by at most that fraction of `minAgeMs`, or by DUE_CHECK_MS.
+ */
+export const KNOWN_ENDS_MAX = 2000;
+
+/**
+ * At the limit of failing keys, one is probed this often, ms. Five probes fit into 10 s, since some keys
+ * never succeed.
+ */
+export const PROBE_INTERVAL_MS = 2000;
+
+/**
+ * The retries that one successful probe brings forward. Those count as probes too. So all pauses end soon if
+ * many keys succeed, and one lucky call does not flood a target that is down. A target with a rate limit
+ * refuses most of these retries, so its handler should throw `RetryLater`.
+ */
+export const RETRIES_A_SUCCESS = 16;
+
+/** The shortest pause of an event that was blamed for a crash, ms. Its process does other work meanwhile. */
+export const CRASH_PAUSE_MS_MIN = 1000;
+
+/** The keys that a progress lists as suspects of one worker, or as running alone. */
+export const SUSPECT_KEYS_MAX = 1000;
+
+/** The lost workers that may still report back. In an outage, several lose their pairs. */
+export const LOSSES_MAX = 16;
+
+/** The time between two saves, ms. A crash of both leader and worker repeats that much, and each is a log. */
+export const SAVE_INTERVAL_MS = 1000;
+
+/** After a quiet time a save waits this long, ms, so that it covers a whole burst of events. */
+export const SAVE_DELAY_MS = 20;
+
+/** No event is handed out while a save has taken longer than this, ms. */
+export const SAVE_LATE_MS = 1000;
+
+/**
+ * This many results are saved at once, and twice as many stop the hand-outs. Workers keep unsaved results,
+ * and must be able to report them all in one request.
+ */
+export const UNSAVED_RESULTS_MAX = 32_768;
+
+/**
+ * A mark replaces a save if this many keys are behind for each of its events. It then has a quarter of the
+ * size.
+ */
+export const BEHIND_KEYS_A_MARKED_EVENT = 8;
+
+/**
+ * The progress is saved this long after such a mark, ms. Trims read no marks, and should know within 30 s.
+ */
+export const REPLACED_SAVE_MS = 28_000;
+
+/** The events of one mark. That is well within the limits of a record. */
+export const MARKED_EVENTS_MAX = 4096;
+
+/** A consumer without events checks this often, ms, whether its saved progress has become old. */
+export const IDLE_CHECK_MS = 5000;
+
+/**
+ * After this many logs, a consumer without events saves even if they are all records. A node serves fewer
+ * consumers than that, so their saves cannot keep each other going.
+ */
+export const IDLE_LOGS_MAX = 10_000;
+
+/** Records of failures in one transaction. It stays below 1 MiB if JSON escapes each of their characters. */
+export const FAILURES_A_WRITE_MAX = 128;
+
+/**
+ * The budget for failures that replace earlier ones of their events: 35 MB a day. That covers 500 keys with
+ * short errors at the longest default pause. Beyond it, the stored attempts and errors lag.
+ */
+export const REWRITE_BYTES_A_SECOND = 400;
+
+/** The most of that budget that is saved up. It covers 20 attempts of 1,000 keys with short errors. */
+export const REWRITE_BURST_BYTES = 4 * MiB;
+
+/**
+ * A worker rests this long after many conflicts, ms. Each new try costs all of them about a tenth of that.
+ */
+export const CONTENDED_REST_MS = 2000;
+
+/** The notices that wait for one worker. People read no more at once. */
+export const NOTICES_MAX = 16;
+
+/** The workers hear of a reached limit at most this often, ms. */
+export const LIMIT_NOTICE_MS = 60_000;
+
+/** The longest wait of a worker's request, ms. Proxies give up on an answer after a minute. */
+export const WORK_WAIT_MS_MAX = 50_000;
+
+/** A request waits this long for its consumer to open, ms, even if it wants no events. */
+export const OPEN_WAIT_MS = 1000;
+
+/** The commas and brackets in a worker's request: the largest batch that is done, and the next one. */
+export const WORK_PARTS_MAX = 32_768;
+
+/** A worker that has no event, and has asked for none for this long, ms, takes none. */
+export const IDLE_WORKER_MS = 10_000;
