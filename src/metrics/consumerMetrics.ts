@@ -1,5 +1,5 @@
 import type { ConsumerList, ConsumerStatus } from '../shared/consumers/consumerStatus';
-import { MS_PER_S, type SnapshotMetrics } from './SnapshotMetrics';
+import { MS_PER_S, type Labelled, type SnapshotMetrics } from './SnapshotMetrics';
 
 /** The part of a snapshot with the consumers; null for a node that does not report them. */
 export interface ConsumerSnapshot {
@@ -30,7 +30,15 @@ export function measureConsumers(metrics: Pick<SnapshotMetrics<ConsumerSnapshot>
     (one) => one.waiting,
   );
   gauge('mokka_consumer_failing_keys', 'Keys whose first waiting event fails.', (one) => one.failingKeys);
-  gauge('mokka_consumer_running', 'Whether an instance has the lock.', (one) => one.instance !== null);
+  gauge('mokka_consumer_running', 'Whether an instance runs.', (one) => one.instance !== null);
+  metrics.gauges(
+    {
+      name: 'mokka_consumer_worker_events',
+      help: 'Events that a worker has, running or fetched ahead.',
+      labelNames: ['consumer', 'worker'],
+    },
+    ({ consumerList }) => (consumerList?.consumers ?? []).flatMap(eventsOfWorkers),
+  );
   gauge(
     'mokka_consumer_passed_by_trim',
     'Whether a trim has removed logs that the consumer needs.',
@@ -53,6 +61,15 @@ export function measureConsumers(metrics: Pick<SnapshotMetrics<ConsumerSnapshot>
     },
     ({ consumerList }) => consumerList?.unlisted ?? null,
   );
+}
+
+/** Workers of one process have the same label, so their events are added up. */
+function eventsOfWorkers({ name, workers = [] }: ConsumerStatus): Labelled[] {
+  const known = workers.filter(({ events }) => events !== null);
+  return [...Map.groupBy(known, ({ instance }) => instance)].map(([worker, twins]) => ({
+    labels: { consumer: name, worker },
+    value: twins.reduce((sum, { events }) => sum + (events ?? 0), 0),
+  }));
 }
 
 function oldestAge({ oldest, waiting }: ConsumerStatus): number | null {

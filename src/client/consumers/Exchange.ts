@@ -73,22 +73,32 @@ export class Exchange {
 
   /** Sends a request if one is due. @param hasWaited whether results have had their time to gather */
   private update(hasWaited = false): void {
-    const { sent, calls } = this;
-    const isStop = this.stopped !== null;
-    if (this.isEnded || sent?.mayBeReplaced === false || (this.parts.signal.aborted && !isStop)) return;
-    const { held, wanted } = calls;
-    const { limit, ahead, alone } = wanted;
-    const hasNews =
-      held.hasNews || (isStop && sent?.request.stop !== true) || alone !== (sent?.request.alone ?? alone);
-    if (sent !== null && !hasNews && (limit === 0 || sent.request.limit > 0)) return;
-    const isUrgent = isStop || this.mustReport || held.hasEndings || held.size === 0 || alone === 'now';
-    if (hasWaited || isUrgent || limit > 0 || (ahead > 0 && 2 * ahead >= calls.fetchAhead.events))
-      void this.send(this.requestOf(wanted));
+    const { sent } = this;
+    if (this.isEnded || sent?.mayBeReplaced === false) return;
+    if (this.parts.signal.aborted && this.stopped === null) return;
+    const { wanted } = this.calls;
+    if (sent !== null && !this.isOutdated(sent.request, wanted)) return;
+    if (hasWaited || this.isUrgent(wanted)) void this.send(this.requestOf(wanted));
     else
       this.cancelTimer ??= onTimeout(GATHER_RESULTS_MS, () => {
         this.cancelTimer = null;
         this.update(true);
       });
+  }
+
+  private isOutdated(request: WorkRequest, { limit, alone }: Wanted): boolean {
+    if (this.calls.held.hasNews || (this.stopped !== null && !request.stop)) return true;
+    return alone !== (request.alone ?? alone) || (limit > 0 && request.limit === 0);
+  }
+
+  private isUrgent({ limit, ahead, alone }: Wanted): boolean {
+    const { held, fetchAhead } = this.calls;
+    if (this.stopped !== null || this.mustReport || held.hasEndings || held.size === 0) return true;
+    return alone === 'now' || limit > 0 || (ahead > 0 && 2 * ahead >= fetchAhead.events);
+  }
+
+  private counts(sent: Sent): boolean {
+    return this.sent === sent && !this.isEnded;
   }
 
   private get mustReport(): boolean {
@@ -157,12 +167,12 @@ export class Exchange {
   /** Repeats a request while the cluster cannot serve it. Returns null if a later one has replaced it. */
   private async answerTo(sent: Sent): Promise<WorkAnswer | null> {
     const { settings, report, givingUp } = this.parts;
-    for (let lastCode = ''; this.sent === sent && !this.isEnded;)
+    for (let lastCode = ''; this.counts(sent);)
       try {
         const sentAt = performance.now();
         const answer = await sendWork(settings, sent.request, givingUp);
         this.calls.fetchAhead.answered(performance.now() - sentAt);
-        if (this.sent === sent && !this.isEnded) return answer;
+        if (this.counts(sent)) return answer;
       } catch (thrown) {
         if (this.sent !== sent || sent.request.stop || !isWorthWaiting(thrown)) throw thrown;
         if (thrown.code !== lastCode) report(explainOldNodes(settings, thrown));

@@ -167,11 +167,10 @@ export class ActiveConsumer implements Holder {
     if (this.lock === 0) {
       if (lock?.isOfLeader !== true && workers.size === 0) this.end();
       else if (lock?.isOfLeader !== false) await this.takeLock(lock?.index ?? 0);
-    } else if (position >= this.lock) {
-      if (lock?.index !== this.lock) return this.end();
+    } else if (lock?.index === this.lock) {
       await this.followControl();
       if (workers.size === 0 && !this.isSaving && !this.isReleasing) this.release().catch(this.end);
-    }
+    } else if (position >= this.lock) this.end();
   }
 
   private async takeLock(ifIndex: number): Promise<void> {

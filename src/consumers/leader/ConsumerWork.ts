@@ -198,10 +198,11 @@ export class ConsumerWork implements SavedWorkers {
   };
 
   private readonly fail = (thrown: unknown): void => {
-    if (!(thrown instanceof RequestError && LASTING.includes(thrown.code))) return this.end(thrown);
-    this.failure ??= thrown;
-    this.handOuts.isOpen = false;
-    this.handOuts.answerAll();
+    if (thrown instanceof RequestError && LASTING.includes(thrown.code)) {
+      this.failure ??= thrown;
+      this.handOuts.isOpen = false;
+      this.handOuts.answerAll();
+    } else this.end(thrown);
   };
 
   private async takeResults(worker: Worker, request: WorkRequest): Promise<void> {
@@ -314,7 +315,8 @@ export class ConsumerWork implements SavedWorkers {
       // A batch gets all events that are there, and the reader may need several turns for those.
       if (backlog.isInLogOrder && backlog.next > next && keys.hasCapacity) {
         this.reader.wake();
-        return this.dispatchSoon();
+        this.dispatchSoon();
+        return;
       }
       this.guarded(() => this.handOuts.dispatch());
       // The answers leave first, so that the next events are read while the workers are busy.

@@ -91,8 +91,9 @@ export class RecordStore {
     const { reads } = this.holder.node;
     const key = Buffer.from(this.keys.marks);
     let floor = 0;
-    for (let from = first; from <= this.position; await reads.turn())
+    for (let from = first; from <= this.position;)
       try {
+        if (from > first) await reads.turn();
         const { entries, next } = reads.readOfKey(key, from);
         for (const entry of entries.filter(({ logNumber }) => logNumber <= this.position))
           for (const event of this.eventsOfMark(logParts(entry).value.toString()))

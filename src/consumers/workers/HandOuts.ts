@@ -114,7 +114,10 @@ export class HandOuts {
     while (poll.ahead > 0 && !poll.isFull && backlog.behind.size < BEHIND_KEYS_MAX / 2) {
       const key = this.nextKey();
       if (key === undefined) return;
-      if (suspects.isSuspect(key.first)) return keys.giveBack(key);
+      if (suspects.isSuspect(key.first)) {
+        keys.giveBack(key);
+        return;
+      }
       this.lease(poll, key, 'plain');
       poll.ahead--;
     }

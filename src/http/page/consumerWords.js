@@ -17,12 +17,19 @@ function ageWords(ms) {
   return `${number(Math.floor(ms / size))} ${unit}`;
 }
 
+/** @param {NonNullable<Consumer['workers']>[number]} worker */
+function workerWords({ instance, events, isStandby }) {
+  if (isStandby) return `${shortKey(instance)} (standby)`;
+  return events === null ? shortKey(instance) : `${shortKey(instance)} (${counted(events, 'event')})`;
+}
+
 /** The cells after a consumer's name, by the titles of their columns. @param {Consumer} consumer */
-export function consumerCells({ keyPrefix, instance, waiting, hasMoreWaiting, oldest, failingKeys }) {
+export function consumerCells(consumer) {
+  const { keyPrefix, instance, workers = [], waiting, hasMoreWaiting, oldest, failingKeys } = consumer;
   const noAge = waiting === 0 ? '–' : 'unknown';
   return {
     events: keyPrefix === '' ? 'all keys' : shortKey(keyPrefix ?? 'unknown'),
-    'runs on': shortKey(instance ?? 'nobody'),
+    'runs on': workers.map(workerWords).join('\n') || shortKey(instance ?? 'nobody'),
     waiting: waiting === null ? 'unknown' : `${number(waiting)}${hasMoreWaiting ? '+' : ''}`,
     oldest: oldest === null ? noAge : ageWords(oldest.ageMs),
     'failing keys': number(failingKeys),

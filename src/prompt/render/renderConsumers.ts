@@ -1,5 +1,10 @@
 /** Formats the state of consumers for people. Any token with `append` can write its texts. */
-import type { ConsumerList, ConsumerStatus, FailingEvent } from '../../shared/consumers/consumerStatus';
+import type {
+  ConsumerList,
+  ConsumerStatus,
+  FailingEvent,
+  WorkerStatus,
+} from '../../shared/consumers/consumerStatus';
 import { escapeControls } from '../../text/escapeControls';
 import { columnsOf, paint, splitCharacters, wrap, type Style } from './render';
 
@@ -10,7 +15,7 @@ export function renderConsumers({ consumers, unlisted }: ConsumerList, style: St
     problems.map((text) => paint(wrap(escapeControls(`${name} ${text}`), style.columns), 'yellow', style)),
   );
   const parts = [
-    table(['name', 'events', 'runs on', 'waiting', 'oldest', 'failing keys'], consumers.map(cellsOf)),
+    table(['name', 'events', 'runs on', 'waiting', 'oldest', 'failing keys'], consumers.flatMap(rowsOf)),
     unlisted === 0 ? [] : [`and ${unlisted} more: consumers NAME shows any consumer`],
     consumers.flatMap(eventLines),
     problems,
@@ -28,17 +33,27 @@ export function renderFailing(events: readonly FailingEvent[]): string[] {
   return table(['index', 'key', 'attempts', 'error'], rows);
 }
 
-function cellsOf(consumer: ConsumerStatus): string[] {
-  const { name, keyPrefix, instance, waiting, hasMoreWaiting, oldest, failingKeys } = consumer;
+/** Each further worker has a row of its own. */
+function rowsOf(consumer: ConsumerStatus): string[][] {
+  const { name, keyPrefix, instance, workers = [], waiting, hasMoreWaiting, oldest, failingKeys } = consumer;
   const noAge = waiting === 0 ? '-' : '?';
+  const [first = instance ?? 'nobody', ...others] = workers.map(workerText);
   return [
-    name,
-    keyPrefix === '' ? '(all)' : (keyPrefix ?? '?'),
-    instance ?? 'nobody',
-    `${waiting ?? '?'}${hasMoreWaiting ? '+' : ''}`,
-    oldest === null ? noAge : ageText(oldest.ageMs),
-    `${failingKeys}`,
+    [
+      name,
+      keyPrefix === '' ? '(all)' : (keyPrefix ?? '?'),
+      first,
+      `${waiting ?? '?'}${hasMoreWaiting ? '+' : ''}`,
+      oldest === null ? noAge : ageText(oldest.ageMs),
+      `${failingKeys}`,
+    ],
+    ...others.map((worker) => ['', '', worker]),
   ];
+}
+
+function workerText({ instance, events, isStandby }: WorkerStatus): string {
+  if (isStandby) return `${instance} (standby)`;
+  return events === null ? instance : `${instance} (${events} event${events === 1 ? '' : 's'})`;
 }
 
 function eventLines({ oldest, failing }: ConsumerStatus): string[] {
