@@ -125,8 +125,9 @@ export class KeyQueue implements EventTaker {
   next(): BehindKey | undefined {
     const { backlog, store, options } = this.parts;
     const { retries } = this.failing;
-    for (let key = retries.admit(); key !== undefined; key = retries.admit()) this.ready.add(key);
     while (!this.loads.isFull && !this.pausesAll) {
+      // A retry that needs no call frees its slot within this loop.
+      for (let key = retries.admit(); key !== undefined; key = retries.admit()) this.ready.add(key);
       const key = this.ready.take();
       if (key === undefined) break;
       const [event] = key.events;
