@@ -100,7 +100,6 @@ test('the package holds the build, its sources, the pages, the deployment files 
       'config.mts',
       'consumer.mts',
       'database.mts',
-      'group.mts',
       'instances.mts',
       'job.mts',
       'outbox.sql',

@@ -1,9 +1,9 @@
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { LogClient, LogEntry } from '../../../src/client';
+import type { LogClient } from '../../../src/client';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { healthy } from '../../support/cluster/onCluster';
-import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
+import { StartedProgram } from '../../support/processes/StartedProgram';
 import { until } from '../../support/until';
 import { clientOf, commandsOf, environmentOf, STEP_MS_MAX } from './examples';
 
@@ -112,7 +112,6 @@ test('a job goes on when its instance is frozen or killed, and the leader is kil
 test.each([
   ['Live instances', 'instances/a'],
   ['A job that runs once', 'locks/report'],
-  ['A group of workers', 'group/locks/7'],
 ])('the program of "%s" releases its lock at SIGTERM, and ends with 0', async (heading, key) => {
   const before = (await log.kv().delete(key)).index;
   const { child } = start(heading);
@@ -121,79 +120,4 @@ test.each([
   await eventually('it ends', () => (child.exitCode ?? child.signalCode) !== null);
   started.pop();
   expect([child.exitCode, await log.kv().get(key)]).toEqual([0, null]);
-});
-
-describe('a group of workers', () => {
-  const GROUP = 'A group of workers';
-  const USERS = 40;
-
-  /** Waits until these workers hold all 8 partitions, in shares that differ by one at most. */
-  function shareAmong(...workers: StartedProgram[]): Promise<unknown> {
-    return eventually(`${workers.length} workers share the partitions`, async () => {
-      const holders = (await allOf(log.kv('group/locks/').list())).map(({ value }) => value);
-      const shares = workers.map((worker) => holders.filter((name) => name === nameOf(worker)).length);
-      return (
-        shares.reduce((sum, share) => sum + share) === 8 && Math.max(...shares) - Math.min(...shares) <= 1
-      );
-    });
-  }
-
-  /** Each key's counts must rise by one, and the n-th must be stored with a position after its n-th click. */
-  function expectEachCountedOnce(logs: readonly LogEntry[]): void {
-    const valueOf = (entry?: LogEntry): number => Number(entry?.log.value.value);
-    for (let user = 0; user < USERS; user++) {
-      const clicks = logs.filter((entry) => entry.log.key === `clicks/${user}`);
-      const counts = logs.filter((entry) => entry.log.key === `counts/clicks/${user}`);
-      expect(counts.map(valueOf)).toEqual(clicks.map((_, at) => at + 1));
-      const positions = counts.map(({ transaction }) =>
-        valueOf(logs.find(({ index }) => index === transaction?.first)),
-      );
-      expect(clicks.filter(({ index }, at) => !(index < (positions[at] ?? NaN)))).toEqual([]);
-    }
-  }
-
-  test('counts each click once while workers join, freeze and die, and the leader is killed', async () => {
-    const stop = new AbortController();
-    const click = async (): Promise<number> => {
-      let clicks = 0;
-      while (!stop.signal.aborted) {
-        await log.append(`clicks/${clicks++ % USERS}`, '');
-        await delay(25);
-      }
-      return clicks;
-    };
-    const clicking = click();
-    try {
-      const first = start(GROUP);
-      await shareAmong(first);
-      const [second, third] = [start(GROUP), start(GROUP)];
-      await shareAmong(first, second, third);
-      first.child.kill('SIGSTOP');
-      await shareAmong(second, third);
-      first.child.kill('SIGCONT');
-      await shareAmong(first, second, third);
-      second.child.kill('SIGKILL');
-      await killLeader();
-      await shareAmong(first, third);
-    } finally {
-      stop.abort();
-    }
-    const clicks = await clicking;
-    await eventually('all clicks are counted', async () => {
-      const counts = await allOf(log.kv<number>('counts/', JSON).list());
-      return counts.reduce((sum, { value }) => sum + value, 0) >= clicks;
-    });
-    expectEachCountedOnce(await allOf(log.scan()));
-
-    const [, add = '', get = '', list = ''] = commandsOf(GROUP);
-    const shell = async (line: string) =>
-      (await runToEnd(['sh', '-c', line], { env: environmentOf(http) })).stdout;
-    await shell(add);
-    await eventually(
-      'the click of the page is counted',
-      async () => (await log.kv().get('counts/clicks/alice')) !== null,
-    );
-    expect(await shell(get)).toContain('1');
-    expect(await shell(list)).toContain(`group/locks/7`);
-  });
 });

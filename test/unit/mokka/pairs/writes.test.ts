@@ -77,6 +77,7 @@ test('the pairs of users and the records of consumers each have their own limit,
   const bus = new PairBus({ PAIRS_MAX: 1, RECORDS_MAX: 1 });
   bus.write('put', 'k0');
   expect(bus.write('put', '_mokka/a')).toMatchObject(stored(2));
+  bus.run();
   bus.elect((bus.leading = 'b'), 2);
   expect([bus.write('put', 'k1'), bus.write('put', '_mokka/b')]).toEqual(['PAIRS_FULL', 'PAIRS_FULL']);
   bus.write('delete', 'k0');
