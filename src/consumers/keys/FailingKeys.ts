@@ -79,15 +79,14 @@ export class FailingKeys {
     return attempts;
   }
 
-  /** Takes the last blame of an event back, unless it runs already. */
+  /** Takes the last blame of an event back. Its key may not be queued yet, as in a new epoch. */
   acquit(index: number): void {
     const { backlog, saves } = this.parts;
-    const key = this.retries.pausedKeys.find(({ first }) => first === index);
     const failure = backlog.failures.get(index);
-    if (key === undefined || failure?.endedLock !== true) return;
+    if (failure?.endedLock !== true) return;
     if (failure.attempts === 1) backlog.failures.delete(index);
     else backlog.failures.set(index, { ...failure, attempts: failure.attempts - 1 });
-    this.retries.endPause(key);
+    for (const key of this.retries.pausedKeys) if (key.first === index) this.retries.endPause(key);
     saves.progressChanged();
   }
 
