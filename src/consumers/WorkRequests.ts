@@ -2,8 +2,9 @@ import { randomBytes } from 'node:crypto';
 import type { StoredWork, WorkCall } from '../api';
 import type { ConsumerNode } from '../mokka/requests/ConsumerNode';
 import type { Reply } from '../mokka/requests/LeaderCalls';
-import { formatRecord, recordKeysOf } from '../shared/consumers/records';
+import { recordKeysOf } from '../shared/consumers/records';
 import type { Reached, Ticket, WorkRequest } from '../shared/consumers/work';
+import { formatWorker } from '../shared/consumers/workerPairs';
 import { RequestError } from '../shared/requestErrors';
 import {
   throwIfRefused,
@@ -57,7 +58,7 @@ export class WorkRequests {
   ): Promise<StoredWork> {
     const id = randomBytes(8).toString('hex');
     const key = recordKeysOf(request.name).worker + id;
-    const { index } = await this.node.logApi.push(key, { value: formatRecord(record) }, { kv: 'put', ttlMs });
+    const { index } = await this.node.logApi.push(key, { value: formatWorker(record) }, { kv: 'put', ttlMs });
     const worker = {
       id,
       index,

@@ -111,6 +111,13 @@ export class PacketMaker {
           return { type: 'renew', id: this.index(), votesInTerm: term, pairs };
         }
         if (random.perMille(300)) return { type: 'renewed', id: this.index(), results: ['renewed'] };
+        if (random.perMille(300))
+          return {
+            type: 'call',
+            id: this.index(),
+            request: random.pick([null, {}, { kind: 'work' }, { kind: 'work', request: { name: 'c' } }]),
+          };
+        if (random.perMille(300)) return { type: 'called', id: this.index(), content: {}, entries: [] };
         return { type: 'filters', hashes: Buffer.alloc(4 * random.below(3), random.below(256)) };
       default:
         return {

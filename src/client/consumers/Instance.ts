@@ -1,4 +1,4 @@
-import { formatRecord } from '../../shared/consumers/records';
+import { formatWorker } from '../../shared/consumers/workerPairs';
 import { randomSession } from '../arguments/sessions';
 import { CLIENT_LOCK_GRACE_MS } from '../clientLimits';
 import type { HeldLock } from '../locks/HeldLock';
@@ -96,7 +96,7 @@ export class Instance {
     const { signal } = this.stopping;
     const put = {
       key: keys.worker + randomSession(),
-      value: formatRecord({ instance: processName(), shared }),
+      value: formatWorker({ instance: processName(), shared }),
       ttlMs,
     };
     const onError = (error: unknown): void => report(explainLoss(settings, error, this.blockedMs));

@@ -7,6 +7,7 @@ import { consumerListSchema } from './consumerSchemas';
 import { renewalSchema, renewedSchema } from './renewalSchemas';
 import * as schemas from './schemas';
 import * as transactions from './transactionSchemas';
+import { reachedSchema, workAnswerSchema, workSchema } from './workSchemas';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -43,6 +44,9 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   NodeInfo: schemas.infoSchema,
   ClusterStatus: schemas.statusSchema,
   ConsumerList: consumerListSchema,
+  WorkRequest: workSchema,
+  WorkAnswer: workAnswerSchema,
+  ConsumerReached: reachedSchema,
   BackupHead: backupHeadSchema,
   ClusterMembers: schemas.membersSchema,
   NewMember: schemas.newMemberSchema,

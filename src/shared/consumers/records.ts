@@ -16,7 +16,7 @@ export const NAME_END = '#';
 const VERSION = 1;
 
 /**
- * A field of this release's locks and progresses. It asks the leader for the level at which `ifLast` ignores
+ * A field of this release's workers, locks and progresses. It asks the leader for the level at which `ifLast` ignores
  * records (docs/consensus.md, Conditions).
  */
 export const ASKS_FOR_LEVEL = { level: 4 } as const;

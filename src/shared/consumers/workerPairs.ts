@@ -1,12 +1,16 @@
 /** The pairs of a consumer's workers. */
 import type { NodePair } from '../contract';
 import { INSTANCE_LENGTH_MAX } from './recordLimits';
-import { isWorker, parseRecord } from './records';
+import { ASKS_FOR_LEVEL, formatRecord, isWorker, parseRecord, type WorkerRecord } from './records';
 import { shortened } from './shortened';
 
 export interface WorkerPair extends Pick<NodePair, 'key' | 'index'> {
   readonly instance: string;
   readonly shared: boolean;
+}
+
+export function formatWorker(record: WorkerRecord): string {
+  return formatRecord({ ...ASKS_FOR_LEVEL, ...record });
 }
 
 export function workerPairOf({ key, value, index }: Pick<NodePair, 'key' | 'value' | 'index'>): WorkerPair {

@@ -50,7 +50,7 @@ test('an instance that is frozen past its TTL stores nothing twice after SIGCONT
   await mailers.expectStoredOnce();
   const before = mailers.mails.length;
   frozen.child.kill('SIGCONT');
-  await mailers.printed(/gets the lock repeats/, frozen);
+  await mailers.printed(/repeats the events that this instance was running/, frozen);
   await mailers.stop([other]);
   // Only the call that was frozen sends its mail.
   expect(mailers.mails).toHaveLength(before + 1);
@@ -69,14 +69,10 @@ test('40 ms of synchronous work for each event keep the lock through a backlog o
 });
 
 test.each([
-  ['has an unhandled rejection', { crashesAt: 7 }, /the process ended/],
-  ['has an uncaught exception, at which the program stops', { throwsInCallbackAt: 7 }, /the process ended/],
-  [
-    'blocks for longer than the lock',
-    { computes: { at: 7, ms: 2500 } },
-    /blocked for \d{4,} ms .* ttlMs 2000/,
-  ],
-])('an event that %s is shown as failing, and all other keys go on', async (name, behaviour, error) => {
+  ['has an unhandled rejection', { crashesAt: 7 }, /in the background/],
+  ['has an uncaught exception, at which the program stops', { throwsInCallbackAt: 7 }, /cut off|deadline/],
+  ['blocks for longer than the lock', { computes: { at: 7, ms: 2500 } }, /blocked for \d{4,} ms.* ttlMs 2000/],
+])('an event that %s is shown as failing, and all other keys go on', async (name, behaviour, printed) => {
   const mailers = new Mailers(http, name);
   await mailers.append(5 * KEYS);
   await mailers.supervise(
@@ -84,8 +80,9 @@ test.each([
     5 * (KEYS - 1),
   );
   expect((await mailers.status())?.failing).toMatchObject([
-    { key: `${name}/order/7`, attempts: 1, error: expect.stringMatching(error) as unknown },
+    { key: `${name}/order/7`, attempts: 1, error: expect.stringMatching(/the process ended/) as unknown },
   ]);
+  await mailers.printed(printed);
   expect(mailers.mostMails).toBeLessThanOrEqual(5);
 });
 
@@ -107,6 +104,6 @@ test('a stop with a call that ignores its signal lets the lock expire, and the p
   await mailers.stop();
   await mailers.start();
   await mailers.expectMailedOnce();
-  const { logs } = await mailers.log.entries({ key: '_mokka/consumers/deaf#lock' });
-  expect(logs[1]).toMatchObject({ expired: true });
+  const { logs } = await mailers.log.entries({ keyPrefix: '_mokka/consumers/deaf#worker/' });
+  expect(logs.find(({ kv }) => kv === 'delete')).toMatchObject({ expired: true });
 });

@@ -35,7 +35,7 @@ test('instances outlast kill -9 of all nodes for longer than the TTL, and store 
   await Promise.all(http.cluster.running.map((node) => node.kill()));
   mailers.allow(Infinity);
   await start();
-  await mailers.printed(/gets the lock repeats/);
+  await mailers.printed(/repeats the events that this instance was running/);
   for (const node of [0, 1, 2]) http.start(node);
   await mailers.expectStoredOnce();
   await mailers.stop();

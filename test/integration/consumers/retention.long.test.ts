@@ -2,8 +2,8 @@
 import { rmSync } from 'node:fs';
 import type { Retain } from '../../../src/api';
 import { removeConsumer, skipTrimmedEvents } from '../../../src/client';
-import { IDLE_LOGS_MAX } from '../../../src/client/consumers/consumerLimits';
 import { REMEMBERED_PUSHES_MAX } from '../../../src/limits/log';
+import { IDLE_LOGS_MAX } from '../../../src/limits/work';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { CALM, Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { healthy } from '../../support/cluster/onCluster';

@@ -23,7 +23,7 @@ export const NEVER_MS = 300_000;
 interface Behaviour {
   readonly options?: Pick<
     ConsumeOptions,
-    'ttlMs' | 'retryMs' | 'timeoutMs' | 'concurrency' | 'order' | 'minAgeMs'
+    'ttlMs' | 'retryMs' | 'timeoutMs' | 'concurrency' | 'order' | 'minAgeMs' | 'shared'
   >;
   /** It uses `consumeBatches` with this `maxEvents`, and mails the events of a batch in turn. */
   readonly batchesOf?: number;
@@ -88,7 +88,7 @@ export class Mailers {
   private readonly instances: StartedProgram[] = [];
   private readonly client: { readonly endpoints: string[]; readonly token: string };
   private readonly files: Readonly<Record<'gate' | 'mails' | 'batches', string>>;
-  private readonly keyPrefix: string;
+  readonly keyPrefix: string;
 
   constructor(
     http: HttpCluster,

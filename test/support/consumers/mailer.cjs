@@ -24,7 +24,7 @@ async function handle({ id, key, value, entry }, { tx, signal, attempt }) {
     writeSync(process.stdout.fd, `${behaviour.gets.signal}\n`);
     process.kill(process.pid, behaviour.gets.signal);
   }
-  if (value === behaviour.crashesAt) return void Promise.reject(new Error('in the background'));
+  if (value === behaviour.crashesAt) await new Promise(() => void Promise.reject(new Error('in the background')));
   if (value === behaviour.throwsInCallbackAt)
     await new Promise(() => process.nextTick(() => JSON.parse('no JSON')));
   if (behaviour.computes && value === (behaviour.computes.at ?? value)) {

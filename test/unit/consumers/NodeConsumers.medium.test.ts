@@ -47,7 +47,10 @@ const trim = (index: number, force = false) => awaited(node.log.trim(index, { fo
 /** Another NodeConsumers on the node's reads. Retention would trim up to the log `due`. */
 function consumersOf(due = 0) {
   const [reads, warn] = [node.mokka['nodeReads'], jest.fn<unknown, [object]>()];
+  const parts = node.mokka['nodeConsumers']['node'];
   const consumers = new NodeConsumers({
+    ...parts,
+    calls: { newService: null, call: (...call) => parts.calls.call(...call) },
     reads,
     logger: { ...console, warn },
     dueLogNumber: () => due,

@@ -50,6 +50,7 @@ const TYPES = {
   mokka_consumer_waiting_events: 'gauge',
   mokka_consumer_failing_keys: 'gauge',
   mokka_consumer_running: 'gauge',
+  mokka_consumer_worker_events: 'gauge',
   mokka_consumer_passed_by_trim: 'gauge',
   mokka_consumer_holds_retention: 'gauge',
   mokka_consumer_records_unusable: 'gauge',
@@ -403,6 +404,16 @@ describe('the metrics of consumers', () => {
     expect(valuesOf(metrics, `mokka_consumer_${name}`)).toEqual({
       'consumer=idle': Number(name === 'running'),
       'consumer=other': value,
+    });
+  });
+
+  test('have the events of each worker, and add up those of one process', async () => {
+    const workers = Object.entries({ 'a:1': [3, 4], 'b:2': [0], 'c:3': [null] }).flatMap(
+      ([instance, counts]) => counts.map((events) => ({ instance, events, isStandby: false })),
+    );
+    expect(valuesOf(await exposedWith([{ name: 'c', workers }]), 'mokka_consumer_worker_events')).toEqual({
+      'consumer=c,worker=a:1': 7,
+      'consumer=c,worker=b:2': 0,
     });
   });
 

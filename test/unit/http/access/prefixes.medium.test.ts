@@ -1,3 +1,4 @@
+import { listConsumers, removeConsumer } from '../../../../src';
 import type { Grant } from '../../../../src/http/access/tokenFile';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
 import { HELD_TEXT_LENGTH_MAX } from '../../../../src/http/lines/HeldAnswers';
@@ -115,6 +116,13 @@ const OF_KEY: Record<string, (key: string) => Request[]> = {
     })),
   deletePair: (key) => [{ method: 'DELETE', path: `/v1/kv/${encoded(key)}` }],
   renewPairs: (key) => [post('/v1/renew', { pairs: [OWN, key].map((each) => ({ key: each, index: 2 })) })],
+  work: (key) =>
+    [
+      { name: key },
+      { name: `${OWN}-${key}`, keyPrefix: key },
+      { results: [{ index: 1, logs: [{ key, value: '' }] }] },
+    ].map((fields) => post('/v1/work', { name: OWN, keyPrefix: OWN, limit: 0, stop: true, ...fields })),
+  getWork: (key) => [get(`/v1/work?name=${encoded(key)}`)],
 };
 
 /** They show no key in a cluster without consumers. test/unit/consumers has the other case. */
@@ -232,6 +240,7 @@ test.each(ROUTES.filter(({ scope }) => scope === 'admin'))(
 test.each(ROUTES.filter(({ operationId }) => FOR_ALL.includes(operationId)))(
   '$path answers as for any token, but that info lists the prefixes',
   async ({ path }) => {
+    for (const { name } of (await listConsumers(node.log)).consumers) await removeConsumer(node.log, name);
     const [own, other] = [await send(get(path)), await send(get(path), node.token)];
     const listed = path === '/v1/info' ? `,"prefixes":${JSON.stringify(PREFIXES)}}` : '}';
     expect(own).toEqual({ status: 200, text: other.text.replace(/}$/, listed) });

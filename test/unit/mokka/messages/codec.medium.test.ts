@@ -39,6 +39,8 @@ const entries = fc
     return { previousIndex, entries: made };
   });
 
+const content = fc.option(fc.string().map((name) => ({ name })));
+
 const message: fc.Arbitrary<LogMessage> = fc.oneof(
   fc
     .record({
@@ -163,6 +165,8 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
     id: number,
     results: fc.option(fc.array(fc.constantFrom('renewed', 'changed', 'unrenewable'))),
   }),
+  fc.record({ type: fc.constant('call' as const), id: number, request: content }),
+  fc.record({ type: fc.constant('called' as const), id: number, content, entries: fc.constant([]) }),
   fc.record({ type: fc.constant('askTerm' as const), term: entryNumber, round: number }),
   fc.record({
     type: fc.constant('inTerm' as const),
