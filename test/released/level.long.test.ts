@@ -75,7 +75,7 @@ test('only a new consumer raises level 4, once no member is of 0.8.0, and that r
 
   try {
     for (const node of NODES) {
-      expect(await afterConsumer(consume, log)).toEqual([3, false]);
+      expect(await afterConsumer(clientIn(RELEASED).consume, earlier)).toEqual([3, false]);
       await cluster.node(node).kill();
       http.start(node, TODAY.node);
       await healthy(cluster);

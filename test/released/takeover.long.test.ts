@@ -5,16 +5,17 @@
 import { listConsumers } from '../../src/client';
 import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { HttpCluster } from '../support/cluster/HttpCluster';
+import { healthy } from '../support/cluster/onCluster';
 import { KEYS, Mailers, NEVER_MS } from '../support/consumers/Mailers';
 import { until } from '../support/until';
 import { BOTH_ORDERS, RELEASED, TODAY } from './Release';
 
 const ORDERS = BOTH_ORDERS.map(([first, second]) => ({ first, second }));
 
-describe.each([RELEASED, TODAY])('at nodes of $version', ({ node }) => {
+describe('at today’s nodes', () => {
   let http: HttpCluster;
   beforeAll(async () => {
-    http = await HttpCluster.calm({}, node);
+    http = await HttpCluster.calm({}, TODAY.node);
   });
   afterAll(() => http.cluster.end());
 
@@ -84,4 +85,32 @@ describe.each([RELEASED, TODAY])('at nodes of $version', ({ node }) => {
     await mailers.start({ module: RELEASED.client });
     await mailers.expectMailedOnce();
   });
+});
+
+test('today’s instance waits and says why while a node of the last release runs, but not for one that is down', async () => {
+  const http = await HttpCluster.calm({}, RELEASED.node);
+  const { cluster } = http;
+  try {
+    const mailers = new Mailers(http, 'early');
+    await mailers.append(KEYS);
+    const earlier = await mailers.start({ module: RELEASED.client });
+    await mailers.expectMailedOnce();
+    const early = await mailers.start();
+    await mailers.printed(/waits, because .*upgrade all running nodes/, early);
+    for (const node of [0, 1]) {
+      await cluster.node(node).kill();
+      http.start(node, TODAY.node);
+      await healthy(cluster);
+      await mailers.append(KEYS);
+      await mailers.expectMailedOnce();
+    }
+    expect(mailers.mails.filter(({ pid }) => pid !== earlier.child.pid)).toEqual([]);
+    await mailers.stop([earlier]);
+    await cluster.node(2).kill();
+    await mailers.append(KEYS);
+    await mailers.expectMailedOnce();
+    await mailers.stop();
+  } finally {
+    await cluster.end();
+  }
 });

@@ -70,8 +70,12 @@ test('40 ms of synchronous work for each event keep the lock through a backlog o
 
 test.each([
   ['has an unhandled rejection', { crashesAt: 7 }, /in the background/],
-  ['has an uncaught exception, at which the program stops', { throwsInCallbackAt: 7 }, /cut off|deadline/],
-  ['blocks for longer than the lock', { computes: { at: 7, ms: 2500 } }, /blocked for \d{4,} ms.* ttlMs 2000/],
+  ['has an uncaught exception, at which the program stops', { throwsInCallbackAt: 7 }, /did not stop within/],
+  [
+    'blocks for longer than the lock',
+    { computes: { at: 7, ms: 2500 } },
+    /blocked for \d{4,} ms.* ttlMs 2000/,
+  ],
 ])('an event that %s is shown as failing, and all other keys go on', async (name, behaviour, printed) => {
   const mailers = new Mailers(http, name);
   await mailers.append(5 * KEYS);

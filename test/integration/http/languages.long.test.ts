@@ -9,7 +9,7 @@ import { until } from '../../support/until';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
-import { blocksOf } from '../recipes/examples';
+import { example } from '../recipes/examples';
 
 /** Runs the examples of the pages for each language, unchanged, at real nodes. */
 
@@ -37,15 +37,6 @@ afterEach(() => {
 afterAll(async () => {
   await cluster.end();
 });
-
-/** The example below a heading of a page in docs. */
-function example(page: string, heading: string, language: string, nth = 0): string {
-  const text = readFileSync(join(REPOSITORY, 'docs', `${page}.md`), 'utf8');
-  const section = text.split(`\n## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
-  const code = blocksOf(section, language)[nth];
-  if (code === undefined) throw new Error(`"${heading}" has no example in ${language}`);
-  return code;
-}
 
 /** A test of what needs a program. */
 function withProgram(name: string, ...args: string[]): jest.It {
@@ -135,6 +126,27 @@ withProgram('python3', '--version')(
     second.child.stdin?.end('too late\n');
     expect(await second.ended).toMatchObject({ status: 1, stderr: 'the lock is lost\n' });
     expect(await node.expectOk('kv get locks/billing')).toMatchObject({ value: 'another' });
+  },
+);
+
+withProgram('python3', '--version')(
+  'Python keeps its event through a job longer than ttlMs, and ends it at SIGTERM',
+  async () => {
+    const node = cluster.node(1);
+    const shows = (words: RegExp) =>
+      until(DONE_WITHIN_MS, words.source, async () => {
+        const answer = await fetch(`${env['URL']}/v1/consumers`, {
+          headers: { authorization: `Bearer ${env['TOKEN']}` },
+        });
+        return words.exec(await answer.text())?.[0];
+      });
+    await node.addLog('upload/1', '');
+    const workers = [0, 1].map(() => start(['python3', '-c', example('http', 'A worker', 'python')]));
+    await shows(/(?=.*"events":1)(?=.*"events":0)/);
+    for (const { child } of workers) child.kill('SIGTERM');
+    for (const { ended } of workers) expect(await ended).toMatchObject({ status: 0, stderr: '' });
+    await shows(/"workers":\[\],"waiting":0/);
+    expect(await node.expectOk('history thumbnail/upload/1')).toMatchObject({ logs: [{}] });
   },
 );
 

@@ -54,6 +54,8 @@ interface Behaviour {
   readonly waitsMs?: number;
   /** Each call adds its value to a list for its key, through `tx`. */
   readonly usesTx?: boolean;
+  /** Each call appends its value to this key, through `tx`. */
+  readonly appendsTo?: string;
   /** The process sends itself a signal in this call, so the signal comes amid the work on any machine. */
   readonly gets?: { readonly signal: NodeJS.Signals; readonly atCall: number };
 }
@@ -87,7 +89,7 @@ export class Mailers {
   private appended = 0;
   private readonly instances: StartedProgram[] = [];
   private readonly client: { readonly endpoints: string[]; readonly token: string };
-  private readonly files: Readonly<Record<'gate' | 'mails' | 'batches', string>>;
+  readonly files: Readonly<Record<'gate' | 'mails' | 'batches', string>>;
   readonly keyPrefix: string;
 
   constructor(
@@ -168,6 +170,12 @@ export class Mailers {
     return instance;
   }
 
+  /** Adds a worker that is no mailer.cjs. */
+  adopt(instance: StartedProgram): StartedProgram {
+    this.instances.push(instance);
+    return instance;
+  }
+
   /** Waits until this instance, or any, has printed these words. */
   printed(words: RegExp, by?: StartedProgram): Promise<void> {
     return this.until(`an instance prints ${words.source}`, () => words.test(by?.printed ?? this.output));
@@ -241,7 +249,7 @@ export class Mailers {
     return `${this.keyPrefix}${value % KEYS}`;
   }
 
-  private async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
     const seen = () => `after ${this.mails.length} mails\n${this.output}`;
     await until(SERVES_WITHIN_MS, what, async () => (await holds()) || undefined, seen);
   }

@@ -24,7 +24,8 @@ async function handle({ id, key, value, entry }, { tx, signal, attempt }) {
     writeSync(process.stdout.fd, `${behaviour.gets.signal}\n`);
     process.kill(process.pid, behaviour.gets.signal);
   }
-  if (value === behaviour.crashesAt) await new Promise(() => void Promise.reject(new Error('in the background')));
+  if (value === behaviour.crashesAt)
+    await new Promise(() => void Promise.reject(new Error('in the background')));
   if (value === behaviour.throwsInCallbackAt)
     await new Promise(() => process.nextTick(() => JSON.parse('no JSON')));
   if (behaviour.computes && value === (behaviour.computes.at ?? value)) {
@@ -40,6 +41,7 @@ async function handle({ id, key, value, entry }, { tx, signal, attempt }) {
   if (behaviour.target) await post(behaviour.target, { value, attempt });
   appendFileSync(files.mails, `${JSON.stringify({ pid: process.pid, id, value, attempt, ageMs })}\n`);
   if (behaviour.waitsMs) await delay(behaviour.waitsMs);
+  if (behaviour.appendsTo) tx.append(behaviour.appendsTo, String(value));
   if (!behaviour.usesTx) return;
   const lists = tx.kv(`${name}/lists/`, JSON);
   lists.put(key, [...((await lists.get(key))?.value ?? []), value]);
