@@ -21,7 +21,7 @@ export interface MeasuredNode {
    */
   vitals(): NodeVitals;
   /** @internal */
-  readonly served: Pick<ServedNode, 'consumers'>;
+  readonly served: { readonly consumers: Pick<ServedNode['consumers'], 'recent'> };
 }
 
 export interface NodeMetricsOptions {

@@ -140,7 +140,7 @@ withProgram('python3', '--version')(
         });
         return words.exec(await answer.text())?.[0];
       });
-    await node.addLog('upload/1', '');
+    await node.addLog('upload/1', 'tea.png');
     const workers = [0, 1].map(() => start(['python3', '-c', example('http', 'A worker', 'python')]));
     await shows(/(?=.*"events":1)(?=.*"events":0)/);
     for (const { child } of workers) child.kill('SIGTERM');

@@ -382,7 +382,7 @@ describe('the metrics of consumers', () => {
   async function exposedWith(consumers: Partial<ConsumerStatus>[]): Promise<Map<string, Exposed>> {
     const recent = (): Promise<ConsumerList> =>
       Promise.resolve({ consumers: consumers.map((fields) => ({ ...IDLE, ...fields })), unlisted: 7 });
-    const served = { consumers: { recent, list: jest.fn() } };
+    const served = { consumers: { recent } };
     const metrics = new NodeMetrics({ vitals: () => LEADER, served }, { dataDirectory: null });
     open.push(metrics);
     return parseExposition(await metrics.text());
