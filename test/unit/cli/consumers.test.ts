@@ -50,6 +50,23 @@ test('the table of consumers marks unknown and limited counts, and escapes contr
   ]);
 });
 
+test('the table of consumers has a row for each worker', () => {
+  const workers = [
+    { instance: 'a:1', events: 16, isStandby: false },
+    { instance: 'b:2', events: 1, isStandby: false },
+    { instance: 'c:3', events: null, isStandby: false },
+    { instance: 'd:4', events: 0, isStandby: true },
+  ];
+  const consumers = [{ ...IDLE, instance: 'a:1', workers }];
+  expect(renderConsumers({ consumers, unlisted: 0 }, { columns: 80, color: false })).toEqual([
+    'name  events  runs on          waiting  oldest  failing keys',
+    'idle  (all)   a:1 (16 events)  0        -       0',
+    '              b:2 (1 event)',
+    '              c:3',
+    '              d:4 (standby)',
+  ]);
+});
+
 test('a refused trim that cannot ask for saves ends with its refusal', async () => {
   const refusal = new RequestError('CHANGE_REFUSED', 'a consumer needs log 1');
   const pairs = { page: () => Promise.reject(new RequestError('FORBIDDEN', 'no reads')) };

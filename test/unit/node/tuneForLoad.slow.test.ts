@@ -114,7 +114,7 @@ test('objects begin in the young generation, however long earlier ones have live
  * Commits each number of logs in a window of its own. Prints the last flag for the young generation after
  * each.
  */
-const WINDOWS = `
+const windowsOf = (eachLog: string) => `
   let flag = 'none', endWindow;
   require('v8').setFlagsFromString = (each) => (flag = /growth-factor=(.)/.exec(each)?.[1] ?? flag);
   globalThis.setTimeout = (end) => ((endWindow = end), { unref() {} });
@@ -122,14 +122,17 @@ const WINDOWS = `
   require('./dist/node/tuneForLoad.js').tuneByLoad(node);
   let last = 1e6;
   for (const logs of [25, 25, 25, 500, 500, 25, 500]) {
-    for (let at = 0; at < logs; at++) node.emit('commit', ++last);
+    for (let at = 0; at < logs; at++) node.emit(${eachLog});
     endWindow();
     console.log({ 1: 'idle', 2: 'load' }[flag] ?? flag);
   }
 `;
 
-test('a node is tuned for load only while it commits many logs', () => {
-  expect(output([], WINDOWS, 'tuned').trim().split('\n').join(' ')).toBe(
+test.each([
+  ['commits', "'commit', ++last"],
+  ['hands out', "'handOut', 1"],
+])('a node is tuned for load only while it %s many logs', (_, eachLog) => {
+  expect(output([], windowsOf(eachLog), 'tuned').trim().split('\n').join(' ')).toBe(
     'idle idle idle load load idle load',
   );
 });

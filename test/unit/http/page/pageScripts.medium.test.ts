@@ -145,6 +145,17 @@ test.each([
     { waiting: 10_000, hasMoreWaiting: true, oldest: { ageMs: 750_000 } },
     { waiting: '10,000+', oldest: '12 min' },
   ],
+  [
+    {
+      waiting: 0,
+      workers: [
+        { instance: 'a:1', events: 1200 },
+        { instance: 'b:2', events: null },
+        { instance: 'c:3', events: 0, isStandby: true },
+      ],
+    },
+    { 'runs on': 'a:1 (1,200 events)\nb:2\nc:3 (standby)' },
+  ],
 ])('a consumer with %j has the cells %j', (fields, cells) => {
   const { consumerCells } = loadScript('consumerWords.js') as { consumerCells: (consumer: object) => object };
   expect(

@@ -75,6 +75,16 @@ test('workers get one event for each key, and the next one after its result', as
   expect(await status()).toMatchObject({ waiting: 1, needed: 4, workers: [{ instance: 'other' }] });
 });
 
+test('events that wait while no worker asks for any are a problem, until one does', async () => {
+  await append('a');
+  const worker = new PlainWorker();
+  await worker.work({ limit: 0 });
+  await worker.work({ limit: 0 });
+  expect((await status())?.problems).toEqual([expect.stringContaining('no worker takes any')]);
+  await worker.take();
+  expect((await status())?.problems).toEqual([]);
+});
+
 test('an event that a request leaves out goes to another worker at once', async () => {
   await append('a');
   const [one, other] = [new PlainWorker(), new PlainWorker()];
@@ -115,7 +125,10 @@ test('writes that are refused count as a failure of their event', async () => {
   await append('a');
   const worker = new PlainWorker();
   await worker.take();
-  const { notices } = await worker.work({ results: [{ index: 1, logs: [{ key: '', value: '' }] }], stop: true });
+  const { notices } = await worker.work({
+    results: [{ index: 1, logs: [{ key: '', value: '' }] }],
+    stop: true,
+  });
   expect(notices).toMatchObject([{ code: 'BAD_ARGUMENT', index: 1 }]);
   expect((await status())?.failing).toMatchObject([{ index: 1, attempts: 1 }]);
 });
