@@ -1,76 +1,25 @@
 import { Batches } from '../../../../src/client/consumers/Batches';
-import { BATCH_LENGTH_MAX } from '../../../../src/client/consumers/consumerLimits';
-import type { Batch } from '../../../../src/client/consumers/withCodec';
-import type { LogEntry } from '../../../../src/shared/contract';
-import { LOCK, partsWith, useFakeTime } from './parts';
+import type { Run } from '../../../../src/client/consumers/HeldEvents';
+import { upTo } from '../../consumers/backlog/parts';
 
-useFakeTime();
-
-const FIRST = LOCK + 1;
-const HALF = 'x'.repeat(BATCH_LENGTH_MAX / 2);
-
-const eventAt = (index: number, key = 'k', value = '') =>
-  ({ index, log: { key, value: { value } } }) as LogEntry;
-
-/** No event is behind, and the next log is FIRST. */
-function batchesOf(maxEvents: number) {
-  const parts = partsWith([], { maxEvents });
-  const end = new AbortController();
-  const sizes: number[] = [];
-  const batches = new Batches(
-    { ...parts, blocking: {} as never, rounds: { maxEventsOf: () => Infinity } as never, signal: end.signal },
-    ({ entries }: Batch) => sizes.push(entries.length),
-    parts.backlog.progress(),
-  );
-  return { batches, backlog: parts.backlog, end, sizes };
+/** A batch may block for 1,000 ms. Returns the size after each batch, which has `count` events. */
+function sizesAfter(...calls: [count: number, blockMs: number][]): number[] {
+  const longestSince = jest.fn();
+  const settings = { name: 'c', maxEvents: 100, ttlMs: 5000 };
+  const batches = new Batches({ settings, report: jest.fn(), blocks: { longestSince } } as never, jest.fn());
+  return calls.map(([count, blockMs]) => {
+    const run = { entries: upTo(count), indexes: upTo(count), at: 0, attempt: 1 } as unknown as Run;
+    longestSince.mockReturnValue(blockMs);
+    batches.callOf(run, '');
+    batches.succeeded(run, 0);
+    return batches.size;
+  });
 }
 
-async function hasResolved(promise: Promise<void>): Promise<boolean> {
-  const done = jest.fn();
-  void promise.then(done);
-  await jest.advanceTimersByTimeAsync(0);
-  return done.mock.calls.length > 0;
-}
-
-test('a batch whose first two keys exceed the limit of length has one event', async () => {
-  const { batches, backlog, sizes } = batchesOf(10);
-  const first = eventAt(FIRST, HALF, 'v');
-  backlog.add(first);
-  await batches.take(eventAt(FIRST + 1, HALF, 'v'));
-  batches.handle(first, {} as never);
-  expect(sizes).toEqual([1]);
+test('the size falls to what fits after a block, and then doubles up to maxEvents', () => {
+  expect(sizesAfter([100, 4000], [25, 1000], [50, 0], [100, 0])).toEqual([25, 50, 100, 100]);
 });
 
-describe('the main reader', () => {
-  test('waits once a few large events have the length of two batches', async () => {
-    const { batches } = batchesOf(500);
-    const goesOn: boolean[] = [];
-    for (const at of [0, 1, 2, 3])
-      goesOn.push(await hasResolved(batches.take(eventAt(FIRST + at, '', HALF))));
-    expect(goesOn).toEqual([true, true, true, false]);
-  });
-
-  test('needs none of the other logs that the backlog has passed without it', () => {
-    const { batches, backlog } = batchesOf(1);
-    batches.passTo(FIRST + 10);
-    backlog.passTo(FIRST + 20);
-    expect(batches.next).toBe(FIRST + 20);
-  });
-
-  test('stops waiting at a full queue when the work ends', async () => {
-    const { batches, end } = batchesOf(1);
-    await batches.take(eventAt(FIRST));
-    const taking = batches.take(eventAt(FIRST + 1));
-    expect(await hasResolved(taking)).toBe(false);
-    end.abort();
-    expect(await hasResolved(taking)).toBe(true);
-  });
-});
-
-test('the feed stops waiting at an empty queue when the work ends', async () => {
-  const { batches, end } = batchesOf(1);
-  const feeding = batches.feed({ take: jest.fn(), untilCapacity: () => Promise.resolve() });
-  expect(await hasResolved(feeding)).toBe(false);
-  end.abort();
-  expect(await hasResolved(feeding)).toBe(true);
+test('the size stays after a short batch, which shows nothing about a longer one', () => {
+  expect(sizesAfter([100, 4000], [10, 400], [10, 400])).toEqual([25, 25, 25]);
 });

@@ -11,10 +11,15 @@ import {
   type HandlerContext,
   type LogEntry,
 } from '../../../../src';
-import type { LogContent } from '../../../../src/client/appends/appendRequests';
-import { LAST_SAVE_MS } from '../../../../src/client/consumers/consumerLimits';
+import type { TransactionLog } from '../../../../src/api';
+import { ProcessCalls } from '../../../../src/client/consumers/ProcessCalls';
 import { onAbort } from '../../../../src/client/waits';
+import { RecordStore } from '../../../../src/consumers/records/RecordStore';
 import { DirectClient } from '../../../../src/embedded/DirectClient';
+import { SAVE_INTERVAL_MS } from '../../../../src/limits/work';
+import { recordKeysOf } from '../../../../src/shared/consumers/records';
+import type { WorkAnswer, WorkRequest } from '../../../../src/shared/consumers/work';
+import { all } from '../../../support/all';
 import { Random } from '../../../support/Random';
 
 export const RECORDS = '_mokka/consumers/c#';
@@ -75,6 +80,17 @@ export function fail(): never {
 }
 
 type Commit = () => Promise<LogEntry[]>;
+type Save = (commit: () => Promise<void>, logs: readonly TransactionLog[]) => Promise<void>;
+
+/** The options of `consume`, and those of a test. An instance has its own process, unless it joins the last. */
+type StartOptions<Value> = ConsumeOptions<Value> & { name?: string; joinsProcess?: boolean };
+
+/** Settles as the promise does, or rejects at the signal. */
+function until<Result>(signal: AbortSignal | undefined, promise: Promise<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    promise.finally(onAbort(signal, () => reject(signal?.reason as Error))).then(resolve, reject);
+  });
+}
 
 /** An instance of the consumer `c`, with a client of its own. */
 class TestedInstance<Value> {
@@ -85,25 +101,38 @@ class TestedInstance<Value> {
   readonly errors: string[] = [];
   readonly consumer: Consumer;
   readonly done: { outcome: string };
+  /** The key of its pair, once it has sent a request. */
+  pair = '';
   isDead = false;
-  /** These two may delay or replace a transaction's commit. */
+  /** These two may delay or replace the commit of a handler, and a request to the leader. */
   onMark = (commit: Commit) => commit();
-  onSave: (commit: Commit, logs: readonly LogContent[]) => ReturnType<Commit> = (commit) => commit();
+  onRequest: (send: () => Promise<WorkAnswer>, request: WorkRequest) => Promise<WorkAnswer> = (send) =>
+    send();
 
   constructor(
     readonly client: DirectClient,
     start: (instance: TestedInstance<Value>, onError: (error: unknown) => void) => Consumer,
   ) {
-    const calls = client.log.calls;
+    const { calls } = client.log;
     const commit = calls.commit.bind(calls);
     calls.commit = (logs, conditions, limit) =>
-      new Promise((resolve, reject) => {
-        const { signal } = limit;
-        const cancel = onAbort(signal, () => reject(signal?.reason as Error));
-        const send = () => commit(logs, conditions, { ...limit, signal: undefined });
-        const isMark = logs.some(({ key }) => key.endsWith('#marks'));
-        (isMark ? this.onMark(send) : this.onSave(send, logs)).finally(cancel).then(resolve, reject);
-      });
+      logs[0]?.key.endsWith('#marks') === true
+        ? until(
+            limit.signal,
+            this.onMark(() => commit(logs, conditions, { ...limit, signal: undefined })),
+          )
+        : commit(logs, conditions, limit);
+    const send = calls.requests.request.bind(calls.requests);
+    calls.requests.request = (...given) => {
+      const [{ path, body }, , signal] = given;
+      if (path !== '/v1/work') return send(...given);
+      const request = JSON.parse(body as string) as WorkRequest;
+      this.pair = recordKeysOf(request.name).worker + request.worker.id;
+      return until(
+        signal,
+        this.onRequest(() => send(...given) as Promise<WorkAnswer>, request),
+      ) as never;
+    };
     this.consumer = start(this, (error) => this.errors.push(textOf(error)));
     this.done = outcomeOf(this.consumer.done);
   }
@@ -112,19 +141,23 @@ class TestedInstance<Value> {
     return awaited(this.consumer.stop({ deadline }));
   }
 
-  /** From now on, the instance starts no call, and sends no save. */
+  /** From now on, the instance starts no call, and neither its requests nor its commits reach the node. */
   die(): void {
     this.isDead = true;
-    this.onSave = never;
+    this.onMark = this.onRequest = never;
     void this.consumer.stop({ deadline: 0 });
   }
 
-  /** Ends the instance without another save. Its lock is gone afterwards, as if it had expired. */
+  /** Deletes its pair, as if that had expired. */
+  async losePair(): Promise<void> {
+    await awaited(this.client.log.kv().delete(this.pair));
+  }
+
+  /** Ends the instance without a word to the leader. That has saved all it knows when the pair ends. */
   async crash(): Promise<void> {
     this.die();
-    await pass(LAST_SAVE_MS, 200);
-    await this.stop(0);
-    await awaited(this.client.log.kv(RECORDS).delete('lock'));
+    await pass(SAVE_INTERVAL_MS + 100, 100);
+    await this.losePair();
   }
 }
 
@@ -134,6 +167,8 @@ class TestedInstance<Value> {
 export class TestedNode {
   /** The lines of `console.warn`. */
   warnings: string[] = [];
+  /** May delay or replace each write of the leader for a consumer; null lets them pass. */
+  onSave: Save | null = null;
   private node!: EmbeddedNode;
   private consumers: Consumer[] = [];
 
@@ -146,11 +181,18 @@ export class TestedNode {
       jest.spyOn(Math, 'random').mockImplementation(() => random.fraction());
       this.warnings = [];
       jest.spyOn(console, 'warn').mockImplementation((line: string) => this.warnings.push(line));
+      this.onSave = null;
+      const write = Reflect.get(RecordStore.prototype, 'write');
+      const save: Save = (commit, logs) => this.onSave?.(commit, logs) ?? commit();
+      jest.spyOn(RecordStore.prototype, 'write').mockImplementation(function (this: RecordStore, logs, more) {
+        return save(() => write.call(this, logs, more), logs);
+      });
       const starting = startNode({ memory: true, logLevel: 'fatal' });
       for (const start = outcomeOf(starting); start.outcome === 'open';) await pass(5);
       this.node = await starting;
     });
     afterEach(async () => {
+      this.onSave = null;
       await awaited(Promise.all(this.consumers.splice(0).map(({ stop }) => stop({ deadline: 0 }))));
       await awaited(this.node.stop());
       jest.useRealTimers().restoreAllMocks();
@@ -170,19 +212,17 @@ export class TestedNode {
   }
 
   /** Starts an instance, and gives it 100 ms. */
-  async start<Value = string>(
-    options: ConsumeOptions<Value> & { name?: string } = {},
-    handler?: EventHandler<Value>,
-  ) {
+  async start<Value = string>(options: StartOptions<Value> = {}, handler?: EventHandler<Value>) {
     const instance = this.startAtOnce(options, handler);
     await pass(100);
     return instance;
   }
 
   startAtOnce<Value = string>(
-    { name = 'c', ...options }: ConsumeOptions<Value> & { name?: string } = {},
+    { name = 'c', joinsProcess = false, ...options }: StartOptions<Value> = {},
     handler?: EventHandler<Value>,
   ) {
+    if (!joinsProcess) ProcessCalls['present'] = null;
     const instance = new TestedInstance<Value>(this.newClient(), ({ client, runs }, onError) =>
       consume(client.log, name, { onError, ...options }, (event, context) => {
         runs.push(event.value);
@@ -198,6 +238,7 @@ export class TestedNode {
     options: ConsumeBatchesOptions<Value> = {},
     handler?: BatchHandler<Value>,
   ) {
+    ProcessCalls['present'] = null;
     const instance = new TestedInstance<Value>(this.newClient(), ({ client, batches }, onError) =>
       consumeBatches(client.log, 'c', { onError, ...options }, (events, context) => {
         batches.push(events.map(({ value }) => String(value)).join(' '));
@@ -207,6 +248,29 @@ export class TestedNode {
     this.consumers.push(instance.consumer);
     await pass(100);
     return instance;
+  }
+
+  /** Deletes the leader's lock. It forgets all that it has not saved, as a new leader would not know it. */
+  async beginEpoch(): Promise<void> {
+    await awaited(this.log.kv(RECORDS).delete('lock'));
+    this.onSave = null;
+  }
+
+  /** Ends an instance together with its leader, as in a process that has called `startNode`. */
+  async crashWith(instance: TestedInstance<unknown>): Promise<void> {
+    this.onSave = never;
+    instance.die();
+    await awaited(
+      this.log.transaction((tx) => [`${RECORDS}lock`, instance.pair].forEach((key) => tx.kv().delete(key))),
+    );
+    await pass(20);
+    this.onSave = null;
+  }
+
+  /** The keys of the pairs under {@link RECORDS}, without the IDs of workers. */
+  async recordKeys(): Promise<string[]> {
+    const pairs = await awaited(all(this.log.kv(RECORDS).list()));
+    return pairs.map(({ key }) => key.replace(/^worker\/.*/, 'worker'));
   }
 
   /** Appends events such as `a1 b1 a2`, whose keys are their first letters. Returns the last index. */

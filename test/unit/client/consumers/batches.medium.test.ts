@@ -9,10 +9,9 @@ import {
   type BatchContext,
   type BatchHandler,
 } from '../../../../src/client';
-import { BATCH_LENGTH_MAX } from '../../../../src/client/consumers/consumerLimits';
-import { DueTimes } from '../../../../src/client/consumers/DueTimes';
-import { batchSettingsOf, settingsOf } from '../../../../src/client/consumers/settings';
-import { upTo } from './parts';
+import { DueTimes } from '../../../../src/consumers/backlog/DueTimes';
+import { HAND_OUT_BYTES_MAX } from '../../../../src/shared/consumers/work';
+import { upTo } from '../../consumers/backlog/parts';
 import { awaited, block, containing, fail, hang, never, pass, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -50,8 +49,8 @@ describe('a batch', () => {
     expect(sizesOf(batches)).toEqual([3, 3, 3, 3]);
   });
 
-  test('ends at its limit of length', async () => {
-    const value = 'v'.repeat(BATCH_LENGTH_MAX / 4 - 1);
+  test('ends at its limit of bytes', async () => {
+    const value = 'v'.repeat(HAND_OUT_BYTES_MAX / 4 - 1000);
     const { batches } = await node.startBatches({}, () => sleep(300));
     await node.append('a1');
     await node.appendMany(upTo(6).map(() => ({ key: 'k', value })));
@@ -92,7 +91,7 @@ describe('a batch', () => {
     await appendItems(100);
     const read = jest.spyOn(DueTimes.prototype, 'msUntilDue');
     await node.startBatches({ maxEvents: 5 }, hang);
-    expect(Math.max(...read.mock.calls.map(([{ index }]) => index))).toBe(11);
+    expect(Math.max(...read.mock.calls.map(([{ logNumber }]) => logNumber))).toBe(11);
   });
 });
 
@@ -103,7 +102,8 @@ describe('after a batch has failed', () => {
     const handler = jest.fn().mockRejectedValueOnce(error);
     const { batches } = await node.startBatches({ maxEvents: 10, onError }, handler);
     expect([sizesOf(batches), batches[1], onError.mock.calls]).toEqual([
-      [10, 1, 2, 4, 8, 10, 10, 5],
+      // A batch has no more than the worker has fetched.
+      [10, 1, 2, 4, 3, 8, 8, 10, 4],
       '1',
       [[error]],
     ]);
@@ -176,7 +176,7 @@ describe('a handler that blocks for 50 ms for each event', () => {
     await appendItems(180);
     const { batches, errors } = await node.startBatches({ maxEvents: 50 }, blocking);
     await pass(500);
-    expect(sizesOf(batches)).toEqual([50, 20, 40, 20, 40, 10]);
+    expect(sizesOf(batches)).toEqual([50, 20, 30, 20, 20, 20, 20]);
     expect(errors).toEqual([containing('during one of 50 events: lower maxEvents to 20')]);
   });
 
@@ -185,7 +185,7 @@ describe('a handler that blocks for 50 ms for each event', () => {
     const { batches, errors } = await node.startBatches({ maxEvents: 30, ttlMs: 1000 }, blocking);
     for (let step = 0; step < 300 && batches.at(-1)?.endsWith('300') !== true; step++) await pass(100, 20);
     expect(batches.at(-1)).toMatch(/300$/);
-    expect(errors.filter((error) => error.startsWith('LOCK_LOST'))).toHaveLength(3);
+    expect(errors.filter((error) => error.startsWith('LOCK_LOST'))).toHaveLength(1);
   });
 });
 
@@ -205,13 +205,14 @@ describe('batches leave out', () => {
     await appendItems(4);
     const first = node.startAtOnce({ order: 'log', keyPrefix: 'k' }, async ({ index }, { tx }) => {
       if (index === 3) {
+        node.onSave = never;
         first.die();
         await never();
       }
       tx.append('result', '');
     });
     await pass(100);
-    await first.crash();
+    await node.crashWith(first);
     expect(await node.record('progress')).toMatchObject({ needed: 1 });
     expect((await node.startBatches({ keyPrefix: 'k' })).batches).toEqual(['3 4']);
   });
@@ -311,7 +312,10 @@ describe('finishedBefore', () => {
 
   test.each([
     ['a reset', () => awaited(resetConsumer(node.log, 'c', { from: 'end' }))],
-    ['a save by consume', async () => (await node.start({ keyPrefix: 'k', order: 'log' })).stop()],
+    [
+      'an event that consume has done',
+      () => node.append('k0').then(async () => (await node.start({ keyPrefix: 'k', order: 'log' })).stop()),
+    ],
     ['a malformed record', () => node.change({ progress: { finishedBefore: 'x' } })],
   ])('is null after %s', async (_, change) => {
     await appendItems(1);
@@ -331,7 +335,7 @@ test('a forced trim of unread events ends the instance, and a new one goes on af
   expect((await node.startBatches()).batches).toEqual(['a3']);
 });
 
-test('an event that crashes its batch is found after four crashes, and no other is blamed', async () => {
+test('an event that crashes its batch is found after three crashes, and no other is blamed', async () => {
   await appendItems(60);
   const runs: number[] = [];
   let crashes = 0;
@@ -350,15 +354,10 @@ test('an event that crashes its batch is found after four crashes, and no other 
     if (isDead) await instance.crash();
     expect(crashes).toBeLessThanOrEqual(4);
   }
-  expect([crashes, (await shown())?.failing]).toMatchObject([4, [{ index: 33, attempts: 1 }]]);
+  expect([crashes, (await shown())?.failing]).toMatchObject([3, [{ index: 33, attempts: 1 }]]);
   expect(
     Math.max(...upTo(32).map((index) => runs.filter((each) => each === index).length)),
   ).toBeLessThanOrEqual(5);
-});
-
-test('consumeBatches has the limits of consume in the log’s order, so one failing event holds up all', () => {
-  const { order, failingKeysMax } = settingsOf(node.log, 'c', { order: 'log' }, fail);
-  expect(batchSettingsOf(node.log, 'c', {}, fail)).toMatchObject({ order, failingKeysMax, concurrency: 1 });
 });
 
 test.each([

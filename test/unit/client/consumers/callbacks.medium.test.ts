@@ -70,12 +70,12 @@ test('a put that comes any number of microtasks after the handler’s end is sto
   expect(await node.values(`${RECORDS}marks`)).toHaveLength(delays.length);
 });
 
-describe('an instance that waits for its own process', () => {
+describe('an instance beside an earlier one of its own process', () => {
   test('warns once, with the remedy', async () => {
     node.startAtOnce();
     node.startAtOnce();
     await pass(5000);
-    expect(node.warnings).toEqual([expect.stringMatching(/"c" waits for .* same process.*\.stop\(\)/)]);
+    expect(node.warnings).toEqual([expect.stringMatching(/"c" still runs in the same process.*\.stop\(\)/)]);
   });
 
   test('does not warn if the other one is being stopped, or has another name', async () => {

@@ -25,8 +25,8 @@ const appendOrders = (count: number) =>
   node.appendMany(Array.from({ length: count }, (_, at) => ({ key: `k${at + 1}`, value: String(at + 1) })));
 const failing = async () => (await awaited(listConsumers(node.log, { name: 'c' }))).consumers[0]?.failing;
 const saves = async () => (await node.values(`${RECORDS}progress`)).length;
-const work = async () => (await node.record('progress'))?.['work'];
-const HEALTHY = { lock: expect.any(Number) as unknown };
+const work = async () => (await node.record('progress'))?.['crashes'];
+const HEALTHY = { workers: expect.any(Object) as unknown };
 
 /** Restarts a process whenever it has died. */
 class Supervisor {
@@ -97,7 +97,7 @@ describe('an event that ends the process', () => {
     expect(await failing()).toMatchObject(bad.map((index) => ({ index, attempts: 1, error })));
     expect(process.mostRuns).toBeLessThanOrEqual(5);
     expect(process.calls.filter(({ attempt }) => attempt > 1)).toEqual([]);
-    expect(process.instance.errors).toEqual([error]);
+    expect(process.instance.errors).toEqual(bad.map(() => error));
   });
 
   test('is named if it runs far longer than the others', async () => {
@@ -123,15 +123,19 @@ describe('an event that ends the process', () => {
     expect(process.mostRuns).toBeLessThanOrEqual(5);
   });
 
-  test('is named if it throws first', async () => {
+  test('is named with its own error if it throws first, and no other is blamed', async () => {
     await appendOrders(100);
-    const process = new Supervisor((die, { index }) => {
-      if (index !== 1) return sleep(200);
-      void sleep(100).then(die);
-      return fail();
-    });
+    const process = new Supervisor(
+      (die, { index }) => {
+        if (index !== 1) return sleep(200);
+        void sleep(100).then(die);
+        return fail();
+      },
+      { retryMs: 1000 },
+    );
     await process.until(() => process.done.size === 99);
-    expect(await failing()).toMatchObject([{ index: 1, error: containing('the process ended') }]);
+    expect(process.calls.filter(({ index, attempt }) => index > 1 && attempt > 1)).toEqual([]);
+    expect(await failing()).toMatchObject([{ index: 1, error: 'Error: down' }]);
     expect(process.mostRuns).toBeLessThanOrEqual(5);
   });
 
@@ -192,15 +196,17 @@ describe('an event that was blamed for a crash', () => {
   });
 
   test.each([
-    [3000, 3000],
+    [1500, 3000],
     [1, 1000],
-  ])('with retryMs %d pauses for %d ms after another crash', async (retryMs, ms) => {
+  ])('with retryMs %d pauses for %d ms after its next crash', async (retryMs, ms) => {
     const process = await blamed(retryMs);
+    await process.until(() => process.instance.isDead);
+    process.calls.length = 0;
     await process.restart();
     await pass(ms - 50);
     expect(process.calls).toEqual([]);
     await pass(500);
-    expect(process.calls).toMatchObject([{ attempt: 2 }]);
+    expect(process.calls).toMatchObject([{ attempt: 3 }]);
   });
 
   test.each<[string, (process: Supervisor) => Promise<unknown>]>([
@@ -246,15 +252,11 @@ describe('an event that was blamed for a crash', () => {
     expect(process.callsOf(index)).toHaveLength(1);
   });
 
-  test('takes turns with two others that have the same pause', async () => {
+  test('starves neither of two others that have the same pause', async () => {
     await appendOrders(3);
     const process = new Supervisor((die) => sleep(100).then(die), { retryMs: [1000, 1000] });
-    await process.until(() => [1, 2, 3].every((index) => process.callsOf(index).at(-1)?.attempt === 2));
-    process.calls.length = 0;
-    await process.until(() => process.calls.length === 12);
-    const order = process.calls.map(({ index }) => index);
-    expect(new Set(order).size).toBe(3);
-    expect(order.slice(3)).toEqual(order.slice(0, -3));
+    await process.until(() => process.calls.length > 36);
+    expect([1, 2, 3].filter((index) => (process.callsOf(index).at(-1)?.attempt ?? 0) < 4)).toEqual([]);
   });
 
   test('leaves no trace after a skip', async () => {
@@ -266,23 +268,23 @@ describe('an event that was blamed for a crash', () => {
 });
 
 describe('after two crashes that no event has caused', () => {
-  test('the concurrency doubles from 1, and saves become rare long before the backlog ends', async () => {
+  test('only the calls of the second run alone, and saves are rare after those', async () => {
     await appendOrders(2000);
     const process = new Supervisor(() => sleep(50));
-    for (const calls of [16, 32]) {
-      await process.until(() => process.calls.length >= calls);
-      await process.restart();
-    }
+    await process.until(() => process.calls.length >= 16);
+    await process.restart();
+    await pass(20);
+    await process.restart();
     process.calls.length = 0;
     await process.until(() => process.done.size === 2000);
-    const atOnce = process.calls.map((call) => call.atOnce);
-    expect([1, 3, 7, 15, 31].map((calls) => Math.max(...atOnce.slice(0, calls)))).toEqual([1, 2, 4, 8, 16]);
+    expect(process.calls.filter(({ index, atOnce }) => index <= 16 && atOnce === 1)).toHaveLength(16);
+    expect(Math.max(...process.calls.map(({ atOnce }) => atOnce))).toBe(16);
     expect(await saves()).toBeLessThan(60);
     expect(await failing()).toEqual([]);
   });
 
   test.each(['key', 'log'] as const)(
-    'an event that only waited in its pause begins no rounds, with the order %s',
+    'an event that only waited in its pause is no suspect, with the order %s',
     async (order) => {
       await node.append('a1 a2');
       const process = new Supervisor(
@@ -310,50 +312,35 @@ describe('after two crashes that no event has caused', () => {
   });
 });
 
-test.each<[string, (process: Supervisor) => Promise<unknown>]>([
-  ['a stop that reaches its deadline', (process) => process.instance.stop(10).then(() => process.start())],
-  [
-    'a kill during a slow stop',
-    async (process) => {
-      void process.instance.consumer.stop();
-      await pass(100);
-      await process.restart();
-    },
-  ],
-  [
-    'a lock that is lost without a block',
-    () => awaited(node.log.kv(RECORDS).delete('lock')).then(() => pass(2000)),
-  ],
-])('%s uses up no attempt, even four times after two crashes', async (_, end) => {
+test('a pair that is lost without a block uses up no attempt, even four times after two crashes', async () => {
   await appendOrders(1);
   const process = new Supervisor((_die, ...call) => hang(...call));
-  for (let lock = 1; lock <= 6; lock++) {
-    await process.until(() => process.calls.length === lock);
-    await (lock <= 2 ? process.restart() : end(process));
+  for (let pair = 1; pair <= 6; pair++) {
+    await process.until(() => process.calls.length === pair);
+    await (pair <= 2 ? process.restart() : process.instance.losePair().then(() => pass(2000)));
   }
   await pass(100);
-  expect(process.calls.map(({ attempt }) => attempt)).toEqual(Array(7).fill(1));
+  expect([process.calls.map(({ attempt }) => attempt), await failing()]).toEqual([Array(7).fill(1), []]);
 });
 
-test.each([
-  [10_000, [1, 1, 1, 2]],
-  [10_001, [1, 1, 1, 1]],
-])('stops that come %d ms after an uncaught exception lead to the attempts %j', async (ms, attempts) => {
-  await appendOrders(1);
-  const supervisor = new Supervisor((_die, ...call) => hang(...call), { retryMs: 1 });
-  for (let lock = 1; lock < 4; lock++) {
-    await supervisor.until(() => supervisor.calls.length === lock);
-    process.emit('uncaughtExceptionMonitor', new Error('in a callback'));
-    await pass(ms);
-    await supervisor.instance.stop(10);
-    supervisor.start();
+test('a stop that cuts off the same call three times names its event, and no other', async () => {
+  await appendOrders(3);
+  const process = new Supervisor((_die, event, context) => event.index === 2 && hang(event, context));
+  const named: unknown[] = [];
+  for (let stop = 1; stop <= 3; stop++) {
+    await process.until(() => process.callsOf(2).length === stop);
+    await pass(100);
+    await process.instance.stop(10);
+    process.start();
+    await pass(1100);
+    named.push(await failing());
   }
-  await pass(11_000);
-  expect(supervisor.calls.map(({ attempt }) => attempt)).toEqual(attempts);
+  expect(named).toMatchObject([[], [], [{ index: 2, attempts: 1, error: containing('outlasts a stop') }]]);
+  expect([1, 3].map((index) => process.callsOf(index).length)).toEqual([1, 1]);
 });
 
 test('a healthy instance writes its progress once at its start, and once at its stop', async () => {
-  for (const writes of [2, 4]) {
+  for (const writes of [3, 5]) {
     const instance = await node.start();
     await pass(6000);
     await instance.stop();
@@ -361,15 +348,18 @@ test('a healthy instance writes its progress once at its start, and once at its 
   }
 });
 
-test.each([7, null, { lock: 'x' }, { lock: 1, running: [-1] }, { lock: 1, running: [99], alone: [98] }])(
-  'a progress whose field work is %j stops no event',
-  async (field) => {
-    await (await node.start()).stop();
-    await node.change({ progress: { work: field } });
-    await node.append('a1');
-    expect(await node.start()).toMatchObject({ runs: ['a1'], errors: [] });
-  },
-);
+test.each([
+  7,
+  null,
+  { suspectedTo: 'x' },
+  { workers: { 1: { to: -1 } } },
+  { workers: { 1: { to: 99, alone: 98 } } },
+])('a progress whose field crashes is %j stops no event', async (field) => {
+  await (await node.start()).stop();
+  await node.change({ progress: { crashes: field } });
+  await node.append('a1');
+  expect(await node.start()).toMatchObject({ runs: ['a1'], errors: [] });
+});
 
 describe('calls that block the event loop after an await', () => {
   const blockFor = (msOf: (index: number) => number) =>
@@ -383,16 +373,14 @@ describe('calls that block the event loop after an await', () => {
   test.each([
     [300, 3],
     [3000, 1],
-  ])('for %d ms lose two locks, and then run %d at once, also after a deploy', async (ms, slots) => {
+  ])('for %d ms lose one lock, and then run %d at once', async (ms, slots) => {
     await appendOrders(80);
     const process = blockFor((index) => (index % 20 < 17 ? ms : 0));
-    await process.until(() => process.done.size >= 50);
-    expect(losses(process)).toHaveLength(2);
-    expect(process.instance.errors.slice(2)).toEqual([containing(`lowers its concurrency to ${slots}`)]);
-    await process.instance.stop();
-    process.start();
     await process.until(() => process.done.size === 80);
-    expect([losses(process), await failing()]).toEqual([[], []]);
+    expect([process.instance.errors, await failing()]).toEqual([
+      [containing('not renewed'), containing(`lowers its concurrency to ${slots}`)],
+      [],
+    ]);
   });
 
   test('all get done if each ends before the next one continues', async () => {
@@ -418,9 +406,10 @@ describe('calls that block the event loop after an await', () => {
     await process.until(() => process.done.size === 120);
     expect(Math.max(...process.calls.slice(-100).map(({ atOnce }) => atOnce))).toBe(2);
     await pass(10_000);
-    await appendOrders(100);
-    await pass(2000);
-    expect([Math.max(...process.calls.slice(-50).map(({ atOnce }) => atOnce)), await work()]).toEqual([
+    await appendOrders(2000);
+    await process.until(() => process.done.size === 2120);
+    await pass(1100);
+    expect([Math.max(...process.calls.slice(-500).map(({ atOnce }) => atOnce)), await work()]).toEqual([
       16,
       HEALTHY,
     ]);
@@ -432,8 +421,8 @@ describe('calls that block the event loop after an await', () => {
     await process.until(() => process.done.size === 29);
     await awaited(retryConsumer(node.log, 'c'));
     await pass(3000);
-    const error: unknown = expect.stringMatching(/blocked for 60\d\d ms .* ttlMs 5000/);
-    expect(await failing()).toMatchObject([{ index: 3, attempts: 2, error }]);
+    expect(await failing()).toMatchObject([{ index: 3, attempts: 2, error: containing('blocks it') }]);
+    expect(losses(process).at(-1)).toMatch(/blocked for 60\d\d ms, .* ttlMs 5000/);
     expect(process.mostRuns).toBeLessThanOrEqual(5);
   });
 });

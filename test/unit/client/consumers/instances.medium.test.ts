@@ -77,7 +77,7 @@ describe('an instance that is stopped', () => {
     const next = await node.start();
     void old.consumer.stop({ deadline: 0 });
     await pass(4400);
-    expect([old.done.outcome, old.errors[0]]).toEqual(['resolved', containing('until the lock expires')]);
+    expect([old.done.outcome, old.errors[0]]).toEqual(['resolved', containing('lock expires')]);
     await pass(3000);
     expect(next.runs).toEqual([]);
   });
@@ -100,7 +100,8 @@ describe('an instance that is stopped', () => {
 
   test('gives up a save that hangs, and says so', async () => {
     const old = await node.start();
-    await old.crash();
+    node.onSave = never;
+    await old.stop(0);
     expect([old.done.outcome, old.errors]).toEqual([
       'resolved',
       [containing('no node has confirmed the last save')],
@@ -108,15 +109,14 @@ describe('an instance that is stopped', () => {
   });
 
   test.each([
-    ['stop', 'UNKNOWN_OUTCOME'],
+    ['stop', 'INTERNAL'],
     ['stop', 'FORBIDDEN'],
-    ['close', 'UNKNOWN_OUTCOME'],
+    ['close', 'INTERNAL'],
   ] as const)(
-    'by %s while it releases its lock after a save with %s reports that error',
+    'by %s while it releases its lock after a request with %s reports that error',
     async (by, code) => {
       const instance = node.startAtOnce();
-      instance.onSave = (commit, [log]) =>
-        log?.key.endsWith('#progress') ? Promise.reject(new RequestError(code, 'of the save')) : commit();
+      instance.onRequest = () => Promise.reject(new RequestError(code, 'of the request'));
       jest.spyOn(LockWrites.prototype, 'delete').mockImplementation(async () => {
         void (by === 'stop' ? instance.consumer.stop() : instance.client.log.close());
         await sleep(10);
@@ -125,7 +125,7 @@ describe('an instance that is stopped', () => {
       await pass(1000);
       expect([instance.done.outcome, instance.errors]).toEqual([
         'resolved',
-        [containing(`${code} of the save`)],
+        [containing(`${code} of the request`)],
       ]);
     },
   );
@@ -137,11 +137,11 @@ describe('an instance that is stopped', () => {
       for (let turn = 0; turn < turns; turn++) await new Promise(setImmediate);
       void instance.client.log.close();
       await pass(100);
-      expect([instance.done.outcome, instance.errors, await node.record('lock')]).toEqual([
-        'resolved',
-        [],
-        undefined,
-      ]);
+      expect([
+        instance.done.outcome,
+        instance.errors,
+        (await node.recordKeys()).filter((key) => /lock|worker/.test(key)),
+      ]).toEqual(['resolved', [], []]);
     },
   );
 });
@@ -149,11 +149,13 @@ describe('an instance that is stopped', () => {
 test('an instance that loses its lock aborts its calls, says so, and works again', async () => {
   await node.append('a1');
   const signals: AbortSignal[] = [];
-  const { errors } = await node.start({}, (_, { signal }) => signals.push(signal) && never());
-  await awaited(node.log.kv(RECORDS).delete('lock'));
+  const instance = await node.start({}, (_, { signal }) => signals.push(signal) && never());
+  await instance.losePair();
   await pass(3000);
   expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
-  expect(errors).toEqual([expect.stringMatching(/^LOCK_LOST .* was changed: the next instance/)]);
+  expect(instance.errors).toEqual([
+    expect.stringMatching(/^LOCK_LOST .* was changed: .* repeats the events/),
+  ]);
 });
 
 test('an instance whose embedded node fails rejects with that error', async () => {
@@ -167,27 +169,28 @@ describe('the progress', () => {
   test('is saved once a second while events end', async () => {
     await node.append(Array(100).fill('a').join(' '));
     await node.start({}, () => sleep(50));
+    const { length } = await node.values(`${RECORDS}progress`);
     await pass(3500);
-    expect(await node.values(`${RECORDS}progress`)).toHaveLength(1 + 4);
+    expect(await node.values(`${RECORDS}progress`)).toHaveLength(length + 3);
   });
 
   test('that is refused starts no handler, is reported once, and repeats nothing later', async () => {
     const instance = await node.start();
-    instance.onSave = full;
+    node.onSave = full;
     await node.append('a1');
     await pass(100);
     await node.append('a2');
     await pass(3000);
     expect([instance.runs, instance.errors]).toEqual([['a1'], [containing('cannot save its progress')]]);
-    instance.onSave = (commit) => commit();
+    node.onSave = null;
     await pass(1100);
     expect(instance.runs).toEqual(['a1', 'a2']);
   });
 
   test('that is refused again after a save is reported again', async () => {
     const instance = await node.start();
-    for (const onSave of [full, instance.onSave, full]) {
-      instance.onSave = onSave;
+    for (const onSave of [full, null, full]) {
+      node.onSave = onSave;
       await node.append('a1');
       await pass(1100);
     }
@@ -197,14 +200,14 @@ describe('the progress', () => {
   test('that is refused lets no failing event use up its attempts', async () => {
     await node.append('a1');
     const instance = await node.start({ retryMs: [1000, 1000] }, fail);
-    instance.onSave = full;
+    node.onSave = full;
     await pass(10_000);
     expect(instance.runs.length).toBeLessThanOrEqual(3);
   });
 
   test('whose save takes more than a second starts no handler from then on', async () => {
     const instance = await node.start();
-    instance.onSave = (commit) => sleep(3000).then(commit);
+    node.onSave = (commit) => sleep(3000).then(commit);
     for (const event of ['a1', 'a2', 'a3']) {
       await node.append(event);
       await pass(700);
@@ -216,7 +219,7 @@ describe('the progress', () => {
 
   test('goes on while the cluster takes no new pair for a failure', async () => {
     const instance = await node.start({ retryMs: 60_000 }, ({ key }) => key === 'a' && fail());
-    instance.onSave = (commit, [log]) => (log?.key.includes('#failing/') === true ? full() : commit());
+    node.onSave = (commit, [log]) => (log?.key.includes('#failing/') === true ? full() : commit());
     const failing = await node.append('a1');
     await pass(1500);
     await node.append('b1');
@@ -224,7 +227,7 @@ describe('the progress', () => {
       ['a1', 'b1'],
       ['down', containing('cannot save its failures')],
     ]);
-    instance.onSave = (commit) => commit();
+    node.onSave = null;
     await pass(1100);
     expect(await node.record(`failing/${failing}`)).toBeDefined();
   });
@@ -269,7 +272,8 @@ describe.each(['the working instance', 'another instance', 'a stopped instance']
 
   test('ends at its deadline with the reason, and at its signal', async () => {
     const { handled } = await start(fail);
-    await expect(awaited(handled(99, { deadline: 200 }))).rejects.toThrow('the log ends at 4');
+    const end = await node.lastIndex();
+    await expect(awaited(handled(99, { deadline: 200 }))).rejects.toThrow(`the log ends at ${end}`);
     const index = await node.append('a1');
     await expect(awaited(handled(index, { deadline: 500 }))).rejects.toMatchObject({
       code: 'BUSY',
@@ -285,7 +289,7 @@ test('waiting calls of handled share one poll, and are limited', async () => {
   const index = await node.append('a1');
   await node.start({}, never);
   const { client, consumer } = await node.start();
-  const polls = jest.spyOn(client.log, 'transaction');
+  const polls = jest.spyOn(client.log.calls, 'read');
   const calls = Array.from({ length: 65_537 }, () => outcomeOf(consumer.handled(index)));
   await pass(1000);
   expect(polls.mock.calls.length).toBeLessThan(40);
@@ -297,17 +301,19 @@ test('waiting calls of handled share one poll, and are limited', async () => {
 test('a stop that aborts a call, and cannot save, reports both', async () => {
   await node.append('a1');
   const instance = await node.start({}, hang);
-  await instance.crash();
+  node.onSave = never;
+  await instance.stop(0);
   expect(instance.errors).toEqual([containing('no node has confirmed'), containing('did not stop within')]);
 });
 
-test('a stop saves the progress before any failure, and does not report failures that stay unsaved', async () => {
-  const instance = await node.start({}, ({ key }) => key === 'a' && fail());
-  instance.onSave = (commit, [log]) =>
-    log?.key.includes('#failing/') === true ? never() : sleep(500).then(commit);
+test('a stop that gives up its last save repeats no result that the leader has', async () => {
+  const instance = await node.start();
+  node.onSave = (commit) => sleep(5000).then(commit);
   await node.append('a1');
-  await pass(100);
-  await node.append('b1');
   await instance.stop(0);
-  expect([instance.errors, (await node.start()).runs]).toEqual([['down'], ['a1']]);
+  node.onSave = null;
+  const next = await node.start();
+  await pass(2000);
+  await node.append('a2');
+  expect([instance.errors, next.runs]).toEqual([[containing('no node has confirmed')], ['a2']]);
 });

@@ -1,10 +1,8 @@
 import { LogClient, RequestError } from '../../../../src/client';
-import { ForbiddenKeyError, TrimmedError } from '../../../../src/shared/requestErrors';
-import { Fault } from '../../../../src/client/clientErrors';
 import { settingsOf } from '../../../../src/client/consumers/settings';
 import { HeldLock } from '../../../../src/client/locks/HeldLock';
 import { Moment } from '../../../../src/client/locks/Moment';
-import { LogPages } from '../../../../src/client/reads/LogPages';
+import { BehindKey } from '../../../../src/consumers/backlog/BehindKey';
 import { awaited, containing, fail, never, outcomeOf, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -32,20 +30,16 @@ test('a start without answers is reported after 10 s, and repeated a second late
   expect(runs).toEqual(['a1']);
 });
 
-test('a source that answers no reader is reported after a minute, and read when it answers again', async () => {
-  const source = node.newClient().log;
-  const reads = jest.spyOn(source.calls.requests, 'failOver');
-  jest.spyOn(source.calls, 'request').mockImplementation((...given) => node.log.calls.request(...given));
-  jest.spyOn(source, 'clusterIdentity').mockImplementation(() => node.log.clusterIdentity());
-  reads.mockRejectedValue(new Fault(unreachable, false));
+test('a request that no node has answered is reported once, and repeated each second', async () => {
   await node.append('a1');
-  const { runs, errors } = await node.start({ source });
-  await pass(58_000, 200);
-  expect([runs, errors]).toEqual([[], []]);
-  await pass(3000);
-  reads.mockRestore();
-  await pass(3000);
-  expect([runs, errors]).toEqual([['a1'], [containing('no route (tried for 60000 ms)')]]);
+  const instance = node.startAtOnce();
+  const refuse = jest.fn(() => Promise.reject(unreachable));
+  instance.onRequest = refuse;
+  await pass(2500);
+  expect([instance.runs, refuse.mock.calls.length]).toEqual([[], 3]);
+  instance.onRequest = (send) => send();
+  await pass(1000);
+  expect([instance.runs, instance.errors]).toEqual([['a1'], [containing('no route')]]);
 });
 
 describe('a stop', () => {
@@ -61,33 +55,9 @@ describe('a stop', () => {
 
   test('past its deadline waits for a last save that takes almost 4 s', async () => {
     const instance = await node.start();
-    instance.onSave = (commit) => sleep(3900).then(commit);
+    node.onSave = (commit) => sleep(3900).then(commit);
     await instance.stop(0);
-    expect([instance.errors, await saves()]).toEqual([[], 1]);
-  });
-
-  test('during a slow save stores the last progress before the failures', async () => {
-    const instance = await node.start({ retryMs: 60_000 }, ({ key }) => (key === 'a' ? fail() : sleep(500)));
-    const saved: string[] = [];
-    instance.onSave = (commit, logs) => {
-      saved.push(...logs.flatMap(({ key }) => /progress|failing/.exec(key)?.[0] ?? []));
-      return sleep(1000).then(commit);
-    };
-    await node.append('a1 b1');
-    await pass(700);
-    await instance.stop(0);
-    expect(saved).toEqual(['progress', 'progress', 'failing']);
-  });
-
-  test('warns of no repeated events if only the save of the failures hangs', async () => {
-    const instance = await node.start({ retryMs: 60_000 }, fail);
-    const hang = jest.fn(never);
-    instance.onSave = (commit, logs) =>
-      logs.some(({ key }) => key.includes('failing')) ? hang() : sleep(500).then(commit);
-    await node.append('a1');
-    await pass(300);
-    await instance.stop(0);
-    expect([hang.mock.calls.length, instance.errors]).toEqual([1, ['down']]);
+    expect([instance.errors, await saves()]).toEqual([[], 2]);
   });
 
   test('during the pause of a failing event clears its timer', async () => {
@@ -106,10 +76,13 @@ describe('an instance that was suspended for the TTL of its lock', () => {
 
   test('starts no handler under that lock', async () => {
     await node.append('a1 b1');
-    const { runs } = await node.start({ concurrency: 1 }, () => sleep(200).then(suspend));
-    await pass(200);
-    expect(runs).toContain('a1');
-    expect(runs).not.toContain('b1');
+    const pairs: string[] = [];
+    const instance = node.startAtOnce(
+      { concurrency: 1 },
+      ({ key }): unknown => pairs.push(instance.pair) && key === 'a' && sleep(200).then(suspend),
+    );
+    await pass(400);
+    expect([instance.runs, new Set(pairs).size]).toEqual([['a1', 'b1'], 2]);
   });
 
   test('shows a handler an aborted signal before any timer fires', async () => {
@@ -122,36 +95,17 @@ describe('an instance that was suspended for the TTL of its lock', () => {
 });
 
 describe('an idle consumer', () => {
-  async function startWithPagesRefused(error: Error) {
-    const { errors } = await node.start({ keyPrefix: 'a' });
-    const pages = jest.spyOn(LogPages.prototype, 'read').mockRejectedValue(error);
-    await pass(10_500);
-    return { errors, pages };
-  }
-
   test.each<[string, () => Promise<unknown>]>([
-    ['10,000 logs', () => node.append(Array(10_000).fill('x').join(' '))],
-    ['a trim', () => awaited(node.log.trim(1, { force: true }))],
-  ])('that may not read all keys asks once, and saves only after %s', async (_, change) => {
-    const { errors, pages } = await startWithPagesRefused(new ForbiddenKeyError(['a'], 'refused'));
-    expect(await node.record('progress')).toMatchObject({ next: 1 });
+    ['a log of another key', () => node.append('x1')],
+    ['a trim', async () => awaited(node.log.trim(await node.lastIndex(), { force: true }))],
+  ])('saves only after %s', async (_, change) => {
+    const { errors } = await node.start({ keyPrefix: 'a' });
+    await pass(10_500);
+    expect(await saves()).toBe(1);
+    const last = await node.lastIndex();
     await change();
     await pass(5000);
-    expect((await node.record('progress'))?.['next']).toBeGreaterThan(1);
-    expect([errors, pages.mock.calls.length]).toEqual([[], 1]);
-  });
-
-  test('saves and goes on if a trim comes during its check', async () => {
-    await startWithPagesRefused(new TrimmedError(1, 'trimmed'));
-    expect((await node.record('progress'))?.['next']).toBeGreaterThan(1);
-    expect(await node.record('lock')).toBeDefined();
-  });
-
-  test('reads the records of consumers only once', async () => {
-    await node.start();
-    const pages = jest.spyOn(LogPages.prototype, 'read');
-    await pass(10_500);
-    expect(pages).toHaveBeenCalledTimes(1);
+    expect([errors, Number((await node.record('progress'))?.['next']) > last]).toEqual([[], true]);
   });
 
   test('covers a burst of events with its first save', async () => {
@@ -169,12 +123,12 @@ test('the main reader stays one key ahead of each slot while calls hang', async 
 });
 
 describe('a retry', () => {
-  test('reads only two events of its key', async () => {
+  test('keeps only one event of its key in memory', async () => {
     await node.append('a1 a2 a3');
     await node.start({}, fail);
-    const pages = jest.spyOn(LogPages.prototype, 'read');
+    const reads = jest.spyOn(BehindKey.prototype, 'endRead');
     await pass(1100);
-    expect(pages.mock.calls.map(([, , limit]) => limit)).toEqual([2]);
+    expect(reads.mock.calls.map(([events]) => events.length)).toEqual([1]);
   });
 
   test('at a new instance leaves half of the slots to other events', async () => {
@@ -198,7 +152,7 @@ describe('the poll of handled', () => {
     const index = await node.append('a1');
     await node.start({}, never);
     const { client, consumer } = await node.start();
-    const polls = jest.spyOn(client.log, 'transaction');
+    const polls = jest.spyOn(client.log.calls, 'read');
     return { consumer, polls, call: outcomeOf(consumer.handled(index, { deadline })) };
   }
 
@@ -222,12 +176,12 @@ describe('the poll of handled', () => {
     const { polls, call } = await startWaiting(300);
     polls.mockRejectedValueOnce(unreachable);
     await pass(400);
-    expect(call.outcome).toContain('after 300 ms: no instance has finished event 1');
+    expect(call.outcome).toContain('after 300 ms: event 1 still runs');
   });
 
-  test('needs no save at the instance that works', async () => {
+  test('needs no save', async () => {
     const instance = await node.start();
-    instance.onSave = (commit) => sleep(500).then(commit);
+    node.onSave = (commit) => sleep(500).then(commit);
     const index = await node.append('a1');
     await expect(awaited(instance.consumer.handled(index, { deadline: 100 }))).resolves.toBeUndefined();
   });

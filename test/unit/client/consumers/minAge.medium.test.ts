@@ -150,7 +150,7 @@ describe('a node', () => {
   test('has the waiting event as the first needed log, also after only records of consumers', async () => {
     await node.start({ minAgeMs: DAY });
     const index = await node.append('a1');
-    await pass(5500, 100);
+    await pass(10_500, 100);
     expect(await shown()).toMatchObject({ needed: index });
   });
 

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import {
   listConsumers,
   removeConsumer,
@@ -11,11 +10,9 @@ import {
 } from '../../../../src';
 import { ConditionFailedError, TrimmedError } from '../../../../src/shared/requestErrors';
 import { RECORD_NUMBER_MAX, SKIPPED_MAX } from '../../../../src/shared/consumers/recordLimits';
-import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
-import { EventReads } from '../../../../src/client/consumers/EventReads';
 import { PairClient } from '../../../../src/client/pairs/PairClient';
-import { LogPages } from '../../../../src/client/reads/LogPages';
-import { all } from '../../../support/all';
+import { EventReads } from '../../../../src/consumers/backlog/EventReads';
+import { MainReader } from '../../../../src/consumers/backlog/MainReader';
 import { stoppedConsumer } from '../../../support/consumers/stoppedConsumer';
 import {
   awaited,
@@ -34,16 +31,7 @@ const node = new TestedNode();
 const PATIENT = { retryMs: 300_000 };
 const failsAtOnes = ({ value }: { value: string }) => value.endsWith('1') && fail();
 const trim = (index: number) => awaited(node.log.trim(index, { force: true }));
-const recordKeys = async () => (await awaited(all(node.log.kv(RECORDS).list()))).map(({ key }) => key);
 const refusal = (code: string, text: string) => ({ code, message: containing(text) });
-
-/** Makes each page of logs end after its first one. */
-function shortenPages(): void {
-  const read = Reflect.get(LogPages.prototype, 'read');
-  jest.spyOn(LogPages.prototype, 'read').mockImplementation(function (this: LogPages, from, to, _, wait) {
-    return read.call(this, from, to, 1, wait);
-  });
-}
 
 /** Makes each search for the first events of keys take 200 ms. */
 function slowSearches() {
@@ -215,10 +203,9 @@ describe('skipTrimmedEvents', () => {
   test('finds the next event of a key on a later page, after a put of that key', async () => {
     await node.append('a1');
     const { runs, errors } = await node.start(PATIENT, failsAtOnes);
-    await awaited(node.log.kv().put('a', ''));
+    await awaited(Promise.all(Array.from({ length: 300 }, () => node.log.kv().put('a', ''))));
     await node.append('a2');
     await trim(1);
-    shortenPages();
     await awaited(skipTrimmedEvents(node.log, 'c'));
     await pass(100);
     expect([runs, errors]).toEqual([['a1', 'a2'], ['down']]);
@@ -279,22 +266,22 @@ describe('skipTrimmedEvents', () => {
 
 describe('resetConsumer', () => {
   test('does not wait for a slow save of the old generation', async () => {
-    jest.spyOn(ConsumerStore.prototype, 'transact').mockImplementationOnce(async ({ signal }) => {
-      await once(signal, 'abort');
-      throw signal.reason;
-    });
-    await node.append('a1');
     const { runs, errors } = await node.start();
+    node.onSave = () => ((node.onSave = null), never());
+    await node.append('a1');
+    await pass(50);
     await awaited(resetConsumer(node.log, 'c', { from: 1 }));
     await pass(200);
     expect([runs, errors]).toEqual([['a1', 'a1'], [containing('was reset')]]);
   });
 
-  test.each(['follow', 'load'] as const)(
-    'ends no instance whose %s meets a later trim before it hears of the reset',
-    async (read) => {
-      jest.spyOn(ConsumerStore.prototype, 'watchControl').mockImplementationOnce(never);
-      jest.spyOn(EventReads.prototype, read).mockImplementationOnce(async () => {
+  test.each([
+    ['follow', MainReader],
+    ['load', EventReads],
+  ] as const)(
+    'ends no instance if a %s of the old generation meets a later trim',
+    async (read, { prototype }) => {
+      (jest.spyOn(prototype, read as never) as jest.SpyInstance).mockImplementationOnce(async () => {
         await sleep(500);
         throw new TrimmedError(1, '');
       });
@@ -324,7 +311,7 @@ describe('resetConsumer', () => {
     await awaited(skipEvent(node.log, 'c', 1));
     await awaited(resetConsumer(node.log, 'c', { from: new Date(0) }));
     expect((await node.start({}, (_, { attempt }) => attempt > 1 && fail())).runs).toEqual(['a1', 'b1']);
-    expect(await recordKeys()).toEqual(['control', 'lock', 'progress']);
+    expect(await node.recordKeys()).toEqual(['control', 'lock', 'progress', 'worker']);
   });
 
   test('lets a consumer without progress start, which no other operation does', async () => {
@@ -375,12 +362,18 @@ describe('removeConsumer', () => {
     jest.spyOn(PairClient.prototype, 'delete').mockRejectedValueOnce(error);
     const call = outcomeOf(removeConsumer(node.log, 'c'));
     await pass(50);
-    expect([call.outcome, (await recordKeys()).includes('progress')]).toEqual([containing(outcome), isKept]);
+    expect([call.outcome, (await node.recordKeys()).includes('progress')]).toEqual([
+      containing(outcome),
+      isKept,
+    ]);
   });
 
   test('keeps a pair that is no record', async () => {
     await awaited(node.log.kv(RECORDS).put('note', ''));
-    expect([await awaited(removeConsumer(node.log, 'c')), await recordKeys()]).toEqual([false, ['note']]);
+    expect([await awaited(removeConsumer(node.log, 'c')), await node.recordKeys()]).toEqual([
+      false,
+      ['note'],
+    ]);
   });
 
   test('keeps the progress of an instance that begins anew between its deletes', async () => {
@@ -391,7 +384,7 @@ describe('removeConsumer', () => {
       return sleep(100).then(() => deleted);
     });
     await awaited(removeConsumer(node.log, 'c'));
-    expect(await recordKeys()).toEqual(['control', 'lock', 'progress']);
+    expect(await node.recordKeys()).toEqual(['control', 'lock', 'progress', 'worker']);
   });
 });
 
@@ -404,19 +397,6 @@ test('a put of the control pair makes a quiet instance save past it, but not pas
   await node.change({ control: {} });
   await pass(1100, 50);
   expect(await node.record('progress')).toMatchObject({ needed: second - 1, next: second });
-});
-
-test('a request to save passes pages of puts up to an unread event, and passes no trimmed log', async () => {
-  jest.spyOn(EventReads.prototype, 'follow').mockImplementation(never);
-  const { errors, done } = await node.start({ keyPrefix: 'a' });
-  await awaited(node.log.kv().put('a', ''));
-  const next = await node.append('a1');
-  shortenPages();
-  await node.change({ control: {} });
-  expect(await node.record('progress')).toMatchObject({ next });
-  await trim(next);
-  await node.change({ control: {} });
-  expect([await node.record('progress'), errors, done.outcome]).toMatchObject([{ next }, [], 'open']);
 });
 
 test.each<[string, (log: LogClient) => Promise<unknown>]>([
@@ -435,18 +415,19 @@ test.each<[string, (log: LogClient) => Promise<unknown>]>([
 });
 
 test('handled at an instance that has not yet seen a reset waits until the events have run again', async () => {
-  jest.spyOn(ConsumerStore.prototype, 'watchControl').mockImplementationOnce(never);
   const last = await node.append('a1');
-  const { consumer, runs } = await node.start();
+  const instance = await node.start();
+  const { consumer, runs } = instance;
   void outcomeOf(consumer.handled(last + 1000));
   await awaited(consumer.handled(last));
+  const late = sleep(1000);
+  instance.onRequest = (send) => late.then(send);
   await awaited(resetConsumer(node.log, 'c', { from: 1 }));
   const call = outcomeOf(consumer.handled(last));
   await pass(500);
   expect(call.outcome).toBe('open');
-  await node.append('b1');
   await pass(1500);
-  expect([call.outcome, runs]).toEqual(['resolved', ['a1', 'b1', 'a1', 'b1']]);
+  expect([call.outcome, runs]).toEqual(['resolved', ['a1', 'a1']]);
 });
 
 test.each([

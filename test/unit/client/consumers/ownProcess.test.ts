@@ -1,14 +1,13 @@
-import { listAsWorking, warnWhileWaiting, working } from '../../../../src/client/consumers/ownProcess';
-import { useFakeTime } from './parts';
+import { warnOfEarlier, working } from '../../../../src/client/consumers/ownProcess';
+import { useFakeTime } from '../../consumers/backlog/parts';
 
 useFakeTime();
 afterEach(() => working().clear());
 
-const instanceIn = (identity: string, stopping = new AbortController().signal) => ({
-  name: 'c',
-  identity,
-  stopping,
-});
+function startIn(identity: string, stop = new AbortController()): AbortController {
+  warnOfEarlier({ name: 'c', identity, stopping: stop.signal });
+  return stop;
+}
 
 function warningsIn(ms: number): number {
   const warn = jest.spyOn(console, 'warn').mockImplementation().mockClear();
@@ -16,33 +15,31 @@ function warningsIn(ms: number): number {
   return warn.mock.calls.length;
 }
 
-describe('a waiting instance', () => {
-  test('warns within a second if another one of its process gets the lock later', () => {
-    warnWhileWaiting(instanceIn('a'));
+describe('a new instance', () => {
+  test('warns once, after a second, if earlier ones of its process still run', () => {
+    startIn('a');
     expect(warningsIn(5000)).toBe(0);
-    listAsWorking(instanceIn('a'));
-    expect(warningsIn(1000)).toBe(1);
+    startIn('a');
+    expect([999, 1, 5000].map(warningsIn)).toEqual([0, 1, 0]);
   });
 
   test('does not warn of one with its name in another cluster', () => {
-    listAsWorking(instanceIn('b'));
-    warnWhileWaiting(instanceIn('a'));
+    startIn('b');
+    startIn('a');
     expect(warningsIn(5000)).toBe(0);
   });
 
-  test('does not warn of one that has lost the lock', () => {
-    const unlist = listAsWorking(instanceIn('a'));
-    warnWhileWaiting(instanceIn('a'));
-    unlist();
+  test('does not warn of one that is stopped within that second', () => {
+    const earlier = startIn('a');
+    startIn('a');
+    earlier.abort();
     expect(warningsIn(5000)).toBe(0);
   });
 
-  test.each(['before', 'during'])('leaves no timer if it is stopped %s its wait', (when) => {
+  test.each(['before', 'after'])('leaves no timer and no item if it is stopped %s its start', (when) => {
     const stop = new AbortController();
     if (when === 'before') stop.abort();
-    warnWhileWaiting(instanceIn('a', stop.signal));
-    jest.advanceTimersByTime(1500);
-    stop.abort();
-    expect(jest.getTimerCount()).toBe(0);
+    startIn('a', stop).abort();
+    expect([jest.getTimerCount(), working().size]).toEqual([0, 0]);
   });
 });

@@ -1,5 +1,5 @@
 import { listConsumers, retryConsumer } from '../../../../src/client';
-import { pauseMsAfter } from '../../../../src/client/consumers/Retries';
+import { pauseMsAfter } from '../../../../src/consumers/keys/Retries';
 import { awaited, fail, hang, pass, RECORDS, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -135,7 +135,7 @@ describe('with 500 failing keys', () => {
     await node.append('a1 a2 c1');
     await pass(1100);
     expect(await saves()).toBe(before);
-    await instance.crash();
+    await node.crashWith(instance);
     await node.append('a3');
     const { runs } = await node.start();
     await pass(1000);

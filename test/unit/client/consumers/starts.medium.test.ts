@@ -1,6 +1,7 @@
 import { consume, LogClient, resetConsumer, skipTrimmedEvents } from '../../../../src/client';
 import { TrimmedError } from '../../../../src/shared/requestErrors';
-import { LogStream } from '../../../../src/client/reads/LogStream';
+import { MainReader } from '../../../../src/consumers/backlog/MainReader';
+import { KeyQueue } from '../../../../src/consumers/keys/KeyQueue';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -40,7 +41,7 @@ describe('a new consumer', () => {
   test('from an index beyond the end is refused, and stores no progress', async () => {
     const { done } = await node.start({ from: Date.now() });
     expect([done.outcome, await node.record('control')]).toEqual([
-      containing('the log ends at 2'),
+      containing('the log ends at 3'),
       undefined,
     ]);
   });
@@ -74,7 +75,10 @@ describe('a new consumer', () => {
   ])('with from %s, and a trim before its first read, handles %j and is %s', async (from, runs, outcome) => {
     await node.append('a1 a2');
     const instance = node.startAtOnce({ from });
-    instance.onSave = (commit) => commit().finally(() => node.log.trim(1, { force: true }));
+    jest.spyOn(MainReader.prototype, 'run').mockImplementationOnce(async function (this: MainReader, taker) {
+      await node.log.trim(1, { force: true });
+      return this.run(taker);
+    });
     await pass(500);
     expect([instance.runs, instance.done.outcome]).toEqual([runs, containing(outcome)]);
   });
@@ -98,7 +102,9 @@ describe('a trim', () => {
   test('of unread events rejects done at a new consumer that has saved once', async () => {
     await node.append('a1');
     const { done } = await node.start();
-    jest.spyOn(LogStream.prototype, 'take').mockRejectedValueOnce(new TrimmedError(50, 'trimmed'));
+    jest.spyOn(KeyQueue.prototype, 'take').mockImplementationOnce(() => {
+      throw new TrimmedError(50, 'trimmed');
+    });
     await node.append('a2');
     await pass(100);
     expect(done.outcome).toMatch(/^TRIMMED .* events may be lost/);
@@ -118,9 +124,9 @@ describe('a trim', () => {
     const old = await node.start({}, (_, { tx }) => tx.kv().put('out', ''));
     const floor = await node.append('a1');
     await pass(100);
-    old.onSave = never;
+    node.onSave = never;
     await node.append('a2');
-    await old.crash();
+    await node.crashWith(old);
     await node.change({ progress: { marksFrom: floor } });
     await trim(floor);
     await node.append('a3');

@@ -1,7 +1,5 @@
-import { RequestError, TrimmedError, type EventHandler, type Transaction } from '../../../../src';
+import { RequestError, type EventHandler, type Transaction } from '../../../../src';
 import { CLIENT_CONFLICT_PAUSE_MS_MAX } from '../../../../src/client/transactions/Transactions';
-import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
-import { LogPages } from '../../../../src/client/reads/LogPages';
 import { ContendedKeys } from '../../../../src/client/transactions/ContendedKeys';
 import { KeyTurns } from '../../../../src/client/transactions/KeyTurns';
 import { TransactionReads } from '../../../../src/client/transactions/TransactionReads';
@@ -67,7 +65,7 @@ describe('the tx of a handler', () => {
     });
     await pass(1500);
     expect([await copied(), errors]).toEqual(['', [containing(error)]]);
-    expect(await node.values(`${RECORDS}lock`)).toHaveLength(1);
+    expect(await node.values(`${RECORDS}worker/`)).toHaveLength(1);
   });
 
   test.each([0, 500])('refuses its first use after a handler of %d ms has ended or timed out', async (ms) => {
@@ -142,9 +140,9 @@ describe('handlers that end together', () => {
   test('share a mark, 16 at a time, which covers them all after a crash', async () => {
     await node.appendMany(Array.from({ length: 20 }, (_, n) => ({ key: `k${n}`, value: '' })));
     const old = await together(copy, 20);
-    old.onSave = never;
+    node.onSave = never;
     await pass(300);
-    await old.crash();
+    await node.crashWith(old);
     expect([await marks(), (await node.start()).runs]).toEqual([[16, 4], []]);
   });
 
@@ -171,7 +169,7 @@ describe('handlers that end together', () => {
     await pass(300);
     expect(commit.mock.calls[0]?.[1]).toMatchObject({
       identity: await awaited(node.log.clusterIdentity()),
-      conditions: [{ key: `${RECORDS}lock` }, { key: `${RECORDS}control` }],
+      conditions: [{ key: containing(`${RECORDS}worker/`) }, { key: `${RECORDS}control` }],
     });
   });
 
@@ -222,7 +220,7 @@ describe('writes of tx happen once', () => {
       await node.append(events);
       await pass(1100);
     }
-    await old.crash();
+    await node.crashWith(old);
     expect([(await node.start({}, copy)).runs, await copied()]).toEqual([[], 'a1']);
   });
 
@@ -235,16 +233,12 @@ describe('writes of tx happen once', () => {
     await node.appendMany(Array.from({ length: 20 }, (_, key) => ({ key: `${key}`, value: 'bad' })));
     const old = await node.start({ retryMs: 300_000 }, handler);
     await pass(3000);
-    old.onMark = (commit) => {
-      if (afterMs === 0) return commit();
-      old.onMark = (next) => next();
-      return sleep(2 * afterMs).then(commit);
-    };
+    node.onSave = (commit) => sleep(2 * afterMs).then(commit);
     await node.append('a1');
     await pass(afterMs);
     await node.append('a2');
     await pass(500);
-    await old.crash();
+    await node.crashWith(old);
     await node.start({ retryMs: 300_000 }, handler);
     await pass(1000);
     expect(await copied()).toBe('a2');
@@ -252,11 +246,11 @@ describe('writes of tx happen once', () => {
 
   test('after two crashes, if the second instance has saved before it reached a marked event', async () => {
     const first = await node.start({}, (event, context) => event.key === 'z' && copy(event, context));
-    first.onSave = never;
+    node.onSave = never;
     await node.append('a1 b1 c1 d1 z1');
-    await first.crash();
+    await node.crashWith(first);
     const second = await node.start({ concurrency: 1 }, ({ key }) => key === 'a' || never());
-    await second.crash();
+    await node.crashWith(second);
     const third = await node.start();
     expect([second.runs, third.runs.sort(), await copied()]).toEqual([
       ['a1', 'b1'],
@@ -277,81 +271,56 @@ describe('writes of tx happen once', () => {
         { order },
         (event, context) => event.value === 'a2' && copy(event, context),
       );
-      old.onSave = never;
+      node.onSave = never;
       await node.append('a1 b1 a2 a3');
-      await old.crash();
+      await node.crashWith(old);
       expect((await node.start({ order })).runs).toEqual(repeated);
     },
   );
 });
 
-describe('an event whose mark is trimmed, while another node still has the event,', () => {
-  /** Only reads of marks reach a node that has trimmed the first mark. */
-  async function trimMarks() {
-    const { logs } = await awaited(node.log.entries({ key: `${RECORDS}marks` }));
-    const floor = logs[0]?.index ?? 0;
-    const read = Reflect.get(LogPages.prototype, 'read');
-    jest.spyOn(LogPages.prototype, 'read').mockImplementation(function (this: LogPages, from, ...rest) {
-      const { query } = Reflect.get(this, 'filter') as { query: string };
-      if (query.endsWith('marks') && from <= floor) return Promise.reject(new TrimmedError(floor, 'trimmed'));
-      return read.call(this, from, ...rest);
-    });
-  }
-
-  test('is not taken by the main reader, and the instance ends with TRIMMED', async () => {
-    const old = await node.start({}, copy);
-    old.onSave = never;
-    await node.append('a1');
-    await old.crash();
-    await trimMarks();
-    const { done } = await node.start({}, copy);
-    expect([await copied(), done.outcome]).toEqual(['a1', containing('TRIMMED')]);
-  });
-
-  test('stops its key at each later instance, and other keys go on', async () => {
-    const handler: EventHandler = (event, context) => event.key === 'a' && copy(event, context);
-    const old = await node.start({}, handler);
-    old.onMark = (commit) => commit().then(never);
-    for (const events of ['a1 b1', 'b2']) {
-      await node.append(events);
-      await pass(1100);
-    }
-    await old.crash();
-    await trimMarks();
-    for (const event of ['b3', 'b4']) {
-      await node.append(event);
-      const next = await node.start({}, handler);
-      await next.stop();
-      expect([next.runs, next.errors]).toEqual([[event], [containing('has stopped a key')]]);
-    }
-    expect(await copied()).toBe('a1');
-  });
+test('an event whose mark is trimmed is trimmed too, and does not run again', async () => {
+  const old = await node.start({}, copy);
+  node.onSave = never;
+  await node.append('a1');
+  await node.crashWith(old);
+  await awaited(node.log.trim(await node.lastIndex(), { force: true }));
+  const { runs, done } = await node.start({}, copy);
+  expect([runs, done.outcome]).toEqual([[], containing('TRIMMED')]);
 });
 
-describe.each([true, false])('a change of the control pair, with a watch that works: %s,', (isWatched) => {
+describe.each([true, false])('a change of the control pair, of which the worker hears: %s,', (hears) => {
   const slowCopy: EventHandler = (event, context) => sleep(300).then(() => copy(event, context));
 
-  beforeEach(() => {
-    if (!isWatched) jest.spyOn(ConsumerStore.prototype, 'watchControl').mockResolvedValue();
-    return node.append('a1 a2');
-  });
+  async function start() {
+    await node.append('a1 a2');
+    const instance = node.startAtOnce({}, slowCopy);
+    const committed = sleep(500);
+    const isLate = (): boolean => !hears && instance.runs.length > 0;
+    instance.onRequest = (send) => send().finally(() => isLate() && committed);
+    await pass(100);
+    return instance;
+  }
 
   test('that skips a running event stores none of its writes', async () => {
-    const { runs, errors } = await node.start({}, slowCopy);
+    const { runs, errors } = await start();
     await node.change({ control: { skipped: [1] } });
     await pass(1500);
     expect([await copied(), runs, errors]).toEqual(['a2', ['a1', 'a2'], []]);
   });
 
   test('to a new generation stores nothing more of the old one', async () => {
-    const { errors } = await node.start({}, slowCopy);
-    await node.change({ control: { generation: 'new' }, progress: { generation: 'new', next: 2 } });
+    const { errors } = await start();
+    await node.change({
+      control: { generation: 'new' },
+      progress: { generation: 'new', next: 2, behind: {} },
+    });
     await pass(3000);
     expect([await copied(), errors]).toEqual(['a2', [containing('was reset or removed')]]);
   });
 
   test('that deletes it ends the instance, which does not begin again', async () => {
-    const { done } = await node.start({}, slowCopy);
+    const { done } = await start();
     await awaited(node.log.kv(RECORDS).delete('control'));
     await pass(3000);
     expect([await copied(), done.outcome]).toEqual([
@@ -368,15 +337,12 @@ test('a skip ends the pause of a failing event, and a call that hangs', async ()
   expect(runs.sort()).toEqual(['a1', 'a2', 'b1', 'b2']);
 });
 
-test('a skip stays in force when an older control pair arrives late', async () => {
-  const watch = jest.spyOn(ConsumerStore.prototype, 'watchControl');
-  await node.append('a1 a2 a3');
-  const { runs } = await node.start({}, () => sleep(300));
-  const older = await awaited(node.log.kv().get(`${RECORDS}control`));
-  await node.change({ control: { skipped: [2] } });
-  (watch.mock.contexts[0] as ConsumerStore)['takeControl'](older);
+test('a skip reaches an event that the worker has fetched ahead', async () => {
+  await node.append('a0 '.repeat(20) + 'a1 a2 a3');
+  const { runs } = await node.start({}, ({ value }) => value === 'a1' && sleep(150));
+  await node.change({ control: { skipped: [22] } });
   await pass(700);
-  expect(runs).toEqual(['a1', 'a3']);
+  expect(runs.slice(20)).toEqual(['a1', 'a3']);
 });
 
 test('marks and failures of another generation are ignored', async () => {

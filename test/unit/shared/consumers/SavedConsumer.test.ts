@@ -4,6 +4,7 @@ import {
   BEHIND_KEYS_MAX,
   ERROR_LENGTH_MAX,
   FAILING_KEYS_MAX,
+  INSTANCE_LENGTH_MAX,
 } from '../../../../src/shared/consumers/recordLimits';
 import { parseRecordKey, recordPrefixOf } from '../../../../src/shared/consumers/records';
 import { SavedConsumer } from '../../../../src/shared/consumers/SavedConsumer';
@@ -58,7 +59,7 @@ test('long texts are cut, and count for the length together with the progress', 
     'failing/1': { ...FAILURE, error: long },
     lock: { instance: long },
   });
-  expect([failures.get(1)?.error, instance]).toEqual([long.slice(1), long.slice(1)]);
+  expect([failures.get(1)?.error, instance]).toEqual([long.slice(1), 'x'.repeat(INSTANCE_LENGTH_MAX)]);
   expect(length).toBeGreaterThan(ERROR_LENGTH_MAX + JSON.stringify(progress).length);
 });
 

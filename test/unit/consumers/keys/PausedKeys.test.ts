@@ -1,6 +1,6 @@
-import { PausedKeys } from '../../../../src/client/consumers/PausedKeys';
-import { ReadyKeys } from '../../../../src/client/consumers/ReadyKeys';
-import { keyAt, useFakeTime } from './parts';
+import { PausedKeys } from '../../../../src/consumers/keys/PausedKeys';
+import { ReadyKeys } from '../../../../src/consumers/keys/ReadyKeys';
+import { entryAt, keyAt, useFakeTime } from '../backlog/parts';
 
 useFakeTime();
 
@@ -14,8 +14,8 @@ function pausedKeys() {
 
 test('a pause of 90 days ends after 90 days, although no timer can wait that long', () => {
   const { paused, takeAll } = pausedKeys();
-  paused.add(keyAt(1), { ms: 90 * DAY, allKeys: false });
-  paused.add(keyAt(2), { ms: Infinity, allKeys: false });
+  paused.add(keyAt(1), 90 * DAY, false);
+  paused.add(keyAt(2), Infinity, false);
   jest.advanceTimersByTime(90 * DAY - 1);
   expect(takeAll()).toEqual([]);
   jest.advanceTimersByTime(1);
@@ -27,8 +27,8 @@ test('a pause of 90 days ends after 90 days, although no timer can wait that lon
 test('pauses of all keys last until the last one ends, and their oldest event then goes first', () => {
   const { paused, ready, takeAll } = pausedKeys();
   ready.add(keyAt(9));
-  for (const index of [2, 1, 3]) paused.add(keyAt(index), { ms: index === 1 ? 200 : 100, allKeys: true });
-  paused.add(keyAt(4), { ms: 150, allKeys: false });
+  for (const index of [2, 1, 3]) paused.add(keyAt(index), index === 1 ? 200 : 100, true);
+  paused.add(keyAt(4), 150, false);
   jest.advanceTimersByTime(199);
   expect(paused.pausesAll).toBe(true);
   jest.advanceTimersByTime(1);
@@ -38,10 +38,10 @@ test('pauses of all keys last until the last one ends, and their oldest event th
 test('a key whose pause was ended early gets the whole of its next pause', () => {
   const { paused, takeAll } = pausedKeys();
   const key = keyAt(1);
-  paused.add(key, { ms: 100, allKeys: false });
+  paused.add(key, 100, false);
   paused.end(key);
   expect(takeAll()).toEqual([1]);
-  paused.add(key, { ms: 200, allKeys: false });
+  paused.add(key, 200, false);
   jest.advanceTimersByTime(199);
   expect(takeAll()).toEqual([]);
 });
@@ -49,7 +49,7 @@ test('a key whose pause was ended early gets the whole of its next pause', () =>
 test('a key that has paused all is not ready again at the end of a later pause', () => {
   const { paused, takeAll } = pausedKeys();
   const readyAfter = (index: number) => {
-    paused.add(keyAt(index), { ms: 100, allKeys: true });
+    paused.add(keyAt(index), 100, true);
     jest.advanceTimersByTime(100);
     return takeAll();
   };
@@ -58,7 +58,7 @@ test('a key that has paused all is not ready again at the end of a later pause',
 
 test('a key that pauses for itself keeps no event in memory', () => {
   const key = keyAt(Infinity);
-  key.add({ index: 1, log: { key: 'a', value: { value: '' } } } as never, 0);
-  pausedKeys().paused.add(key, { ms: 1, allKeys: false });
-  expect([key.event, key.first]).toEqual([undefined, 1]);
+  key.add(entryAt(1), 0);
+  pausedKeys().paused.add(key, 1, false);
+  expect([key.events, key.first]).toEqual([[], 1]);
 });

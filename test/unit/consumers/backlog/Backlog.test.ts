@@ -1,9 +1,6 @@
-import type { LogEntry } from '../../../../src';
-import { Backlog } from '../../../../src/client/consumers/Backlog';
-import { BehindKey } from '../../../../src/client/consumers/BehindKey';
+import { backlogOf as backlogUpTo, entryAt, keyAt } from './parts';
 
-const backlogOf = (behind: Record<string, number>) =>
-  new Backlog({ generation: 'g', next: 10, behind, marksFrom: 1, needed: 1 }, String, 30);
+const backlogOf = (behind: Record<string, number>) => backlogUpTo(behind, 10);
 
 test.each([
   ['before the first event of its key is ignored', 'a', 4, { a: 5 }, 31],
@@ -14,7 +11,7 @@ test.each([
 ])('an inherited mark %s', (_, keyHash, index, behind, marksFrom) => {
   const backlog = backlogOf({ a: 5 });
   backlog.inheritMark({ keyHash, index }, 20);
-  expect(backlog.progress()).toEqual(expect.objectContaining({ behind, marksFrom }));
+  expect(backlog.progress(30)).toEqual(expect.objectContaining({ behind, marksFrom }));
 });
 
 test('inherited marks no longer count when their events were skipped with the trimmed ones', () => {
@@ -22,17 +19,17 @@ test('inherited marks no longer count when their events were skipped with the tr
   backlog.inheritMark({ keyHash: 'a', index: 5 }, 20);
   backlog.inheritMark({ keyHash: 'b', index: 10 }, 21);
   for (const key of backlog.behind.values()) backlog.resume(key, 6);
-  expect(backlog.progress().marksFrom).toBe(21);
+  expect(backlog.progress(30).marksFrom).toBe(21);
   backlog.passTo(11);
-  expect(backlog.progress().marksFrom).toBe(31);
+  expect(backlog.progress(30).marksFrom).toBe(31);
 });
 
 test('trimmed marks count until no event up to their floor is needed', () => {
   const backlog = backlogOf({});
   backlog.marksFloor = 10;
-  expect(backlog.progress().marksFrom).toBe(1);
+  expect(backlog.progress(30).marksFrom).toBe(1);
   backlog.passTo(11);
-  expect(backlog.progress().marksFrom).toBe(31);
+  expect(backlog.progress(30).marksFrom).toBe(31);
 });
 
 test('a late read does not move the position back', () => {
@@ -41,31 +38,27 @@ test('a late read does not move the position back', () => {
   expect(backlog.next).toBe(10);
 });
 
-test('a commit that has failed no longer holds back the index from which marks count', () => {
-  const [backlog, key] = [backlogOf({}), new BehindKey('a', 5)];
-  backlog.beginCommit(key);
-  backlog.committedTo(40);
-  expect(backlog.progress().marksFrom).toBe(31);
-  backlog.failed(key, { attempts: 1, error: '' });
-  expect(backlog.progress().marksFrom).toBe(41);
+test('a result that the progress cannot show needs a mark, until it has one', () => {
+  const backlog = backlogOf({ a: 5 });
+  backlog.finish('b', 12);
+  expect(backlog.unmarkedAhead).toEqual([{ keyHash: 'b', index: 12 }]);
+  backlog.finish('b', 12, 20);
+  expect([backlog.unmarkedAhead, backlog.progress(30).marksFrom]).toEqual([[], 20]);
 });
 
 test.each([
-  [1, 262_144],
-  [1024, 8192],
-])('each of %d keys that are behind may keep %d characters in memory', (length, budget) => {
+  [1, 1_048_576],
+  [1024, 32_768],
+])('each of %d keys that are behind may keep %d bytes in memory', (length, budget) => {
   const behind = Object.fromEntries(Array.from({ length }, (_, n) => [n, 1]));
   expect(backlogOf(behind).keyBudget).toBe(budget);
 });
 
 test('an event that is done frees its part of the budget', () => {
-  const key = new BehindKey('a');
-  const log = { key: 'a', value: { value: 'x'.repeat(10_000) } };
-  const add = (index: number) => key.add({ index, log } as LogEntry, 25_000);
-  add(1);
-  add(2);
-  key.shift();
-  add(3);
-  key.shift();
-  expect(key.event?.index).toBe(3);
+  const key = keyAt(Infinity);
+  const add = (index: number) => key.add(entryAt(index, 10_000), 25_000);
+  [1, 2].forEach(add);
+  key.dropTo(1);
+  [3, 4].forEach(add);
+  expect([key.events.map(({ logNumber }) => logNumber), key.isWhole]).toEqual([[2, 3], false]);
 });

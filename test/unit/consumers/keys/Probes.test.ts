@@ -1,16 +1,14 @@
-import { Probes } from '../../../../src/client/consumers/Probes';
-import { Recovery } from '../../../../src/client/consumers/Recovery';
-import { Retries } from '../../../../src/client/consumers/Retries';
-import { FAILED, keyAt, partsWith, upTo, useFakeTime } from './parts';
+import { Probes } from '../../../../src/consumers/keys/Probes';
+import { Retries } from '../../../../src/consumers/keys/Retries';
+import { backlogOf, BLAMED, FAILED, keyAt, upTo, useFakeTime } from '../backlog/parts';
 
 useFakeTime();
 
 /** The consumer has 1,000 failures. The first 40 keys are in a long pause. */
-function start(alone: number[] = []) {
-  const parts = partsWith([]);
-  const { backlog } = parts;
-  const retries = new Retries(Infinity, jest.fn());
-  const probes = new Probes({ backlog, recovery: new Recovery(parts, { alone }) }, retries, jest.fn());
+function start(blamed: number[] = []) {
+  const backlog = backlogOf({});
+  const retries = new Retries({ slots: Infinity }, jest.fn());
+  const probes = new Probes(backlog, retries, jest.fn());
   const fail = (index: number, calledAt = performance.now()) => {
     const key = keyAt(index);
     retries.add(key, { attempts: 1, callMs: 0, dueAt: 300_000 });
@@ -21,7 +19,7 @@ function start(alone: number[] = []) {
     jest.advanceTimersByTime(ms);
     return upTo(50).flatMap(() => retries.admit()?.first ?? []);
   };
-  for (const index of upTo(1000)) backlog.failures.set(index, FAILED);
+  for (const index of upTo(1000)) backlog.failures.set(index, blamed.includes(index) ? BLAMED : FAILED);
   for (const index of upTo(40)) fail(index);
   return { backlog, probes, fail, dueAfter };
 }

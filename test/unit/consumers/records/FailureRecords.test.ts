@@ -1,6 +1,6 @@
-import { FailureRecords } from '../../../../src/client/consumers/FailureRecords';
-import type { Failure } from '../../../../src/shared/consumers/records';
-import { partsWith, upTo, useFakeTime } from './parts';
+import { FailureRecords } from '../../../../src/consumers/records/FailureRecords';
+import { recordKeysOf, type Failure } from '../../../../src/shared/consumers/records';
+import { upTo, useFakeTime } from '../backlog/parts';
 
 useFakeTime();
 
@@ -8,7 +8,7 @@ useFakeTime();
 function start(error: string) {
   const failures = new Map(upTo(500).map((index) => [index, { attempts: 1, error }]));
   const stored = new Map<number, Failure | null>(failures);
-  const records = new FailureRecords(partsWith([]).settings, 'g'.repeat(32), stored);
+  const records = new FailureRecords({ keys: recordKeysOf('c'), generation: 'g'.repeat(32) }, stored);
   const fail = (index: number) =>
     failures.set(index, { attempts: (failures.get(index)?.attempts ?? 0) + 1, error });
   const save = () => {

@@ -1,17 +1,17 @@
-import { pauseMsAfter, Retries } from '../../../../src/client/consumers/Retries';
-import { keyAt, upTo, useFakeTime } from './parts';
+import { pauseMsAfter, Retries } from '../../../../src/consumers/keys/Retries';
+import { keyAt, upTo, useFakeTime } from '../backlog/parts';
 
 useFakeTime();
 
 test('due retries go by their attempts, even if those took longer, but every fourth is the oldest', () => {
-  const retries = new Retries(16, jest.fn());
+  const retries = new Retries({ slots: 16 }, jest.fn());
   for (const index of upTo(9)) retries.add(keyAt(index), { attempts: 10 - index, callMs: index, dueAt: 0 });
   expect(upTo(8).map(() => retries.admit()?.first)).toEqual([9, 8, 7, 1, 6, 5, 4, 2]);
 });
 
 describe('a key that is brought forward', () => {
   function start() {
-    const [retries, key] = [new Retries(16, jest.fn()), keyAt(1)];
+    const [retries, key] = [new Retries({ slots: 16 }, jest.fn()), keyAt(1)];
     retries.add(key, { attempts: 1, callMs: 0, dueAt: 1000 });
     retries.bringForward(key);
     retries.admit();
