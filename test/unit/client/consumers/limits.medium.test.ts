@@ -76,11 +76,13 @@ describe('an instance that was suspended for the TTL of its lock', () => {
 
   test('starts no handler under that lock', async () => {
     await node.append('a1 b1');
-    const pairs: string[] = [];
+    const pairs: number[] = [];
+    let pair = 0;
     const instance = node.startAtOnce(
       { concurrency: 1 },
-      ({ key }): unknown => pairs.push(instance.pair) && key === 'a' && sleep(200).then(suspend),
+      ({ key }) => pairs.push(pair) && key === 'a' && sleep(200).then(suspend),
     );
+    instance.onRequest = (send, { worker }) => ((pair = worker.index), send());
     await pass(400);
     expect([instance.runs, new Set(pairs).size]).toEqual([['a1', 'b1'], 2]);
   });

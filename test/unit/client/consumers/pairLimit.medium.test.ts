@@ -2,7 +2,7 @@ import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { awaited, fail, pass, TestedNode } from './TestedNode';
 
 // The node reads its limits at its start.
-beforeEach(() => void jest.replaceProperty(LOG_LIMITS, 'PAIRS_MAX', 1 as never));
+beforeEach(() => void jest.replaceProperty(LOG_LIMITS, 'PAIRS_MAX', 1));
 
 const node = new TestedNode();
 
