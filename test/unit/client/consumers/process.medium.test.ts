@@ -7,7 +7,9 @@ describe('the consumers of one process', () => {
   test('keep their pairs, if twelve have calls that block for 20 ms after an await', async () => {
     const last = await node.appendMany(upTo(60).map((at) => ({ key: `k${at}`, value: '' })));
     const instances = upTo(12).map((at) =>
-      node.startAtOnce({ name: `c${at}`, joinsProcess: at > 1 }, () => sleep(5).then(() => block(20))),
+      node.startAtOnce({ name: `c${at}`, joinsProcess: at > 1, ttlMs: 2000 }, () =>
+        sleep(5).then(() => block(20)),
+      ),
     );
     await awaited(
       Promise.all(instances.map(({ consumer }) => consumer.handled(last, { deadline: 100_000 }))),

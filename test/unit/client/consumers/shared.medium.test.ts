@@ -157,11 +157,14 @@ describe('the workers of a shared consumer', () => {
 
   test('start no call while one of them pauses all keys, not even of events fetched ahead', async () => {
     await node.append('a1');
-    const pause = () => sleep(500).then(() => Promise.reject(new RetryLater(1000, { allKeys: true })));
-    await share({ concurrency: 1 }, jest.fn(hang).mockImplementationOnce(pause));
+    const { promise: paused, reject: pause } = Promise.withResolvers();
+    await share({ concurrency: 1 }, jest.fn(hang).mockReturnValueOnce(paused));
     await appendJobs(1000);
     const other = await share({ concurrency: 2 }, () => sleep(5));
-    await pass(320);
+    await pass(300);
+    pause(new RetryLater(1000, { allKeys: true }));
+    // A busy worker hears of it with its next request, and its results gather for 20 ms.
+    await pass(25);
     const { length } = other.runs;
     await pass(900);
     expect(other.runs).toHaveLength(length);
