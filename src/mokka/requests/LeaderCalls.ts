@@ -57,13 +57,15 @@ export class LeaderCalls {
   async call(request: object, waitMs: number, signal: AbortSignal): Promise<Reply> {
     const { clock, limits, gate, features } = this.parts;
     const endsAt = clock.now() + waitMs + limits.READ_DEADLINE_MS;
+    // Each try has this id, so a reply counts also if it takes longer than one try.
+    const id = ++this.lastId;
     for (;;) {
       const refusal = gate.refusal() ?? features.obstacleTo(WORKERS);
       if (refusal !== null) throw refusal;
       if (signal.aborted || clock.now() >= endsAt)
         throw new RequestError('NO_LEADER', 'no leader has answered in time: try again');
       const reply = await (this.leading?.service.serve(request, signal) ??
-        this.send(request, waitMs, signal));
+        this.send(id, request, waitMs, signal));
       if (reply !== null) return this.counted(reply);
       await new Promise((resolve) => setTimeout(resolve, CALL_AGAIN_MS));
     }
@@ -107,11 +109,15 @@ export class LeaderCalls {
     for (const end of this.sent.values()) end(null);
   }
 
-  private async send(request: object, waitMs: number, signal: AbortSignal): Promise<Reply | null> {
+  private async send(
+    id: number,
+    request: object,
+    waitMs: number,
+    signal: AbortSignal,
+  ): Promise<Reply | null> {
     const { log, outbox, limits } = this.parts;
     const leader = log.agreedLeader;
     if (leader === null) return null;
-    const id = ++this.lastId;
     const { promise, resolve } = Promise.withResolvers<Reply | null>();
     const cancel = (): void => {
       // Otherwise the leader would give events to a worker that is gone.
@@ -130,6 +136,7 @@ export class LeaderCalls {
 
   private async serve(from: string, id: number, request: object): Promise<void> {
     const calls = this.served.getOrInsertComputed(from, () => new Map());
+    if (calls.has(id)) return;
     const serving = new AbortController();
     calls.set(id, serving);
     const reply = await this.leading?.service.serve(request, serving.signal);
