@@ -51,7 +51,9 @@ export class Results {
     for (const result of results)
       if (isSuccess(result)) done.add(result.index);
       else endings.set(result.index, result);
-    if (done.size > 0) backlog.finishedBefore = request.finishedBefore;
+    // A request may repeat results that are taken, and other workers have gone on since.
+    if (known.some(({ indexes }) => indexes.some((index) => done.has(index))))
+      backlog.finishedBefore = request.finishedBefore;
     const running = new Set(request.running);
     const isKept = (index: number): boolean => running.has(index);
     const givenBack = known.filter((lease) => this.settle(lease, done, endings, isKept));
