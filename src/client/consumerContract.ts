@@ -44,7 +44,7 @@ export interface BatchContext extends Pick<HandlerContext, 'signal'> {
   /**
    * The index after the last event that the handler has finished, as far as the consumer knows. A database
    * whose own position is lower has lost events. It is null before the first such event, after a reset, and
-   * after a save by `consume` or by release 0.7.0.
+   * after an event that `consume` or release 0.7.0 has finished.
    */
   readonly finishedBefore: number | null;
 }

@@ -79,14 +79,18 @@ async function runShop(shell: BackupShell, random: Random): Promise<LogEntry[]> 
   return [...history, ...(await everyLog(log, { from: history.length + 1 }))];
 }
 
-/** The restored node has these logs, and their pairs. Only a consumer's lock may have expired since. */
+/** The restored node has these logs, and their pairs. Only consumers' records may have changed since. */
 async function expectMoment(log: LogClient, logs: readonly LogEntry[], floor: number): Promise<void> {
+  const present = await everyPair(log);
   const restored = await everyLog(log, { from: floor + 1 });
-  const kept = restored.filter(({ index, expired }) => index <= logs.length || expired !== true);
+  const kept = restored.filter(
+    ({ index, log: { key } }) => index <= logs.length || !key.startsWith('_mokka/'),
+  );
+  const changed = new Set(restored.filter(({ index }) => index > logs.length).map((each) => each.log.key));
   expect(kept.map(({ hash }) => hash)).toEqual(logs.slice(floor).map(({ hash }) => hash));
   const writes = new Map(logs.filter(({ kv }) => kv !== undefined).map((each) => [each.log.key, each]));
-  const lasting = [...writes.values()].filter(({ kv, ttlMs }) => kv === 'put' && ttlMs === undefined);
-  const pairs = (await everyPair(log)).filter(({ key }) => writes.get(key)?.ttlMs === undefined);
+  const lasting = [...writes.values()].filter((each) => each.kv === 'put' && !changed.has(each.log.key));
+  const pairs = present.filter(({ key }) => !changed.has(key));
   expect(pairs.map(({ key, index, value }) => `${key} ${index} ${value}`).sort()).toEqual(
     lasting.map(({ log: { key, value }, index }) => `${key} ${index} ${value.value}`).sort(),
   );

@@ -128,6 +128,15 @@ test('a lost call is sent again after its wait, and fails at its deadline', asyn
   expect(await outcome).toBe('NO_LEADER');
 });
 
+test('a reply that takes longer than one try counts, and the call is served once', async () => {
+  const nodes = new Nodes();
+  const outcome = nodes.call('b');
+  await jest.advanceTimersByTimeAsync(WAIT_MS + 2 * LOG_LIMITS.PUSH_RETRY_MS);
+  expect(nodes.served).toHaveLength(1);
+  nodes.answerLast();
+  expect(await outcome).toEqual({ by: 'a' });
+});
+
 test('no call is sent while a running member is too old', async () => {
   const nodes = new Nodes();
   nodes.obstacle = new RequestError('CHANGE_REFUSED', 'too old');
