@@ -91,6 +91,7 @@ export class LeaderCalls {
   /** Messages on the earlier link to this member may be lost. */
   linkChanged(peer: string): void {
     for (const serving of this.served.get(peer)?.values() ?? []) serving.abort();
+    this.served.delete(peer);
     if (peer === this.parts.log.agreedLeader) this.sendAllAgain();
   }
 
