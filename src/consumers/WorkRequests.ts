@@ -95,8 +95,9 @@ export class WorkRequests {
     if (!stop) return answer;
     // No later request would confirm these results to a new leader. This worker takes no more events.
     if (answer.content.worker.epoch > worker.epoch) {
-      const { epoch, number } = answer.content.worker;
-      answer = await this.pass({ ...request, from, worker: { ...worker, epoch, number } }, signal);
+      // The number stays, or a retry of this request would be refused as outdated.
+      const { epoch } = answer.content.worker;
+      answer = await this.pass({ ...request, from, worker: { ...worker, epoch } }, signal);
     }
     await this.deletePair(request.name, worker);
     return answer;
