@@ -85,13 +85,11 @@ export function explainForbidden(settings: Settings, thrown: unknown): unknown {
 export function explainLoss(settings: Settings, cause: unknown, blockedMs: number): unknown {
   if (!(cause instanceof RequestError && cause.code === 'LOCK_LOST')) return cause;
   const block = `, after the event loop was blocked for ${blockedMs} ms, which is too long for ttlMs ${settings.ttlMs}`;
+  const repeats = `${theConsumer(settings)} repeats the events that this instance was running`;
   return new RequestError('LOCK_LOST', {
     ...cause.parts,
     cause: cause.parts.cause + (blockedMs > 0 ? block : ''),
-    advice:
-      blockedMs > 0
-        ? 'raise ttlMs, or move the work to a worker thread'
-        : `${theConsumer(settings)} repeats the events that this instance was running`,
+    advice: blockedMs > 0 ? `raise ttlMs, or move the work to a worker thread; ${repeats}` : repeats,
   });
 }
 
