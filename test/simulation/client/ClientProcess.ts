@@ -45,6 +45,11 @@ export class ClientProcess {
     return [...this.timers].filter(([timer]) => timer.keepsAlive && !timer.cleared).map(([, ms]) => ms);
   }
 
+  /** Whether it handles no event for now. */
+  get isHeldUp(): boolean {
+    return this.isPaused || this.cluster.now <= this.blockedUntil;
+  }
+
   /** The true time, ms. */
   now(): number {
     return this.cluster.now / MS;

@@ -15,11 +15,13 @@ import { LockChecks } from './checks/LockChecks';
 import { TimeChecks } from './checks/TimeChecks';
 import { TransactionChecks } from './checks/TransactionChecks';
 import { MS } from './ClientProcess';
-import { consumerPlanOf, simulateConsumers } from './consumers/plan';
+import { consumerPlanOf } from './consumers/plan';
 import { producersFor } from './consumers/producers';
+import { simulateConsumers } from './consumers/simulateConsumers';
 import { Workers } from './consumers/Workers';
-import { CONSUMER_FAULTS, FAULTS, LOCK_FAULTS, type Fault } from './faults';
+import { CONSUMER_FAULTS, FAULTS, kill, LOCK_FAULTS, type Fault } from './faults';
 import { appendBefore, LOCK_ACTIVITIES, simulateUptime } from './locks';
+import type { ClientNetwork } from './network/ClientNetwork';
 import { endAnswersAtOnce } from './network/SimulatedServer';
 import { PAIR_ACTIVITIES, shortenPages } from './pairs';
 import type { ClientPlant } from './plants';
@@ -67,6 +69,9 @@ const WATCH_MS = 25;
 /** A node is back in its cluster this long after a fault, and late requests have arrived, ms. */
 const RECOVERY_MS = 1500;
 
+/** A leader that has crashed with a worker starts again after this time, ms. */
+const RESTART_MS = 300;
+
 /** A cluster is healthy within this time after its faults, and a program ends, ms. */
 const PATIENCE_MS = 120_000;
 
@@ -86,7 +91,7 @@ export function runClientSchedule({
       shortenPages(),
       readBeforeRestore(),
       simulateUptime(cluster),
-      usesConsumer(seed) ? simulateConsumers(consumerPlanOf(seed)) : undefined,
+      usesConsumer(seed) ? simulateConsumers(cluster, consumerPlanOf(seed)) : undefined,
     ];
     let failure: string | null = null;
     try {
@@ -111,6 +116,7 @@ function settingsOf(seed: number, { nodesRoundTrip, faults }: Profile): ClusterS
     ...QUIET_CLUSTER,
     seed,
     size: 3,
+    consumers: usesConsumer(seed),
     ...(nodesRoundTrip > 0 && {
       network: distantNetwork(nodesRoundTrip),
       heartbeat: 500,
@@ -179,7 +185,7 @@ export class ClientSchedule implements World {
     this.programs = ['A', 'B'].map((name) => new Program(name, this));
     const { seed } = cluster.settings;
     this.random = new Random(seed, 'faults of clients');
-    this.workers = usesConsumer(seed) ? new Workers(this, consumerPlanOf(seed), () => this.bodies++) : null;
+    this.workers = usesConsumer(seed) ? new Workers(this, consumerPlanOf(seed), () => this.bodies++, () => this.killLeader()) : null;
   }
 
   play(): void {
@@ -192,7 +198,7 @@ export class ClientSchedule implements World {
         if (workers === null) this.bodies++;
         this.transactions.sent(body, headers);
         if (appendsToLock(seed)) appendBefore(body, this.cluster);
-        if (profile.faults === 'none') this.appends.sent(body);
+        if (profile.faults === 'none' && workers?.checks.plan.crashesLeader !== true) this.appends.sent(body);
       };
       // A slow clock is the dangerous one for a holder.
       if (usesLocks(seed)) program.process.clockRate = this.random.between(950, 1000) / 1000;
@@ -278,12 +284,25 @@ export class ClientSchedule implements World {
     times.strike();
     this.locks.faultBegins(fault, endsAt / MS);
     if (fault.excuse !== undefined) times.excuse(fault.excuse, endsAt / MS);
-    const networks = [...(this.workers?.programs ?? []), ...this.programs].map(({ network }) => network);
+    const { networks } = this;
     const end = fault.begin({ cluster, networks, node, endsAt, strikes: () => times.strike() });
     cluster.at(endsAt, () => {
       note('ends');
       end();
     });
+  }
+
+  private get networks(): ClientNetwork[] {
+    return [...(this.workers?.programs ?? []), ...this.programs].map(({ network }) => network);
+  }
+
+  private killLeader(): void {
+    const { cluster, networks, times } = this;
+    const node = cluster.leader;
+    if (node === null) return;
+    const endsAt = cluster.now + RESTART_MS * MS;
+    times.excuse('outage', endsAt / MS + RECOVERY_MS);
+    cluster.at(endsAt, kill({ cluster, networks, node, endsAt, strikes: () => times.strike() }));
   }
 
   private untilHealthy(): void {

@@ -123,7 +123,7 @@ function freeze({ cluster, node }: Target): Undo {
   return () => cluster.resume(node);
 }
 
-function kill(target: Target): Undo {
+export function kill(target: Target): Undo {
   const { cluster, node } = target;
   cluster.crash(node);
   for (const connection of connectionsOf(target)) connection.reset();

@@ -1,4 +1,3 @@
-import { uncaughtListeners } from '../../../src/client/consumers/uncaughtExceptions';
 import { runClientSchedule } from './ClientSchedule';
 import {
   appendsToLock,
@@ -30,12 +29,4 @@ test.each([
   while (!hasFeature(seed) || profileOf(seed).name !== profile) seed++;
   const { failure } = await runClientSchedule({ seed, plant: null, words: false });
   expect({ seed, failure }).toEqual({ seed, failure: null });
-});
-
-test('a schedule in which an instance crashes leaves no listener that keeps it in memory', async () => {
-  for (let seed = CONSUMER_SEEDS, crashes = 0; crashes < 3; seed++) {
-    const { words } = await runClientSchedule({ seed, plant: null, words: true });
-    crashes += words.filter((line) => line.includes('CRASH')).length;
-    expect(uncaughtListeners().size).toBe(0);
-  }
 });

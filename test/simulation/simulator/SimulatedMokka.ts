@@ -34,6 +34,9 @@ const wireVersion = (version: number): number => Math.max(version, PROTOCOL_VERS
  * The shipped node on simulated links; nothing else of it is changed. It can be looked into for the checks.
  */
 export class SimulatedMokka extends ReplicatedMokka {
+  /** null until {@link protectConsumers}. */
+  consumers: NodeConsumers | null = null;
+
   constructor(
     settings: ReplicatedMokkaSettings,
     private readonly links: SimulatedLinks,
@@ -52,9 +55,9 @@ export class SimulatedMokka extends ReplicatedMokka {
     return this['timed'].find((part) => part instanceof Retention);
   }
 
-  /** Makes trims wait for consumers, as TCPMokka does. */
+  /** Serves consumers, and makes trims wait for them, as TCPMokka does. */
   protectConsumers(): void {
-    this.withConsumers((node) => new NodeConsumers(node));
+    this.consumers = this.withConsumers((node) => new NodeConsumers(node));
   }
 
   override write(address: string, packet: Buffer): void {

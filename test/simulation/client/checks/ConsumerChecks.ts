@@ -1,5 +1,5 @@
 import { TrimmedError, type BatchContext, type ConsumedEvent } from '../../../../src/client';
-import type { Control, Mark, Progress } from '../../../../src/shared/consumers/records';
+import type { Control, Failure, Mark, Progress } from '../../../../src/shared/consumers/records';
 import { Random } from '../../../support/Random';
 import { BadEvents } from '../consumers/BadEvents';
 import { RECORDS, type ConsumerPlan } from '../consumers/plan';
@@ -7,6 +7,7 @@ import type { World } from '../Program';
 import type { CommittedLog } from './CommittedLogs';
 import { Generation, isDone, type Event } from './Generation';
 import type { InstanceChecks } from './InstanceChecks';
+import { SharingChecks } from './SharingChecks';
 
 /**
  * One event in a call of the handler. It succeeds when it returns in time and, with `tx`, its writes are
@@ -15,8 +16,11 @@ import type { InstanceChecks } from './InstanceChecks';
 export interface Run {
   readonly event: Event;
   readonly instance: InstanceChecks;
-  /** The index of the last put of the lock when the run began. */
+  /** The index of its worker's pair, and that of the leader's last put of the lock when the run began. */
+  readonly pair: number;
   readonly lock: number;
+  /** The epoch that its worker knew then. */
+  readonly epoch: number;
   readonly attempt: number;
   readonly signal: AbortSignal;
   usesTx: boolean;
@@ -29,6 +33,7 @@ export class ConsumerChecks {
   succeededAt = 0;
   /** Whether a trim has ended an instance without an operator. No event needs to be done then. */
   hasFailed = false;
+  readonly sharing: SharingChecks;
   /** An instance goes on in an earlier generation until it learns of the reset. */
   private readonly generations = new Map<string, Generation>();
   private present: Generation;
@@ -36,6 +41,7 @@ export class ConsumerChecks {
   private readonly runsByTag = new Map<string, Run>();
   /** The successes whose events have run again. */
   private readonly repeated: Run[] = [];
+  private lastSuccess: Run | null = null;
   private lock = 0;
   /** The last mark, until the writes of its transaction have followed. */
   private mark: Mark | null = null;
@@ -48,6 +54,7 @@ export class ConsumerChecks {
     readonly plan: ConsumerPlan,
   ) {
     this.present = new Generation(plan);
+    this.sharing = new SharingChecks(world, plan);
     this.badEvents = new BadEvents(world, plan);
     world.times.watches.add(() => this.update());
   }
@@ -74,25 +81,26 @@ export class ConsumerChecks {
   begins(instance: InstanceChecks, given: ConsumedEvent, attempt: number, signal: AbortSignal): Run {
     this.update();
     const { index, key, value } = given;
-    const { events, saved } = this.generations.get(instance.generation) ?? this.present;
+    const { events, saved } = this.generations.get(instance.ticket.generation) ?? this.present;
     const event = events.get(index);
     if (event?.log.key !== key || event.log.tag !== value) {
       this.violated(`Every event: log ${index} is no event ${value} of ${key}`);
       throw new Error('no event');
     }
-    const { sequence, success, runs } = event;
-    const run = { event, instance, lock: this.lock, attempt, signal, usesTx: false, hasReturned: false };
-    instance.begins(run, given.entry.createdAt);
+    const { runs } = event;
+    const { index: pair, epoch } = instance.ticket;
+    const run = { event, instance, pair, lock: this.lock, epoch, attempt, signal, usesTx: false, hasReturned: false };
+    const last = runs.findLast((each) => each.pair === pair);
+    const followsConflict = last?.attempt === attempt && last.usesTx;
+    instance.begins(run, followsConflict);
+    this.sharing.begins(run, given.entry.createdAt, followsConflict);
     let { previous } = event;
     while (previous !== null && (isDone(previous) || previous.runs.at(-1)?.signal === signal))
       ({ previous } = previous);
     if (previous !== null)
       this.violated(`Key's order: event ${index} runs before ${previous.log.index} has succeeded`);
-    if (index <= sequence.written)
-      this.violated(`Writes once: event ${index} runs after the commit for event ${sequence.written}`);
-    if (success?.lock === this.lock) this.violated(`No repeat: event ${index} runs again under one lock`);
-    if (index < (saved?.needed ?? 0)) this.violated(`No repeat: event ${index} was saved as done`);
-    if (success !== null) this.repeated.push(success);
+    // A plain worker does not know that it has lost its pair. Its writes are refused then.
+    if (!instance.isPlain || this.sharing.hasPair(pair)) this.checkRepeat(run, saved);
     runs.push(run);
     this.badEvents.begins(run);
     return run;
@@ -101,18 +109,16 @@ export class ConsumerChecks {
   /** Call it before {@link begins} for each of the events. */
   batchBegins(instance: InstanceChecks, batch: readonly ConsumedEvent[], context: BatchContext): void {
     this.update();
-    const { events } = this.generations.get(instance.generation) ?? this.present;
+    const { events } = this.generations.get(instance.ticket.generation) ?? this.present;
     const { finishedBefore, attempt } = context;
     if (batch.length === 0 || batch.length > (attempt > 1 ? 1 : (instance.maxEvents ?? 0)))
       this.violated(`Starts: a batch has ${batch.length} events at attempt ${attempt}`);
     const finished = [...events.values()].filter(({ success }) => success !== null);
-    const last = finished.findLast(
-      ({ success }) => success?.instance === instance && success.lock === this.lock,
-    );
+    const last = this.lastSuccess;
     const isRight =
-      last === undefined
-        ? finishedBefore === null || finished.some(({ log }) => log.index + 1 === finishedBefore)
-        : finishedBefore === last.log.index + 1;
+      last?.pair === instance.ticket.index
+        ? finishedBefore === last.event.log.index + 1
+        : finishedBefore === null || finished.some(({ log }) => log.index + 1 === finishedBefore);
     if (!isRight)
       this.violated(`Handled: the batch from ${batch[0]?.index} has finishedBefore ${finishedBefore}`);
   }
@@ -146,9 +152,9 @@ export class ConsumerChecks {
   }
 
   /** An instance reports that a trim has stopped the key of this event. */
-  keyStopped({ generation }: InstanceChecks, index: number): void {
+  keyStopped({ ticket }: InstanceChecks, index: number): void {
     this.update();
-    const { events, floor = 0 } = this.generations.get(generation) ?? {};
+    const { events, floor = 0 } = this.generations.get(ticket.generation) ?? this.present;
     const event = events?.get(index);
     if (event === undefined || index > floor || this.plan.trimsBefore === 'needed')
       this.violated(`Every event: a key is stopped at ${index} without cause`);
@@ -165,9 +171,23 @@ export class ConsumerChecks {
   /** Call it when all instances have ended. An instance may report its trouble after its successor began. */
   end(): void {
     this.update();
-    for (const { event, instance, lock } of this.repeated)
-      if (!instance.troubledLocks.has(lock))
-        this.violated(`No repeat: event ${event.log.index} runs again after a clean end of the lock ${lock}`);
+    for (const { event, instance, pair } of this.repeated)
+      if (!instance.troubledPairs.has(pair))
+        this.violated(`No repeat: event ${event.log.index} runs again after a clean end of the pair ${pair}`);
+  }
+
+  private checkRepeat({ event }: Run, saved: Progress | null): void {
+    const { log, sequence, success, isSkipped, isLost } = event;
+    const { index } = log;
+    if (index <= sequence.written)
+      this.violated(`Writes once: event ${index} runs after the commit for event ${sequence.written}`);
+    // Its worker may not have heard of a skip yet.
+    if (index < (saved?.needed ?? 0) && !isSkipped && !isLost)
+      this.violated(`No repeat: event ${index} was saved as done`);
+    if (success === null || (success.instance.isPlain && success.epoch < this.lock)) return;
+    if (this.sharing.hasPair(success.pair))
+      this.violated(`No repeat: event ${index} runs again while the worker of its success has its pair`);
+    this.repeated.push(success);
   }
 
   private update(): void {
@@ -186,6 +206,8 @@ export class ConsumerChecks {
     const run = this.runsByTag.get(tag);
     if (run !== undefined) this.written(run);
     for (const generation of new Set([this.present, ...this.generations.values()])) generation.add(log);
+    this.sharing.committed(log);
+    if (key.startsWith(RECORDS.failing) && kv === 'put') this.failurePut(log);
     if (key === RECORDS.lock && kv === 'put') this.lock = index;
     if (key === RECORDS.control) this.controlPut(JSON.parse(this.world.logs.valueAt(index)) as Control);
     if (key === RECORDS.marks) this.mark = JSON.parse(this.world.logs.valueAt(index)) as Mark;
@@ -205,6 +227,11 @@ export class ConsumerChecks {
     if (this.present.unfinished.length < length) this.succeededAt = this.world.times.now;
   }
 
+  private failurePut({ key, index }: CommittedLog): void {
+    const { endedLock } = JSON.parse(this.world.logs.valueAt(index)) as Failure;
+    if (endedLock === true) this.badEvents.blamed(Number(key.slice(RECORDS.failing.length)));
+  }
+
   private progressPut(progress: Progress, index: number): void {
     const { present, generations, world } = this;
     if (generations.get(progress.generation) !== present) this.violated('Every event: a save undoes a reset');
@@ -221,8 +248,6 @@ export class ConsumerChecks {
       const event = this.present.events.get(index);
       if (event === undefined || !isDone(event))
         this.violated(`Every event: ${index} has a mark, but is not done`);
-      else if (index < event.sequence.written)
-        this.violated(`Writes once: the mark of ${index} follows the commit for ${event.sequence.written}`);
     }
   }
 
@@ -238,7 +263,7 @@ export class ConsumerChecks {
   }
 
   private succeeded(run: Run): void {
-    run.event.success = run;
+    run.event.success = this.lastSuccess = run;
     this.succeededAt = this.world.times.now;
   }
 

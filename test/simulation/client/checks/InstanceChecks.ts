@@ -1,78 +1,74 @@
-import { WALL_START } from '../../simulator/Machine';
-import { generationAt, RECORDS } from '../consumers/plan';
+import type { Ticket, WorkRequest } from '../../../../src/shared/consumers/work';
 import type { Program } from '../Program';
 import type { Run } from './ConsumerChecks';
 
-/** No handler starts this long after a save that is still not committed, ms: a second on a slow clock. */
-const UNSAVED_MS = 1100;
+/** A run that has thrown RetryLater, with the true times of its pause, ms. */
+export interface Pause {
+  readonly run: Run;
+  readonly from: number;
+  readonly to: number;
+  readonly allKeys: boolean;
+}
 
-/** Times in ms are computed from the simulator's µs, and from a clock's rate. */
-const ROUNDING_MS = 0.01;
-
-/** When one instance of a consumer may call its handler, and whether its work may be repeated. */
+/** What one instance of a consumer has told the leader, and when it may call its handler. */
 export class InstanceChecks {
-  /** The locks whose work may be repeated, because it has crashed or has reported trouble. */
-  readonly troubledLocks = new Set<number>();
-  /** The lock of its last run; 0 before the first. */
-  lock = 0;
+  /** The indexes of its pairs, and of those whose work may be repeated after a crash or reported trouble. */
+  readonly pairs = new Set<number>();
+  readonly troubledPairs = new Set<number>();
+  /** That field of its last request. */
+  ticket: Pick<Ticket, 'index' | 'generation' | 'epoch'> = { index: 0, generation: '', epoch: 0 };
   isStopped = false;
-  /** When it first sent a save that names no lock, as the last save does, ms. */
+  /** When it last began a call, and when it first sent the request of a stop, ms. */
+  ranAt = 0;
   lastSaveAt = Infinity;
   /** Its options; `maxEvents` is null for `consume`. */
+  shared = false;
   minAgeMs = 0;
   maxEvents: number | null = null;
-  /** The runs that have thrown RetryLater, each with the true times of its pause, ms. */
-  private paused: { run: Run; from: number; to: number; allKeys: boolean }[] = [];
+  /** Whether it is a plain loop over HTTP. That keeps no results for a new leader, and has no clock. */
+  isPlain = false;
+  /** The pauses that its leader must keep. */
+  paused: Pause[] = [];
   private readonly running = new Set<Run>();
-  private readonly sentSaves = new Set<string>();
-  /** For each save of the progress: when it was first sent, ms, and the index of the last log then. */
-  private readonly saves: { readonly at: number; readonly last: number }[] = [];
+  /** The events that it has had at a change of the leader. */
+  private readonly carried = new Set<number>();
 
   constructor(
-    private readonly program: Program,
+    readonly program: Program,
     private readonly concurrency: number,
   ) {}
 
-  get generation(): string {
-    return generationAt(this.program.client);
-  }
-
-  /** The number of times that it has tried to save a new progress. */
-  get saveCount(): number {
-    return this.saves.length;
-  }
-
   /** The runs that have neither ended nor been aborted. */
   get live(): Run[] {
-    return [...this.running].filter(({ signal }) => !signal.aborted);
+    // The signal's own getter would check the pair, by the clock of whichever process runs now.
+    return [...this.running].filter(({ signal }) => !Reflect.get(AbortSignal.prototype, 'aborted', signal));
   }
 
-  sent(body: string): void {
-    const { logs, times } = this.program.world;
-    for (const [save] of body.matchAll(/\\"next\\".*?\\"needed\\"/g)) {
-      if (!this.sentSaves.has(save)) this.saves.push({ at: times.now, last: logs.last });
-      this.sentSaves.add(save);
-      if (!body.includes('\\"lock\\"')) this.lastSaveAt = Math.min(this.lastSaveAt, times.now);
-    }
+  /** The true time, including a block of the present event, ms. Read it only in its own process. */
+  get now(): number {
+    return performance.now() / this.program.process.clockRate;
   }
 
-  begins(run: Run, createdAt: number): void {
+  sent({ worker, running, stop }: Pick<WorkRequest, 'running' | 'stop'> & { worker: InstanceChecks['ticket'] }): void {
+    if (worker.epoch !== this.ticket.epoch) for (const index of running) this.carried.add(index);
+    // After a stop, the next worker may be the only one. That ends all pauses.
+    if (stop || worker.index !== this.ticket.index) this.paused = [];
+    if (stop) this.lastSaveAt = Math.min(this.lastSaveAt, this.program.world.times.now);
+    this.ticket = worker;
+    this.pairs.add(worker.index);
+  }
+
+  begins(run: Run, followsConflict: boolean): void {
     const { process } = this.program;
     // The runs of one batch share their signal.
     const live = this.live.filter(({ signal }) => signal !== run.signal);
-    const { log, runs, sequence } = run.event;
+    const { log, sequence } = run.event;
     process.note(`handles event ${log.index} of ${log.key}, attempt ${run.attempt}`);
     if (live.some(({ event }) => event.sequence === sequence))
       process.violated(`Key's order: event ${log.index} runs beside another of its key`);
     if (live.length >= this.concurrency) process.violated(`Starts: ${live.length + 1} handlers run at once`);
-    const last = runs.at(-1);
-    const followsConflict = last?.lock === run.lock && last.attempt === run.attempt && last.usesTx;
-    if (!followsConflict) {
-      this.checkStart(run);
-      this.checkPauses(run);
-    }
-    this.checkAge(run, createdAt);
-    this.lock = run.lock;
+    if (this.isStopped && !followsConflict) process.violated(`Starts: event ${log.index} starts after a stop`);
+    this.ranAt = process.now();
     this.running.add(run);
   }
 
@@ -80,43 +76,14 @@ export class InstanceChecks {
     this.running.delete(run);
   }
 
+  /** A new leader may drop the pause of an event that an earlier one has handed out. */
   pauses(run: Run, ms: number, allKeys: boolean): void {
     const from = this.now;
-    this.paused.push({ run, from, to: from + ms, allKeys });
+    if (this.ticket.epoch >= run.lock && !this.carried.has(run.event.log.index))
+      this.paused.push({ run, from, to: from + ms, allKeys });
   }
 
   troubled(): void {
-    this.troubledLocks.add(this.lock);
-  }
-
-  /** The true time, including a block of the present event, ms. */
-  private get now(): number {
-    return performance.now() / this.program.process.clockRate;
-  }
-
-  /** An event is due by the true time, which the nodes have, or by the instance's wall clock before that was set back. */
-  private checkAge({ event }: Run, createdAt: number): void {
-    const { process } = this.program;
-    const byDate = Date.now() - process.wallAhead + process.mostAhead - createdAt;
-    const ageMs = Math.max(byDate, WALL_START + this.now - createdAt);
-    if (ageMs < this.minAgeMs - ROUNDING_MS)
-      process.violated(`Due: event ${event.log.index} runs at ${Math.round(ageMs)} of ${this.minAgeMs} ms`);
-  }
-
-  private checkPauses({ event, lock }: Run): void {
-    const { now } = this;
-    this.paused = this.paused.filter(({ run, to }) => run.lock === lock && now < to - ROUNDING_MS);
-    // Calls that start together cannot know of each other's pauses.
-    if (this.paused.some(({ run, from, allKeys }) => run.event === event || (allKeys && from < now)))
-      this.program.process.violated(`Due: event ${event.log.index} runs within a pause of RetryLater`);
-  }
-
-  private checkStart({ event, lock }: Run): void {
-    const { process, world } = this.program;
-    const starts = `Starts: event ${event.log.index} starts`;
-    if (this.isStopped) process.violated(`${starts} after a stop`);
-    const settled = Math.max(lock, world.logs.lastOf(RECORDS.progress));
-    const ms = process.now() - (this.saves.find(({ last }) => last >= settled)?.at ?? Infinity);
-    if (ms > UNSAVED_MS) process.violated(`${starts} ${Math.round(ms)} ms after a save that is not stored`);
+    this.troubledPairs.add(this.ticket.index);
   }
 }

@@ -35,9 +35,16 @@ export class BadEvents {
     const blamed = live.find((run) => bad.includes(run.event) && run.attempt === 2);
     if (blamed !== undefined && live.length > 1)
       world.cluster.violated(`Other keys: the bad event ${blamed.event.log.index} is not retried alone`);
-    const locks = new Set(event.runs.map(({ lock }) => lock)).size;
-    if (!bad.includes(event) && locks > RUNS_MAX * Math.max(1, bad.length))
-      world.cluster.violated(`Other keys: event ${event.log.index} has run under ${locks} locks`);
+    const pairs = new Set(event.runs.map(({ pair }) => pair)).size;
+    if (!bad.includes(event) && pairs > RUNS_MAX * Math.max(1, bad.length))
+      world.cluster.violated(`Other keys: event ${event.log.index} has run under ${pairs} pairs`);
+  }
+
+  /** The leader has saved that this event has ended its worker. */
+  blamed(index: number): void {
+    const { bad, plan, world } = this;
+    if (plan.harm !== null && world.profile.faults === 'none' && !bad.some(({ log }) => log.index === index))
+      world.cluster.violated(`Other keys: event ${index} is blamed for the end of a worker`);
   }
 
   /** A bad event stays bad until its attempt has risen, and all events of the other keys are done. */

@@ -20,7 +20,7 @@ export class Operator {
   constructor(
     readonly program: Program,
     private readonly checks: ConsumerChecks,
-    private readonly delayControlWatch: () => void,
+    private readonly delayAnswers: () => void,
   ) {}
 
   start(endsAt: number): void {
@@ -55,10 +55,10 @@ export class Operator {
   private async reset(from: number | 'end'): Promise<void> {
     const { client, random, world } = this.program;
     const trims = world.profile.faults !== 'none' && random.perMille(700);
-    if (trims) this.delayControlWatch();
+    if (trims) this.delayAnswers();
     await this.call(`reset to ${from}`, () => resetConsumer(client, NAME, { from }));
     const index = (this.checks.saved?.needed ?? 0) - 1;
-    if (trims && index > world.logs.floor) await this.call(`trim ${index}`, () => client.trim(index));
+    if (trims && index > world.logs.floor) await this.call(`trim ${index}`, () => client.trim(index, { force: true }));
   }
 
   private async skipHopeless(): Promise<void> {

@@ -39,6 +39,8 @@ export class Worker {
     this.concurrency = random.pick([1, 2, 3, 16]);
     this.ttlMs = checks.plan.harm === null ? someTtlMs(program) : 1000;
     this.instance = new InstanceChecks(program, this.concurrency);
+    this.instance.shared = random.perMille(checks.plan.shared);
+    checks.sharing.instances.add(this.instance);
     process.clockRate = random.between(950, 1000) / 1000;
     process.after(random.below(300), () => {
       this.run().catch((thrown: unknown) => process.violated(`threw ${String(thrown)}`));
@@ -51,7 +53,7 @@ export class Worker {
     this.program.process.after(afterMs, () => this.wake());
   }
 
-  /** Ends the process. The requests that have not left yet may arrive late, even after its lock's end. */
+  /** Ends the process. The requests that have not left yet may arrive late, even after its pair's end. */
   crash(afterMs: number): void {
     const { process, network, random } = this.program;
     const { cluster } = process;
@@ -95,7 +97,7 @@ export class Worker {
     await this.end(consumer, done);
     if (instance.live.length > 0) program.process.violated('Nothing left: a handler runs after the end');
     await polls;
-    if (instance.lock === 0 || program.world.profile.faults !== 'none') lingerAfterHold(program, this.ttlMs);
+    if (instance.ticket.index === 0 || program.world.profile.faults !== 'none') lingerAfterHold(program, this.ttlMs);
     await program.checkNothingLeft();
     program.hasEnded = true;
   }
@@ -119,9 +121,9 @@ export class Worker {
     const { client, process, random } = this.program;
     const commit = client.calls.commit.bind(client.calls);
     client.calls.commit = async (logs, conditions, limit) => {
-      if (logs[0]?.key === RECORDS.lock || !random.perMille(this.checks.plan.inDoubt))
+      if (logs[0]?.key !== RECORDS.marks || !random.perMille(this.checks.plan.inDoubt))
         return commit(logs, conditions, limit);
-      // A real error ends the retries. This one does not, and a save has no deadline of its own.
+      // A real error ends the retries. This one does not.
       const { deadline, signal } = limit;
       const endsAt = Math.min(limit.endsAt, performance.now() + this.ttlMs);
       const answered = commit(logs, conditions, { deadline, endsAt, signal }).catch(() => undefined);
@@ -139,7 +141,8 @@ export class Worker {
     const { order, keyPrefix, isSlow, minAges, withBatches } = checks.plan;
     const timeoutMs = isSlow ? LASTING_MS : program.random.pick([300, 1500]);
     const retryMs = [program.random.pick([5, 100, 500]), 1000] as const;
-    const options = { order, keyPrefix, from: 1, concurrency, ttlMs, timeoutMs, retryMs };
+    const { shared } = instance;
+    const options = { order, keyPrefix, from: 1, shared, concurrency, ttlMs, timeoutMs, retryMs };
     program.process.note(`consumes with ${JSON.stringify(options)}`);
     const onError = (error: unknown, event?: { readonly index: number }): void => {
       program.process.note(`reports for ${event?.index ?? 'itself'}: ${String(error)}`);
@@ -150,7 +153,7 @@ export class Worker {
     if (withBatches === 0 || !program.random.perMille(withBatches))
       return consume(program.client, NAME, { ...options, minAgeMs, onError }, handlers.ofEvent);
     const maxEvents = (instance.maxEvents = program.random.pick([2, 5, 500]));
-    const ofBatches = { keyPrefix, from: 1, ttlMs, timeoutMs, retryMs, minAgeMs, maxEvents, onError };
+    const ofBatches = { keyPrefix, from: 1, shared, ttlMs, timeoutMs, retryMs, minAgeMs, maxEvents, onError };
     program.process.note(`takes batches of ${maxEvents}`);
     return consumeBatches(program.client, NAME, ofBatches, handlers.ofBatch);
   }
@@ -159,7 +162,7 @@ export class Worker {
     const { process, world } = this.program;
     const isOfBatch = this.instance.maxEvents !== null && /of the handler|the handler did not end/.test(text);
     if (isOfBatch) return;
-    // The instance now takes the lock anew, and a stop may cancel that.
+    // The instance now puts its pair anew, and a stop may cancel that.
     if (text.includes('was reset')) lingerAfterHold(this.program, this.ttlMs);
     const [, trimmed] = /its event (\d+) was trimmed/.exec(text) ?? [];
     if (trimmed !== undefined) this.checks.keyStopped(this.instance, Number(trimmed));
@@ -209,7 +212,7 @@ export class Worker {
       await (closes ? program.client.close() : consumer.stop({ deadline }));
       await done;
     });
-    // A stop that has used up its time leaves the release of the lock running.
+    // A stop that has used up its time leaves the delete of the pair running.
     if (program.process.now() >= givesUpAt) lingerAfterHold(program, this.ttlMs);
   }
 

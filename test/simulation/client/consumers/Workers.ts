@@ -1,8 +1,7 @@
+import type { WorkRequest } from '../../../../src/shared/consumers/work';
 import { Random } from '../../../support/Random';
 import { ConsumerChecks } from '../checks/ConsumerChecks';
 import { MS } from '../ClientProcess';
-import { appendAtLeader } from '../locks';
-import type { Connection } from '../network/Connection';
 import { Program, type World } from '../Program';
 import { Operator } from './Operator';
 import { RECORDS, type ConsumerPlan } from './plan';
@@ -11,11 +10,8 @@ import { Worker } from './Worker';
 /** After the faults, some event succeeds within this time, ms. It outlasts a lock, and three hanging calls. */
 const STALL_MS = 40_000;
 
-/** The time to read one page in a slow cluster, ms. */
-const SLOW_PAGE_MS = 1000;
-
 /** The moments at which an instance ends. By chance few ends would hit one of them. */
-const MOMENTS = ['any', 'commit', 'commit', 'first save', 'save', 'read by key'] as const;
+const MOMENTS = ['any', 'commit', 'commit', 'report', 'results', 'results'] as const;
 
 /** Keeps the instances of one consumer running. Until `endsAt`, it also stops and crashes them. */
 export class Workers {
@@ -24,24 +20,24 @@ export class Workers {
   private readonly random: Random;
   private readonly operator: Operator | null;
   private endsAt = 0;
-  private controlWatch: Connection | null = null;
 
   constructor(
     private readonly world: World,
     plan: ConsumerPlan,
-    /** Called when an instance sends a transaction. */
+    /** Called when an instance sends a transaction, or results. */
     private readonly onWrite: () => void,
+    private readonly killLeader: () => void,
   ) {
     this.checks = new ConsumerChecks(world, plan);
     this.random = new Random(world.cluster.settings.seed, 'workers');
     this.operator = plan.hasOperator
-      ? new Operator(new Program('O', world), this.checks, () => this.delay(this.controlWatch, 1000))
+      ? new Operator(new Program('O', world), this.checks, () => this.delayAnswers(1000))
       : null;
   }
 
   /** The programs that have not ended. The one that has worked last is first, where most faults strike. */
   get programs(): Program[] {
-    const workers = this.all.toSorted((a, b) => b.instance.lock - a.instance.lock);
+    const workers = this.all.toSorted((a, b) => b.instance.ranAt - a.instance.ranAt);
     return [...workers, this.operator]
       .flatMap((each) => each?.program ?? [])
       .filter(({ hasEnded }) => !hasEnded);
@@ -64,10 +60,7 @@ export class Workers {
   haveHandled(index: number): boolean {
     const { checks, world } = this;
     const [first] = checks.unfinished;
-    // After a skip, one scan may read the whole log in the plan's tiny pages, and find no event.
-    const { isSlow, hasOperator, pageLogs } = checks.plan;
-    const scanMs = isSlow && hasOperator ? (SLOW_PAGE_MS * index) / pageLogs : 0;
-    if (world.times.since(Math.max(this.endsAt, checks.succeededAt)) > STALL_MS + scanMs)
+    if (world.times.since(Math.max(this.endsAt, checks.succeededAt)) > STALL_MS)
       world.cluster.violated(
         first === undefined
           ? `Handled: it never resolves for ${index}`
@@ -89,42 +82,40 @@ export class Workers {
       new Program(`W${this.all.length + 1}`, world),
       this.checks,
       () => this.restart(worker),
-      () => this.add(),
+      () => this.crashed(),
     );
     const { instance, program } = worker;
     const [moment, dueAt] = [random.pick(MOMENTS), times.now + random.below(random.pick([1000, 8000]))];
     const reached = (now: (typeof MOMENTS)[number]): void => {
-      if (now === moment && (now === 'first save' || times.now >= dueAt)) this.replace(worker);
+      if (now === moment && times.now >= dueAt) this.replace(worker);
     };
     this.all.push(worker);
     cluster.at(Math.ceil(dueAt) * MS, () => reached('any'));
-    program.network.onRequest = ({ searchParams }, connection) => {
-      const key = searchParams.get('key') ?? '';
-      if (key === RECORDS.control && searchParams.has('follow')) this.controlWatch = connection;
-      if (!this.checks.plan.keys.includes(key)) return;
-      if (times.now < this.endsAt && random.perMille(150)) this.overtakeRead(key, connection);
-      reached('read by key');
-    };
     program.network.onBody = (body, { headers }) => {
-      const { saveCount } = instance;
       if (body.includes(RECORDS.marks)) reached('commit');
       if (body.includes('"logs"')) this.onWrite();
       world.transactions.sent(body, headers);
-      instance.sent(body);
-      if (instance.saveCount > saveCount) reached(saveCount === 0 ? 'first save' : 'save');
+      if (!body.includes('"running"') || instance.isPlain) return;
+      const request = JSON.parse(body) as WorkRequest;
+      instance.sent(request);
+      if (request.unsaved !== undefined) reached('report');
+      if (request.done.length + request.results.length === 0) return;
+      this.onWrite();
+      reached('results');
     };
   }
 
-  /** Delays the answer to a read by key, so that the main reader first passes a new event of that key. */
-  private overtakeRead(key: string, connection: Connection): void {
-    const { cluster, appends } = this.world;
-    this.delay(connection, 50);
-    appendAtLeader(cluster, key, appends.newOrder()());
+  private crashed(): void {
+    const { cluster } = this.world;
+    if (this.checks.plan.crashesLeader) cluster.at(cluster.now, this.killLeader);
+    this.add();
   }
 
-  private delay(connection: Connection | null, ms: number): void {
-    if (connection === null) return;
-    connection.down.silentUntil = Math.max(connection.down.silentUntil, this.world.cluster.now + ms * MS);
+  /** The workers then go on for a while with the events that they have. */
+  private delayAnswers(ms: number): void {
+    const until = this.world.cluster.now + ms * MS;
+    for (const { down, answer } of this.running.flatMap(({ program }) => program.network.open))
+      if (answer?.request === 'POST /v1/work') down.silentUntil = Math.max(down.silentUntil, until);
   }
 
   /** Replaces an instance that a trim has ended, if an operator will let it go on. */

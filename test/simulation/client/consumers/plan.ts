@@ -1,16 +1,6 @@
-import os from 'node:os';
-import type { LogClient } from '../../../../src/client';
-import { Backlog } from '../../../../src/client/consumers/Backlog';
-import { EVENT_OVERHEAD_LENGTH } from '../../../../src/client/consumers/consumerLimits';
-import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
-import { EventReads } from '../../../../src/client/consumers/EventReads';
-import { working } from '../../../../src/client/consumers/ownProcess';
 import { recordKeysOf } from '../../../../src/shared/consumers/records';
-import { Saves } from '../../../../src/client/consumers/Saves';
-import { uncaughtListeners } from '../../../../src/client/consumers/uncaughtExceptions';
 import { Random } from '../../../support/Random';
 import { HARM_SEEDS, OPERATOR_SEEDS, profileOf, usesWaitsAndBatches } from '../profiles';
-import { redefine, undoAll, wrap, type Undo } from '../wrap';
 
 export const NAME = 'mailer';
 export const RECORDS = recordKeysOf(NAME);
@@ -25,14 +15,16 @@ export interface ConsumerPlan {
   readonly keys: readonly string[];
   /** How many instances run side by side. */
   readonly instances: number;
+  /** How many instances of a thousand have `shared`, and how many are a plain loop over HTTP. */
+  readonly shared: number;
+  readonly plain: number;
   /** How many events of a thousand have a handler that uses `tx`, and how many fail at first. */
   readonly withTx: number;
   readonly failing: number;
   /** A trim stays before this field of the saved progress; null: it may remove any log. */
   readonly trimsBefore: 'needed' | 'next' | null;
-  /** How many events of a key fit into memory, and how many logs on a page of a read by key. */
+  /** How many events of a key fit into memory. */
   readonly keyEvents: number;
-  readonly pageLogs: number;
   /** How many commits of a thousand end with an unknown outcome, beside those that faults cause. */
   readonly inDoubt: number;
   /** Whether a request may take a second without a fault. */
@@ -42,6 +34,8 @@ export interface ConsumerPlan {
   readonly resets: number;
   /** A few events crash their process, or block it past its lock. Or each one blocks it for a short time. */
   readonly harm: 'crash' | 'long block' | 'short blocks' | null;
+  /** Whether such a crash takes the leader too, as with `startNode`. */
+  readonly crashesLeader: boolean;
   /** Whether marks replace saves although few keys are behind. */
   readonly prefersMarks: boolean;
   /** Each instance takes one of these as `minAgeMs`, so a takeover may raise it. */
@@ -58,24 +52,27 @@ export function consumerPlanOf(seed: number): ConsumerPlan {
     order: random.perMille(200) ? 'log' : 'key',
     keyPrefix: random.pick(['', 'event/']),
     keys: Array.from({ length: random.pick([2, 4, 12]) }, (_, at) => `event/${at}`),
-    instances: random.pick([1, 2, 2, 3]),
+    instances: random.pick([1, 2, 2, 3, 4]),
+    shared: random.pick([0, 700, 1000, 1000]),
+    plain: random.pick([0, 0, 400]),
     withTx: random.pick([0, 300, 700, 1000]),
     failing: random.pick([10, 50, 150]),
     trimsBefore:
       !hasOperator && random.perMille(800) ? 'needed' : random.pick(['next', 'next', null] as const),
     keyEvents: random.pick([1, 2, 4, 500]),
-    pageLogs: random.pick([1, 3, 500]),
     inDoubt: profileOf(seed).faults === 'none' ? 0 : random.pick([0, 10, 50]),
     isSlow: profileOf(seed).callWithin >= 60_000,
     hasOperator,
     resets: random.pick([0, 0, 100]),
     harm: null,
+    crashesLeader: false,
     prefersMarks: random.perMille(400),
     ...(usesWaitsAndBatches(seed) ? waitsAndBatchesOf(seed) : { minAges: [], postponed: 0, withBatches: 0 }),
   };
   if (seed < HARM_SEEDS || hasOperator || plan.isSlow) return plan;
   const harm = random.pick(['crash', 'crash', 'long block', 'short blocks'] as const);
-  return { ...plan, harm, trimsBefore: 'needed', inDoubt: 0 };
+  const crashesLeader = harm === 'crash' && profileOf(seed).faults === 'none' && random.perMille(500);
+  return { ...plan, harm, crashesLeader, plain: 0, trimsBefore: 'needed', inDoubt: 0 };
 }
 
 function waitsAndBatchesOf(seed: number) {
@@ -87,32 +84,4 @@ function waitsAndBatchesOf(seed: number) {
     withBatches,
     ...(withBatches > 0 && { order: 'log' as const }),
   };
-}
-
-const stores = new WeakMap<LogClient, ConsumerStore>();
-
-/** The generation in which the instance of this client works. A handler is not told that. */
-export function generationAt(client: LogClient): string {
-  return stores.get(client)?.generation ?? '';
-}
-
-/** Shrinks a consumer's limits, so that few events reach them. Gives its lock the same value in each run. */
-export function simulateConsumers({ keyEvents, pageLogs, prefersMarks }: ConsumerPlan): Undo {
-  const reads = EventReads.prototype as unknown as { page: EventReads['page'] };
-  // The simulated processes share their globals, so each instance would seem to wait for its own process.
-  const instances = Object.assign(working(), { add: () => undefined });
-  return undoAll([
-    () => Reflect.deleteProperty(instances, 'add'),
-    // A crashed instance leaves its listener, which would keep the whole schedule in memory.
-    () => uncaughtListeners().clear(),
-    redefine(Backlog.prototype, 'keyBudget', (keyEvents + 0.5) * EVENT_OVERHEAD_LENGTH),
-    redefine(Saves.prototype as unknown as { isMarkSmaller: boolean }, 'isMarkSmaller', prefersMarks),
-    wrap(reads, 'page', (page, _, keys, from, to, limit) => page(keys, from, to, Math.min(limit, pageLogs))),
-    wrap(ConsumerStore.prototype, 'open', (open, store, ...parameters) => {
-      stores.set(store['settings'].log, store);
-      return open(...parameters);
-    }),
-    wrap(os, 'hostname', () => 'unknown'),
-    redefine(process, 'pid', 1),
-  ]);
 }

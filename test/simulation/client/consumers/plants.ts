@@ -1,20 +1,116 @@
-import { Backlog } from '../../../../src/client/consumers/Backlog';
 import { Batches } from '../../../../src/client/consumers/Batches';
-import { BehindKey } from '../../../../src/client/consumers/BehindKey';
-import { Blocking } from '../../../../src/client/consumers/Blocking';
-import { ConsumerStore } from '../../../../src/client/consumers/ConsumerStore';
-import { DueTimes } from '../../../../src/client/consumers/DueTimes';
+import { ControlPair } from '../../../../src/client/consumers/ControlPair';
+import { Exchange } from '../../../../src/client/consumers/Exchange';
 import { HandlerCall } from '../../../../src/client/consumers/HandlerCall';
-import { PausedKeys } from '../../../../src/client/consumers/PausedKeys';
-import { Recovery } from '../../../../src/client/consumers/Recovery';
-import { Retries } from '../../../../src/client/consumers/Retries';
-import { Saves } from '../../../../src/client/consumers/Saves';
+import { HeldEvents } from '../../../../src/client/consumers/HeldEvents';
+import { Instance } from '../../../../src/client/consumers/Instance';
 import { SharedCommits } from '../../../../src/client/consumers/SharedCommits';
-import { StoppedKeys } from '../../../../src/client/consumers/StoppedKeys';
-import { redefine, undoAll, wrap, type ClientPlant, type Undo } from '../wrap';
+import { UnsavedResults } from '../../../../src/client/consumers/UnsavedResults';
+import { Backlog } from '../../../../src/consumers/backlog/Backlog';
+import { BehindKey } from '../../../../src/consumers/backlog/BehindKey';
+import { DueTimes } from '../../../../src/consumers/backlog/DueTimes';
+import { Saves } from '../../../../src/consumers/backlog/Saves';
+import { KeyQueue } from '../../../../src/consumers/keys/KeyQueue';
+import { PausedKeys } from '../../../../src/consumers/keys/PausedKeys';
+import { Retries } from '../../../../src/consumers/keys/Retries';
+import { StoppedKeys } from '../../../../src/consumers/keys/StoppedKeys';
+import { Suspects } from '../../../../src/consumers/keys/Suspects';
+import { ConsumerWork } from '../../../../src/consumers/leader/ConsumerWork';
+import { RecordStore } from '../../../../src/consumers/records/RecordStore';
+import { Results } from '../../../../src/consumers/workers/Results';
+import { Workers } from '../../../../src/consumers/workers/Workers';
+import { redefine, wrap, type ClientPlant, type Undo } from '../wrap';
+
+/** Known mistakes in the exchange between a leader and its workers. */
+const WORKER_PLANTS: readonly ClientPlant[] = [
+  {
+    name: 'leader-awaits-no-report',
+    story: 'A new leader hands out events before all workers have said which ones they run.',
+    rule: 'One worker',
+    plant: () => redefine(Workers.prototype, 'haveReported', true),
+  },
+  {
+    name: 'report-lacks-results',
+    story: 'A worker forgets a result once it has sent it, although no save covers it.',
+    rule: 'No repeat',
+    plant: () => wrap(UnsavedResults.prototype, 'format', () => ''),
+  },
+  {
+    name: 'old-request-is-report',
+    story: 'A request of an earlier epoch counts as a report, although it lacks the unsaved results.',
+    rule: 'No repeat',
+    plant: () =>
+      wrap(ConsumerWork.prototype, 'serve', (serve, work, request, signal) => {
+        const epoch = Math.max(request.worker.epoch, work['opened'].epoch);
+        return serve({ ...request, worker: { ...request.worker, epoch } }, signal);
+      }),
+  },
+  {
+    name: 'replaced-answer-counts',
+    story: 'A worker takes the events in the answer to a request that a later one has replaced.',
+    rule: 'No repeat',
+    plant: takeReplacedAnswers,
+  },
+  {
+    name: 'old-generation-counts',
+    story: 'After a reset, the leader takes the results that a worker has from before it.',
+    rule: 'Every event',
+    plant: () =>
+      wrap(Results.prototype, 'takeReport', (takeReport, results, worker, request) => {
+        const { generation } = results['parts'].store;
+        return takeReport(worker, { ...request, worker: { ...request.worker, generation } });
+      }),
+  },
+  {
+    name: 'run-outlasts-failure',
+    story: 'After a failure, a worker goes on with the later events of that key which it has fetched.',
+    rule: "Key's order",
+    plant: () =>
+      wrap(HeldEvents.prototype, 'ended', (ended, held, run, result) => {
+        const events = run.entries.slice(run.at + 1);
+        ended(run, result);
+        held.add({ events, attempts: [] });
+      }),
+  },
+  {
+    name: 'standby-works',
+    story: 'Each worker gets events, with or without `shared`.',
+    rule: 'One worker',
+    plant: () =>
+      wrap(Workers.prototype, 'readPairs', (readPairs, workers) => {
+        readPairs();
+        for (const worker of workers.all.values()) worker.mayWork = true;
+      }),
+  },
+  {
+    name: 'crashes-go-unnoticed',
+    story: 'The events of a lost worker are no suspects.',
+    rule: 'Other keys',
+    plant: () => wrap(Suspects.prototype, 'isSuspect', () => false),
+  },
+  {
+    name: 'bad-event-has-company',
+    story: 'A suspect of two ends runs beside others again.',
+    rule: 'Other keys',
+    plant: () => wrap(KeyQueue.prototype, 'runsAlone', () => false),
+  },
+  {
+    name: 'hand-outs-stay-unsaved',
+    story: 'No hand-out is saved after a crash that has taken the leader too.',
+    rule: 'Other keys',
+    plant: () => redefine(Suspects.prototype, 'isGuarded', false),
+  },
+  {
+    name: 'block-counts-as-outage',
+    story: 'A worker that outlives its pair never suspects its own handler.',
+    rule: 'Other keys',
+    plant: () => redefine(Instance.prototype as unknown as { blockedMs: number }, 'blockedMs', 0),
+  },
+];
 
 /** Known mistakes in consumers. */
 export const CONSUMER_PLANTS: readonly ClientPlant[] = [
+  ...WORKER_PLANTS,
   {
     name: 'retry-keeps-slot',
     story: 'A retry that has ended still counts among the retries that may run at once.',
@@ -22,30 +118,12 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     plant: () => wrap(Retries.prototype, 'endTurn', () => undefined),
   },
   {
-    name: 'crashes-go-unnoticed',
-    story: 'An instance saves no call before it starts, however often the process has crashed.',
-    rule: 'Other keys',
-    plant: () => redefine(Recovery.prototype, 'needsRounds', false),
-  },
-  {
-    name: 'bad-event-has-company',
-    story: 'An event that has run at a crash runs beside others again.',
-    rule: 'Other keys',
-    plant: () => wrap(Recovery.prototype, 'runsAlone', () => false),
-  },
-  {
-    name: 'block-counts-as-outage',
-    story: 'An instance that outlives its lock never suspects its own handler.',
-    rule: 'Other keys',
-    plant: () => wrap(Blocking.prototype, 'close', (close) => (close(), 0)),
-  },
-  {
     name: 'mark-covers-unfinished',
     story: 'A mark that replaces a save also lists the first events of the keys that are behind.',
     rule: 'Every event',
     plant: () =>
-      wrap(Saves.prototype, 'eventDone', (eventDone, saves, key) => {
-        eventDone(key);
+      wrap(Saves.prototype, 'eventsDone', (eventsDone, saves, ...parameters) => {
+        eventsDone(...parameters);
         for (const { hash, first } of saves['parts'].backlog.behind.values())
           saves['unmarked'].set(hash, first);
       }),
@@ -63,22 +141,12 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     plant: () => wrap(Backlog.prototype, 'resume', (resume, _, key) => resume(key, Infinity)),
   },
   {
-    name: 'loss-by-old-control',
-    story: 'An instance takes a trim for a loss, because it has not yet heard of an earlier reset.',
-    rule: 'Every event',
-    plant: () =>
-      wrap(ConsumerStore.prototype, 'acceptsTrim', (_, store, floor) =>
-        Promise.resolve(floor <= store.skippedTo),
-      ),
-  },
-  {
     name: 'event-jumps-queue',
     story: 'A new event waits in memory, although earlier ones of its key must still be read.',
     rule: "Key's order",
     plant: () =>
       wrap(BehindKey.prototype, 'add', (add, key, event, budget) => {
-        if (key.event !== undefined && key['unread'] < Infinity)
-          key['events'].push({ event, index: event.index, length: 0 });
+        if (key.events.length > 0 && !key.isWhole) key.events.push(event);
         else add(event, budget);
       }),
   },
@@ -94,47 +162,42 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
   },
   {
     name: 'marks-unread',
-    story: 'A successor trusts the progress, and reads no marks.',
+    story: 'A new leader trusts the progress, and reads no marks.',
     rule: 'Writes once',
-    plant: () => wrap(ConsumerStore.prototype, 'readMarks', () => Promise.resolve(0)),
+    plant: () => wrap(RecordStore.prototype, 'readMarks', () => Promise.resolve(0)),
   },
   {
-    name: 'old-mark-follows-commit',
-    story: 'A mark that replaces a save lists an event whose key has committed a later one since.',
+    name: 'lost-workers-marks-unread',
+    story: 'A leader learns of commits only from results, which a lost worker no longer sends.',
     rule: 'Writes once',
-    plant: () => wrap(Saves.prototype, 'commitBegins', () => null),
+    plant: () => wrap(ConsumerWork.prototype, 'takeMark', () => undefined),
   },
   {
     name: 'doubt-is-failure',
-    story: 'After a commit with an unknown outcome, the event is tried again under the same lock.',
+    story: 'After a commit with an unknown outcome, the event is tried again under the same pair.',
     rule: 'Writes once',
     plant: () =>
       wrap(HandlerCall.prototype as unknown as { mayBeStored: () => boolean }, 'mayBeStored', () => false),
   },
   {
     name: 'late-commit-is-stored',
-    story: 'A commit lacks the lock as a condition, so it can arrive after a successor has read the marks.',
+    story: 'A commit lacks the worker’s pair as a condition, so it can arrive after its event has moved.',
     rule: 'Writes once',
     plant: () =>
-      wrap(ConsumerStore.prototype, 'transact', (transact, store, limit, write, prepare) => {
-        const holding = store['holding'];
-        if (prepare !== undefined) Reflect.set(store, 'holding', undefined);
-        const committed = transact(limit, write, prepare);
-        Reflect.set(store, 'holding', holding);
-        return committed;
+      wrap(ControlPair.prototype, 'transact', (transact, control, ...parameters) => {
+        Reflect.set(control, 'holding', undefined);
+        return transact(...parameters);
       }),
   },
   {
-    name: 'save-passes-commit',
-    story: 'The index from which marks count passes the mark of a commit in flight.',
-    rule: 'Writes once',
-    plant: () => saveWithout('commits'),
-  },
-  {
     name: 'save-passes-old-mark',
-    story: 'The index from which marks count passes a predecessor’s mark whose event is not reached.',
+    story: 'The index from which marks count passes a mark whose event the progress does not show as done.',
     rule: 'Writes once',
-    plant: () => saveWithout('inherited'),
+    plant: () =>
+      wrap(Backlog.prototype, 'progress', (progress, _, position) => ({
+        ...progress(position),
+        marksFrom: position + 1,
+      })),
   },
   {
     name: 'shared-commit-hides-conflict',
@@ -146,13 +209,13 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
       ),
   },
   {
-    name: 'stop-skips-save',
-    story: 'A stop hands over without a last save.',
+    name: 'stop-skips-results',
+    story: 'A worker stops without its last request.',
     rule: 'No repeat',
     plant: () =>
-      wrap(Saves.prototype, 'run', (run, saves, ended) => {
-        ended.addEventListener('abort', () => (saves['save'] = () => Promise.resolve()));
-        return run(ended);
+      wrap(Exchange.prototype, 'stop', (stop, exchange) => {
+        exchange['epoch'] = 0;
+        return stop();
       }),
   },
   {
@@ -163,40 +226,30 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
   },
   {
     name: 'starts-without-saves',
-    story: 'Handlers start while the progress cannot be saved.',
+    story: 'Events are handed out while the progress cannot be saved.',
     rule: 'Starts',
     plant: () => redefine(Saves.prototype, 'isStuck', false),
   },
   {
     name: 'read-means-handled',
-    story: 'At the instance that works, `handled` overlooks the keys that are behind.',
+    story: 'The leader’s answer for `handled` overlooks the keys that are behind.',
     rule: 'Handled',
-    plant: () =>
-      undoAll([
-        wrap(Backlog.prototype, 'add', (add, backlog, event) => {
-          Object.defineProperty(backlog, 'needed', { value: event.index + 1, configurable: true });
-          return add(event);
-        }),
-        wrap(Backlog.prototype, 'progress', (progress, backlog) => {
-          Reflect.deleteProperty(backlog, 'needed');
-          return progress();
-        }),
-      ]),
+    plant: () => redefine(ConsumerWork.prototype, 'reached', { needed: 2 ** 40, next: 2 ** 40 }),
   },
   {
-    name: 'reader-passes-young-event',
-    story: 'The main reader waits for no event, so only the first one of a batch is checked.',
+    name: 'young-event-is-due',
+    story: 'The leader ignores `minAgeMs`.',
     rule: 'Due',
-    plant: () => wrap(DueTimes.prototype, 'untilDue', () => Promise.resolve()),
+    plant: () => wrap(DueTimes.prototype, 'msUntilDue', () => 0),
   },
   {
     name: 'raised-age-ignored',
-    story: 'The events from before its lock count as due, although a new instance has a higher `minAgeMs`.',
+    story: 'The events from before a new worker count as due, although that has a higher `minAgeMs`.',
     rule: 'Due',
     plant: () =>
-      wrap(DueTimes.prototype, 'begin', (begin, dueTimes, lock) => {
-        begin(lock);
-        dueTimes['dueTo'] = lock.index;
+      wrap(DueTimes.prototype, 'msUntilDue', (msUntilDue, dueTimes, event) => {
+        dueTimes['dueTo'] ||= dueTimes['ends'][0]?.index ?? 0;
+        return msUntilDue(event);
       }),
   },
   {
@@ -206,37 +259,21 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
     plant: () => redefine(PausedKeys.prototype, 'pausesAll', false),
   },
   {
-    name: 'save-passes-batch',
-    story: 'While a batch runs, the progress passes each event that the main reader brings.',
-    rule: 'Every event',
-    plant: () =>
-      wrap(Batches.prototype, 'take', (take, batches, entry) => {
-        const { backlog } = batches['parts'];
-        if (backlog.behind.size > 0) backlog.passTo(entry.index + 1);
-        return take(entry);
-      }),
-  },
-  {
     name: 'batch-keeps-size',
     story: 'A batch that has failed runs again as it was, so its bad event never fails alone.',
     rule: 'Every event',
-    plant: () => wrap(Batches.prototype, 'failed', (_, batches) => batches['outcome'].count > 1),
-  },
-  {
-    name: 'crashed-batch-stays-whole',
-    story: 'The events of a batch that was listed at a crash run as one batch again.',
-    rule: 'Other keys',
-    plant: () => wrap(Recovery.prototype, 'mayJoinBatch', () => true),
+    plant: () => wrap(Batches.prototype, 'failed', (_, batches) => batches.count > 1),
   },
 ];
 
-/** The saved progress is computed as if these marks did not exist. */
-function saveWithout(marks: 'commits' | 'inherited'): Undo {
-  return wrap(Backlog.prototype, 'progress', (progress, backlog) => {
-    const hidden = backlog[marks];
-    Reflect.set(backlog, marks, new Map());
-    const saved = progress();
-    Reflect.set(backlog, marks, hidden);
-    return saved;
+function takeReplacedAnswers(): Undo {
+  const exchanges = Exchange.prototype as unknown as { [Name in 'answerTo' | 'calls' | 'sent']: Exchange[Name] };
+  const { answerTo } = exchanges;
+  return wrap(exchanges, 'answerTo', async (_, exchange, sent) => {
+    const asIfLatest: unknown = Object.create(exchange, { sent: { value: sent }, update: { value: () => undefined } });
+    const answer = await answerTo.call(asIfLatest, sent);
+    if (exchange.sent === sent) return answer;
+    if (answer !== null) exchange.calls.take(answer);
+    return null;
   });
 }

@@ -44,6 +44,6 @@ async function trim(program: Program, { plan, saved }: ConsumerChecks): Promise<
   const index = plan.trimsBefore === null ? program.random.between(floor, last) : saved[plan.trimsBefore] - 1;
   if (index <= floor) return;
   await program.call(`trim ${index}`, {}, {}, async () => {
-    await program.client.trim(index);
+    await program.client.trim(index, { force: plan.trimsBefore !== 'needed' });
   });
 }

@@ -36,7 +36,7 @@ export class SimulatedServer {
   private constructor(process: SimulatedProcess, cluster: SimulatedCluster) {
     const unexpected = (error: Error): void =>
       cluster.violated(`the server of node ${process.node} threw ${String(error)}`);
-    const node = { ...process.mokka.served, consumers: NO_CONSUMERS };
+    const node = { ...process.mokka.served, consumers: process.mokka.consumers ?? NO_CONSUMERS };
     const guards = { tokens: new Tokens(null, TOKEN, unexpected), origins: new Origins(HOST, []) };
     this.server = new HttpServer(allRoutes(false), routeContext(node), { tls: null, guards, unexpected });
     // Node's own listener would parse the bytes of a socket.
