@@ -80,7 +80,7 @@ export class SharingChecks {
       paused.lock === lock && this.hasPair(paused.pair) && now < to - ROUNDING_MS;
     for (const other of this.instances) {
       // Calls that start together cannot know of each other's pauses.
-      const knownBy = now - (other === instance ? 0 : othersMs);
+      const knownBy = now - (other === instance ? 0 : other.isPlain ? Infinity : othersMs);
       const forbids = ({ run: paused, from, allKeys }: Pause): boolean =>
         paused.event === event || (allKeys && from < knownBy);
       if (other.paused.filter(lasts).some(forbids))

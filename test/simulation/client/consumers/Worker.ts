@@ -7,6 +7,7 @@ import { MS } from '../ClientProcess';
 import { lingerAfterHold, someTtlMs } from '../locks';
 import type { Program } from '../Program';
 import { Handlers } from './handler';
+import { PlainLoop } from './PlainLoop';
 import { NAME, RECORDS } from './plan';
 
 /** The default deadline of a stop, and how long a stop may take beyond its deadline on a slow clock, ms. */
@@ -40,10 +41,11 @@ export class Worker {
     this.ttlMs = checks.plan.harm === null ? someTtlMs(program) : 1000;
     this.instance = new InstanceChecks(program, this.concurrency);
     this.instance.shared = random.perMille(checks.plan.shared);
+    this.instance.isPlain = checks.plan.plain > 0 && random.perMille(checks.plan.plain);
     checks.sharing.instances.add(this.instance);
     process.clockRate = random.between(950, 1000) / 1000;
     process.after(random.below(300), () => {
-      this.run().catch((thrown: unknown) => process.violated(`threw ${String(thrown)}`));
+      (this.instance.isPlain ? this.runPlain() : this.run()).catch((thrown: unknown) => process.violated(`threw ${String(thrown)}`));
     });
   }
 
@@ -76,7 +78,7 @@ export class Worker {
   }
 
   private async run(): Promise<void> {
-    const { program, checks, instance } = this;
+    const { program, instance } = this;
     this.timeCommits();
     this.doubtCommits();
     const consumer = this.consume();
@@ -84,11 +86,7 @@ export class Worker {
       () => {
         if (!instance.isStopped) program.process.violated('No end: done resolves without a stop');
       },
-      (thrown: unknown) => {
-        instance.troubled();
-        checks.failed(thrown);
-        this.onFailed();
-      },
+      (thrown: unknown) => this.failed(thrown),
     );
     const stopping = new AbortController();
     const polls = this.pollHandled(consumer, stopping.signal);
@@ -100,6 +98,24 @@ export class Worker {
     if (instance.ticket.index === 0 || program.world.profile.faults !== 'none') lingerAfterHold(program, this.ttlMs);
     await program.checkNothingLeft();
     program.hasEnded = true;
+  }
+
+  private async runPlain(): Promise<void> {
+    const { program, checks, instance } = this;
+    const { timeoutMs, ...options } = this.chooseOptions();
+    const handlers = new Handlers(program, checks, instance, { ...options, timeoutMs }, () => this.crashInCall());
+    this.handledTo = Infinity;
+    void this.stopped.then(() => (instance.isStopped = true));
+    await new PlainLoop(program, instance, handlers, options, (text) => this.reported(text))
+      .run()
+      .catch((thrown: unknown) => this.failed(thrown));
+    program.hasEnded = true;
+  }
+
+  private failed(thrown: unknown): void {
+    this.instance.troubled();
+    this.checks.failed(thrown);
+    this.onFailed();
   }
 
   private timeCommits(): void {
@@ -136,24 +152,31 @@ export class Worker {
     };
   }
 
-  private consume(): Consumer {
+  private chooseOptions() {
     const { program, checks, instance, concurrency, ttlMs } = this;
-    const { order, keyPrefix, isSlow, minAges, withBatches } = checks.plan;
+    const { order, keyPrefix, isSlow, minAges } = checks.plan;
     const timeoutMs = isSlow ? LASTING_MS : program.random.pick([300, 1500]);
     const retryMs = [program.random.pick([5, 100, 500]), 1000] as const;
-    const { shared } = instance;
-    const options = { order, keyPrefix, from: 1, shared, concurrency, ttlMs, timeoutMs, retryMs };
-    program.process.note(`consumes with ${JSON.stringify(options)}`);
+    const minAgeMs = (instance.minAgeMs = minAges.length === 0 ? 0 : program.random.pick(minAges));
+    const { shared, isPlain } = instance;
+    const options = { order, keyPrefix, from: 1, shared, concurrency, ttlMs, timeoutMs, retryMs, minAgeMs };
+    program.process.note(`consumes${isPlain ? ' over HTTP' : ''} with ${JSON.stringify(options)}`);
+    return options;
+  }
+
+  private consume(): Consumer {
+    const { program, checks, instance } = this;
+    const { withBatches } = checks.plan;
+    const options = this.chooseOptions();
     const onError = (error: unknown, event?: { readonly index: number }): void => {
       program.process.note(`reports for ${event?.index ?? 'itself'}: ${String(error)}`);
       if (event === undefined) this.reported(String(error));
     };
     const handlers = new Handlers(program, checks, instance, options, () => this.crashInCall());
-    const minAgeMs = (instance.minAgeMs = minAges.length === 0 ? 0 : program.random.pick(minAges));
     if (withBatches === 0 || !program.random.perMille(withBatches))
-      return consume(program.client, NAME, { ...options, minAgeMs, onError }, handlers.ofEvent);
+      return consume(program.client, NAME, { ...options, onError }, handlers.ofEvent);
     const maxEvents = (instance.maxEvents = program.random.pick([2, 5, 500]));
-    const ofBatches = { keyPrefix, from: 1, shared, ttlMs, timeoutMs, retryMs, minAgeMs, maxEvents, onError };
+    const { order: _, concurrency: __, ...ofBatches } = { ...options, maxEvents, onError };
     program.process.note(`takes batches of ${maxEvents}`);
     return consumeBatches(program.client, NAME, ofBatches, handlers.ofBatch);
   }

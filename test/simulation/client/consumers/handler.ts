@@ -6,6 +6,7 @@ import {
   type HandlerContext,
   type Transaction,
 } from '../../../../src/client';
+import type { EventResult, ResultLog } from '../../../../src/shared/consumers/work';
 import { Random } from '../../../support/Random';
 import type { ConsumerChecks, Run } from '../checks/ConsumerChecks';
 import type { InstanceChecks } from '../checks/InstanceChecks';
@@ -24,13 +25,31 @@ export class Handlers {
 
   readonly ofEvent: EventHandler = (event, { tx, signal, attempt }) => {
     const usesTx = this.faultsOf(event).usesTx;
-    return this.handle([event], { signal, attempt }, usesTx ? tx : null);
+    return this.handle([event], { signal, attempt }, usesTx ? (run) => write(this.program, this.checks, run, tx) : null);
   };
 
   readonly ofBatch: BatchHandler = (events, context) => {
     this.checks.batchBegins(this.instance, events, context);
     return this.handle(events, context, null);
   };
+
+  /** For a worker over HTTP. Its writes are part of its result. */
+  async ofPlain(event: ConsumedEvent, context: Omit<HandlerContext, 'tx'>): Promise<EventResult> {
+    const { index } = event;
+    const logs: ResultLog[] = [];
+    const addLog = (run: Run): void => {
+      const value = this.program.world.appends.newOrder()();
+      this.checks.writes(run, value);
+      logs.push({ key: 'result', value, kv: 'put' });
+    };
+    try {
+      await this.handle([event], context, this.faultsOf(event).usesTx ? addLog : null);
+      return logs.length === 0 ? { index } : { index, logs };
+    } catch (thrown) {
+      if (thrown instanceof RetryLater) return { index, retryInMs: thrown.ms, allKeys: thrown.allKeys };
+      return { index, error: String(thrown) };
+    }
+  }
 
   /** How many of an event's first runs fail, and how many after those get RetryLater. */
   private faultsOf({ value }: ConsumedEvent) {
@@ -44,7 +63,7 @@ export class Handlers {
   private async handle(
     events: readonly ConsumedEvent[],
     { signal, attempt }: Omit<HandlerContext, 'tx'>,
-    tx: Transaction | null,
+    addWrites: ((run: Run) => Promise<void> | void) | null,
   ): Promise<void> {
     const { program, checks, instance } = this;
     const { process, random } = program;
@@ -64,12 +83,12 @@ export class Handlers {
     try {
       if (checks.plan.harm === 'short blocks' || runs.some((run) => checks.isHarmful(run))) await this.harm();
       if (ms > 0 && waitsFirst) await process.sleep(ms);
-      if (tx !== null) for (const run of runs) await write(program, checks, run, tx);
+      if (addWrites !== null) for (const run of runs) await addWrites(run);
       if (ms > 0 && !waitsFirst) await process.sleep(ms);
       // After a pause of its process, a hanging handler may wake before its timeout.
       if (hangs ? !signal.aborted && alwaysFails : fails) throw new Error('of the handler');
-      if (!fails && all.some(({ pauses }) => pauses)) throw this.retryLater(runs, tx !== null);
-      if (!signal.aborted) for (const run of runs) checks.returns(run, tx !== null);
+      if (!fails && all.some(({ pauses }) => pauses)) throw this.retryLater(runs, addWrites !== null);
+      if (!signal.aborted) for (const run of runs) checks.returns(run, addWrites !== null);
     } finally {
       for (const run of runs) instance.ends(run);
     }
