@@ -91,12 +91,10 @@ export class PlainLoop {
     const answer = await Promise.race([readAll(transfer).catch(() => null), late]);
     transfer.abort();
     if (answer === null || answer.status === 429 || answer.status >= 500) return null;
-    const content = JSON.parse(answer.text) as WorkAnswer & { error?: { code: string; floor: number } };
-    if (content.error === undefined) return content;
-    const { code, floor } = content.error;
+    if (answer.status === 200) return JSON.parse(answer.text) as WorkAnswer;
+    const { code, floor } = JSON.parse(answer.text) as { readonly code: string; readonly floor: number };
     if (code === 'TRIMMED') throw new TrimmedError(floor, answer.text);
-    if (answer.status === 400) throw new Error(answer.text);
-    return null;
+    throw new Error(answer.text);
   }
 }
 
