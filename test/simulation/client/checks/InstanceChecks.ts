@@ -78,9 +78,10 @@ export class InstanceChecks {
 
   /** A new leader may drop the pause of an event that an earlier one has handed out. */
   pauses(run: Run, ms: number, allKeys: boolean): void {
-    const from = this.now;
+    // A simulated request leaves at once, also during a block.
+    const [from, to] = [this.now, this.program.process.now() + ms];
     if (this.ticket.epoch >= run.lock && !this.carried.has(run.event.log.index))
-      this.paused.push({ run, from, to: from + ms, allKeys });
+      this.paused.push({ run, from, to, allKeys });
   }
 
   troubled(): void {

@@ -6,6 +6,7 @@ import {
   type HandlerContext,
   type Transaction,
 } from '../../../../src/client';
+import { pauseIn } from '../../../../src/client/consumers/RetryLater';
 import type { EventResult, ResultLog } from '../../../../src/shared/consumers/work';
 import { Random } from '../../../support/Random';
 import type { ConsumerChecks, Run } from '../checks/ConsumerChecks';
@@ -46,7 +47,8 @@ export class Handlers {
       await this.handle([event], context, this.faultsOf(event).usesTx ? addLog : null);
       return logs.length === 0 ? { index } : { index, logs };
     } catch (thrown) {
-      if (thrown instanceof RetryLater) return { index, retryInMs: thrown.ms, allKeys: thrown.allKeys };
+      const pause = pauseIn(thrown);
+      if (pause !== null) return { index, retryInMs: pause.ms, allKeys: pause.allKeys };
       return { index, error: String(thrown) };
     }
   }
