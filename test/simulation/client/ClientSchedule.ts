@@ -116,7 +116,7 @@ function settingsOf(seed: number, { nodesRoundTrip, faults }: Profile): ClusterS
     ...QUIET_CLUSTER,
     seed,
     size: 3,
-    consumers: usesConsumer(seed),
+    ...(usesConsumer(seed) && { consumers: true }),
     ...(nodesRoundTrip > 0 && {
       network: distantNetwork(nodesRoundTrip),
       heartbeat: 500,
@@ -185,7 +185,14 @@ export class ClientSchedule implements World {
     this.programs = ['A', 'B'].map((name) => new Program(name, this));
     const { seed } = cluster.settings;
     this.random = new Random(seed, 'faults of clients');
-    this.workers = usesConsumer(seed) ? new Workers(this, consumerPlanOf(seed), () => this.bodies++, () => this.killLeader()) : null;
+    this.workers = usesConsumer(seed)
+      ? new Workers(
+          this,
+          consumerPlanOf(seed),
+          () => this.bodies++,
+          () => this.killLeader(),
+        )
+      : null;
   }
 
   play(): void {

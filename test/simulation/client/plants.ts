@@ -59,14 +59,20 @@ export type { ClientPlant };
  *   it. No progress or mark passes an event before that. Stopped keys go on when their loss is accepted.
  * - Key's order: an event runs only after the previous one of its key has succeeded.
  * - Writes once: an event's writes through `tx` are stored once. Then neither it nor an earlier event of its
- *   key runs again, or gets a mark. None are stored after its skip, or for the generation before a reset.
- * - No repeat: an event runs after its success only if that instance has crashed, or has reported trouble.
- * - Other keys: events that crash or block their process get a rising `attempt`, and all others get done.
- *   Without faults, none of those runs under more than five locks for each bad event, or beside its retry.
- * - Starts: no handler starts while a save is overdue, after a stop, or beyond `concurrency`.
+ *   key runs again. None are stored after its skip, or for the generation before a reset.
+ * - One worker: no key runs at two workers, also across a reset. Without `shared`, only one instance has calls.
+ *   Aborted calls do not count, nor those of a worker that has lost its pair and cannot know that yet.
+ * - No repeat: an event runs after its success only if that worker's pair has ended, after a crash or reported
+ *   trouble. So a change of the leader repeats nothing, apart from the events of a plain loop over HTTP.
+ * - Other keys: events that crash or block their process get a rising `attempt`, and all others get done, also
+ *   if each crash takes the leader. Without faults, none of those is blamed, runs under more than five pairs
+ *   for each bad event, or runs beside its retry.
+ * - Starts: no event is handed out while a save is overdue. No handler starts after a stop, or beyond
+ *   `concurrency`.
  * - Handled: `handled` resolves at each instance, and only when the events have succeeded. A batch's
  *   `finishedBefore` follows an event that has succeeded.
- * - Due: no event runs before it has the instance's `minAgeMs`, or within a pause of RetryLater.
+ * - Due: no event runs before it has the `minAgeMs` of its worker, or of a newer one. None runs within a pause of
+ *   RetryLater, while that leader and that worker last. Without faults, other workers soon obey `allKeys`.
  */
 export const CLIENT_PLANTS: readonly ClientPlant[] = [
   {

@@ -13,7 +13,6 @@ import { ClientSchedule } from '../client/ClientSchedule';
 import { Handlers } from '../client/consumers/handler';
 import { consumerPlanOf, NAME, RECORDS, type ConsumerPlan } from '../client/consumers/plan';
 import { Worker } from '../client/consumers/Worker';
-import { Workers } from '../client/consumers/Workers';
 import type { Fault } from '../client/faults';
 import { OPERATOR_SEEDS, profileOf } from '../client/profiles';
 import { Program } from '../client/Program';
@@ -22,7 +21,7 @@ import { QUIET_CLUSTER, SimulatedCluster } from '../simulator/SimulatedCluster';
 import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
 import { inMacrotask } from '../simulator/world/microtasks';
 
-const PLAN: ConsumerPlan = { ...consumerPlanOf(OPERATOR_SEEDS), isSlow: true, pageLogs: 1, withTx: 0 };
+const PLAN: ConsumerPlan = { ...consumerPlanOf(OPERATOR_SEEDS), isSlow: true, withTx: 0 };
 
 /** Plays with one program, without faults or running nodes. Returns the rules that the checks report. */
 function brokenRules(play: (program: Program) => void): Promise<string[]> {
@@ -149,15 +148,15 @@ test.each([
 });
 
 test.each([
-  ['is excused if a slow cluster has had it for 2 s', true, {}, 2000, []],
-  ['is reported if that cluster has had it for a second', true, {}, 1000, ['No end']],
-  ['is reported if only an ordinary save was sent', true, { lock: 1 }, 2000, ['No end']],
-  ['is reported if a quick cluster has had it for 2 s', false, {}, 2000, ['No end']],
-])('an unanswered last save %s', async (_, isSlow, work, afterMs, rules) => {
+  ['is excused if a slow cluster has had it for 2 s', true, true, 2000, []],
+  ['is reported if that cluster has had it for a second', true, true, 1000, ['No end']],
+  ['is reported if only an ordinary request was sent', true, false, 2000, ['No end']],
+  ['is reported if a quick cluster has had it for 2 s', false, true, 2000, ['No end']],
+])('an unanswered last save %s', async (_, isSlow, stop, afterMs, rules) => {
   const broken = await brokenRules((program) => {
     const { world } = program;
     const worker = new Worker(program, new ConsumerChecks(world, { ...PLAN, isSlow }), NOTHING, NOTHING);
-    worker.instance.sent(JSON.stringify({ value: JSON.stringify({ next: 1, needed: 1, work }) }));
+    worker.instance.sent({ worker: worker.instance.ticket, running: [], stop });
     world.cluster.runUntil(afterMs * MS);
     worker['reported'](String(lastSaveLate({ name: NAME } as Settings)));
   });
@@ -176,18 +175,6 @@ test.each([
     const worker = new Worker(program, new ConsumerChecks(world, { ...PLAN, isSlow }), NOTHING, NOTHING);
     worker['commits'].push({ from, to });
     worker['reported'](String(lastSaveLate({ name: NAME } as Settings)));
-  });
-  expect(broken).toEqual(rules);
-});
-
-test.each([
-  ['is excused while a slow cluster may scan 100 pages', {}, []],
-  ['is reported if the log fits on one page', { pageLogs: 500 }, ['Handled']],
-  ['is reported in a quick cluster', { isSlow: false }, ['Handled']],
-])('a minute without a handled event %s', async (_, plan, rules) => {
-  const broken = await brokenRules(({ world }) => {
-    world.cluster.runUntil(60_000 * MS);
-    new Workers(world, { ...PLAN, ...plan }, NOTHING).haveHandled(100);
   });
   expect(broken).toEqual(rules);
 });

@@ -89,7 +89,17 @@ export class ConsumerChecks {
     }
     const { runs } = event;
     const { index: pair, epoch } = instance.ticket;
-    const run = { event, instance, pair, lock: this.lock, epoch, attempt, signal, usesTx: false, hasReturned: false };
+    const run = {
+      event,
+      instance,
+      pair,
+      lock: this.lock,
+      epoch,
+      attempt,
+      signal,
+      usesTx: false,
+      hasReturned: false,
+    };
     const last = runs.findLast((each) => each.pair === pair);
     const followsConflict = last?.attempt === attempt && last.usesTx;
     instance.begins(run, followsConflict);

@@ -12,8 +12,7 @@ export interface Pause {
 
 /** What one instance of a consumer has told the leader, and when it may call its handler. */
 export class InstanceChecks {
-  /** The indexes of its pairs, and of those whose work may be repeated after a crash or reported trouble. */
-  readonly pairs = new Set<number>();
+  /** The indexes of its pairs whose work may be repeated, because it has crashed or has reported trouble. */
   readonly troubledPairs = new Set<number>();
   /** That field of its last request. */
   ticket: Pick<Ticket, 'index' | 'generation' | 'epoch'> = { index: 0, generation: '', epoch: 0 };
@@ -25,7 +24,7 @@ export class InstanceChecks {
   shared = false;
   minAgeMs = 0;
   maxEvents: number | null = null;
-  /** Whether it is a plain loop over HTTP. That keeps no results for a new leader, and has no clock. */
+  /** Whether it is a plain loop over HTTP. That keeps no results for a new leader, and cannot tell when its pair ends. */
   isPlain = false;
   /** The pauses that its leader must keep. */
   paused: Pause[] = [];
@@ -49,13 +48,16 @@ export class InstanceChecks {
     return performance.now() / this.program.process.clockRate;
   }
 
-  sent({ worker, running, stop }: Pick<WorkRequest, 'running' | 'stop'> & { worker: InstanceChecks['ticket'] }): void {
+  sent({
+    worker,
+    running,
+    stop,
+  }: Pick<WorkRequest, 'running' | 'stop'> & { worker: InstanceChecks['ticket'] }): void {
     if (worker.epoch !== this.ticket.epoch) for (const index of running) this.carried.add(index);
     // After a stop, the next worker may be the only one. That ends all pauses.
     if (stop || worker.index !== this.ticket.index) this.paused = [];
     if (stop) this.lastSaveAt = Math.min(this.lastSaveAt, this.program.world.times.now);
     this.ticket = worker;
-    this.pairs.add(worker.index);
   }
 
   begins(run: Run, followsConflict: boolean): void {
@@ -67,7 +69,8 @@ export class InstanceChecks {
     if (live.some(({ event }) => event.sequence === sequence))
       process.violated(`Key's order: event ${log.index} runs beside another of its key`);
     if (live.length >= this.concurrency) process.violated(`Starts: ${live.length + 1} handlers run at once`);
-    if (this.isStopped && !followsConflict) process.violated(`Starts: event ${log.index} starts after a stop`);
+    if (this.isStopped && !followsConflict)
+      process.violated(`Starts: event ${log.index} starts after a stop`);
     this.ranAt = process.now();
     this.running.add(run);
   }

@@ -47,7 +47,8 @@ export class SharingChecks {
         // Sequences are of one generation, and a key must wait after a reset too.
         if (this.plan.order === 'log' || running.log.key === event.log.key)
           this.violated(run, `One worker: ${words} of the same key`);
-        else if (!instance.shared || !other.shared) this.violated(run, `One worker: ${words}, without shared`);
+        else if (!instance.shared || !other.shared)
+          this.violated(run, `One worker: ${words}, without shared`);
       }
   }
 

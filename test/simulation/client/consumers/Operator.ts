@@ -58,7 +58,8 @@ export class Operator {
     if (trims) this.delayAnswers();
     await this.call(`reset to ${from}`, () => resetConsumer(client, NAME, { from }));
     const index = (this.checks.saved?.needed ?? 0) - 1;
-    if (trims && index > world.logs.floor) await this.call(`trim ${index}`, () => client.trim(index, { force: true }));
+    if (trims && index > world.logs.floor)
+      await this.call(`trim ${index}`, () => client.trim(index, { force: true }));
   }
 
   private async skipHopeless(): Promise<void> {

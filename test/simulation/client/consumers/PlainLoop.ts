@@ -51,7 +51,13 @@ export class PlainLoop {
     const calls = new Map(events.map(({ index }) => [index, new AbortController()]));
     const all = Promise.all(
       events.map((entry, at) => {
-        const event = { index: entry.index, key: entry.log.key, value: entry.log.value.value, id: entry.hash, entry };
+        const event = {
+          index: entry.index,
+          key: entry.log.key,
+          value: entry.log.value.value,
+          id: entry.hash,
+          entry,
+        };
         const { signal } = calls.get(entry.index) ?? new AbortController();
         return this.handlers.ofPlain(event, { signal, attempt: attempts[at] ?? 1 });
       }),
@@ -73,7 +79,8 @@ export class PlainLoop {
     const { running = [], stop = false } = step;
     if (worker !== null) instance.sent({ worker, running, stop });
     let answer = await this.post(body);
-    for (; answer === null; this.tries++, answer = await this.post(body)) await program.process.sleep(RETRY_MS);
+    for (; answer === null; this.tries++, answer = await this.post(body))
+      await program.process.sleep(RETRY_MS);
     if (answer.worker.index !== worker?.index) instance.troubled();
     this.worker = answer.worker;
     instance.sent({ worker: answer.worker, running, stop });

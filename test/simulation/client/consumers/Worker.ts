@@ -45,7 +45,9 @@ export class Worker {
     checks.sharing.instances.add(this.instance);
     process.clockRate = random.between(950, 1000) / 1000;
     process.after(random.below(300), () => {
-      (this.instance.isPlain ? this.runPlain() : this.run()).catch((thrown: unknown) => process.violated(`threw ${String(thrown)}`));
+      (this.instance.isPlain ? this.runPlain() : this.run()).catch((thrown: unknown) =>
+        process.violated(`threw ${String(thrown)}`),
+      );
     });
   }
 
@@ -95,7 +97,8 @@ export class Worker {
     await this.end(consumer, done);
     if (instance.live.length > 0) program.process.violated('Nothing left: a handler runs after the end');
     await polls;
-    if (instance.ticket.index === 0 || program.world.profile.faults !== 'none') lingerAfterHold(program, this.ttlMs);
+    if (instance.ticket.index === 0 || program.world.profile.faults !== 'none')
+      lingerAfterHold(program, this.ttlMs);
     await program.checkNothingLeft();
     program.hasEnded = true;
   }
@@ -103,7 +106,9 @@ export class Worker {
   private async runPlain(): Promise<void> {
     const { program, checks, instance } = this;
     const { timeoutMs, ...options } = this.chooseOptions();
-    const handlers = new Handlers(program, checks, instance, { ...options, timeoutMs }, () => this.crashInCall());
+    const handlers = new Handlers(program, checks, instance, { ...options, timeoutMs }, () =>
+      this.crashInCall(),
+    );
     this.handledTo = Infinity;
     void this.stopped.then(() => (instance.isStopped = true));
     await new PlainLoop(program, instance, handlers, options, (text) => this.reported(text))

@@ -26,7 +26,11 @@ export class Handlers {
 
   readonly ofEvent: EventHandler = (event, { tx, signal, attempt }) => {
     const usesTx = this.faultsOf(event).usesTx;
-    return this.handle([event], { signal, attempt }, usesTx ? (run) => write(this.program, this.checks, run, tx) : null);
+    return this.handle(
+      [event],
+      { signal, attempt },
+      usesTx ? (run) => write(this.program, this.checks, run, tx) : null,
+    );
   };
 
   readonly ofBatch: BatchHandler = (events, context) => {

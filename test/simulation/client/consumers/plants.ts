@@ -221,7 +221,7 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
   {
     name: 'catch-up-repeats-event',
     story: 'After its read, a key continues at an event that this read has covered.',
-    rule: 'No repeat',
+    rule: 'Every event',
     plant: () => wrap(BehindKey.prototype, 'beginRead', () => undefined),
   },
   {
@@ -267,10 +267,17 @@ export const CONSUMER_PLANTS: readonly ClientPlant[] = [
 ];
 
 function takeReplacedAnswers(): Undo {
-  const exchanges = Exchange.prototype as unknown as { [Name in 'answerTo' | 'calls' | 'sent']: Exchange[Name] };
+  const exchanges = Exchange.prototype as unknown as {
+    answerTo: Exchange['answerTo'];
+    calls: Exchange['calls'];
+    sent: Exchange['sent'];
+  };
   const { answerTo } = exchanges;
   return wrap(exchanges, 'answerTo', async (_, exchange, sent) => {
-    const asIfLatest: unknown = Object.create(exchange, { sent: { value: sent }, update: { value: () => undefined } });
+    const asIfLatest: unknown = Object.create(exchange, {
+      sent: { value: sent },
+      update: { value: () => undefined },
+    });
     const answer = await answerTo.call(asIfLatest, sent);
     if (exchange.sent === sent) return answer;
     if (answer !== null) exchange.calls.take(answer);
