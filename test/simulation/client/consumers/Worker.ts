@@ -147,9 +147,11 @@ export class Worker {
       // A real error ends the retries. This one does not.
       const { deadline, signal } = limit;
       const endsAt = Math.min(limit.endsAt, performance.now() + this.ttlMs);
-      const answered = commit(logs, conditions, { deadline, endsAt, signal }).catch(() => undefined);
+      const send = (): Promise<unknown> =>
+        commit(logs, conditions, { deadline, endsAt, signal }).catch(() => undefined);
       // Later commits may be confirmed before the error is known.
-      if (random.perMille(700)) await answered.then(() => process.sleep(random.below(100)));
+      if (random.perMille(600)) await send().then(() => process.sleep(random.below(100)));
+      else process.after(random.pick([0, 150]), () => void send());
       throw new RequestError(
         random.pick(['UNKNOWN_OUTCOME', 'STALE_NONCE', 'INTERNAL'] as const),
         'simulated',

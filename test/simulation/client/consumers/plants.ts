@@ -26,8 +26,17 @@ const WORKER_PLANTS: readonly ClientPlant[] = [
   {
     name: 'leader-awaits-no-report',
     story: 'A new leader hands out events before all workers have said which ones they run.',
-    rule: 'One worker',
+    rule: 'No repeat',
     plant: () => redefine(Workers.prototype, 'haveReported', true),
+  },
+  {
+    name: 'reported-keys-are-free',
+    story: 'A new leader hands out the keys whose events a worker has reported as running.',
+    rule: 'One worker',
+    plant: () =>
+      wrap(Results.prototype, 'takeReport', (takeReport, _, worker, request) =>
+        takeReport(worker, { ...request, running: [] }),
+      ),
   },
   {
     name: 'report-lacks-results',
