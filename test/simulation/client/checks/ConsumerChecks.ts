@@ -164,8 +164,8 @@ export class ConsumerChecks {
   /** An instance reports that a trim has stopped the key of this event. */
   keyStopped({ ticket }: InstanceChecks, index: number): void {
     this.update();
-    const { events, floor = 0 } = this.generations.get(ticket.generation) ?? this.present;
-    const event = events?.get(index);
+    const { events, floor } = this.generations.get(ticket.generation) ?? this.present;
+    const event = events.get(index);
     if (event === undefined || index > floor || this.plan.trimsBefore === 'needed')
       this.violated(`Every event: a key is stopped at ${index} without cause`);
     else event.sequence.isStopped = !this.plan.hasOperator;
