@@ -266,8 +266,9 @@ export class ConsumerWork implements SavedWorkers {
 
   private abortedOf(worker: Worker): number[] {
     const { store } = this.parts;
-    if (store.control.skipped === undefined && store.skippedTo === 0) return [];
-    return worker.leases.flatMap(({ indexes }) => indexes.filter((index) => store.isSkipped(index)));
+    if (store.control.skipped === undefined && store.skippedTo === 0) return worker.trimmed;
+    const held = worker.leases.flatMap(({ indexes }) => indexes);
+    return [...worker.trimmed, ...held.filter((index) => store.isSkipped(index))];
   }
 
   /** Follows a change of the workers, or of their options. */

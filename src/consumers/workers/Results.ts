@@ -19,7 +19,7 @@ export class Results {
 
   /** Takes a worker's first request of this epoch, with all that it had from earlier leaders. */
   async takeReport(worker: Worker, request: WorkRequest): Promise<void> {
-    const { store, reads, reported } = this.parts;
+    const { node, store, reads, reported } = this.parts;
     const { earlier } = worker;
     const { generation, number } = request.worker;
     const requests = earlier?.worker.number === number - 1 ? [earlier, request] : [request];
@@ -33,6 +33,7 @@ export class Results {
       reported.set(hash, lease);
       worker.leases.push(lease);
     }
+    worker.trimmed = request.running.filter((index) => index <= node.reads.floor.logNumber);
     worker.earlier = null;
   }
 
@@ -56,6 +57,7 @@ export class Results {
       backlog.finishedBefore = request.finishedBefore;
     const running = new Set(request.running);
     const isKept = (index: number): boolean => running.has(index);
+    worker.trimmed = worker.trimmed.filter(isKept);
     const givenBack = known.filter((lease) => this.settle(lease, done, endings, isKept));
     worker.leases = worker.leases.filter(({ indexes }) => indexes.length > 0);
     for (const { key } of givenBack.reverse()) if (key !== null) this.parts.keys.giveBack(key);

@@ -42,6 +42,8 @@ export class Worker {
   askedAt = performance.now();
   /** Its last request of an earlier epoch. That may be an old copy, so only the next request confirms it. */
   earlier: WorkRequest | null = null;
+  /** The running events of its report that a trim has removed. Their keys are not known, so all keys wait. */
+  trimmed: number[] = [];
   /** Its results with writes from an earlier epoch. They wait until all workers have reported. */
   deferred: EventResult[] = [];
   /** The last hand-out. A retry of its request gets it again. */

@@ -71,7 +71,7 @@ export class Workers {
   }
 
   reported(worker: Worker): void {
-    this.unreported.delete(worker);
+    if (worker.trimmed.length === 0) this.unreported.delete(worker);
   }
 
   /** Lets the workers begin that have reported, and may work. */

@@ -1,4 +1,4 @@
-import { RequestError, type EventHandler } from '../../../../src/client';
+import { RequestError, skipTrimmedEvents, type EventHandler } from '../../../../src/client';
 import { formatRecord } from '../../../../src/shared/consumers/records';
 import { upTo } from '../../consumers/backlog/parts';
 import { awaited, hang, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
@@ -53,6 +53,26 @@ test('the events of a late answer to a replaced request run once, at one worker'
 });
 
 describe('a new epoch', () => {
+  test('aborts a running event that is trimmed, before another worker gets its key', async () => {
+    const seen: string[] = [];
+    const handler: EventHandler = async ({ value }, { signal }) => {
+      seen.push(value);
+      if (value !== 'a1') return;
+      await new Promise((aborted) => signal.addEventListener('abort', aborted));
+      seen.push('aborted');
+    };
+    await node.start({ shared: true, concurrency: 1 }, handler);
+    await node.start({ shared: true, concurrency: 1 }, handler);
+    await node.append('a1');
+    await pass(100);
+    await awaited(node.log.trim((await awaited(node.log.info())).index, { force: true }));
+    await node.beginEpoch();
+    await awaited(skipTrimmedEvents(node.log, 'c'));
+    await node.append('a2');
+    await pass(3000);
+    expect(seen).toEqual(['a1', 'aborted', 'a2']);
+  });
+
   test('repeats no result that was never saved, also if the next one begins before a save', async () => {
     const { runs, errors } = await node.start();
     for (const events of ['a1 b1 a2', 'b2 c1']) {
