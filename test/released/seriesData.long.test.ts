@@ -95,7 +95,8 @@ async function expectContinues(sample: SampleConsumer): Promise<void> {
   // Without its age, a consumer gets the events that have waited for it.
   const instance = startInstance(nodes, { ...sample, options: { ...sample.options, minAgeMs: 0 } });
   await expectRemaining(nodes, sample, instance);
-  expect(instance.errors).toEqual([]);
+  // Each new instance hears of an event that was blamed for a crash.
+  expect(instance.errors).toMatchObject(sample.name === 'crashing' ? [{ code: 'LOCK_LOST' }] : []);
 }
 
 describe('with the killed nodes of 0.8.0', () => {

@@ -179,7 +179,7 @@ describe.each(['module', 'commonjs'] as const)('in a project of type %s', (type)
     cpSync(join(directory, 'node_modules', PACKAGE, 'scripts', 'examples'), recipes, { recursive: true });
     symlinkSync(join(REPOSITORY, 'node_modules', 'pg'), join(directory, 'node_modules', 'pg'));
     const programs = readdirSync(recipes).filter((name) => name.endsWith('.mts') && name !== 'database.mts');
-    expect(programs).toHaveLength(8);
+    expect(programs).toHaveLength(7);
     for (const name of programs) {
       const { stderr } = spawnSync(process.execPath, [name], { cwd: recipes, env: {}, encoding: 'utf8' });
       expect(stderr).toMatch(/Error: (set MOKKA_URL|endpoints is empty|give a name)/);

@@ -5,7 +5,6 @@ import {
   listConsumers,
   RetryLater,
   skipEvent,
-  type ConsumedEvent,
   type Consumer,
 } from '../../../src/client';
 import { all } from '../../support/all';
@@ -151,13 +150,15 @@ test('the consumer with two tokens bills each order once, on a trimmed log and w
   expect((await valuesOf('billing/invoices')).sort()).toEqual(['shop/orders/1', 'shop/orders/2']);
 });
 
-test('the consumers of two regions both work, each on its own orders', async () => {
-  const calls: string[] = [];
-  for (const REGION of ['eu', 'us']) {
-    const handler = ({ key }: ConsumedEvent) => calls.push(`${REGION}: ${key}`);
-    await run('More work than one process can do', { process: { env: { REGION } }, handler });
+test('two instances that share the work both get events', async () => {
+  const calls: number[] = [];
+  const both = Promise.withResolvers<void>();
+  for (const instance of [0, 1]) {
+    const send = () => (calls.push(instance), new Set(calls).size === 2 && both.resolve(), both.promise);
+    await run('Share the work', { send });
   }
-  await node.log.append('order/eu/1', '');
-  await handled(await node.log.append('order/us/2', ''));
-  expect(calls.sort()).toEqual(['eu: order/eu/1', 'us: order/us/2']);
+  const hooks = Array.from({ length: 20 }, (_, at) => ({ key: `hook/${at}`, value: '' }));
+  await node.log.appendMany(hooks);
+  await handled(await node.log.append('other', ''));
+  expect([calls.length, new Set(calls).size]).toEqual([20, 2]);
 });

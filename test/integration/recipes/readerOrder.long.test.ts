@@ -72,7 +72,7 @@ async function runScript(code: string): Promise<string[]> {
   const earlier = [...consumers.values()];
   const printed: string[] = [];
   const print = (...values: unknown[]): number => printed.push(format(...values));
-  const process = Object.assign(new EventEmitter(), { env: { REGION: 'eu' } });
+  const process = new EventEmitter();
   const running = runBlock(code, {
     ...client,
     consume,
@@ -87,7 +87,7 @@ async function runScript(code: string): Promise<string[]> {
     fetch: () => new Response(),
     url: '',
     index: print,
-    handler: print,
+    send: print,
   });
   if (ENDLESS.test(code)) {
     await until(STEP_MS_MAX, 'it prints', () => printed[0] ?? failures[0]);

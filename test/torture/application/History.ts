@@ -1,12 +1,6 @@
-import {
-  consume,
-  listConsumers,
-  removeConsumer,
-  resetConsumer,
-  type LogClient,
-  type NewLog,
-} from '../../../src/client';
+import { removeConsumer, resetConsumer, type LogClient, type NewLog } from '../../../src/client';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
+import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';
 import { SMALL_SEGMENT_BYTES } from './Nodes';
 import { PAST_ORDERS, PAST_VALUE, pastOrderKey } from './programs/pastOrders';
 import type { Supervisor } from './Supervisor';
@@ -46,11 +40,7 @@ export class History {
   async write(): Promise<void> {
     if (this.logs === 0) return;
     const { log, supervisor } = this;
-    const keeper = consume(log, KEEPER, { keyPrefix: PAST_ORDERS }, () => undefined);
-    await supervisor.until('the keeper has saved its progress', async () =>
-      (await listConsumers(log)).consumers.some(({ needed }) => needed !== null),
-    );
-    await keeper.stop();
+    await log.appendMany(stoppedConsumer(KEEPER, 1, PAST_ORDERS));
     const { last } = await log.appendMany(this.newLogs(), { signal: supervisor.signal });
     this.lastIndex = last?.index ?? 0;
   }

@@ -68,7 +68,7 @@ const MARKUP_SHOWN = '<img src=x>&a=+\\u202e';
 
   test('the view shows each consumer, its problems, and the failing events of the chosen one', async () => {
     await choose('mailer');
-    await says('consumer-rows', new RegExp(`mailerorder/.+:${process.pid}2\\d+ (s|min)1`));
+    await says('consumer-rows', new RegExp(`mailerorder/.+:${process.pid} \\(0 events\\)2\\d+ (s|min)1`));
     await says('consumer-rows', /searchitem\/nobody1\d+ (s|min)0/);
     await page.locator('.problems', { hasText: /^broken .*malformed/ }).waitFor();
     await page.locator('.problems', { hasText: /^copied .*imported.*reset copied/ }).waitFor();
