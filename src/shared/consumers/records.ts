@@ -16,8 +16,8 @@ export const NAME_END = '#';
 const VERSION = 1;
 
 /**
- * A field of this release's workers, locks and progresses. It asks the leader for the level at which `ifLast` ignores
- * records (docs/consensus.md, Conditions).
+ * A field of this release's workers, locks and progresses. It asks the leader for the level at which
+ * `ifLast` ignores records (docs/consensus.md, Conditions).
  */
 export const ASKS_FOR_LEVEL = { level: 4 } as const;
 

@@ -154,7 +154,11 @@ test('two instances that share the work both get events', async () => {
   const calls: number[] = [];
   const both = Promise.withResolvers<void>();
   for (const instance of [0, 1]) {
-    const send = () => (calls.push(instance), new Set(calls).size === 2 && both.resolve(), both.promise);
+    const send = () => {
+      calls.push(instance);
+      if (new Set(calls).size === 2) both.resolve();
+      return both.promise;
+    };
     await run('Share the work', { send });
   }
   const hooks = Array.from({ length: 20 }, (_, at) => ({ key: `hook/${at}`, value: '' }));
