@@ -22,6 +22,12 @@ export const SURPLUS_FROM_SHARE = 1 / 16;
 export const SURPLUS_EVENTS = 250;
 export const SURPLUS_MS = 10;
 
+/**
+ * The logs that the main reader takes in one turn of the event loop: under a millisecond. Another client's
+ * append needs several turns, and so does a long answer to a worker.
+ */
+export const READ_STEP_LOGS = 128;
+
 /** The keys whose events wait to be read again. Each may then have an event of a megabyte. */
 export const KEY_LOADS_MAX = 16;
 

@@ -1,6 +1,6 @@
 import type { StoredPages } from '../../api';
 import type { Entry } from '../../entry/Entry';
-import { DUE_CHECK_MS } from '../../limits/work';
+import { DUE_CHECK_MS, READ_STEP_LOGS } from '../../limits/work';
 import { TrimmedError } from '../../shared/requestErrors';
 import { waitAtMost } from '../../system/waitAtMost';
 import { trimmedEvents } from '../records/workErrors';
@@ -77,8 +77,10 @@ export class MainReader {
       hasPlace: true,
       onSkip,
     });
+    let count = 0;
     for await (const page of this.pages)
       for (const entry of page) {
+        if (++count % READ_STEP_LOGS === 0) await node.reads.turn();
         if (!isEvent(entry)) {
           backlog.passTo(entry.logNumber + 1);
           continue;

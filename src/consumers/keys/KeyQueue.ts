@@ -61,7 +61,8 @@ export class KeyQueue implements EventTaker {
     if (backlog.isInLogOrder) {
       const [key] = backlog.behind.values();
       if (key === undefined) return options.wanted > 0;
-      return key.isWhole && key.events.length < 2 * options.wanted && isWithinBudget;
+      // Its worker has up to two answers, and the third is read meanwhile.
+      return key.isWhole && key.events.length < 3 * options.wanted && isWithinBudget;
     }
     if (this.isAtLimit) return false;
     const { newCount } = this.ready;
