@@ -22,7 +22,6 @@ import {
   text,
   whole,
   word,
-  type FieldShapes,
 } from '../../shared/shapes';
 
 /**
@@ -41,24 +40,36 @@ interface PairResultsAnswer {
   readonly index: number;
 }
 
-const ENTRY: FieldShapes<LogEntry> = {
-  index: whole,
-  term: number,
-  hash: text,
-  createdAt: number,
-  log: objectOf<LogEntry['log']>({
-    key: text,
-    value: objectOf<LogEntry['log']['value']>({ value: text, nonce: number }),
-  }),
-  kv: optional(word()),
-  ttlMs: optional(whole),
-  expired: optional((value): value is true => value === true),
-  transaction: optional(objectOf<Required<LogEntry>['transaction']>({ first: whole, last: whole })),
-};
+type Unchecked<T> = { readonly [Name in keyof T]?: unknown } | null | undefined;
 
-export const isEntry = objectOf<LogEntry>(ENTRY);
+const isLogRange = objectOf<Required<LogEntry>['transaction']>({ first: whole, last: whole });
 
-export const isAppendResult = objectOf<AppendResult>({ ...ENTRY, log: optional(ENTRY.log) });
+function isLog(log: unknown): boolean {
+  const { key, value } = (log as Unchecked<LogEntry['log']>) ?? {};
+  const content = value as Unchecked<LogEntry['log']['value']>;
+  return text(key) && text(content?.value) && number(content.nonce);
+}
+
+/** This shape is written out. With `objectOf`, it would take a third as long as parsing the entry. */
+export function isAppendResult(value: unknown): value is AppendResult {
+  const entry = (value as Unchecked<LogEntry>) ?? {};
+  const { log, kv, ttlMs, expired = true, transaction } = entry;
+  return (
+    whole(entry.index) &&
+    number(entry.term) &&
+    text(entry.hash) &&
+    number(entry.createdAt) &&
+    (log === undefined || isLog(log)) &&
+    (kv === undefined || text(kv)) &&
+    (ttlMs === undefined || whole(ttlMs)) &&
+    expired === true &&
+    (transaction === undefined || isLogRange(transaction))
+  );
+}
+
+export function isEntry(value: unknown): value is LogEntry {
+  return isAppendResult(value) && value.log !== undefined;
+}
 
 export const isTransactionResult = objectOf<{ logs: readonly AppendResult[] }>({
   logs: listOf(isAppendResult),

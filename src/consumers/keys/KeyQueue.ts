@@ -51,6 +51,11 @@ export class KeyQueue implements EventTaker {
     return this.paused.pausesAll;
   }
 
+  /** The keys that are behind, and have had a turn. */
+  get begunCount(): number {
+    return this.parts.backlog.behind.size - this.ready.newCount;
+  }
+
   /**
    * Whether the main reader may go on. It stays just ahead of the workers, which keeps the progress small.
    * Keys that have had a turn do not count, or a few dozen busy ones would stop all others.

@@ -109,9 +109,9 @@ export class HandOuts {
   }
 
   private addKeys(poll: Poll): void {
-    const { backlog, keys, suspects } = this.parts;
+    const { keys, suspects } = this.parts;
     // Many quick workers must not bring the consumer to its limit.
-    while (poll.ahead > 0 && !poll.isFull && backlog.behind.size < BEHIND_KEYS_MAX / 2) {
+    while (poll.ahead > 0 && !poll.isFull && keys.begunCount < BEHIND_KEYS_MAX / 2) {
       const key = this.nextKey();
       if (key === undefined) return;
       if (suspects.isSuspect(key.first)) {
