@@ -11,6 +11,7 @@ import {
   LAST_SAVE_MS,
   LATE_CRASH_MS,
   LONG_ANSWER_EVENTS,
+  SHARED_COMMITS_MAX,
 } from './consumerLimits';
 import { FetchAhead } from './FetchAhead';
 import { HandlerCall, type CallParts } from './HandlerCall';
@@ -78,7 +79,7 @@ export class Calls implements Caller {
   }
 
   get wanted(): Wanted {
-    const { process, batches } = this.parts;
+    const { process, batches, commits } = this.parts;
     const { size, runCount } = this.held;
     const alone = process.aloneOf(this);
     const batch = batches?.size;
@@ -88,7 +89,9 @@ export class Calls implements Caller {
     const limit = Math.max(0, slots - runCount);
     const surplus = size - (slots - limit) * (batch ?? 1);
     const ahead = slots === 0 ? 0 : Math.min(AHEAD_EVENTS_MAX, Math.max(0, this.fetchAhead.events - surplus));
-    return { limit, batch, ahead: ahead - (ahead % (batch ?? 1)), alone };
+    // Calls that share a commit must begin together, or they need two commits from then on.
+    const together = batch ?? (commits.isUsed ? Math.min(this.concurrency, SHARED_COMMITS_MAX) : 1);
+    return { limit, batch, ahead: ahead - (ahead % together), alone };
   }
 
   /** Takes the events of an answer, and its orders. */

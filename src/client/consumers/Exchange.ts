@@ -41,13 +41,14 @@ export class Exchange {
   private wasShort = true;
   private stopped: PromiseWithResolvers<void> | null = null;
   private isEnded = false;
+  private isUpdateDue = false;
   private cancelTimer: Cancel | null = null;
 
   constructor(
     private readonly parts: ExchangeParts,
     private readonly calls: Calls,
   ) {
-    calls.onChange = () => this.update();
+    calls.onChange = () => void this.updateSoon();
     onAbort(parts.givingUp, () => this.stopped?.reject(parts.givingUp.reason));
     this.update();
   }
@@ -69,6 +70,17 @@ export class Exchange {
       this.isEnded = true;
       this.cancelTimer?.();
     }
+  }
+
+  /**
+   * Calls that end together share a request. Their next events then begin together too, and share a commit.
+   */
+  private async updateSoon(): Promise<void> {
+    if (this.isUpdateDue) return;
+    this.isUpdateDue = true;
+    await Promise.resolve();
+    this.isUpdateDue = false;
+    this.update();
   }
 
   /** Sends a request if one is due. @param hasWaited whether results have had their time to gather */

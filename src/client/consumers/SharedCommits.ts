@@ -24,12 +24,15 @@ type Group = [Commit, ...Commit[]];
  * double the logs of a small handler. If that transaction is refused for good, each commit is sent alone.
  */
 export class SharedCommits {
+  /** Whether any handler has used `tx`. Only this class sets it. */
+  isUsed = false;
   private readonly waiting: Commit[] = [];
 
   constructor(private readonly settings: Settings) {}
 
   /** Resolves with the handler's logs, and the mark. It fails as a commit of its own would. */
   add(attempt: TransactionAttempt, mark: Mark, writes: readonly LogContent[]): Promise<LogEntry[]> {
+    this.isUsed = true;
     return new Promise((resolve, reject) => {
       if (this.waiting.push({ attempt, mark, writes, resolve, reject }) === 1) void this.gather();
     });
