@@ -48,8 +48,8 @@ export class Batches {
     if (hasReachedHandler) this.finishedBefore = (run.indexes[run.at + count - 1] ?? 0) + 1;
     const excess = count > 1 ? blocks.longestSince(calledAt) / (BLOCK_SHARE_MAX * settings.ttlMs) : 0;
     // A short batch shows nothing about a longer one.
-    const doubled = Math.min(settings.maxEvents, Math.max(this.size, 2 * count));
-    this.size = excess > 1 ? Math.ceil(count / excess) : doubled;
+    const grown = Math.max(this.size, Math.floor(count * Math.min(2, 1 / excess)));
+    this.size = excess > 1 ? Math.ceil(count / excess) : Math.min(settings.maxEvents, grown);
     if (excess <= 1 || this.hasReportedBlock) return;
     this.hasReportedBlock = true;
     report(batchBlocks(settings, count, this.size));

@@ -17,7 +17,7 @@ function sizesAfter(...calls: [count: number, blockMs: number][]): number[] {
 }
 
 test('the size falls to what fits after a block, and then doubles up to maxEvents', () => {
-  expect(sizesAfter([100, 4000], [25, 1000], [50, 0], [100, 0])).toEqual([25, 50, 100, 100]);
+  expect(sizesAfter([100, 4000], [25, 1000], [25, 0], [50, 0], [100, 0])).toEqual([25, 25, 50, 100, 100]);
 });
 
 test('the size stays after a short batch, which shows nothing about a longer one', () => {

@@ -87,11 +87,11 @@ describe('a batch', () => {
     expect(batches).toEqual(['1 2', '3 4']);
   });
 
-  test('that hangs lets the reader take only two batches more', async () => {
+  test('that hangs lets the reader take only two batches beyond it', async () => {
     await appendItems(100);
     const read = jest.spyOn(DueTimes.prototype, 'msUntilDue');
     await node.startBatches({ maxEvents: 5 }, hang);
-    expect(Math.max(...read.mock.calls.map(([{ logNumber }]) => logNumber))).toBe(11);
+    expect(Math.max(...read.mock.calls.map(([{ logNumber }]) => logNumber))).toBe(16);
   });
 });
 
@@ -176,7 +176,7 @@ describe('a handler that blocks for 50 ms for each event', () => {
     await appendItems(180);
     const { batches, errors } = await node.startBatches({ maxEvents: 50 }, blocking);
     await pass(500);
-    expect(sizesOf(batches)).toEqual([50, 20, 30, 20, 20, 20, 20]);
+    expect(sizesOf(batches)).toEqual([50, 20, 20, 20, 20, 20, 20, 10]);
     expect(errors).toEqual([containing('during one of 50 events: lower maxEvents to 20')]);
   });
 
