@@ -43,7 +43,7 @@ interface Row {
 interface Rows {
   readonly rows: readonly Row[];
   readonly unlisted: number;
-  /** What the leader knows of each worker, by the index of its pair; null if it has not answered. */
+  /** Each worker's load, by the index of its pair; null if the leader has not answered. */
   readonly loads: ReadonlyMap<number, WorkerLoad> | null;
 }
 

@@ -14,7 +14,7 @@ export class Batches {
   /** That field of the progress. */
   finishedBefore: number | undefined;
   private hasReportedBlock = false;
-  /** What the codec has made of the last batch. */
+  /** The codec's outcome for the last batch. */
   private outcome: Pick<Batch, 'count' | 'hasReachedHandler'> = { count: 0, hasReachedHandler: false };
 
   constructor(

@@ -1,4 +1,4 @@
-/** What a leader tells the workers of a consumer, each with its way out. */
+/** A leader's errors and notices for workers, each with its way out. */
 import { commandFor, faultAdvice, theConsumer } from '../../shared/consumers/consumerWords';
 import { WORKERS_MAX } from '../../shared/consumers/recordLimits';
 import type { Control, RecordFault } from '../../shared/consumers/records';

@@ -30,7 +30,7 @@ export interface HandOut {
   saved: Promise<boolean> | null;
 }
 
-/** What a leader knows of one worker. */
+/** The state of one worker at the leader. */
 export class Worker {
   leases: Lease[] = [];
   /** The number of its latest request, of the latest whose results are taken, and of the latest saved. */

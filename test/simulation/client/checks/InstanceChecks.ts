@@ -10,7 +10,7 @@ export interface Pause {
   readonly allKeys: boolean;
 }
 
-/** What one instance of a consumer has told the leader, and when it may call its handler. */
+/** Checks one instance's calls against its requests to the leader. */
 export class InstanceChecks {
   /** The indexes of its pairs whose work may be repeated, because it has crashed or has reported trouble. */
   readonly troubledPairs = new Set<number>();
@@ -24,7 +24,7 @@ export class InstanceChecks {
   shared = false;
   minAgeMs = 0;
   maxEvents: number | null = null;
-  /** Whether it is a plain loop over HTTP. That keeps no results for a new leader, and cannot tell when its pair ends. */
+  /** A plain loop over HTTP keeps no results for a new leader, and cannot tell when its pair ends. */
   isPlain = false;
   /** The pauses that its leader must keep. */
   paused: Pause[] = [];
