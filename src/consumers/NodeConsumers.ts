@@ -223,7 +223,8 @@ function statusOf(
   // The leader has no loads while an instance of 0.8.0 works.
   const known = workers.flatMap(({ index }) => loads?.get(index) ?? []);
   const isUntaken = known.length > 0 && !known.some(({ isTaking }) => isTaking);
-  return { ...counted, problems: problemsOf(counted, fault, areDisksFull, isUntaken) };
+  const awaited = workers.find(({ index }) => loads?.get(index)?.isAwaited)?.instance;
+  return { ...counted, problems: problemsOf(counted, fault, areDisksFull, { isUntaken, awaited }) };
 }
 
 function isWithin(text: string, prefixes: readonly string[] = ['']): boolean {

@@ -13,6 +13,7 @@ import {
   type ReachedReply,
 } from './leader/consumerCalls';
 import { LeaderConsumers } from './leader/LeaderConsumers';
+import { silentWorker } from './records/workErrors';
 
 /** A request that renews a pair waits for at most this share of its TTL. The rest is for the next job. */
 const WAIT_SHARE_OF_TTL = 1 / 3;
@@ -40,7 +41,9 @@ export class WorkRequests {
     // The events of a lost pair are no longer this worker's.
     const first = { ...request, done: [], results: [], running: [], outlived: worker?.index };
     const { content, entries } = await this.join(first, pair, signal);
-    return { content: { ...content, abort: request.running }, entries };
+    const hadEvents = worker !== undefined && request.running.length + request.results.length > 0;
+    const notices = hadEvents ? [silentWorker(request.name), ...content.notices] : content.notices;
+    return { content: { ...content, abort: request.running, notices }, entries };
   }
 
   async reached(name: string, signal: AbortSignal): Promise<Reached | null> {

@@ -4,16 +4,19 @@ import type { RecordFault } from '../shared/consumers/records';
 import type { ConsumerStatus } from '../shared/consumers/consumerStatus';
 import { STUCK_MS } from '../limits/consumers';
 
-/**
- * A consumer's troubles, the worst first, each with its way out.
- *
- * @param isUntaken whether its workers ask for no events
- */
+interface WorkerTrouble {
+  /** Whether the workers ask for no events. */
+  readonly isUntaken?: boolean;
+  /** The instance whose report the leader awaits. */
+  readonly awaited?: string | undefined;
+}
+
+/** A consumer's troubles, the worst first, each with its way out. */
 export function problemsOf(
   status: Omit<ConsumerStatus, 'problems'>,
   fault: RecordFault | null,
   areDisksFull: boolean,
-  isUntaken = false,
+  { isUntaken = false, awaited }: WorkerTrouble = {},
 ): string[] {
   const { name, needed, failingKeys, instance, oldest } = status;
   const problems: string[] = [];
@@ -32,6 +35,10 @@ export function problemsOf(
       `has ${failingKeys} failing ${failingKeys === 1 ? 'key' : 'keys'}: mend the cause and run ${commandFor('retry', name)}, or skip the events`,
     );
   if (oldest !== null && instance === null) problems.push('has waiting events, but does not run: start it');
+  else if (oldest !== null && awaited !== undefined)
+    problems.push(
+      `waits until its worker ${JSON.stringify(awaited)} reports to the leader, or has been silent for its ttlMs: check that it runs, and reaches a node`,
+    );
   else if (oldest !== null && isUntaken)
     problems.push(
       'has waiting events, but no worker takes any: check that its workers run, and reach a node',

@@ -129,6 +129,12 @@ export const REWRITE_BURST_BYTES = 4 * MiB;
  */
 export const CONTENDED_REST_MS = 2000;
 
+/** An event fails at this many false conditions in a row. Otherwise its job would repeat without a pause. */
+export const CONFLICTS_MAX = 32;
+
+/** A worker that a new leader awaits is a problem after this time, ms. One that renews asks more often. */
+export const AWAITED_WORKER_MS = 2000;
+
 /** The notices that wait for one worker. People read no more at once. */
 export const NOTICES_MAX = 16;
 

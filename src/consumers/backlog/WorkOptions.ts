@@ -1,10 +1,10 @@
-import { RETRY_MS, type WorkRequest } from '../../shared/consumers/work';
+import { RETRY_MS, type RetryPauses, type WorkRequest } from '../../shared/consumers/work';
 import { DueTimes } from './DueTimes';
 
 /** The options that a consumer's workers have together. Only this class sets its fields. */
 export class WorkOptions {
-  /** These two are those of the newest worker. */
-  retryMs: WorkRequest['retryMs'] = RETRY_MS;
+  /** These two are those of the newest worker that gives them. */
+  retryMs: RetryPauses = RETRY_MS;
   dueTimes: DueTimes;
   /** The calls that may run at once. */
   slots = 0;
@@ -20,13 +20,14 @@ export class WorkOptions {
 
   /** Takes the last request of each worker that works, the oldest worker first. */
   update(requests: readonly WorkRequest[]): void {
-    const { minAgeMs = this.dueTimes.minAgeMs, retryMs = this.retryMs } = requests.at(-1) ?? {};
-    this.retryMs = retryMs;
-    if (minAgeMs !== this.dueTimes.minAgeMs) this.dueTimes = new DueTimes(minAgeMs, this.log);
+    let { minAgeMs } = this.dueTimes;
     this.slots = this.wanted = 0;
-    for (const { concurrency, batch = 1, ahead } of requests) {
+    for (const { concurrency, batch = 1, ahead, minAgeMs: age, retryMs } of requests) {
+      minAgeMs = age ?? minAgeMs;
+      this.retryMs = retryMs ?? this.retryMs;
       this.slots += concurrency;
       this.wanted += concurrency * batch + ahead;
     }
+    if (minAgeMs !== this.dueTimes.minAgeMs) this.dueTimes = new DueTimes(minAgeMs, this.log);
   }
 }

@@ -1,5 +1,5 @@
 import type { StoredWork } from '../../api';
-import { IDLE_CHECK_MS, IDLE_WORKER_MS } from '../../limits/work';
+import { AWAITED_WORKER_MS, IDLE_CHECK_MS, IDLE_WORKER_MS } from '../../limits/work';
 import type { Control, Progress } from '../../shared/consumers/records';
 import type { Reached, WorkRequest } from '../../shared/consumers/work';
 import type { WorkerPair } from '../../shared/consumers/workerPairs';
@@ -37,6 +37,8 @@ export interface WorkerLoad {
   readonly events: number;
   /** Whether it has events, or asks for some. */
   readonly isTaking: boolean;
+  /** Whether all others have waited long for its report. */
+  readonly isAwaited: boolean;
 }
 
 /** Only a person can mend these. Any other error ends the leader's hold. */
@@ -54,6 +56,7 @@ export class ConsumerWork implements SavedWorkers {
   private readonly handOuts: HandOuts;
   private readonly ending = new AbortController();
   private readonly idleTimer: NodeJS.Timeout;
+  private readonly openedAt = performance.now();
   private hasBegun = false;
   /** The control record's `retries`, as last obeyed. */
   private retries: number | undefined;
@@ -98,6 +101,7 @@ export class ConsumerWork implements SavedWorkers {
   }
 
   get loads(): WorkerLoad[] {
+    const isLate = performance.now() - this.openedAt >= AWAITED_WORKER_MS;
     return [...this.workers.all.values()].map((worker) => {
       const { pair, eventCount: events, request, askedAt } = worker;
       const asks = this.handOuts.isWaiting(worker) || performance.now() - askedAt < IDLE_WORKER_MS;
@@ -105,6 +109,7 @@ export class ConsumerWork implements SavedWorkers {
         index: pair.index,
         events,
         isTaking: worker.mayWork && (events > 0 || (asks && request?.limit !== 0)),
+        isAwaited: isLate && this.workers.isAwaited(worker),
       };
     });
   }

@@ -80,3 +80,13 @@ export function outdatedRequest(): RequestError {
 export function outdatedLeader(): RequestError {
   return new RequestError('NO_LEADER', 'this worker knows a later leader than this node: try again');
 }
+
+export function silentWorker(name: string): Notice {
+  const message = `${theConsumer({ name })} has had no request from this worker for its ttlMs, or was restored; its results are dropped, and its events run again: during a job, send a request each second`;
+  return { code: 'LOCK_LOST', message };
+}
+
+export function falseCondition(key: string, index: number): Notice {
+  const message = `the condition on the key ${JSON.stringify(key)} is false; nothing was stored, and the event comes again: read anew`;
+  return { code: 'CONDITION_FAILED', message, index };
+}

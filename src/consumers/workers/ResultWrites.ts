@@ -1,7 +1,10 @@
+import { CONFLICTS_MAX } from '../../limits/work';
 import type { EventResult } from '../../shared/consumers/work';
 import { RequestError, TransactionRefusedError } from '../../shared/requestErrors';
+import type { BehindKey } from '../backlog/BehindKey';
 import type { EventReads } from '../backlog/EventReads';
 import { CONTROL_CONDITION } from '../records/RecordStore';
+import { falseCondition } from '../records/workErrors';
 import type { Lease, Worker } from './Worker';
 import type { WorkerParts } from './Workers';
 
@@ -17,6 +20,9 @@ export function hasWrites({ logs, conditions }: EventResult): boolean {
  * since it knows whether the event is done. Our client commits by itself, and sends no writes.
  */
 export class ResultWrites {
+  /** The conflicts of each key's first event. */
+  private readonly conflicts = new WeakMap<BehindKey, { readonly index: number; readonly count: number }>();
+
   constructor(private readonly parts: WorkerParts & { readonly reads: EventReads }) {}
 
   /** Returns the results without their writes. It leaves out those whose events must run again. */
@@ -66,12 +72,25 @@ export class ResultWrites {
         return store.readControl().then(() => this.commit(worker, keyHash, result));
       if (!(thrown instanceof RequestError) || condition === 0) throw thrown;
       if (condition === null && !REFUSALS.includes(thrown.code)) throw thrown;
-      const { code, message } = thrown;
-      worker.notify({ code, message, index });
-      // A conflict is no failure. But a condition on an index beyond the log would never hold.
-      return thrown instanceof TransactionRefusedError && thrown.final
+      // A condition on an index beyond the log is not final, and would never hold.
+      const isConflict = thrown instanceof TransactionRefusedError && thrown.final;
+      const notice = isConflict
+        ? falseCondition(thrown.key, index)
+        : { code: thrown.code, message: thrown.message, index };
+      worker.notify(notice);
+      return isConflict && this.mayRepeat(keyHash, index)
         ? null
-        : { index, error: `${code}: ${message}` };
+        : { index, error: `${notice.code}: ${notice.message}` };
     }
+  }
+
+  /** Counts a conflict. Returns whether it is no failure yet. */
+  private mayRepeat(keyHash: string, index: number): boolean {
+    const key = this.parts.backlog.behind.get(keyHash);
+    if (key === undefined) return true;
+    const last = this.conflicts.get(key);
+    const count = last?.index === index ? last.count + 1 : 1;
+    this.conflicts.set(key, { index, count });
+    return count < CONFLICTS_MAX;
   }
 }

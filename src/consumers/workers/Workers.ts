@@ -53,6 +53,10 @@ export class Workers {
     return this.unreported.size === 0;
   }
 
+  isAwaited(worker: Worker): boolean {
+    return this.unreported.has(worker);
+  }
+
   get working(): Worker[] {
     return [...this.all.values()].filter((each) => each.mayWork && each.request !== null && !each.isStopping);
   }

@@ -72,8 +72,14 @@ export class Authorizer {
   checkReads({ headers, socket }: RequestHead, keyPrefix: string): void {
     const source = headers[SOURCE_HEADER.toLowerCase()];
     const authorization = typeof source === 'string' ? source : headers.authorization;
-    const prefixes = this.check({ headers: { authorization }, socket }, 'read');
-    if (prefixes !== undefined) new ConfinedKeys(prefixes).selection({ keyPrefix });
+    try {
+      const prefixes = this.check({ headers: { authorization }, socket }, 'read');
+      if (prefixes !== undefined) new ConfinedKeys(prefixes).selection({ keyPrefix });
+    } catch (thrown) {
+      if (source === undefined || !(thrown instanceof StatusError)) throw thrown;
+      const message = `the second token, for the source of the events, is refused: ${thrown.message}`;
+      throw new StatusError(thrown.status, thrown.code, message, thrown.headers);
+    }
   }
 
   /** Ends those requests in progress that the present tokens do not allow. */

@@ -86,12 +86,16 @@ export const workSchema = objectLike(WORK_EXAMPLE, {
   ttlMs: ttlMs
     .default(WORKER_TTL_MS)
     .describe('its events go to others if it sends no request for this long'),
-  minAgeMs: between(0, RECORD_NUMBER_MAX).default(0).describe('an event is handed out once it is this old'),
+  minAgeMs: between(0, RECORD_NUMBER_MAX)
+    .optional()
+    .describe('an event is handed out once it is this old; without it, the consumer keeps its value'),
   retryMs: z
     .tuple([pause, pause], 'must be [first, longest], in ms')
     .refine(([first, longest]) => first <= longest, 'must be [first, longest], in ms')
-    .default([...RETRY_MS])
-    .describe('the first and the longest pause of a failing event'),
+    .optional()
+    .describe(
+      `the first and the longest pause of a failing event; the other workers’, or ${RETRY_MS.join(' and ')}`,
+    ),
   worker: ticketSchema.nullish().describe('that field of the last answer; none at first'),
   results: z.array(resultSchema, `must be a list of results, such as ${RESULT_EXAMPLE}`).default([]),
   running: indexes

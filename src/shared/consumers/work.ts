@@ -5,6 +5,8 @@ import type { RequestErrorCode } from '../requestErrors';
 /** The default TTL of a worker's pair, ms. It outlasts an election. */
 export const WORKER_TTL_MS = 5000;
 
+export type RetryPauses = readonly [first: number, longest: number];
+
 /** The first and the longest pause of a failing event, by default, ms. */
 export const RETRY_MS = [1000, 300_000] as const;
 
@@ -65,8 +67,9 @@ export interface WorkRequest {
   readonly order: 'key' | 'log';
   /** Where a new consumer begins. Without it, none is begun. */
   readonly from?: number | 'first' | 'end' | undefined;
-  readonly minAgeMs: number;
-  readonly retryMs: readonly [first: number, longest: number];
+  /** Without one of these two, the consumer keeps its present value. */
+  readonly minAgeMs?: number | undefined;
+  readonly retryMs?: RetryPauses | undefined;
   readonly concurrency: number;
   readonly worker: Ticket;
 

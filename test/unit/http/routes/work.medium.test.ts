@@ -1,4 +1,5 @@
-import { consume, listConsumers, skipEvent, type LogEntry } from '../../../../src';
+import { consume, listConsumers, resetConsumer, skipEvent, type LogEntry } from '../../../../src';
+import { CONFLICTS_MAX } from '../../../../src/limits/work';
 import { TTL_MS_MIN } from '../../../../src/shared/limits';
 import { all } from '../../../support/all';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
@@ -121,6 +122,40 @@ test('a failed condition stores nothing, is named, and the event comes again as 
   expect([await valuesOf('sold'), (await status())?.waiting]).toEqual([[''], 0]);
 });
 
+test('a condition that stays false makes its event fail, and names its key', async () => {
+  await append('a');
+  await node.log.kv().put('stock', '1');
+  const worker = new PlainWorker({ retryMs: [300_000, 300_000] });
+  const results = [{ index: 1, logs: [], conditions: [{ key: 'stock', ifIndex: 1 }] }];
+  await worker.take();
+  for (let run = 1; run < CONFLICTS_MAX; run++) expect(await worker.take({ results })).toEqual([1]);
+  await worker.work({ results, stop: true });
+  expect((await status())?.failing).toMatchObject([
+    { error: expect.stringMatching(/the key "stock"/) as unknown },
+  ]);
+});
+
+test('a newer worker without minAgeMs keeps that of the consumer', async () => {
+  await append('a');
+  await new PlainWorker({ minAgeMs: 3_600_000 }).work({ stop: true });
+  const worker = new PlainWorker();
+  expect(await worker.take({ waitMs: 200 })).toEqual([]);
+  expect(await worker.take({ minAgeMs: 0 })).toEqual([1]);
+});
+
+test('a worker whose report holds up the others is named as a problem', async () => {
+  await append('a');
+  const [silent, other] = [new PlainWorker({ instance: 'silent' }), new PlainWorker()];
+  await silent.take();
+  await other.work();
+  await resetConsumer(node.log, 'c', { from: 1 });
+  const problem = await until(WITHIN_MS, 'the problem', async () => {
+    await other.work();
+    return (await status())?.problems.find((each) => each.includes('reports to the leader'));
+  });
+  expect(problem).toContain('"silent"');
+});
+
 test('writes that are refused count as a failure of their event', async () => {
   await append('a');
   const worker = new PlainWorker();
@@ -154,7 +189,10 @@ test('a silent worker loses its event, is told so, and its late writes are dropp
   await until(WITHIN_MS, 'it has the event', async () => (await silent.take())[0]);
   expect(await other.take()).toEqual([1]);
   const writing = (value: string) => ({ results: [{ index: 1, logs: [{ key: 'out', value }] }] });
-  expect(await silent.work({ running: [1], limit: 0, ttlMs: 300_000 })).toMatchObject({ abort: [1] });
+  expect(await silent.work({ running: [1], limit: 0, ttlMs: 300_000 })).toMatchObject({
+    abort: [1],
+    notices: [{ code: 'LOCK_LOST' }],
+  });
   await silent.work({ ...writing('late'), stop: true });
   await other.work({ ...writing('in time'), stop: true });
   expect(await valuesOf('out')).toEqual(['in time']);
@@ -222,7 +260,8 @@ describe('a token', () => {
       (await node.fetch('/v1/info', {}, removed)).status === 401 ? true : undefined,
     );
     await append('a');
-    expect(await waiting).toMatchObject({ status: 401, code: 'UNAUTHENTICATED' });
+    const { status: refusal, detail } = await waiting;
+    expect([refusal, detail?.includes('second token')]).toEqual([401, removed === 'shop']);
   });
 });
 

@@ -61,7 +61,7 @@ test('a file that is longer than any checkpoint is removed unread', () => {
   const folder = temporaryFolder();
   const path = join(folder, 'pairs');
   writeFileSync(path, '');
-  truncateSync(path, 2 ** 29 + 1);
+  truncateSync(path, 768 * 2 ** 20 + 1);
   const allocations = jest.spyOn(Buffer, 'alloc');
   const content = new CheckpointFile(new DirectoryDisk(folder), { hasRoomFor: () => true }).read();
   expect([content, existsSync(path), allocations.mock.calls]).toEqual([null, false, []]);
