@@ -3,7 +3,7 @@ import type { StoredWork, WorkCall } from '../api';
 import type { ConsumerNode } from '../mokka/requests/ConsumerNode';
 import type { Reply } from '../mokka/requests/LeaderCalls';
 import { recordKeysOf } from '../shared/consumers/records';
-import type { Reached, Ticket, WorkRequest } from '../shared/consumers/work';
+import { isPlain, type Reached, type Ticket, type WorkRequest } from '../shared/consumers/work';
 import { formatWorker } from '../shared/consumers/workerPairs';
 import { RequestError } from '../shared/requestErrors';
 import {
@@ -28,7 +28,8 @@ export class WorkRequests {
   }
 
   async work({ pair, worker, ...request }: WorkCall, signal: AbortSignal): Promise<StoredWork> {
-    if (worker !== undefined && worker.ttlMs === undefined) return this.pass({ ...request, worker }, signal);
+    if (worker !== undefined && !isPlain(worker)) return this.pass({ ...request, worker }, signal);
+    const identity = this.node.identity() ?? '';
     if (worker !== undefined)
       try {
         await this.renew(request.name, worker);
@@ -37,11 +38,13 @@ export class WorkRequests {
         const isLost =
           thrown instanceof RequestError && ['LOCK_LOST', 'POSITION_FOREIGN'].includes(thrown.code);
         if (!isLost) throw thrown;
+        // A restored cluster may have that pair, and would wait for it.
+        if (thrown.code === 'POSITION_FOREIGN') await this.deletePair(request.name, { ...worker, identity });
       }
     // The events of a lost pair are no longer this worker's.
     const first = { ...request, done: [], results: [], running: [], outlived: worker?.index };
     const { content, entries } = await this.join(first, pair, signal);
-    const hadEvents = worker !== undefined && request.running.length + request.results.length > 0;
+    const hadEvents = request.running.length + request.results.length > 0;
     const notices = hadEvents ? [silentWorker(request.name), ...content.notices] : content.notices;
     return { content: { ...content, abort: request.running, notices }, entries };
   }
@@ -72,11 +75,12 @@ export class WorkRequests {
       ttlMs,
     };
     try {
-      const answer = await this.passForPair({ ...request, stop: false, worker }, signal);
+      let answer = await this.passForPair({ ...request, stop: false, worker }, signal);
       const { worker: next } = answer.content;
-      return next.epoch === 0 && !request.stop
-        ? answer
-        : await this.passForPair({ ...request, worker: next }, signal);
+      if (next.epoch > 0 || request.stop)
+        answer = await this.passForPair({ ...request, worker: next }, signal);
+      if (signal.aborted) throw new RequestError('BUSY', 'the sender has closed its side of the connection');
+      return answer;
     } catch (thrown) {
       // Nobody knows this pair, and others might wait for it.
       await this.deletePair(request.name, worker);

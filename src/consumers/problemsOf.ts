@@ -16,9 +16,9 @@ export function problemsOf(
   status: Omit<ConsumerStatus, 'problems'>,
   fault: RecordFault | null,
   areDisksFull: boolean,
-  { isUntaken = false, awaited }: WorkerTrouble = {},
+  trouble: WorkerTrouble = {},
 ): string[] {
-  const { name, needed, failingKeys, instance, oldest } = status;
+  const { name, needed, failingKeys } = status;
   const problems: string[] = [];
   if (fault !== null) problems.push(`needs an operator, because ${faultAdvice(name, fault)}`);
   else if (status.isPassedByTrim)
@@ -34,19 +34,7 @@ export function problemsOf(
     problems.push(
       `has ${failingKeys} failing ${failingKeys === 1 ? 'key' : 'keys'}: mend the cause and run ${commandFor('retry', name)}, or skip the events`,
     );
-  if (oldest !== null && instance === null) problems.push('has waiting events, but does not run: start it');
-  else if (oldest !== null && awaited !== undefined)
-    problems.push(
-      `waits until its worker ${JSON.stringify(awaited)} reports to the leader, or has been silent for its ttlMs: check that it runs, and reaches a node`,
-    );
-  else if (oldest !== null && isUntaken)
-    problems.push(
-      'has waiting events, but no worker takes any: check that its workers run, and reach a node',
-    );
-  else if (oldest !== null && oldest.ageMs >= STUCK_MS && failingKeys === 0)
-    problems.push(
-      `is over ${STUCK_MS / 60_000} minutes behind, at event ${oldest.index}: if it stays there, check whether that event hangs or crashes the handler, or gets RetryLater`,
-    );
+  problems.push(...problemsOfWait(status, trouble));
   if (status.holdsRetention)
     problems.push(
       `holds retention back at log ${needed}: let it catch up, or run ${commandFor('remove', name)}`,
@@ -57,4 +45,23 @@ export function problemsOf(
       'cannot save, because the disks are full: make room as mokka-cluster info says; until then retry, skip and reset fail',
     );
   return problems;
+}
+
+/** The reason why events wait, unless a failure explains that. */
+function problemsOfWait(
+  { instance, oldest, failingKeys }: Omit<ConsumerStatus, 'problems'>,
+  { isUntaken = false, awaited }: WorkerTrouble,
+): string[] {
+  if (oldest === null) return [];
+  if (instance === null) return ['has waiting events, but does not run: start it'];
+  if (awaited !== undefined)
+    return [
+      `waits until its worker ${JSON.stringify(awaited)} reports to the leader, or has been silent for its ttlMs: check that it runs, and reaches a node`,
+    ];
+  if (isUntaken)
+    return ['has waiting events, but no worker takes any: check that its workers run, and reach a node'];
+  if (oldest.ageMs < STUCK_MS || failingKeys > 0) return [];
+  return [
+    `is over ${STUCK_MS / 60_000} minutes behind, at event ${oldest.index}: if it stays there, check whether that event hangs or crashes the handler, or gets RetryLater`,
+  ];
 }

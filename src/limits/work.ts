@@ -147,6 +147,9 @@ export const WORK_WAIT_MS_MAX = 50_000;
 /** A request waits this long for its consumer to open, ms, even if it wants no events. */
 export const OPEN_WAIT_MS = 1000;
 
+/** A worker's request as JSON without needless escapes. A follower sends it on in one packet. */
+export const WORK_CALL_BYTES_MAX = 3 * MiB;
+
 /** The commas and brackets in a worker's request: the largest batch that is done, and the next one. */
 export const WORK_PARTS_MAX = 32_768;
 

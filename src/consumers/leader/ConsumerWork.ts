@@ -1,7 +1,7 @@
 import type { StoredWork } from '../../api';
 import { AWAITED_WORKER_MS, IDLE_CHECK_MS, IDLE_WORKER_MS } from '../../limits/work';
 import type { Control, Progress } from '../../shared/consumers/records';
-import type { Reached, WorkRequest } from '../../shared/consumers/work';
+import { isPlain, type Reached, type WorkRequest } from '../../shared/consumers/work';
 import type { WorkerPair } from '../../shared/consumers/workerPairs';
 import { RequestError } from '../../shared/requestErrors';
 import { EventReads } from '../backlog/EventReads';
@@ -12,7 +12,13 @@ import { KeyQueue } from '../keys/KeyQueue';
 import { Notices } from '../keys/Notices';
 import { Suspects } from '../keys/Suspects';
 import type { FailureRecords } from '../records/FailureRecords';
-import { lostWorker, outdatedLeader, outdatedRequest, tooManyWorkers } from '../records/workErrors';
+import {
+  awaitsReports,
+  lostWorker,
+  outdatedLeader,
+  outdatedRequest,
+  tooManyWorkers,
+} from '../records/workErrors';
 import { HandOuts } from '../workers/HandOuts';
 import { Results } from '../workers/Results';
 import { ResultWrites } from '../workers/ResultWrites';
@@ -218,7 +224,7 @@ export class ConsumerWork implements SavedWorkers {
     await (worker.request === null
       ? this.results.takeReport(worker, request)
       : this.results.take(worker, request));
-    worker.request = request;
+    worker.request = { ...request, done: [], results: [], running: [], unsaved: undefined };
     worker.takenTo = request.worker.number;
     if (worker.handOut?.number !== worker.takenTo) worker.handOut = null;
     this.workers.reported(worker);
@@ -237,6 +243,9 @@ export class ConsumerWork implements SavedWorkers {
     const { number, generation } = request.worker;
     if (this.ending.signal.aborted || worker.isLost || number < worker.number) return null;
     if (request.stop && worker.mayWork) {
+      // Its pair ends with this answer, and is a condition of those writes.
+      if (worker.deferred.length > 0 && !this.workers.haveReported) throw awaitsReports();
+      await this.commitDeferred(worker);
       this.reader.passOtherLogs();
       saves.requested();
       if (!(await saves.now()) && saves.refusal !== null) throw saves.refusal;
@@ -255,10 +264,12 @@ export class ConsumerWork implements SavedWorkers {
     const isStale = ticket.generation !== store.generation && running.length > 0;
     const generation = isStale ? ticket.generation : store.generation;
     const drains = this.handOuts.isDraining(worker) ? 'soon' : undefined;
+    // A plain worker may still run the events of an earlier pair.
+    const foreign = isPlain(ticket) && ticket.epoch === this.opened.epoch ? worker.notHeld(running) : [];
     const content: StoredWork['content'] = {
       worker: { ...ticket, generation, epoch: this.opened.epoch, number: ticket.number + 1 },
       attempts: handOut?.attempts ?? [],
-      abort: isStale ? running : this.abortedOf(worker),
+      abort: isStale ? running : [...new Set([...this.abortedOf(worker), ...foreign])],
       notices: ticket.number === worker.number ? worker.notices.splice(0) : [],
       control: store.controlIndex,
       savedTo: worker.savedTo,
@@ -271,9 +282,9 @@ export class ConsumerWork implements SavedWorkers {
 
   private abortedOf(worker: Worker): number[] {
     const { store } = this.parts;
-    if (store.control.skipped === undefined && store.skippedTo === 0) return worker.trimmed;
+    if (store.control.skipped === undefined && store.skippedTo === 0) return worker.unleased;
     const held = worker.leases.flatMap(({ indexes }) => indexes);
-    return [...worker.trimmed, ...held.filter((index) => store.isSkipped(index))];
+    return [...worker.unleased, ...held.filter((index) => store.isSkipped(index))];
   }
 
   /** Follows a change of the workers, or of their options. */
@@ -292,14 +303,17 @@ export class ConsumerWork implements SavedWorkers {
     const { keys, signal } = this.parts;
     this.hasBegun = true;
     keys.begin();
-    for (const worker of this.workers.all.values())
-      if (worker.deferred.length > 0) await this.writes.commitDeferred(worker).catch(this.end);
+    for (const worker of this.workers.all.values()) await this.commitDeferred(worker);
     if (signal.aborted) return;
     this.obeyRetries();
     this.workers.beginWork();
     this.handOuts.isOpen = true;
     this.dispatchSoon();
     await this.reader.run(keys);
+  }
+
+  private commitDeferred(worker: Worker): Promise<void> {
+    return (worker.turn = worker.turn.then(() => this.writes.commitDeferred(worker)).catch(this.end));
   }
 
   private obeyRetries(): void {

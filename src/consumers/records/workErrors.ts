@@ -90,3 +90,15 @@ export function falseCondition(key: string, index: number): Notice {
   const message = `the condition on the key ${JSON.stringify(key)} is false; nothing was stored, and the event comes again: read anew`;
   return { code: 'CONDITION_FAILED', message, index };
 }
+
+export function droppedResult(index: number): Notice {
+  const message = `the event ${index} is not this worker's, so its result is dropped: send the worker of the last answer, and end the jobs that abort lists`;
+  return { code: 'LOCK_LOST', message, index };
+}
+
+export function awaitsReports(): RequestError {
+  return new RequestError(
+    'BUSY',
+    'a new leader stores these writes once all workers have reported: try again',
+  );
+}

@@ -1,5 +1,6 @@
-import type { EventResult, WorkRequest } from '../../shared/consumers/work';
+import { isPlain, type EventResult, type WorkRequest } from '../../shared/consumers/work';
 import type { EventReads } from '../backlog/EventReads';
+import { droppedResult } from '../records/workErrors';
 import { hasWrites, type ResultWrites } from './ResultWrites';
 import type { Lease, Worker } from './Worker';
 import type { WorkerParts } from './Workers';
@@ -27,13 +28,15 @@ export class Results {
       if (each.worker.generation === store.generation) await this.takeDone(worker, each);
     const kind = generation === store.generation ? 'reported' : 'stale';
     const { retries } = store.control;
-    for (const [hash, indexes] of await reads.byKeys(request.running)) {
+    const found = await reads.byKeys(request.running);
+    worker.unleased = request.running.filter((index) => index <= node.reads.floor.logNumber);
+    for (const [hash, indexes] of found) {
+      if (reported.has(hash)) worker.unleased.push(...indexes);
       if (worker.isLost || reported.has(hash)) continue;
       const lease = { hash, kind, indexes, key: null, number, at: performance.now(), retries } as const;
       reported.set(hash, lease);
       worker.leases.push(lease);
     }
-    worker.trimmed = request.running.filter((index) => index <= node.reads.floor.logNumber);
     worker.earlier = null;
   }
 
@@ -45,6 +48,9 @@ export class Results {
     // A retry has the same number, and cannot know of the events that an earlier try has got.
     const known = worker.leases.filter((lease) => lease.number < number);
     let results = isCurrent ? request.results : [];
+    if (isPlain(request.worker) && number > worker.takenTo)
+      for (const index of worker.notHeld(request.results.map((result) => result.index)))
+        worker.notify(droppedResult(index));
     if (results.some(hasWrites)) results = await this.writes.commitAll(worker, known, results);
     if (worker.isLost) return;
     const done = new Set(isCurrent ? request.done : []);
@@ -57,7 +63,7 @@ export class Results {
       backlog.finishedBefore = request.finishedBefore;
     const running = new Set(request.running);
     const isKept = (index: number): boolean => running.has(index);
-    worker.trimmed = worker.trimmed.filter(isKept);
+    worker.unleased = worker.unleased.filter(isKept);
     const givenBack = known.filter((lease) => this.settle(lease, done, endings, isKept));
     worker.leases = worker.leases.filter(({ indexes }) => indexes.length > 0);
     for (const { key } of givenBack.reverse()) if (key !== null) this.parts.keys.giveBack(key);
@@ -111,7 +117,7 @@ export class Results {
     const found = await reads.byKeys([...request.done, ...plain.map(({ index }) => index)]);
     for (const [hash, indexes] of found) keys.finish(hash, indexes.at(-1) ?? 0);
     let count = 0;
-    for (const [, hash = '', index] of unsaved.matchAll(/(\S+):(\d+)/g)) {
+    for (const [, hash = '', index] of unsaved.matchAll(/([\w-]{1,12}):(\d{1,15})/g)) {
       if (++count % RESULTS_A_TURN === 0) await node.reads.turn();
       if (Number(index) <= node.reads.committedLogNumber) keys.finish(hash, Number(index));
     }

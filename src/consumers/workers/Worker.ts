@@ -37,13 +37,16 @@ export class Worker {
   number = 0;
   takenTo = 0;
   savedTo = 0;
-  /** Its last request of this epoch, and when it came, monotonic ms; null until it has reported. */
+  /** Its last request of this epoch without lists, null until its report; and when it came, monotonic ms. */
   request: WorkRequest | null = null;
   askedAt = performance.now();
   /** Its last request of an earlier epoch. That may be an old copy, so only the next request confirms it. */
   earlier: WorkRequest | null = null;
-  /** The running events of its report that a trim has removed. Their keys are not known, so all keys wait. */
-  trimmed: number[] = [];
+  /**
+   * The running events of its report that are trimmed, or whose keys another worker has reported. All keys
+   * wait until it has let go of them.
+   */
+  unleased: number[] = [];
   /** Its results with writes from an earlier epoch. They wait until all workers have reported. */
   deferred: EventResult[] = [];
   /** The last hand-out. A retry of its request gets it again. */
@@ -85,6 +88,12 @@ export class Worker {
     const suspects = leases.filter(({ kind }) => kind === 'suspect').slice(0, SUSPECT_KEYS_MAX);
     if (suspects.length === 0) return { to };
     return { to, suspects: Object.fromEntries(suspects.map((lease) => [lease.hash, lastOf(lease)])) };
+  }
+
+  /** Those of these events that are not this worker's. */
+  notHeld(indexes: readonly number[]): number[] {
+    const held = new Set(this.leases.flatMap((lease) => lease.indexes));
+    return indexes.filter((index) => !held.has(index));
   }
 
   notify(notice: Notice): void {

@@ -75,7 +75,7 @@ export class Workers {
   }
 
   reported(worker: Worker): void {
-    if (worker.trimmed.length === 0) this.unreported.delete(worker);
+    if (worker.unleased.length === 0) this.unreported.delete(worker);
   }
 
   /** Lets the workers begin that have reported, and may work. */

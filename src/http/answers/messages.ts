@@ -28,4 +28,7 @@ export interface Connection {
   end(): void;
   destroy(): void;
   destroySoon(): void;
+  /** Only a socket can be closed on one side. */
+  once?(event: 'end', listener: () => void): unknown;
+  off?(event: 'end', listener: () => void): unknown;
 }

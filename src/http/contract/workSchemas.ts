@@ -53,11 +53,20 @@ const resultSchema = objectLike(RESULT_EXAMPLE, {
     .optional()
     .describe('writes that are stored exactly once'),
   conditions: transactionSchema.shape.conditions.describe('if one fails, the event comes again'),
-}).refine(
-  ({ error, retryInMs, logs, conditions }) =>
-    [error, retryInMs, logs ?? conditions].filter((each) => each !== undefined).length <= 1,
-  'must have only one of error, retryInMs and logs',
-);
+})
+  .refine(
+    ({ error, retryInMs, logs, conditions }) =>
+      [error, retryInMs, logs ?? conditions].filter((each) => each !== undefined).length <= 1,
+    'must have only one of error, retryInMs and logs',
+  )
+  .refine(
+    ({ allKeys, retryInMs }) => allKeys !== true || retryInMs !== undefined,
+    'must have retryInMs with allKeys',
+  )
+  .refine(
+    ({ logs = [] }) => !logs.some(({ key }) => isReserved(key)),
+    `must have no log under ${RESERVED_PREFIX}`,
+  );
 
 const pause = between(1, 2 ** 31 - 1);
 

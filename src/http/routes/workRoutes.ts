@@ -1,10 +1,12 @@
 /** The routes of consumers' workers. */
 import { z } from 'zod';
 import type { StoredWork, WorkCall } from '../../api';
-import { HTTP_IDLE_MS } from '../../limits/http';
-import { WORK_PARTS_MAX, WORK_WAIT_MS_MAX } from '../../limits/work';
-import { SOURCE_HEADER, type EventResult } from '../../shared/consumers/work';
-import { badArgument } from '../../shared/requestErrors';
+import { HTTP_BODY_BYTES_MAX, HTTP_IDLE_MS, HTTP_WRITE_BYTES_MAX } from '../../limits/http';
+import { WORK_CALL_BYTES_MAX, WORK_PARTS_MAX, WORK_WAIT_MS_MAX } from '../../limits/work';
+import { isPlain, SOURCE_HEADER, type EventResult } from '../../shared/consumers/work';
+import { badArgument, RequestError } from '../../shared/requestErrors';
+import { ERROR_LENGTH_MAX } from '../../shared/consumers/recordLimits';
+import { shortened } from '../../shared/consumers/shortened';
 import { jsonAnswer, JSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import { withKeepAlives } from '../answers/KeepAlives';
@@ -46,22 +48,38 @@ export const workRoute: Route = {
     const { node, bytes } = context;
     checked(exchange.query, noQuerySchema);
     requireJson(exchange, WORK_EXAMPLE);
-    const text = await readBody(exchange, bytes);
+    const text = await readBody(exchange, bytes, HTTP_WRITE_BYTES_MAX);
     if (hasTooManyParts(text, WORK_PARTS_MAX))
       throw badArgument(`this has more than ${WORK_PARTS_MAX} fields, items or brackets: send fewer results`);
     const call = callOf(checked(parseText(text), bodySchema));
+    if (
+      Buffer.byteLength(text) > HTTP_BODY_BYTES_MAX &&
+      Buffer.byteLength(JSON.stringify(call)) > WORK_CALL_BYTES_MAX
+    )
+      throw new RequestError(
+        'TOO_LARGE',
+        `these results have more than ${WORK_CALL_BYTES_MAX} bytes: send fewer`,
+      );
     // The token may be removed during the wait.
     const checkToken = (): void => exchange.checkReads(call.keyPrefix);
     checkToken();
     const role = roleHeader(node);
-    const work = node.consumers.work(call, exchange.signal).finally(() => exchange.throwIfRefused());
+    const { socket } = exchange.incoming;
+    // A process that dies closes only its own side. Its request must get no more events.
+    const hangUp = new AbortController();
+    const onEnd = (): void => hangUp.abort();
+    const signal = call.waitMs === 0 ? exchange.signal : AbortSignal.any([exchange.signal, hangUp.signal]);
+    socket.once?.('end', onEnd);
+    const work = Promise.try(() => node.consumers.work(call, signal)).finally(() => {
+      socket.off?.('end', onEnd);
+      exchange.throwIfRefused();
+    });
     const answer = async (): Promise<void> => {
       const body = jsonOf(await work);
       checkToken();
       exchange.answer({ status: 200, headers: { ...NOT_STORED, ...role, 'content-type': JSON_TYPE }, body });
     };
     if (call.waitMs === 0) return answer();
-    const { socket } = exchange.incoming;
     socket.setTimeout(HTTP_IDLE_MS + call.waitMs);
     await withKeepAlives(exchange, context.keepAlives, answer, role).finally(() =>
       socket.setTimeout(HTTP_IDLE_MS),
@@ -86,13 +104,19 @@ export const reachedRoute: Route = {
 
 function callOf(fields: z.output<typeof workSchema>): WorkCall {
   const { instance, shared, ttlMs, worker, results, limit, concurrency, waitMs, ...rest } = fields;
+  const { running, done, ahead, unsaved, outlived, isContended, finishedBefore, batch, alone } = rest;
+  if (worker == null && results.length + running.length > 0)
+    throw badArgument('results and running need the field worker: send that of the last answer');
+  const ours = [done[0], ahead || undefined, unsaved, outlived, isContended, finishedBefore, batch, alone];
+  if (isPlain(worker) && ours.some((each) => each !== undefined))
+    throw badArgument('this has a field that is only for our client: /openapi.json marks those');
   return {
     ...rest,
     pair: { instance, shared, ttlMs },
     worker: worker ?? undefined,
     results: results.map(resultOf),
     limit,
-    concurrency: concurrency ?? Math.max(1, limit + rest.running.length),
+    concurrency: concurrency ?? Math.max(1, limit + running.length),
     waitMs: waitMs ?? (limit === 0 ? 0 : WORK_WAIT_MS_MAX),
   };
 }
@@ -102,6 +126,7 @@ function resultOf({
   conditions,
   ...result
 }: z.output<typeof workSchema>['results'][number]): EventResult {
+  if (result.error !== undefined) return { ...result, error: shortened(result.error, ERROR_LENGTH_MAX) };
   if (logs === undefined && conditions === undefined) return result;
   const { identity: _, ...writes } = transactionOf({ logs, conditions });
   return { ...result, ...writes };

@@ -137,3 +137,8 @@ export interface Reached {
   readonly needed: number;
   readonly next: number;
 }
+
+/** Whether a worker is a plain loop over HTTP, whose pair the nodes hold. */
+export function isPlain(worker: Pick<Ticket, 'ttlMs'> | null | undefined): boolean {
+  return worker == null || worker.ttlMs !== undefined;
+}

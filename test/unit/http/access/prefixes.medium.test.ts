@@ -79,6 +79,16 @@ const writesOf = (key: string): object[] => [
 
 const checkOf = (key: string) => ({ conditions: [OWN, key].map((each) => ({ key: each, ifIndex: 1 })) });
 
+const ENDED_WORKER = {
+  id: 'a',
+  index: 1,
+  identity: '0'.repeat(32),
+  generation: '',
+  epoch: 0,
+  number: 1,
+  ttlMs: 5000,
+};
+
 const WAYS_TO_READ = ['', '&wait=1', '&follow=ndjson', '&follow=sse'];
 
 /** The requests that name a key, by operation. */
@@ -120,7 +130,7 @@ const OF_KEY: Record<string, (key: string) => Request[]> = {
     [
       { name: key },
       { name: `${OWN}-${key}`, keyPrefix: key },
-      { results: [{ index: 1, logs: [{ key, value: '' }] }] },
+      { worker: ENDED_WORKER, results: [{ index: 1, logs: [{ key, value: '' }] }] },
     ].map((fields) => post('/v1/work', { name: OWN, keyPrefix: OWN, limit: 0, stop: true, ...fields })),
   getWork: (key) => [get(`/v1/work?name=${encoded(key)}`)],
 };

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { consume, listConsumers, resetConsumer, skipEvent, type LogEntry } from '../../../../src';
 import { CONFLICTS_MAX } from '../../../../src/limits/work';
 import { TTL_MS_MIN } from '../../../../src/shared/limits';
@@ -227,6 +229,101 @@ test('a worker shares a consumer with our client, and is a standby beside one th
   expect(seen).toEqual([2]);
 });
 
+test('a worker is told of a result or a job whose event it does not have', async () => {
+  await append('a', 'a', 'b');
+  const worker = new PlainWorker();
+  await worker.take();
+  expect(await worker.work({ results: [{ index: 2 }], running: [1, 3], limit: 0 })).toMatchObject({
+    abort: [3],
+    notices: [{ code: 'LOCK_LOST', index: 2 }],
+  });
+});
+
+test('a result with escaped text as long as a value is stored, and results beyond a packet are refused', async () => {
+  await append('a');
+  const worker = new PlainWorker();
+  await worker.take();
+  const resultOf = (value: string) => ({ index: 1, logs: [{ key: 'out', value }] });
+  const results = Array<object>(4).fill(resultOf('x'.repeat(1_000_000)));
+  expect(await worker.send({ results })).toMatchObject({ status: 413 });
+  await worker.work({ results: [resultOf('\u0001'.repeat(400_000))], stop: true });
+  expect(await valuesOf('out')).toHaveLength(1);
+});
+
+describe('a request that waits while its sender hangs up', () => {
+  async function hangUp(fields: object, isWaiting: () => Promise<unknown>): Promise<void> {
+    const body = JSON.stringify({ name: 'c', keyPrefix: 'e/', ttlMs: 300_000, ...fields });
+    const socket = connect(Number(new URL(node.url).port), '127.0.0.1').resume();
+    const head = `Host: 127.0.0.1\r\nAuthorization: Bearer ${node.token}\r\nContent-Type: application/json`;
+    socket.write(`POST /v1/work HTTP/1.1\r\n${head}\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+    await until(WITHIN_MS, 'the request waits', isWaiting);
+    await once(socket.end(), 'close');
+  }
+
+  test('gets no later event', async () => {
+    await append('a');
+    const dead = new PlainWorker();
+    await dead.take();
+    const isDone = async () => (await status())?.waiting === 0 || undefined;
+    await hangUp({ worker: dead.worker, results: [{ index: 1 }] }, isDone);
+    await append('b');
+    expect(await new PlainWorker().take()).toHaveLength(1);
+  });
+
+  test('leaves no pair, if it is the first one', async () => {
+    await new PlainWorker().work({ stop: true });
+    await hangUp({}, async () => (await status())?.workers?.[0]);
+    expect((await status())?.workers).toEqual([]);
+  });
+});
+
+describe('a new leader', () => {
+  /** Another put of the lock ends the leader's hold, as an election does. */
+  async function beginEpoch(): Promise<void> {
+    const [pairs, key] = [node.log.kv(), '_mokka/consumers/c#lock'];
+    await pairs.put(key, (await pairs.get(key))?.value ?? '');
+    const hasEnded = async () => (await status())?.workers?.[0]?.events === 0 || undefined;
+    await until(WITHIN_MS, 'the leader forgets who has the event', hasEnded);
+  }
+
+  test('stores the writes of a stop, once the other workers have reported', async () => {
+    await append('a');
+    const [one, other] = [new PlainWorker(), new PlainWorker()];
+    await one.take();
+    await other.work();
+    await beginEpoch();
+    const stop = { results: [{ index: 1, logs: [{ key: 'out', value: 'x' }] }], stop: true };
+    expect(await one.send(stop)).toMatchObject({ status: 503, code: 'BUSY' });
+    await other.work({ stop: true });
+    await one.work(stop);
+    expect([await valuesOf('out'), await new PlainWorker().take({ waitMs: 200 })]).toEqual([['x'], []]);
+  });
+
+  test('hands out no key that two workers have reported, until both have let go', async () => {
+    await append('a', 'a');
+    const [holder, late] = [new PlainWorker(), new PlainWorker()];
+    await holder.take();
+    await holder.take({ results: [{ index: 1 }] });
+    await late.work();
+    await beginEpoch();
+    const report = (worker: PlainWorker, index: number) => worker.work({ running: [index], limit: 0 });
+    await report(late, 1).then(() => report(late, 1));
+    expect(await report(holder, 2).then(() => report(holder, 2))).toMatchObject({ abort: [2] });
+    expect(await late.take({ results: [{ index: 1 }], waitMs: 200 })).toEqual([]);
+    await holder.work({ limit: 0 });
+    expect(await late.take()).toEqual([2]);
+  });
+
+  test('reads a long report without a colon at once', async () => {
+    const { index } = await node.log.kv().put('_mokka/consumers/c#worker/own', '{}', { ttlMs: 300_000 });
+    const { identity } = await node.log.info();
+    const own = new PlainWorker({ from: 'first' });
+    own.worker = { id: 'own', index, identity, generation: '', epoch: 0, number: 1 };
+    await own.work();
+    await own.work({ unsaved: 'a'.repeat(1_000_000) });
+  });
+});
+
 describe('a token', () => {
   test('without the scope read gets no events, and leaves no worker', async () => {
     const worker = new PlainWorker();
@@ -273,6 +370,11 @@ test.each([
   [{ retryMs: [2, 1] }, /retryMs/],
   [{ worker: { id: 'x' } }, /worker/],
   [{ result: [] }, /result/],
+  [{ results: [{ index: 1 }] }, /need the field worker/],
+  [{ ahead: 5 }, /only for our client/],
+  [{ unsaved: 'a' }, /only for our client/],
+  [{ results: [{ index: 1, allKeys: true }] }, /retryInMs/],
+  [{ results: [{ index: 1, logs: [{ key: '_mokka/x', value: '' }] }] }, /_mokka/],
   [{ results: [{ index: '1' }] }, /index/],
   [{ results: [{ index: 1, error: 'e', logs: [] }] }, /only one of/],
 ])('a request with %j is refused, and stores nothing', async (fields, detail) => {
