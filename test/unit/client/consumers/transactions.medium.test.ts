@@ -1,4 +1,5 @@
 import { RequestError, type EventHandler, type Transaction } from '../../../../src';
+import { CONTENDED_RUNS } from '../../../../src/client/consumers/consumerLimits';
 import { CLIENT_CONFLICT_PAUSE_MS_MAX } from '../../../../src/client/transactions/Transactions';
 import { ContendedKeys } from '../../../../src/client/transactions/ContendedKeys';
 import { KeyTurns } from '../../../../src/client/transactions/KeyTurns';
@@ -41,6 +42,21 @@ describe('the tx of a handler', () => {
     });
     await awaited(consumer.handled(last));
     expect([await copied(), errors, [...attempts], runs.length > 5]).toEqual(['1 2 3 4 5', [], [1], true]);
+  });
+
+  test('that has had many conflicts makes only one request say so', async () => {
+    await node.append('a1');
+    const instance = node.startAtOnce({}, async ({ value }, { tx }) => {
+      if (value !== 'a1') return;
+      await tx.kv().get('stock');
+      if (instance.runs.length <= CONTENDED_RUNS) await node.log.kv().put('stock', '');
+      tx.kv().put('out', value);
+    });
+    let count = 0;
+    instance.onRequest = (send, { isContended }) => ((count += Number(isContended === true)), send());
+    await awaited(instance.consumer.handled(1));
+    await awaited(instance.consumer.handled(await node.append('b1')));
+    expect(count).toBe(1);
   });
 
   test.each<[string, (tx: Transaction) => unknown, string]>([
@@ -161,6 +177,24 @@ describe('handlers that end together', () => {
     await together(({ key }, { tx }) => tx.kv().get(key));
     await pass(300);
     expect(await marks()).toEqual([3]);
+  });
+
+  test('send their results in one request', async () => {
+    await node.append('a1 b1 c1');
+    const instance = await together(copy);
+    const sent: (readonly number[])[] = [];
+    instance.onRequest = (send, { done }) => (sent.push(done), send());
+    await pass(300);
+    expect(sent).toEqual([[1, 2, 3]]);
+  });
+
+  test('fetch ahead only as many events as fill whole commits', async () => {
+    const last = await node.appendMany(Array.from({ length: 200 }, (_, n) => ({ key: `k${n}`, value: '' })));
+    const instance = node.startAtOnce({}, (event, context) => sleep(15).then(() => copy(event, context)));
+    const aheads = new Set<number>();
+    instance.onRequest = (send, { ahead }) => (aheads.add(ahead), send());
+    await awaited(instance.consumer.handled(last));
+    expect([aheads.size > 1, [...aheads].filter((ahead) => ahead % 16 > 0)]).toEqual([true, []]);
   });
 
   test('commit only in the cluster of their lock, and name each condition once', async () => {
