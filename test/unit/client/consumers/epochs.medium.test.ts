@@ -52,6 +52,35 @@ test('the events of a late answer to a replaced request run once, at one worker'
   expect([...first.runs, ...second.runs]).toEqual(['a1', 'b1']);
 });
 
+test('a stop repeats the results of a request that it replaces, since that may never arrive', async () => {
+  await node.append('a1');
+  const instance = await node.start({}, () => sleep(200));
+  instance.onRequest = (send, { stop }) => (stop ? send() : never());
+  await pass(200);
+  await instance.stop();
+  expect([instance.runs, (await node.start()).runs]).toEqual([['a1'], []]);
+});
+
+test('with the order log, the events of an answer that arrives after a failure do not run', async () => {
+  await appendJobs(100, 5);
+  let isAnswerLate = false;
+  let failed = '';
+  const instance = node.startAtOnce({ order: 'log', retryMs: 60_000 }, async ({ value }) => {
+    await sleep(5);
+    if (!isAnswerLate || failed !== '') return;
+    failed = value;
+    throw new Error('down');
+  });
+  instance.onRequest = async (send, { running }) => {
+    const answer = await send();
+    isAnswerLate = running.length > 0 && answer.events.length > 0;
+    if (isAnswerLate) await sleep(50);
+    return answer;
+  };
+  await pass(500);
+  expect(instance.runs.at(-1)).toBe(failed);
+});
+
 describe('a new epoch', () => {
   test('aborts a running event that is trimmed, before another worker gets its key', async () => {
     const seen: string[] = [];
@@ -87,6 +116,22 @@ describe('a new epoch', () => {
     }
     await node.append('a3');
     expect([runs.sort().join(' '), errors]).toEqual(['a1 a2 a3 b1 b2 c1', []]);
+  });
+
+  test('repeats no result that came while the last save was on its way', async () => {
+    const { runs } = await node.start();
+    await pass(1000);
+    node.onSave = (commit) => ((node.onSave = never), sleep(200).then(commit));
+    await node.append('a1');
+    await pass(100);
+    await node.append('b1');
+    await pass(200);
+    // The answer with this event tells the worker of that save.
+    await node.append('c1');
+    await node.beginEpoch();
+    await pass(200);
+    await node.append('d1');
+    expect(runs).toEqual(['a1', 'b1', 'c1', 'd1']);
   });
 
   test('aborts no running call, and gives its key to no other worker until it has ended', async () => {
