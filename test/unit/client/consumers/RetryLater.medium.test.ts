@@ -83,6 +83,23 @@ test('with allKeys, no call starts until the pause ends, and its event goes firs
   expect(runs).toEqual(['a1', 'a1', 'b1', 'c1']);
 });
 
+test('with allKeys, the events of an answer that was on its way wait for the pause too', async () => {
+  await node.append('a1 b1 c1');
+  const instance = node.startAtOnce({ concurrency: 2 }, async ({ value }) => {
+    if (value !== 'a1') return;
+    await sleep(100);
+    throw new RetryLater(HOUR, { allKeys: true });
+  });
+  const late: string[] = [];
+  instance.onRequest = async (send, { done }) => {
+    const answer = await send();
+    if (done.length > 0) await sleep(200).then(() => late.push(...answer.events.map(({ log }) => log.key)));
+    return answer;
+  };
+  await pass(500);
+  expect([late, instance.runs]).toEqual([['c'], ['a1', 'b1']]);
+});
+
 test('the writes through tx of a call that throws RetryLater are dropped', async () => {
   await node.append('a1');
   let calls = 0;
