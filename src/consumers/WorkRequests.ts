@@ -78,7 +78,7 @@ export class WorkRequests {
       let answer = await this.passForPair({ ...request, stop: false, worker }, signal);
       const { worker: next } = answer.content;
       if (next.epoch > 0 || request.stop)
-        answer = await this.passForPair({ ...request, worker: next }, signal);
+        answer = await this.passForPair({ ...request, worker: { ...next, heard: 0 } }, signal);
       if (signal.aborted) throw new RequestError('BUSY', 'the sender has closed its side of the connection');
       return answer;
     } catch (thrown) {
@@ -104,7 +104,7 @@ export class WorkRequests {
     if (answer.content.worker.epoch > worker.epoch) {
       // The number stays, or a retry of this request would be refused as outdated.
       const { epoch } = answer.content.worker;
-      answer = await this.pass({ ...request, from, worker: { ...worker, epoch } }, signal);
+      answer = await this.pass({ ...request, from, worker: { ...worker, epoch, heard: 0 } }, signal);
     }
     await this.deletePair(request.name, worker);
     return answer;

@@ -34,6 +34,7 @@ export class Exchange {
   /** The leader's epoch, and the last one in which this worker has reported. */
   private epoch = 0;
   private reportedIn = 0;
+  private heard: number | undefined;
   private readonly unsaved = new UnsavedResults();
   /**
    * Whether the last answer had fewer events than were wanted, so that the next request should wait for some.
@@ -142,6 +143,7 @@ export class Exchange {
         generation: control.generation,
         epoch,
         number,
+        heard: this.heard,
       },
       done: this.sent === null ? news.done : [...this.sent.request.done, ...news.done],
       results: news.results,
@@ -205,6 +207,7 @@ export class Exchange {
     }
     if (epoch === request.worker.epoch) this.reportedIn = epoch;
     this.epoch = epoch;
+    this.heard = answer.worker.heard;
     this.unsaved.savedTo(answer.savedTo);
     this.wasShort = answer.events.length < request.limit + request.ahead || answer.events.length === 0;
     for (const notice of answer.notices) void this.tell(notice);

@@ -29,6 +29,7 @@ const isAnswer = objectOf<WorkAnswer>({
     generation: text,
     epoch: whole,
     number: whole,
+    heard: optional(whole),
     ttlMs: optional(whole),
   }),
   events: listOf(isEntry),

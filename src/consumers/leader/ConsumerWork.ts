@@ -122,7 +122,7 @@ export class ConsumerWork implements SavedWorkers {
 
   /** Takes a request's results, and returns its events; null if this epoch has ended meanwhile. */
   async serve(request: WorkRequest, signal: AbortSignal): Promise<StoredWork | null> {
-    const { epoch, number, index } = request.worker;
+    const { epoch, number, index, heard = 0 } = request.worker;
     if (!this.workers.all.has(index)) this.workers.readPairs();
     const worker = this.workers.all.get(index);
     if (worker === undefined) throw tooManyWorkers(request.name);
@@ -137,6 +137,7 @@ export class ConsumerWork implements SavedWorkers {
       worker.isNew ||= epoch === 0;
       return this.answerOf(worker, request, null);
     }
+    worker.hasHeard(heard);
     await (worker.turn = worker.turn.then(() => this.takeResults(worker, request)).catch(this.end));
     const handOut = await this.handOutFor(worker, request, signal);
     const maySend = (await handOut?.saved) !== false;
@@ -266,11 +267,12 @@ export class ConsumerWork implements SavedWorkers {
     const drains = this.handOuts.isDraining(worker) ? 'soon' : undefined;
     // A plain worker may still run the events of an earlier pair.
     const foreign = isPlain(ticket) && ticket.epoch === this.opened.epoch ? worker.notHeld(running) : [];
+    const heard = worker.heard + worker.notices.length;
     const content: StoredWork['content'] = {
-      worker: { ...ticket, generation, epoch: this.opened.epoch, number: ticket.number + 1 },
+      worker: { ...ticket, generation, epoch: this.opened.epoch, number: ticket.number + 1, heard },
       attempts: handOut?.attempts ?? [],
       abort: isStale ? running : [...new Set([...this.abortedOf(worker), ...foreign])],
-      notices: ticket.number === worker.number ? worker.notices.splice(0) : [],
+      notices: [...worker.notices],
       control: store.controlIndex,
       savedTo: worker.savedTo,
       alone: worker.runsAlone ? 'now' : drains,

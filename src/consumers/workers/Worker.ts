@@ -63,7 +63,9 @@ export class Worker {
   isNew = false;
   hasBegun = false;
   isLost = false;
-  notices: Notice[] = [];
+  /** The notices that it may not have got, and the number of those before. */
+  readonly notices: Notice[] = [];
+  heard = 0;
 
   constructor(readonly pair: WorkerPair) {}
 
@@ -94,6 +96,10 @@ export class Worker {
   notHeld(indexes: readonly number[]): number[] {
     const held = new Set(this.leases.flatMap((lease) => lease.indexes));
     return indexes.filter((index) => !held.has(index));
+  }
+
+  hasHeard(count: number): void {
+    this.heard += this.notices.splice(0, count - this.heard).length;
   }
 
   notify(notice: Notice): void {

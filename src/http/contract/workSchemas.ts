@@ -38,6 +38,7 @@ const ticketSchema = objectLike('it as the last answer has it', {
   generation: z.string().max(64),
   epoch: between(0, RECORD_NUMBER_MAX),
   number: between(1, RECORD_NUMBER_MAX),
+  heard: between(0, RECORD_NUMBER_MAX).optional(),
   ttlMs: ttlMs.optional(),
 });
 

@@ -34,6 +34,8 @@ export interface Ticket {
   readonly epoch: number;
   /** Rises with each request. A retry has the same number. */
   readonly number: number;
+  /** How many notices of that epoch it has got. The later ones are sent again, since answers get lost. */
+  readonly heard?: number | undefined;
   /** Set if the route has put the pair. Each request then renews it. */
   readonly ttlMs?: number | undefined;
 }

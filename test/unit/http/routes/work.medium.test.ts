@@ -239,6 +239,14 @@ test('a worker is told of a result or a job whose event it does not have', async
   });
 });
 
+test('a notice comes again if its answer is lost, and otherwise not', async () => {
+  const worker = new PlainWorker();
+  await worker.work();
+  await worker.send({ results: [{ index: 1 }] });
+  expect((await worker.work()).notices).toMatchObject([{ index: 1 }]);
+  expect((await worker.work()).notices).toEqual([]);
+});
+
 test('a result with escaped text as long as a value is stored, and results beyond a packet are refused', async () => {
   await append('a');
   const worker = new PlainWorker();
