@@ -35,9 +35,7 @@ export class WorkRequests {
         await this.renew(request.name, worker);
         return await this.passForPair({ ...request, worker }, signal);
       } catch (thrown) {
-        const isLost =
-          thrown instanceof RequestError && ['LOCK_LOST', 'POSITION_FOREIGN'].includes(thrown.code);
-        if (!isLost) throw thrown;
+        if (!isLoss(thrown)) throw thrown;
         // A restored cluster may have that pair, and would wait for it.
         if (thrown.code === 'POSITION_FOREIGN') await this.deletePair(request.name, { ...worker, identity });
       }
@@ -84,7 +82,11 @@ export class WorkRequests {
     } catch (thrown) {
       // Nobody knows this pair, and others might wait for it.
       await this.deletePair(request.name, worker);
-      throw thrown;
+      if (!isLoss(thrown)) throw thrown;
+      throw new RequestError(
+        'BUSY',
+        'the new pair of this worker has ended before its first answer: try again',
+      );
     }
   }
 
@@ -129,4 +131,8 @@ export class WorkRequests {
     throwIfRefused(reply);
     return reply;
   }
+}
+
+function isLoss(thrown: unknown): thrown is RequestError {
+  return thrown instanceof RequestError && ['LOCK_LOST', 'POSITION_FOREIGN'].includes(thrown.code);
 }

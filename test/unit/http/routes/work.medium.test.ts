@@ -239,6 +239,14 @@ test('a worker is told of a result or a job whose event it does not have', async
   });
 });
 
+test('a first request whose pair ends while it waits may be repeated', async () => {
+  const answer = new PlainWorker().send({ waitMs: WITHIN_MS });
+  const pairs = node.log.kv('_mokka/consumers/c#worker/');
+  const { key } = await until(WITHIN_MS, 'its pair', async () => (await all(pairs.list()))[0]);
+  await pairs.delete(key);
+  expect(await answer).toMatchObject({ status: 503, code: 'BUSY' });
+});
+
 test('a notice comes again if its answer is lost, and otherwise not', async () => {
   const worker = new PlainWorker();
   await worker.work();
