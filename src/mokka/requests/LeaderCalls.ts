@@ -46,7 +46,7 @@ export class LeaderCalls {
   /** On a leader: the calls of each follower that are being served. */
   private readonly served = new Map<string, Map<number, AbortController>>();
   /** Ids begin at a random number, so that a reply to an earlier process of this node matches no call. */
-  private lastId = randomBytes(6).readUIntBE(0, 6);
+  private lastId: number | null = null;
 
   constructor(private readonly parts: LeaderCallsParts) {}
 
@@ -58,7 +58,7 @@ export class LeaderCalls {
     const { clock, limits, gate, features } = this.parts;
     const endsAt = clock.now() + waitMs + limits.READ_DEADLINE_MS;
     // Each try has this id, so a reply counts also if it takes longer than one try.
-    const id = ++this.lastId;
+    const id = (this.lastId = (this.lastId ?? randomBytes(6).readUIntBE(0, 6)) + 1);
     for (;;) {
       const refusal = gate.refusal() ?? features.obstacleTo(WORKERS);
       if (refusal !== null) throw refusal;
