@@ -1,5 +1,6 @@
 import type { WorkAnswer, WorkRequest } from '../../shared/consumers/work';
 import { RequestError } from '../../shared/requestErrors';
+import { CLIENT_GATHER_STEPS } from '../clientLimits';
 import { onAbort, onTimeout, wait, type Cancel } from '../waits';
 import type { Calls, CallsParts, Wanted } from './Calls';
 import { errorOf, explainOldNodes, isWorthWaiting } from './consumerErrors';
@@ -166,6 +167,8 @@ export class Exchange {
       if (answer === null) return;
       sent.mayBeReplaced = false;
       await this.take(request, answer);
+      // A quick call ends meanwhile. Its result then needs no second request.
+      for (let step = 0; step < CLIENT_GATHER_STEPS; step++) await Promise.resolve();
       this.sent = null;
     } catch (thrown) {
       if (this.sent !== sent) return;

@@ -26,6 +26,8 @@ interface ReaderParts extends ReadParts {
 export class MainReader {
   /** Whether it waits for an event that is not due. Only this class sets it. */
   awaitsDue = false;
+  /** Called when it has taken the last committed log. */
+  onCaughtUp = (): void => undefined;
   private pages: StoredPages | null = null;
   private endWait: (() => void) | null = null;
 
@@ -78,7 +80,7 @@ export class MainReader {
       onSkip,
     });
     let count = 0;
-    for await (const page of this.pages)
+    for await (const page of this.pages) {
       for (const entry of page) {
         if (++count % READ_STEP_LOGS === 0) await node.reads.turn();
         if (!isEvent(entry)) {
@@ -92,6 +94,8 @@ export class MainReader {
         this.followsTrims = false;
         taker.take(entry);
       }
+      if (backlog.next > node.reads.committedLogNumber) this.onCaughtUp();
+    }
   }
 
   private waitMsFor(event: Entry, taker: EventTaker): number {

@@ -88,6 +88,8 @@ export class ConsumerWork implements SavedWorkers {
     this.results = new Results(parts, this.writes);
     this.handOuts = new HandOuts(parts, this.workers);
     parts.keys.onReady = () => this.dispatchSoon();
+    // A new event then leaves before the node's other work of this turn.
+    this.reader.onCaughtUp = () => this.handOuts.dispatch();
     parts.notices.onNotice = (notice) => {
       for (const worker of this.workers.working) worker.notify(notice);
       this.handOuts.answerAll();
