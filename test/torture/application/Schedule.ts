@@ -25,6 +25,8 @@ const ROLLS = [
   { at: 0.25, to: LAST_VERSION, nodes: 2 },
   { at: 0.4, to: 'today', nodes: 3 },
 ] as const;
+/** These programs are rolled with the last node, since a new consumer waits while an old node runs. */
+const CONSUMERS = ['audit', 'mailer', 'reminder', 'sales'];
 /** The time between two steps of a roll, in which faults hit nodes and programs of both releases. */
 const ROLL_STEP = 0.03;
 /** The history stays whole until here. Then trims pass through it evenly, up to the outage. */
@@ -94,14 +96,13 @@ export class Schedule {
       await this.roundsUntil(at);
       // So the first series begins with the whole history, from a node of the last release.
       await supervisor.untilLogIsRead('a backup succeeds', () => backups.taken.length > 0);
-      const instances = this.random.shuffle(this.instances);
+      const { first = [], last = [] } = Object.groupBy(this.random.shuffle(this.instances), ({ service }) =>
+        CONSUMERS.includes(service.name) ? 'last' : 'first',
+      );
       for (const [step, index] of this.random.shuffle(members.slice(0, nodes)).entries()) {
         await this.roundsUntil(at + step * ROLL_STEP);
-        await this.roll(
-          index,
-          instances.filter((_, place) => place % nodes === step),
-          to,
-        );
+        const instances = first.filter((_, place) => place % nodes === step);
+        await this.roll(index, step === MEMBERS.length - 1 ? [...instances, ...last] : instances, to);
       }
     }
     await this.roundsUntil(OUTAGE_AT);
