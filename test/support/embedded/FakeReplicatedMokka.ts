@@ -22,8 +22,8 @@ export abstract class ReplicatedMokka extends Mokka {
     // Mokka's own would start to elect.
   }
 
-  protected guardTrims(): void {
-    // There is no log to trim.
+  protected withConsumers(): void {
+    // There is no log with consumers.
   }
 
   protected addWarning(): void {
