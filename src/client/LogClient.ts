@@ -42,7 +42,7 @@ import { NodeRequests } from './nodes/NodeRequests';
 import type { Codec, Pairs } from './pairContract';
 import { GetQueue } from './pairs/GetQueue';
 import { PairClient } from './pairs/PairClient';
-import { PairCodec } from './pairs/PairCodec';
+import { PrefixCodec } from './pairs/PrefixCodec';
 import { historyIn } from './reads/LogPages';
 import { followLogs, readPage, scanLogs } from './reads/readers';
 import { PAGE_LOGS_DEFAULT } from '../shared/limits';
@@ -301,7 +301,7 @@ export class LogClient {
   /** The key-value pairs under this prefix. The codec, such as `JSON`, converts their values. */
   kv<Value>(prefix: string, codec: Codec<Value>): Pairs<Value>;
   kv(...given: [prefix?: string, codec?: Codec<unknown>]): Pairs<unknown> {
-    return new PairClient(this.calls, this.gets, this.locks, new PairCodec(...given));
+    return new PairClient(this.calls, this.gets, this.locks, new PrefixCodec(...given));
   }
 
   /**

@@ -19,7 +19,7 @@ import type {
 import { interruptible } from '../reads/readers';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import type { GetQueue } from './GetQueue';
-import type { PairCodec } from './PairCodec';
+import type { PrefixCodec } from './PrefixCodec';
 import { PairPages } from './PairPages';
 import { PairWatch } from './PairWatch';
 import { ValidPairs } from './ValidPairs';
@@ -41,7 +41,7 @@ export class PairClient implements Pairs<unknown> {
     private readonly calls: ClientCalls,
     private readonly gets: GetQueue,
     private readonly locks: PairLocks,
-    private readonly codec: PairCodec,
+    private readonly codec: PrefixCodec,
   ) {}
 
   async put(key: string, value: unknown, options: PutOptions = {}): Promise<LogEntry> {

@@ -7,7 +7,7 @@ import type { Pair, PairChange } from '../pairContract';
 import { followTogether } from '../reads/readers';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { wait } from '../waits';
-import { ttlOf } from './PairCodec';
+import { ttlOf } from './PrefixCodec';
 import { PairPages } from './PairPages';
 
 type Change = Exclude<PairChange, { type: 'ready' }>;

@@ -1,7 +1,7 @@
 import { RequestError } from '../../shared/requestErrors';
 import type { ListOptions, Pair, PairChange } from '../pairContract';
 import { NOTHING, waitAtMost } from '../waits';
-import type { PairCodec } from './PairCodec';
+import type { PrefixCodec } from './PrefixCodec';
 
 type Change = Exclude<PairChange<unknown>, { type: 'ready' }>;
 
@@ -10,7 +10,7 @@ const SKIP_ADVICE = 'put another value, delete the pair, or pass onInvalid to go
 /** Decodes the pairs of one `list` or `watch`, and applies its `onInvalid`. */
 export class ValidPairs {
   constructor(
-    private readonly codec: PairCodec,
+    private readonly codec: PrefixCodec,
     private readonly onInvalid: ListOptions['onInvalid'],
   ) {}
 

@@ -2,7 +2,7 @@ import { askedKeyOf, textOf, ttlMsOf, wrongType } from '../arguments/checkArgume
 import { badArgument } from '../../shared/requestErrors';
 import type { LogEntry } from '../../shared/contract';
 import type { Codec, Pair } from '../pairContract';
-import { PairCodec } from '../pairs/PairCodec';
+import { PrefixCodec } from '../pairs/PrefixCodec';
 import type { Transaction, TransactionPairs } from '../transactionContract';
 import type { TransactionAttempt } from './TransactionAttempt';
 
@@ -20,12 +20,12 @@ export function txOf(attempt: TransactionAttempt): Transaction {
     latest: (key: string, options?: unknown) => attempt.repeats.pass(() => latest(key, options)),
     kv<Value>(...given: [prefix?: string, codec?: Codec<Value>]) {
       attempt.checkOpen();
-      return pairsOf(attempt, new PairCodec(...given)) as TransactionPairs<Value>;
+      return pairsOf(attempt, new PrefixCodec(...given)) as TransactionPairs<Value>;
     },
   };
 }
 
-function pairsOf(attempt: TransactionAttempt, codec: PairCodec): TransactionPairs<unknown> {
+function pairsOf(attempt: TransactionAttempt, codec: PrefixCodec): TransactionPairs<unknown> {
   async function get(key: string, options: unknown): Promise<Pair<unknown> | null> {
     refuseOptions('get', options);
     const pair = await attempt.get(codec.wholeKey(key));

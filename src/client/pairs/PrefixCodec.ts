@@ -7,7 +7,7 @@ import { RefusedValueError } from './RefusedValueError';
  * Applies the prefix and the codec of `kv`. The layers below see whole keys, which include the prefix, and
  * strings as values.
  */
-export class PairCodec {
+export class PrefixCodec {
   readonly prefix: string;
   private readonly codec: Codec<unknown> | undefined;
 
