@@ -12,7 +12,8 @@ export type { ConsumedEvent, ConsumeOptions, Consumer } from './client';
 export type { EventHandler, FailedEvent, HandlerContext, HandlingOptions } from './client';
 export type { BatchContext, BatchHandler, ConsumeBatchesOptions } from './client';
 export type { Codec, ListOptions, Pair, PairChange, Pairs, PutOptions, WatchOptions } from './client';
-export type { Transaction, TransactionPairs, TransactionResult } from './client';
+export type { AppendOptions, EventFollowOptions, Events, EventScanOptions, LogEvent } from './client';
+export type { Transaction, TransactionEvents, TransactionPairs, TransactionResult } from './client';
 export type { HoldOptions, KeepHoldingOptions, Lock, TransactionOptions } from './client';
 export type { Membership, PairWrite, TransactionRange } from './client';
 export {

@@ -38,7 +38,7 @@ const LAYERS: readonly (readonly (readonly string[])[])[] = [
     within('prompt', ['answers', 'render', 'commands', 'lines', 'terminal', 'socket', '']),
     [
       ...within('client', ['', 'arguments', 'answers', 'transports', 'nodes', 'appends', 'calls', 'reads']),
-      ...within('client', ['locks/Moment', 'locks/HeldLock', 'pairs', 'transactions', 'locks']),
+      ...within('client', ['locks/Moment', 'locks/HeldLock', 'pairs', 'transactions', 'events', 'locks']),
       ...within('client', ['LogClient', 'consumers', 'index']),
     ],
   ],

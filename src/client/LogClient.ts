@@ -35,6 +35,8 @@ import type {
 } from './contract';
 import type { LogEntry, LogHistory, NodeInfo, Trimmed } from '../shared/contract';
 import { DISPOSE } from './dispose';
+import type { Events } from './eventContract';
+import { EventClient } from './events/EventClient';
 import { Locks } from './locks/Locks';
 import { BusyNodes } from './nodes/BusyNodes';
 import { Endpoints } from './nodes/Endpoints';
@@ -301,7 +303,20 @@ export class LogClient {
   /** The key-value pairs under this prefix. The codec, such as `JSON`, converts their values. */
   kv<Value>(prefix: string, codec: Codec<Value>): Pairs<Value>;
   kv(...given: [prefix?: string, codec?: Codec<unknown>]): Pairs<unknown> {
-    return new PairClient(this.calls, this.gets, this.locks, new PrefixCodec(...given));
+    return new PairClient(this.calls, this.gets, this.locks, new PrefixCodec('kv', ...given));
+  }
+
+  /**
+   * Gives access to the events whose keys begin with this prefix: the logs that are no put or delete. Their
+   * values are strings, unless a codec such as `JSON` is given. This call sends no request.
+   *
+   * @throws RequestError BAD_ARGUMENT
+   */
+  events(...prefix: [] | [prefix: string]): Events;
+  /** The events under this prefix. The codec, such as `JSON`, converts their values. */
+  events<Value>(prefix: string, codec: Codec<Value>): Events<Value>;
+  events(...given: [prefix?: string, codec?: Codec<unknown>]): Events<unknown> {
+    return new EventClient(this.calls, this.gets, new PrefixCodec('events', ...given));
   }
 
   /**

@@ -71,6 +71,7 @@ export type {
   TransactionRange,
   Trimmed,
 } from '../shared/contract';
+export type { EventFollowOptions, Events, EventScanOptions, LogEvent } from './eventContract';
 export { keepHolding } from './locks/keepHolding';
 export { LogClient } from './LogClient';
 export type {
@@ -87,6 +88,7 @@ export type {
 } from './pairContract';
 export type {
   Transaction,
+  TransactionEvents,
   TransactionOptions,
   TransactionPairs,
   TransactionResult,

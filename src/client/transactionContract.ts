@@ -1,6 +1,7 @@
 /** The types of `log.transaction`, which docs/transactions.md describes. */
 import type { RequestOptions } from './contract';
 import type { LogEntry } from '../shared/contract';
+import type { LogEvent } from './eventContract';
 import type { Codec, Lock, Pair, PutOptions } from './pairContract';
 
 /**
@@ -21,6 +22,23 @@ export interface Transaction {
   kv(...prefix: [] | [prefix: string]): TransactionPairs;
   /** The pairs whose keys begin with this prefix. The codec, such as `JSON`, converts their values. */
   kv<Value>(prefix: string, codec: Codec<Value>): TransactionPairs<Value>;
+  /** The events whose keys begin with this prefix, as with `log.events`. */
+  events(...prefix: [] | [prefix: string]): TransactionEvents;
+  /** The events whose keys begin with this prefix. The codec, such as `JSON`, converts their values. */
+  events<Value>(prefix: string, codec: Codec<Value>): TransactionEvents<Value>;
+}
+
+/** The events under one prefix, in a transaction. */
+export interface TransactionEvents<Value = string> {
+  /** Adds an event. @throws RequestError BAD_ARGUMENT; TOO_LARGE */
+  append(key: string, value: Value): void;
+  /**
+   * The last event of a key; null if there is none. One of this transaction has an empty `id`. Any new log of
+   * the key causes a conflict, also a put or delete.
+   *
+   * @throws TrimmedError as `latest` of `log.events` does. The key then still counts as read.
+   */
+  latest(key: string): Promise<LogEvent<Value> | null>;
 }
 
 /** The pairs under one prefix, in a transaction. */

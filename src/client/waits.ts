@@ -104,6 +104,14 @@ export function waitAtMost(ms: number, work: Promise<void>, signal: AbortSignal)
   });
 }
 
+/** Waits for what a program's callback has returned, until the signal is aborted. @throws its rejection */
+export async function awaitUnlessAborted(returned: unknown, signal: AbortSignal): Promise<void> {
+  const result = Promise.resolve(returned);
+  const settled = result.then(NOTHING, NOTHING);
+  if (!signal.aborted) await waitAtMost(Infinity, settled, signal);
+  if (!signal.aborted) await result;
+}
+
 /** Whether a value has `then`. A promise of a library or another realm counts too. */
 export function isPromise<Result>(given: Result | PromiseLike<Result>): given is PromiseLike<Result> {
   return typeof (given as Partial<PromiseLike<Result>> | null | undefined)?.then === 'function';

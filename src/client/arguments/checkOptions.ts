@@ -18,6 +18,8 @@ const CONDITIONS = ['ifLast', 'ifKeyLast'];
 const KEYS = ['key', 'keyPrefix'];
 const NAME = ['idempotencyKey', 'nonce', 'since'];
 const OF_PAIRS = ['kv', 'ifIndex', 'identity', 'ttlMs'];
+const OF_FOLLOW = [...REQUEST, ...KEYS, 'from', 'identity'];
+const OF_SCAN = [...REQUEST, ...KEYS, 'from', 'to', 'identity'];
 const OF_HANDLING = [
   ...['keyPrefix', 'order', 'from', 'codec', 'source', 'minAgeMs', 'timeoutMs', 'retryMs', 'ttlMs'],
   ...['shared', 'onInvalid', 'onError'],
@@ -83,8 +85,10 @@ const OPTIONS = {
   latest: { own: REQUEST },
   history: { own: [...REQUEST, 'limit', 'before'] },
   entries: { own: [...REQUEST, ...KEYS, 'from', 'to', 'limit', 'identity', 'wait'], missing: OF_READERS },
-  follow: { own: [...REQUEST, ...KEYS, 'from', 'identity'], missing: OF_READERS },
-  scan: { own: [...REQUEST, ...KEYS, 'from', 'to', 'identity'], missing: OF_READERS },
+  follow: { own: OF_FOLLOW, missing: OF_READERS },
+  scan: { own: OF_SCAN, missing: OF_READERS },
+  'follow of events': { own: [...OF_FOLLOW, 'onInvalid'], missing: OF_READERS },
+  'scan of events': { own: [...OF_SCAN, 'onInvalid'], missing: OF_READERS },
   trim: { own: [...REQUEST, 'force'] },
   info: { own: REQUEST },
   clusterIdentity: { own: REQUEST },

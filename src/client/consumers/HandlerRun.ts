@@ -135,6 +135,7 @@ function contextOf(run: HandlerRun, attempt: number): HandlerContext {
     append: (...args) => run.tx().append(...args),
     latest: (...args) => run.tx().latest(...args),
     kv: (...args: []) => run.tx().kv(...args),
+    events: (...args: []) => run.tx().events(...args),
   };
   const context = { tx, attempt, [CONTROLLER]: controller };
   return Object.defineProperty(context, 'signal', SIGNAL) as typeof context & HandlerContext;

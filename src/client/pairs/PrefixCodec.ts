@@ -1,26 +1,31 @@
 import { textOf, wrongType } from '../arguments/checkArguments';
 import { badArgument } from '../../shared/requestErrors';
+import type { LogEntry } from '../../shared/contract';
+import type { LogEvent } from '../eventContract';
 import type { Codec, Pair } from '../pairContract';
 import { RefusedValueError } from './RefusedValueError';
 
 /**
- * Applies the prefix and the codec of `kv`. The layers below see whole keys, which include the prefix, and
- * strings as values.
+ * Applies the prefix and the codec of `kv` or `events`. The layers below see whole keys, which include the
+ * prefix, and strings as values.
  */
 export class PrefixCodec {
   readonly prefix: string;
   private readonly codec: Codec<unknown> | undefined;
 
-  /** Takes the arguments of `kv`. A prefix that is undefined is a slip. @throws RequestError BAD_ARGUMENT */
-  constructor(...given: [prefix?: string, codec?: Codec<unknown>]) {
+  /** Takes the call's arguments. A prefix that is undefined is a slip. @throws RequestError BAD_ARGUMENT */
+  constructor(
+    private readonly call: 'kv' | 'events',
+    ...given: [prefix?: string, codec?: Codec<unknown>]
+  ) {
     const [prefix, codec] = given.length === 0 ? [''] : given;
     if (typeof prefix !== 'string')
-      throw wrongType("the prefix of kv must be a string, '' for all keys", prefix);
+      throw wrongType(`the prefix of ${call} must be a string, '' for all keys`, prefix);
     this.prefix = prefix;
     this.codec = codec;
-    if (!prefix.isWellFormed()) throw badArgument('the prefix of kv has half a surrogate pair');
+    if (!prefix.isWellFormed()) throw badArgument(`the prefix of ${call} has half a surrogate pair`);
     if (codec !== undefined && !isCodec(codec))
-      throw badArgument('the codec of kv must have the functions parse and stringify, as JSON has');
+      throw badArgument(`the codec of ${call} must have the functions parse and stringify, as JSON has`);
   }
 
   wholeKey(key: string): string {
@@ -33,15 +38,17 @@ export class PrefixCodec {
 
   encode(key: string, value: unknown): string {
     const { codec } = this;
-    const text =
-      codec === undefined
-        ? value
-        : namingKey('stringify', key, 'nothing was sent', () => codec.stringify(value));
+    let text: unknown;
+    try {
+      text = codec === undefined ? value : codec.stringify(value);
+    } catch (cause) {
+      throw refusal('stringify', key, 'nothing was sent', cause);
+    }
     if (typeof text === 'string') return text;
     const subject = `the value of ${JSON.stringify(key)}`;
     throw wrongType(
       codec === undefined
-        ? `without a codec, as in kv(prefix, JSON), ${subject} must be a string`
+        ? `without a codec, as in ${this.call}(prefix, JSON), ${subject} must be a string`
         : `stringify must turn ${subject} into a string`,
       text,
     );
@@ -53,10 +60,23 @@ export class PrefixCodec {
    * @param advice ends the error message if the codec fails
    */
   decode(pair: Pair, advice = 'put another value, or delete the pair'): Pair<unknown> {
-    const { key, value: text, index } = pair;
-    const { codec } = this;
-    const value = codec === undefined ? text : namingKey('parse', key, advice, () => codec.parse(text));
-    return { key: this.shortKey(key), value, index, ...ttlOf(pair) };
+    const { key, value, index } = pair;
+    return { key: this.shortKey(key), value: this.parse(key, value, advice), index, ...ttlOf(pair) };
+  }
+
+  /** As {@link decode}, for a plain append. */
+  decodeEvent(entry: LogEntry, advice = 'change the codec'): LogEvent<unknown> {
+    const { hash, index, log } = entry;
+    const value = this.parse(log.key, log.value.value, advice, index);
+    return { id: hash, key: this.shortKey(log.key), value, index, entry };
+  }
+
+  private parse(key: string, text: string, advice: string, index?: number): unknown {
+    try {
+      return this.codec === undefined ? text : this.codec.parse(text);
+    } catch (cause) {
+      throw refusal('parse', key, advice, cause, index);
+    }
   }
 }
 
@@ -72,11 +92,14 @@ function isCodec(codec: Partial<Codec<unknown>> | null): boolean {
   return typeof codec?.parse === 'function' && typeof codec.stringify === 'function';
 }
 
-/** Runs a function of a codec. @throws RequestError BAD_ARGUMENT, with the codec's error as its cause */
-function namingKey(name: keyof Codec<unknown>, key: string, ending: string, run: () => unknown): unknown {
-  try {
-    return run();
-  } catch (cause) {
-    throw new RefusedValueError(`${name} refused the value of ${JSON.stringify(key)}`, cause, `: ${ending}`);
-  }
+/** The error for a codec that has thrown. @param index of an event, since its key may have many */
+function refusal(
+  name: keyof Codec<unknown>,
+  key: string,
+  ending: string,
+  cause: unknown,
+  index = 0,
+): RefusedValueError {
+  const subject = JSON.stringify(key) + (index === 0 ? '' : ` in log ${index}`);
+  return new RefusedValueError(`${name} refused the value of ${subject}`, cause, `: ${ending}`);
 }

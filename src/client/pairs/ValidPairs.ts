@@ -1,6 +1,6 @@
 import { RequestError } from '../../shared/requestErrors';
 import type { ListOptions, Pair, PairChange } from '../pairContract';
-import { NOTHING, waitAtMost } from '../waits';
+import { awaitUnlessAborted } from '../waits';
 import type { PrefixCodec } from './PrefixCodec';
 
 type Change = Exclude<PairChange<unknown>, { type: 'ready' }>;
@@ -36,10 +36,7 @@ export class ValidPairs {
    */
   async report({ key }: Pair, error: RequestError, signal: AbortSignal): Promise<void> {
     const { onInvalid, codec } = this;
-    const result = Promise.resolve(onInvalid?.(codec.shortKey(key), error));
-    const settled = result.then(NOTHING, NOTHING);
-    if (!signal.aborted) await waitAtMost(Infinity, settled, signal);
-    if (!signal.aborted) await result;
+    await awaitUnlessAborted(onInvalid?.(codec.shortKey(key), error), signal);
   }
 
   get skipsInvalid(): boolean {

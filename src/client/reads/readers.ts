@@ -4,17 +4,44 @@ import { isInfo } from '../answers/answerShapes';
 import { boundOf, identityOf, isDate, wholeNumber, wrongType } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { badArgument } from '../../shared/requestErrors';
-import type { EntriesOptions, EntriesPage, FollowOptions, RequestOptions, ScanOptions } from '../contract';
+import type {
+  EntriesOptions,
+  EntriesPage,
+  FollowOptions,
+  KeyOptions,
+  RequestOptions,
+  ScanOptions,
+} from '../contract';
 import type { LogEntry } from '../../shared/contract';
 import { Deadline } from '../nodes/Deadline';
 import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../../shared/limits';
-import { NOTHING } from '../waits';
+import { awaitUnlessAborted, NOTHING } from '../waits';
 import { indexAt, lastIndex, type GetLog } from './findIndex';
 import { KeyFilter } from './KeyFilter';
 import { LogPages } from './LogPages';
 import { LogStream } from './LogStream';
 
-type Logs = AsyncGenerator<LogEntry, void, undefined>;
+type Items<Item> = AsyncGenerator<Item, void, undefined>;
+
+/**
+ * Which logs a reader selects, and what it yields for each. Readers apply it in their own loop, since a
+ * generator around theirs would add its promises to each log.
+ */
+export interface LogView<Item extends object, Taken = LogEntry> {
+  readonly selection: KeyOptions & Pick<FollowOptions, 'identity'>;
+  /** null leaves the log out. So does a function, which the reader calls and awaits. */
+  itemOf(log: Taken): Item | (() => unknown) | null;
+}
+
+/** Checks the options of a reader, and returns the view of its unchanged logs. */
+function plainView<Taken extends object = LogEntry>(
+  calls: ClientCalls,
+  call: 'scan' | 'follow',
+  options: ScanOptions,
+): LogView<Taken, Taken> {
+  calls.check(call, options);
+  return { selection: options, itemOf: (log) => log };
+}
 
 /** Implements {@link LogClient.entries}: reads one page of logs. */
 export async function readPage(calls: ClientCalls, options: EntriesOptions): Promise<EntriesPage> {
@@ -37,16 +64,27 @@ export async function readPage(calls: ClientCalls, options: EntriesOptions): Pro
   return calls.linked(stop, options.signal, () => read(stop.signal));
 }
 
+/** Implements {@link LogClient.scan}. */
+export function scanLogs(calls: ClientCalls, options: ScanOptions): Items<LogEntry> {
+  return scanView(calls, options, () => plainView(calls, 'scan', options));
+}
+
 /**
- * Implements {@link LogClient.scan}. The end of the log is searched only after the first page, because most
- * scans of a key have just one.
+ * Scans a view. The end of the log is searched only after the first page, because most scans of a key have
+ * just one.
+ *
+ * @param open checks the options
  */
-export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs {
-  calls.check('scan', options);
+export async function* scanView<Item extends object>(
+  calls: ClientCalls,
+  options: ScanOptions,
+  open: () => LogView<Item>,
+): Items<Item> {
+  const view = open();
   const { from, signal, deadline = calls.deadline } = options;
   const stop = new AbortController();
   const request = { deadline, signal: stop.signal };
-  const pages = new LogPages(calls, options, request, hasIndex(options));
+  const pages = new LogPages(calls, view.selection, request, hasIndex(options));
   if (from === 'end') return;
   let to = boundOf('to', options.to);
   // A program may abandon a scan between two logs. To leak no listener, the scan has abort listeners only
@@ -63,7 +101,11 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
     const { logs, next, upToDate } = page;
     for (const entry of logs) {
       calls.throwIfEnded(signal);
-      yield entry;
+      const item = view.itemOf(entry);
+      if (typeof item === 'function') {
+        await calls.linked(stop, signal, () => awaitUnlessAborted(item(), stop.signal));
+        calls.throwIfEnded(signal);
+      } else if (item !== null) yield item;
     }
     if (upToDate) return;
     page = await calls.linked(stop, signal, () => pages.read(next, to, PAGE_LOGS_MAX));
@@ -74,32 +116,47 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
  * Implements {@link LogClient.follow}. The first index is searched at once, but errors are not thrown until
  * the first call of `next`.
  */
-export function followLogs(calls: ClientCalls, options: FollowOptions): Logs {
-  return follow(calls, options, (stream) => stream.take());
+export function followLogs(calls: ClientCalls, options: FollowOptions): Items<LogEntry> {
+  return followView(calls, options, () => plainView(calls, 'follow', options));
+}
+
+/** As {@link followLogs}, for a view. @param open checks the options */
+export function followView<Item extends object>(
+  calls: ClientCalls,
+  options: FollowOptions,
+  open: () => LogView<Item>,
+): Items<Item> {
+  return follow(calls, options, open, (stream) => stream.take());
 }
 
 /** As {@link followLogs}, but the logs of a transaction come together. Any other log comes alone. */
-export function followTogether(
-  calls: ClientCalls,
-  options: FollowOptions,
-): AsyncGenerator<LogEntry[], void, undefined> {
-  return follow(calls, options, (stream) => stream.takeTogether());
+export function followTogether(calls: ClientCalls, options: FollowOptions): Items<LogEntry[]> {
+  const open = (): LogView<LogEntry[], LogEntry[]> => plainView(calls, 'follow', options);
+  return follow(calls, options, open, (stream) => stream.takeTogether());
 }
 
-function follow<Item>(
+function follow<Item extends object, Taken>(
   calls: ClientCalls,
   options: FollowOptions,
-  take: (stream: LogStream) => Promise<Item | null>,
-): AsyncGenerator<Item, void, undefined> {
+  open: () => LogView<Item, Taken>,
+  take: (stream: LogStream) => Promise<Taken | null>,
+): Items<Item> {
   const stop = new AbortController();
-  const made = streamOf(calls, options, stop);
+  const made = (async () => {
+    const view = open();
+    return { view, stream: await streamOf(calls, options, view.selection, stop) };
+  })();
   made.catch(NOTHING);
-  async function* items(): AsyncGenerator<Item, void, undefined> {
-    const stream = await made;
+  async function* items(): Items<Item> {
+    const { view, stream } = await made;
     const unlink = calls.link(stop, options.signal);
     try {
       if (stream !== null)
-        for (let item = await take(stream); item !== null; item = await take(stream)) yield item;
+        for (let taken = await take(stream); taken !== null; taken = await take(stream)) {
+          const item = view.itemOf(taken);
+          if (typeof item === 'function') await awaitUnlessAborted(item(), stop.signal);
+          else if (item !== null) yield item;
+        }
       calls.throwIfFailed(stop.signal);
     } finally {
       unlink();
@@ -113,14 +170,14 @@ function follow<Item>(
 async function streamOf(
   calls: ClientCalls,
   options: FollowOptions,
+  keys: KeyOptions,
   stop: AbortController,
 ): Promise<LogStream | null> {
-  calls.check('follow', options);
   const { from = 1, deadline = calls.deadline } = options;
   if (from !== 'end' && !isDate(from) && !(Number.isSafeInteger(from) && from >= 1))
     throw wrongType("from must be 'end', a Date, or the index of a log (1 or more)", from);
   const identity = identityOf(options.identity);
-  const filter = new KeyFilter(options);
+  const filter = new KeyFilter(keys);
   const { signal } = stop;
   try {
     const next = await calls.linked(stop, options.signal, () =>

@@ -15,7 +15,7 @@ import { NOTHING } from '../waits';
 import type { Condition, Conditions, Read } from './Read';
 import { checksReadAhead, type ReadPlan } from './ReadPlan';
 import { RepeatedReads } from './RepeatedReads';
-import type { Latest, TransactionReads } from './TransactionReads';
+import type { Latest, LatestOf, TransactionReads } from './TransactionReads';
 import { TransactionSize } from './TransactionSize';
 
 /** How a transaction's function has ended: it returned, or it threw. */
@@ -44,6 +44,7 @@ export class TransactionAttempt implements WaitingCall {
   readonly size = new TransactionSize();
   private readonly pairs = new Map<string, Promise<Pair | null>>();
   private readonly latestLogs = new Map<string, Promise<Latest>>();
+  private readonly latestEvents = new Map<string, Promise<Latest>>();
   /** The reads that have their result. */
   private readonly reads: Read<unknown>[] = [];
   /** The sources of the commit's other conditions: the lock, and those of {@link require}. */
@@ -94,13 +95,16 @@ export class TransactionAttempt implements WaitingCall {
 
   /** The keys of all reads from a node. */
   get readKeys(): string[] {
-    return [...this.pairs.keys(), ...this.latestLogs.keys()];
+    return [...this.pairs.keys(), ...this.latestLogs.keys(), ...this.latestEvents.keys()];
   }
 
   /** The keys that it has read, and whose writes would refuse another attempt with the same reads. */
   get changedKeys(): string[] {
     return this.reads
-      .filter(({ condition }) => this.lastWrite(condition.key, 'ifIndex' in condition) !== undefined)
+      .filter(
+        ({ condition }) =>
+          this.lastWrite(condition.key, 'ifIndex' in condition ? 'pair' : 'log') !== undefined,
+      )
       .map(({ condition }) => condition.key);
   }
 
@@ -177,7 +181,7 @@ export class TransactionAttempt implements WaitingCall {
 
   async get(key: string): Promise<Pair | null> {
     this.checkOpen();
-    const own = this.lastWrite(key, true);
+    const own = this.lastWrite(key, 'pair');
     if (own === undefined) return await this.readOnce(this.pairs, key, () => this.source.pair(key));
     return own.kv === 'put'
       ? {
@@ -189,12 +193,13 @@ export class TransactionAttempt implements WaitingCall {
       : null;
   }
 
-  async latest(key: string): Promise<LogEntry | null> {
+  async latest(key: string, of: LatestOf): Promise<LogEntry | null> {
     this.checkOpen();
     keyPathOf(key);
-    const own = this.lastWrite(key, false);
+    const own = this.lastWrite(key, of);
     if (own !== undefined) return unstoredEntry(own);
-    const found = await this.readOnce(this.latestLogs, key, () => this.source.latest(key));
+    const known = of === 'log' ? this.latestLogs : this.latestEvents;
+    const found = await this.readOnce(known, key, () => this.source.latest(key, of));
     if (found instanceof TrimmedError) throw found;
     return found;
   }
@@ -246,8 +251,10 @@ export class TransactionAttempt implements WaitingCall {
     return { conditions: sources.map(({ condition }) => condition), identity: this.identity };
   }
 
-  private lastWrite(key: string, isOfPair: boolean): LogContent | undefined {
-    return this.writes.filter((log) => log.key === key && (!isOfPair || log.kv !== undefined)).at(-1);
+  private lastWrite(key: string, of: LatestOf | 'pair'): LogContent | undefined {
+    const counts = ({ kv }: LogContent): boolean =>
+      of === 'log' || of === (kv === undefined ? 'event' : 'pair');
+    return this.writes.filter((log) => log.key === key && counts(log)).at(-1);
   }
 
   private readOnce<Found>(

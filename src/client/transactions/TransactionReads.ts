@@ -6,6 +6,7 @@ import type { TrimmedReads } from '../calls/TrimmedReads';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import type { LogEntry } from '../../shared/contract';
 import type { GetQueue } from '../pairs/GetQueue';
+import { eventBefore } from '../reads/eventBefore';
 import type { TimeLimit } from '../WaitingCalls';
 import { ENDED, NOTHING } from '../waits';
 import type { ContendedKeys } from './ContendedKeys';
@@ -21,6 +22,9 @@ const CLIENT_DISCARD_SHARE_OF_DEADLINE = 1 / 3;
 
 /** The last log of a key; null if it has none. A TrimmedError: the key has no log after the floor. */
 export type Latest = LogEntry | TrimmedError | null;
+
+/** Which logs `latest` counts: all of a key, or only its plain appends. */
+export type LatestOf = 'log' | 'event';
 
 const CHECK = { path: '/v1/read', method: 'POST', headers: { 'content-type': 'application/json' } } as const;
 
@@ -76,8 +80,9 @@ export class TransactionReads {
     );
   }
 
-  latest(key: string): Promise<Read<Latest>> {
-    const send = (): Promise<Read<Latest>> => this.readLatest(key);
+  latest(key: string, of: LatestOf = 'log'): Promise<Read<Latest>> {
+    const send = (): Promise<Read<Latest>> =>
+      of === 'log' ? this.readLatest(key) : this.readLatestEvent(key);
     return this.inTurn(key, send, (turn) => turn.read(send)) ?? send();
   }
 
@@ -128,6 +133,14 @@ export class TransactionReads {
         from: found === null || found instanceof TrimmedError ? index : found.index,
       };
     });
+  }
+
+  /** The condition stays that of the key's last log. Earlier logs cannot change, so they need none. */
+  private async readLatestEvent(key: string): Promise<Read<Latest>> {
+    const read = await this.readLatest(key);
+    const { found, asOf } = read;
+    if (found instanceof TrimmedError || found?.kv === undefined) return read;
+    return { ...read, found: await eventBefore(this.calls, found, asOf.identity, this.limit) };
   }
 
   private readTogether(keys: readonly string[]): Map<string, Promise<PairRead>> {

@@ -1,16 +1,17 @@
 import { askedKeyOf, textOf, ttlMsOf, wrongType } from '../arguments/checkArguments';
 import { badArgument } from '../../shared/requestErrors';
 import type { LogEntry } from '../../shared/contract';
+import type { LogEvent } from '../eventContract';
 import type { Codec, Pair } from '../pairContract';
 import { PrefixCodec } from '../pairs/PrefixCodec';
-import type { Transaction, TransactionPairs } from '../transactionContract';
+import type { Transaction, TransactionEvents, TransactionPairs } from '../transactionContract';
 import type { TransactionAttempt } from './TransactionAttempt';
 
 /** The `tx` that the function of an attempt gets. It checks and converts the arguments. */
 export function txOf(attempt: TransactionAttempt): Transaction {
   async function latest(key: string, options: unknown): Promise<LogEntry | null> {
     refuseOptions('latest', options);
-    return await attempt.latest(askedKeyOf(key));
+    return await attempt.latest(askedKeyOf(key), 'log');
   }
   return {
     append(key: string, value: string, options?: unknown) {
@@ -20,8 +21,28 @@ export function txOf(attempt: TransactionAttempt): Transaction {
     latest: (key: string, options?: unknown) => attempt.repeats.pass(() => latest(key, options)),
     kv<Value>(...given: [prefix?: string, codec?: Codec<Value>]) {
       attempt.checkOpen();
-      return pairsOf(attempt, new PrefixCodec(...given)) as TransactionPairs<Value>;
+      return pairsOf(attempt, new PrefixCodec('kv', ...given)) as TransactionPairs<Value>;
     },
+    events<Value>(...given: [prefix?: string, codec?: Codec<Value>]) {
+      attempt.checkOpen();
+      return eventsOf(attempt, new PrefixCodec('events', ...given)) as TransactionEvents<Value>;
+    },
+  };
+}
+
+function eventsOf(attempt: TransactionAttempt, codec: PrefixCodec): TransactionEvents<unknown> {
+  async function latest(key: string, options: unknown): Promise<LogEvent<unknown> | null> {
+    refuseOptions('latest', options);
+    const entry = await attempt.latest(codec.wholeKey(key), 'event');
+    return entry && codec.decodeEvent(entry);
+  }
+  return {
+    append(key: string, value: unknown, options?: unknown) {
+      refuseOptions('append', options);
+      const whole = codec.wholeKey(key);
+      attempt.write({ key: whole, value: codec.encode(whole, value) });
+    },
+    latest: (key: string, options?: unknown) => attempt.repeats.pass(() => latest(key, options)),
   };
 }
 

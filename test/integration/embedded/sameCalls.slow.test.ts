@@ -613,6 +613,16 @@ describe.each([
   describe('with transactions', () => {
     useLog({});
 
+    test('typed reads of a key with an event and a put give only the event', async () => {
+      const orders = log.events('order/', JSON);
+      await log.transaction((tx) => {
+        tx.events('order/', JSON).append('17', { type: 'placed' });
+        tx.kv('order/').put('17', 'open');
+      });
+      const event = { key: '17', value: { type: 'placed' }, index: from };
+      expect([await orders.latest('17'), ...(await all(orders.scan()))]).toMatchObject([event, event]);
+    });
+
     test('200 transactions at once on one key all succeed, in about two runs each', async () => {
       let runs = 0;
       const count = () =>

@@ -12,6 +12,8 @@ const OF_A_KEY: Record<string, Call> = {
   appendMany: (log) => log.appendMany([{ key: 'users/ann', value: '' }]),
   latest: (log) => log.latest('users/ann'),
   history: (log) => log.history('users/ann'),
+  'append of an event': (log) => log.events('users/').append('ann', ''),
+  'latest of events': (log) => log.events('users/').latest('ann'),
   put: (log) => log.kv('users/').put('ann', ''),
   delete: (log) => log.kv('users/').delete('ann'),
   'get of a pair': (log) => log.kv('users/').get('ann'),
@@ -27,6 +29,8 @@ const OTHERS: Record<string, Call> = {
   entries: (log) => log.entries(),
   scan: (log) => all(log.scan()),
   follow: (log) => all(log.follow()),
+  'scan of events': (log) => all(log.events().scan()),
+  'follow of events': (log) => all(log.events().follow()),
   list: (log) => all(log.kv().list()),
   watch: (log) => all(log.kv().watch()),
 };
