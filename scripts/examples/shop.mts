@@ -25,11 +25,13 @@ const log = connect({
   deadline: WAIT_MS_MAX,
   trimmedAsMissing: true,
 });
+const orders = log.events<Order>(ORDERS, JSON);
+const payments = log.events(PAYMENTS);
 
 /** The key is also the append's name, so a repeated request stores nothing. */
-async function place(id: string, order: string): Promise<Reply> {
+async function place(id: string, order: Order): Promise<Reply> {
   try {
-    await log.append(ORDERS + id, order, { idempotencyKey: ORDERS + id });
+    await orders.append(id, order, { idempotencyKey: ORDERS + id });
     return [201, 'ordered'];
   } catch (error) {
     if (error instanceof RequestError && error.code === 'NONCE_REUSED')
@@ -39,8 +41,8 @@ async function place(id: string, order: string): Promise<Reply> {
 }
 
 async function pay(id: string): Promise<Reply> {
-  if ((await log.latest(ORDERS + id)) === null) return [404, 'there is no such order'];
-  await log.append(PAYMENTS + id, '', { idempotencyKey: PAYMENTS + id });
+  if ((await orders.latest(id)) === null) return [404, 'there is no such order'];
+  await payments.append(id, '', { idempotencyKey: PAYMENTS + id });
   return [200, 'paid'];
 }
 
@@ -59,7 +61,7 @@ async function route(request: IncomingMessage): Promise<Reply> {
   if (bytes > BODY_BYTES_MAX) return [400, `send a Content-Length of at most ${BODY_BYTES_MAX}`];
   const body = await json(request).catch(() => null);
   if (!isOrder(body)) return [400, 'send JSON in UTF-8, such as {"item":"tea","customer":7}'];
-  return place(id, JSON.stringify({ item: body.item, customer: body.customer }));
+  return place(id, { item: body.item, customer: body.customer });
 }
 
 function unavailable(error: unknown): Reply {
@@ -75,15 +77,15 @@ function sendMail(subject: string, { id, key, value }: ConsumedEvent<Order>): vo
 }
 
 async function remind(event: ConsumedEvent<Order>): Promise<void> {
-  if ((await log.latest(PAYMENTS + event.key.slice(ORDERS.length))) === null) sendMail('reminder', event);
+  if ((await payments.latest(event.key.slice(ORDERS.length))) === null) sendMail('reminder', event);
 }
 
 async function main(): Promise<void> {
   const signals = [once(process, 'SIGTERM'), once(process, 'SIGINT')];
-  const orders = { keyPrefix: ORDERS, codec: JSON };
+  const ofOrders = { keyPrefix: ORDERS, codec: JSON };
   const consumers = [
-    consume<Order>(log, 'shop/mailer', orders, (event) => sendMail('thanks', event)),
-    consume<Order>(log, 'shop/reminder', { ...orders, minAgeMs: Number(REMIND_MS) }, remind),
+    consume<Order>(log, 'shop/mailer', ofOrders, (event) => sendMail('thanks', event)),
+    consume<Order>(log, 'shop/reminder', { ...ofOrders, minAgeMs: Number(REMIND_MS) }, remind),
   ];
   const server = createServer((request, response) => {
     const reply = route(request).catch(unavailable);

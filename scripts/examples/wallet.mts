@@ -35,17 +35,15 @@ async function handle(tx: Transaction, name: string, amount: number): Promise<st
   const events = decide(before, amount);
   if (events === null) return `refused, balance ${before}`;
   const balance = events.reduce(evolve, before);
-  for (const event of events) tx.append(`wallet/${name}`, JSON.stringify(event));
+  for (const event of events) tx.events<WalletEvent>('wallet/', JSON).append(name, event);
   balances.put(name, balance);
   return `stored, balance ${balance}`;
 }
 
 /** Loads the events of one key, oldest first. After a trim it fails with TRIMMED, since some may be gone. */
-async function load(log: LogClient, name: string): Promise<WalletEvent[]> {
-  const events: WalletEvent[] = [];
-  for await (const entry of log.scan({ key: `wallet/${name}` }))
-    events.push(JSON.parse(entry.log.value.value) as WalletEvent);
-  return events;
+function load(log: LogClient, name: string): Promise<WalletEvent[]> {
+  const wallets = log.events<WalletEvent>('wallet/', JSON);
+  return Array.fromAsync(wallets.scan({ key: name }), ({ value }) => value);
 }
 
 function statementOf(events: readonly WalletEvent[]): string {

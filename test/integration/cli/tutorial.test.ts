@@ -100,7 +100,7 @@ describe('the tutorial on three real processes', () => {
     const first = await run();
     expect(first).toMatchObject({ status: 0, stderr: '' });
     expect(first.stdout).toMatch(
-      /^order\/16 \{"item":"coffee","customer":7\}\nmail for order\/16\n\{ key: 'tea', value: 5, index: \d+ \}\n$/,
+      /^16 \{ item: 'coffee', customer: 7 \}\nmail for order\/16\n\{ key: 'tea', value: 5, index: \d+ \}\n$/,
     );
     const { index: last } = await cluster.converged();
     const keys: string[] = [];
