@@ -29,6 +29,7 @@ export type {
   PeerInfo,
   Trimmed,
 } from './shared/contract';
+import type { ChangeAction, ChangeRequests, ChangeResults } from './shared/consumers/changes';
 
 /**
  * One member of the cluster, as this node sees it. Some fields are known only to the leader, and a follower
@@ -535,8 +536,9 @@ export interface TrimApi {
 
 /** @internal Selects consumers. */
 export interface ConsumerSelection {
-  /** Only this consumer, with its failing events. */
+  /** Only this consumer, with its failing, paused and dead events after the index `after`. */
   readonly name?: string | undefined;
+  readonly after?: number | undefined;
   /** A token's prefixes: only the names that begin with one, and nothing about the events of other keys. */
   readonly prefixes?: readonly string[] | undefined;
 }
@@ -559,6 +561,12 @@ export interface ConsumerApi {
   list(selection?: ConsumerSelection): Promise<ConsumerList>;
   /** The last known list, for metrics and `status`. It comes quickly, even without a leader. */
   recent(selection?: Pick<ConsumerSelection, 'prefixes'>): Promise<ConsumerList>;
+  /** Carries out an operator's change. @param prefixes those of a token @throws RequestError */
+  change<Action extends ChangeAction>(
+    action: Action,
+    request: ChangeRequests[Action],
+    prefixes?: readonly string[],
+  ): Promise<ChangeResults[Action]>;
   /** Takes a worker's results, and returns its next events. @param signal ends the wait for them */
   work(call: WorkCall, signal: AbortSignal): Promise<StoredWork>;
   /** How far a consumer is, also by its unsaved results; null if there is none. */

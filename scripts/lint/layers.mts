@@ -33,7 +33,13 @@ const LAYERS: readonly (readonly (readonly string[])[])[] = [
     ],
     ['backup'],
   ],
-  [[...within('consumers', ['records', 'backlog', 'keys', 'workers', 'leader', '']), 'metrics', 'TCPMokka']],
+  [
+    [
+      ...within('consumers', ['records', 'backlog', 'keys', 'workers', 'leader', 'status', 'changes', '']),
+      'metrics',
+      'TCPMokka',
+    ],
+  ],
   [
     within('prompt', ['answers', 'render', 'commands', 'lines', 'terminal', 'socket', '']),
     [

@@ -23,8 +23,8 @@ export interface HandlerContext {
   /** Aborts after `timeoutMs`, when the instance loses its lock, and at the deadline of a stop. */
   readonly signal: AbortSignal;
   /**
-   * 1, and one more after each failure of this event, at whichever instance. At 1,000 failing keys, a call
-   * may come before its pause is over, and then repeats the last number.
+   * 1, and one more after each failure of this event, at whichever instance. A new instance tries the
+   * failing events before their pauses are over, and such a call repeats the last number.
    */
   readonly attempt: number;
 }
@@ -55,6 +55,8 @@ export type BatchHandler<Value = string> = (events: ConsumedEvent<Value>[], cont
 /** An event that has failed, as `onError` gets it. */
 export interface FailedEvent extends Omit<ConsumedEvent, 'value'> {
   readonly attempt: number;
+  /** Whether that was its last attempt, or the handler has thrown `GiveUp`. */
+  readonly isDead: boolean;
 }
 
 /** Which events a consumer handles, and how. */
@@ -75,7 +77,7 @@ export interface HandlingOptions<Value = string> {
   readonly codec?: Codec<Value> | { parse(text: string): Value | PromiseLike<Value> } | undefined;
   /**
    * An event runs only when its `createdAt` is this old, ms, by the leader's clock. A date in the future
-   * counts as the time when the leader first knew of that index. The newest instance's value counts.
+   * counts as the time when a leader first knew of that index. The newest instance's value counts.
    */
   readonly minAgeMs?: number | undefined;
   /**
@@ -96,15 +98,21 @@ export interface HandlingOptions<Value = string> {
    * counts.
    */
   readonly retryMs?: number | readonly [first: number, longest: number] | undefined;
+  /** An event is dead after this many failures, and its key goes on. Without it, it is tried for ever. */
+  readonly maxAttempts?: number | undefined;
   /** Its events go to other instances this long after a crash, ms: 1,000 to 300,000; 5,000 by default. */
   readonly ttlMs?: number | undefined;
   /** Runs instead of the handler for a value that the codec refuses. The event is done when it returns. */
   readonly onInvalid?: ((key: string, error: RequestError, entry: LogEntry) => unknown) | undefined;
   /**
-   * Gets the error of each failed event, with that event. Without an event it gets the consumer's own
-   * trouble, such as a lost lock. By default both go to `console.warn`, at a bounded rate.
+   * Gets the error of each failed event, with that event. By default it goes to `console.warn`, at a bounded
+   * rate. Unless there is an `onTrouble`, it also gets the consumer's own trouble, without an event.
    */
   readonly onError?: ((error: unknown, event?: FailedEvent) => unknown) | undefined;
+  /**
+   * Gets the consumer's own trouble, such as a lost lock. Without it, that is printed even with `onError`.
+   */
+  readonly onTrouble?: ((error: unknown) => unknown) | undefined;
 }
 
 /** One instance of a consumer. */

@@ -27,21 +27,28 @@ export {
   type ConsumeBatchesOptions,
   type ConsumeOptions,
 } from './consumers/consume';
-export { listConsumers } from './consumers/listConsumers';
+export { GiveUp } from './consumers/GiveUp';
+export { listConsumers, type ListConsumersOptions } from './consumers/listConsumers';
 export {
+  pauseConsumer,
   removeConsumer,
   resetConsumer,
+  resumeConsumer,
   retryConsumer,
+  skipDeadEvents,
   skipEvent,
   skipFailingEvents,
   skipTrimmedEvents,
+  type RetryOptions,
 } from './consumers/operations';
 export { RetryLater, type RetryLaterOptions } from './consumers/RetryLater';
 export type {
   ConsumerList,
   ConsumerStatus,
+  DeadEvent,
   FailingEvent,
   OldestEvent,
+  PausedEvent,
 } from '../shared/consumers/consumerStatus';
 export type {
   Appended,

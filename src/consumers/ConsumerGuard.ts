@@ -5,7 +5,7 @@ import { RequestError } from '../shared/requestErrors';
 import { NEEDED_AGE_MS_MAX } from '../limits/consumers';
 import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
 import { noSuchLog } from '../mokka/requests/TrimRequests';
-import { BackgroundRead } from './BackgroundRead';
+import { BackgroundRead } from './records/BackgroundRead';
 import { nameConsumers, readPassed, readPassedInTime } from './passedConsumers';
 import { readConsumers } from './records/readConsumers';
 import { RecentNeeded } from './RecentNeeded';

@@ -1,25 +1,28 @@
 import type { ConsumerApi, ConsumerSelection, StoredWork, WorkCall } from '../api';
 import { describeFault, noSuchConsumer } from '../shared/consumers/consumerWords';
-import { FAILING_KEYS_MAX } from '../shared/consumers/recordLimits';
-import { CONSUMERS_PREFIX, isName, recordPrefixOf, type RecordFault } from '../shared/consumers/records';
+import { CONSUMERS_PREFIX, isName, recordPrefixOf } from '../shared/consumers/records';
 import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
-import type { ConsumerList, ConsumerStatus, FailingEvent } from '../shared/consumers/consumerStatus';
-import { logParts } from '../entry/Entry';
+import type { ConsumerList, ConsumerStatus } from '../shared/consumers/consumerStatus';
 import { RequestError } from '../shared/requestErrors';
 import { LISTED_CONSUMERS_MAX, RECENT_AGE_MS_MAX, RECENT_WAIT_MS, STUCK_MS } from '../limits/consumers';
 import type { ConsumerNode } from '../mokka/requests/ConsumerNode';
 import type { Reached } from '../shared/consumers/work';
 import { workingCount } from '../shared/consumers/workerPairs';
 import { waitAtMost } from '../system/waitAtMost';
-import { BackgroundRead } from './BackgroundRead';
+import { BackgroundRead } from './records/BackgroundRead';
 import { ConsumerGuard } from './ConsumerGuard';
-import { hasAge } from './hasAge';
+import { hasAge } from './status/hasAge';
 import type { WorkerLoad } from './leader/ConsumerWork';
-import { problemsOf } from './problemsOf';
+import { problemsOf, type SavedTrouble } from './status/problemsOf';
 import { readConsumers } from './records/readConsumers';
-import type { WaitingEvents } from './WaitingEvents';
-import { WaitingScan } from './WaitingScan';
+import type { WaitingEvents } from './status/WaitingEvents';
+import { WaitingScan } from './status/WaitingScan';
 import { WorkRequests } from './WorkRequests';
+import { EventCounts } from './status/EventCounts';
+import { isWithin, listEvents } from './status/listEvents';
+import { ConsumerChanges } from './changes/ConsumerChanges';
+import { isPause, type WaitingRecord } from '../shared/consumers/eventRecords';
+import { CLOCK_APART_MS } from '../limits/trims';
 
 /** The lists that a node makes at once. People and pages ask every few seconds, and each takes up to one. */
 export const CONSUMER_LISTS_MAX = 32;
@@ -34,10 +37,13 @@ export const RECENT_PAUSE_MS = 10_000;
 interface Row {
   readonly status: Omit<ConsumerStatus, 'waiting' | 'hasMoreWaiting' | 'oldest' | 'problems' | 'workers'>;
   readonly workers: SavedConsumer['workers'];
-  readonly fault: RecordFault | null;
+  readonly trouble: SavedTrouble;
   readonly events: WaitingEvents | null;
-  /** The `createdAt` of an event that became due when its records were read. */
-  readonly dueDate: number;
+  /** When its records were read, ms since 1970. */
+  readonly readAt: number;
+  readonly minAgeMs: number;
+  /** The first event that is due, if that has had a pause. */
+  readonly resumed: WaitingRecord | null;
 }
 
 interface Rows {
@@ -53,7 +59,9 @@ const NONE: Rows = { rows: [], unlisted: 0, loads: null };
 export class NodeConsumers implements ConsumerApi {
   readonly guard: ConsumerGuard;
   private readonly scan: WaitingScan;
+  private readonly counts: EventCounts;
   private readonly requests: WorkRequests;
+  private readonly changes: ConsumerChanges;
   private lists = 0;
   private last = { ...NONE, at: -Infinity };
   private refreshAt = 0;
@@ -67,8 +75,12 @@ export class NodeConsumers implements ConsumerApi {
   constructor(private readonly node: ConsumerNode) {
     this.guard = new ConsumerGuard(node);
     this.scan = new WaitingScan(node.reads);
+    this.counts = new EventCounts(node.reads);
     this.requests = new WorkRequests(node);
+    this.changes = new ConsumerChanges(node, () => this.requests.sweep());
   }
+
+  readonly change: ConsumerApi['change'] = (...request) => this.changes.change(...request);
 
   work(call: WorkCall, signal: AbortSignal): Promise<StoredWork> {
     return this.requests.work(call, signal);
@@ -114,7 +126,8 @@ export class NodeConsumers implements ConsumerApi {
     };
   }
 
-  private async readRows({ name, prefixes }: ConsumerSelection): Promise<Rows> {
+  private async readRows(selection: ConsumerSelection): Promise<Rows> {
+    const { name, prefixes } = selection;
     const { reads, dueLogNumber } = this.node;
     const rows: Row[] = [];
     const due = dueLogNumber();
@@ -125,11 +138,10 @@ export class NodeConsumers implements ConsumerApi {
     const keyPrefix = name === undefined ? CONSUMERS_PREFIX : recordPrefixOf(name);
     for await (const consumer of readConsumers(reads, keyPrefix)) {
       if (!isWithin(consumer.name, prefixes)) continue;
-      const failing = name === undefined ? {} : { failing: await this.failingOf(consumer, prefixes) };
-      if (++count <= LISTED_CONSUMERS_MAX) rows.push(this.rowOf(consumer, due, failing));
+      if (++count <= LISTED_CONSUMERS_MAX) rows.push(await this.rowOf(consumer, due, selection));
       else if ((consumer.needed ?? Infinity) <= (furthest?.needed ?? reached)) furthest = consumer;
     }
-    if (furthest !== null) rows.push(this.rowOf(furthest, due));
+    if (furthest !== null) rows.push(await this.rowOf(furthest, due, selection));
     const loads = rows.some(({ workers }) => workers.length > 0) ? await this.readLoads() : null;
     return { rows, unlisted: count - rows.length, loads };
   }
@@ -147,27 +159,39 @@ export class NodeConsumers implements ConsumerApi {
     }
   }
 
-  private rowOf(consumer: SavedConsumer, due: number, failing?: Pick<ConsumerStatus, 'failing'>): Row {
-    const { name, control, instance, failures, isAtLimit, needed, fault } = consumer;
+  private async rowOf(consumer: SavedConsumer, due: number, selection: ConsumerSelection): Promise<Row> {
+    const { reads } = this.node;
+    const { name, control, progress, instance, isAtLimit, needed, unfinishedFrom, fault, workers } = consumer;
+    const count = await this.counts.of(consumer, selection.after);
     const status = {
       name,
       keyPrefix: control?.keyPrefix ?? null,
       instance,
-      failingKeys: failures.size,
+      failingKeys: consumer.failures.size || count.failing.count,
+      pausedKeys: count.paused.count,
+      allKeysUntil: count.allKeysUntil,
+      deadEvents: count.dead.count,
+      pausedAt: control?.pausedAt ?? null,
       isAtLimit,
       needed,
-      isPassedByTrim: needed !== null && needed <= this.node.reads.floor.logNumber,
+      isPassedByTrim: unfinishedFrom !== null && unfinishedFrom <= reads.floor.logNumber,
       holdsRetention: needed !== null && needed <= due && this.isLate(needed, consumer),
       fault: fault && describeFault(fault),
-      ...failing,
+      ...(selection.name !== undefined && (await listEvents(reads, consumer, count, selection))),
     };
-    const { workers } = consumer;
+    const dueKeys = count.due.list;
+    const [firstDue] = dueKeys;
+    const holder =
+      needed === consumer.firstDead ? 'dead' : needed === count.paused.list[0]?.index ? 'paused' : null;
+    consumer.addWaiting(dueKeys);
     return {
       status,
       workers,
-      fault,
+      trouble: { fault, holder, ...progress?.waits },
       events: this.scan.add(consumer),
-      dueDate: Date.now() - consumer.minAgeMs,
+      readAt: Date.now(),
+      minAgeMs: consumer.minAgeMs,
+      resumed: firstDue !== undefined && isPause(firstDue) ? firstDue : null,
     };
   }
 
@@ -178,26 +202,11 @@ export class NodeConsumers implements ConsumerApi {
     const [entry] = reads.readFrom(Math.max(needed, reads.floor.logNumber + 1), 1, 1);
     return entry === undefined || hasAge(entry, minAgeMs + STUCK_MS);
   }
-
-  private async failingOf(
-    { failures }: SavedConsumer,
-    prefixes?: readonly string[],
-  ): Promise<FailingEvent[]> {
-    const { reads } = this.node;
-    const failing: FailingEvent[] = [];
-    for (const [index, { attempts, error }] of [...failures].slice(0, FAILING_KEYS_MAX)) {
-      await reads.turn();
-      const [entry] = index > reads.floor.logNumber ? reads.readFrom(index, 1, 1) : [];
-      const key = entry === undefined ? null : logParts(entry).key;
-      failing.push({ index, key: key !== null && isWithin(key, prefixes) ? key : null, attempts, error });
-    }
-    return failing;
-  }
 }
 
 /** A token gets no count of events beyond its prefixes. By trying prefixes, it could spell out their keys. */
 function statusOf(
-  { status, workers, fault, events: all, dueDate }: Row,
+  { status, workers, trouble, events: all, readAt, minAgeMs, resumed }: Row,
   loads: Rows['loads'],
   areDisksFull: boolean,
   prefixes?: readonly string[],
@@ -217,16 +226,19 @@ function statusOf(
     oldest: oldest && {
       index: oldest.index,
       key: oldest.key,
-      ageMs: Math.max(0, dueDate - oldest.createdAt),
+      ageMs: Math.max(
+        0,
+        readAt - (oldest.index === resumed?.index ? resumed.dueAt : oldest.createdAt + minAgeMs),
+      ),
     },
   };
   // The leader has no loads while an instance of 0.8.0 works.
   const known = workers.flatMap(({ index }) => loads?.get(index) ?? []);
   const isUntaken = known.length > 0 && !known.some(({ isTaking }) => isTaking);
   const awaited = workers.find(({ index }) => loads?.get(index)?.isAwaited)?.instance;
-  return { ...counted, problems: problemsOf(counted, fault, areDisksFull, { isUntaken, awaited }) };
-}
-
-function isWithin(text: string, prefixes: readonly string[] = ['']): boolean {
-  return prefixes.some((prefix) => text.startsWith(prefix));
+  const hasFutureDate = minAgeMs > 0 && (oldest?.createdAt ?? 0) > readAt + CLOCK_APART_MS;
+  return {
+    ...counted,
+    problems: problemsOf(counted, { ...trouble, areDisksFull, isUntaken, awaited, hasFutureDate }),
+  };
 }

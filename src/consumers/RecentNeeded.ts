@@ -1,7 +1,7 @@
 import { NEEDED_AGE_MS_MAX, RECENT_WAIT_MS } from '../limits/consumers';
 import type { RecentFirstKept } from '../mokka/requests/KeptLogs';
 import { waitAtMost } from '../system/waitAtMost';
-import { BackgroundRead } from './BackgroundRead';
+import { BackgroundRead } from './records/BackgroundRead';
 import { readPassed } from './passedConsumers';
 import type { Reads } from './records/readConsumers';
 

@@ -14,6 +14,7 @@ import {
 } from './leader/consumerCalls';
 import { LeaderConsumers } from './leader/LeaderConsumers';
 import { silentWorker } from './records/workErrors';
+import { SWEEP_WAIT_MS } from '../limits/consumers';
 
 /** A request that renews a pair waits for at most this share of its TTL. The rest is for the next job. */
 const WAIT_SHARE_OF_TTL = 1 / 3;
@@ -53,6 +54,15 @@ export class WorkRequests {
 
   async loads(signal: AbortSignal): Promise<LoadsReply['loads']> {
     return ((await this.call({ kind: 'loads' }, 0, signal)).content as LoadsReply).loads;
+  }
+
+  /** Asks the leader to delete void records. If that fails, the next leader does it. */
+  async sweep(): Promise<void> {
+    await this.call({ kind: 'sweep' }, SWEEP_WAIT_MS, new AbortController().signal).catch(
+      (thrown: unknown) => {
+        if (!(thrown instanceof RequestError)) throw thrown;
+      },
+    );
   }
 
   private async join(

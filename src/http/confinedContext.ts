@@ -138,6 +138,10 @@ function confinedConsumers(api: ConsumerApi, keys: ConfinedKeys): ConsumerApi {
   return {
     list: (selection) => api.list({ ...selection, prefixes }),
     recent: () => api.recent({ prefixes }),
+    change: (action, request) => {
+      keys.key(recordKeysOf(request.name).control);
+      return api.change(action, request, prefixes);
+    },
     work: (call, signal) => {
       keys.key(recordKeysOf(call.name).control);
       for (const { logs = [], conditions = [] } of call.results) keys.each([...logs, ...conditions]);

@@ -27,6 +27,23 @@ export const EARLIER_COUNT_MS_MAX = RECENT_AGE_MS_MAX;
 /** A consumer is reported as stuck when an event has waited this long, ms: a failing one's longest pause. */
 export const STUCK_MS = 300_000;
 
+/** A paused event counts as waiting this long after the end of its pause, ms. By then it should be saved. */
+export const LATE_PAUSE_MS = 5000;
+
+/** A pause of all keys is a problem if it lasts longer than this, ms. No rate limit should. */
+export const LONG_PAUSE_MS = 3_600_000;
+
+/** A count of over WAITING_EVENTS_MAX records is used this many times as long as it took. */
+export const LARGE_COUNT_KEPT_FACTOR = 20;
+
+/** The changes of consumers that a node has in progress. A program may cancel hundreds of jobs at once. */
+export const CONSUMER_CHANGES_MAX = 1024;
+
+/**
+ * `remove` and `reset` wait this long for the leader to delete the old records, ms. It then goes on alone.
+ */
+export const SWEEP_WAIT_MS = 1000;
+
 /** Retention and `info` use the first needed log only this long after its read, ms. A reset may lower it. */
 export const NEEDED_AGE_MS_MAX = 1000;
 

@@ -28,6 +28,9 @@ export const SURPLUS_MS = 10;
  */
 export const READ_STEP_LOGS = 128;
 
+/** The saved keys that a new leader queues in one turn: a few ms of work. */
+export const BEGIN_STEP_KEYS = 2048;
+
 /** The keys whose events wait to be read again. Each may then have an event of a megabyte. */
 export const KEY_LOADS_MAX = 16;
 
@@ -40,8 +43,14 @@ export const PAUSE_SPREAD = 0.1;
 /** One in this many retries is the one that has waited longest. So no key with many attempts starves. */
 export const OLDEST_RETRY_TURN = 4;
 
-/** A pause is checked at least this often, ms. No timer can wait longer than 24 days. */
-export const PAUSE_TIMER_MS_MAX = 2 ** 31 - 1;
+/** A retry whose last call took this long, ms, comes after the quick ones with as many attempts. */
+export const SLOW_CALL_MS = 1000;
+
+/** Retries with more attempts than this have one rank. By then, pauses have stopped growing. */
+export const RANKED_ATTEMPTS_MAX = 12;
+
+/** A new worker tries the failing events at most this often, ms. A crash loop must not flood their target. */
+export const EARLY_TRIES_MS = 60_000;
 
 /** While an event is not due, the clock is read this often, ms. It may be set meanwhile. */
 export const DUE_CHECK_MS = 500;
@@ -53,17 +62,17 @@ export const DUE_CHECK_MS = 500;
 export const KNOWN_ENDS_MAX = 2000;
 
 /**
- * At the limit of failing keys, one is probed this often, ms. Five probes fit into 10 s, since some keys
- * never succeed.
+ * After this many failures in a row, the target is probably down. Only that many calls a second then start,
+ * until one succeeds.
  */
-export const PROBE_INTERVAL_MS = 2000;
+export const FAILURES_IN_A_ROW_MAX = 1000;
+export const SLOW_CALLS_A_SECOND = 200;
 
 /**
- * The retries that one successful probe brings forward. Those count as probes too. So all pauses end soon if
- * many keys succeed, and one lucky call does not flood a target that is down. A target with a rate limit
- * refuses most of these retries, so its handler should throw `RetryLater`.
+ * New events get this many of them at first, since the failures may all be of one customer. After that time,
+ * ms, they get fewer, so that a long outage leaves most of the backlog untouched.
  */
-export const RETRIES_A_SUCCESS = 16;
+export const SLOW_NEW_CALLS = { atFirst: 100, forMs: 60_000, later: 10 } as const;
 
 /** The shortest pause of an event that was blamed for a crash, ms. Its process does other work meanwhile. */
 export const CRASH_PAUSE_MS_MIN = 1000;
@@ -89,16 +98,23 @@ export const SAVE_LATE_MS = 1000;
  */
 export const UNSAVED_RESULTS_MAX = 32_768;
 
-/**
- * A mark replaces a save if this many keys are behind for each of its events. It then has a quarter of the
- * size.
- */
-export const BEHIND_KEYS_A_MARKED_EVENT = 8;
+/** This many changed records are saved at once, so that the keys without records stay below their limit. */
+export const UNSAVED_RECORDS_MAX = 2000;
 
 /**
- * The progress is saved this long after such a mark, ms. Trims read no marks, and should know within 30 s.
+ * A progress lists up to this many keys although they have records. An instance of 0.8.0 can then take over.
  */
-export const REPLACED_SAVE_MS = 28_000;
+export const LISTED_RECORDS_MAX = 32;
+
+/**
+ * Waiting events leave this share of the cluster's records free, and dead ones that share. So a waiting event
+ * can always die, and a worker can always put its pair.
+ */
+export const FREE_RECORDS_SHARE = { waiting: 0.05, dead: 0.01 } as const;
+
+/** With more records than this in the cluster, errors are cut to that length. Half a million then fit. */
+export const LONG_ERRORS_MAX = 10_000;
+export const SHORT_ERROR_LENGTH = 100;
 
 /** The events of one mark. That is well within the limits of a record. */
 export const MARKED_EVENTS_MAX = 4096;
@@ -112,16 +128,21 @@ export const IDLE_CHECK_MS = 5000;
  */
 export const IDLE_LOGS_MAX = 10_000;
 
-/** Records of failures in one transaction. It stays below 1 MiB if JSON escapes each of their characters. */
-export const FAILURES_A_WRITE_MAX = 128;
+/**
+ * Events whose records one transaction has. It stays below 1 MiB if JSON escapes each character of errors.
+ */
+export const RECORDS_A_WRITE_MAX = 128;
 
 /**
- * The budget for failures that replace earlier ones of their events: 35 MB a day. That covers 500 keys with
- * short errors at the longest default pause. Beyond it, the stored attempts and errors lag.
+ * The budget for records that replace earlier ones of their events: 35 MB a day. That covers 400 keys with
+ * short errors at the longest default pause. Beyond it, the stored attempts, errors and pauses lag.
  */
 export const REWRITE_BYTES_A_SECOND = 400;
 
-/** The most of that budget that is saved up. It covers 20 attempts of 1,000 keys with short errors. */
+/** A `RetryLater` of this length, ms, needs no budget. It may be a date in a calendar. */
+export const SAVED_PAUSE_MS = 60_000;
+
+/** The most of that budget that is saved up. It covers 15 attempts of 1,000 keys with short errors. */
 export const REWRITE_BURST_BYTES = 4 * MiB;
 
 /**

@@ -8,7 +8,8 @@ import {
   type LogClient,
   type LogStart,
 } from '../../client';
-import { findStart, readConsumer, unusable } from '../../client/consumers/operations';
+import { findStart } from '../../client/consumers/operations';
+import { unusable } from '../../shared/consumers/consumerWords';
 import type { SavedConsumer } from '../../shared/consumers/SavedConsumer';
 import { checkName } from '../../client/consumers/settings';
 import type { FailingEvent } from '../../shared/consumers/consumerStatus';
@@ -19,6 +20,7 @@ import { renderFailing } from '../../prompt/render/renderConsumers';
 import { isYes, type Output, type Shell } from '../shell/Program';
 import type { Change } from './consumerWords';
 import { countEvents, inWords, type EventCount } from './countEvents';
+import { readConsumer } from './readConsumer';
 
 /** One change of a consumer at a shell: it says what will be repeated or dropped, asks, and does it. */
 export class ConsumerChange {
@@ -92,7 +94,8 @@ export class ConsumerChange {
     const { log, name, subject } = this;
     const saved = await this.read('control');
     // The index is fixed before the question, so that `end` drops no event that comes meanwhile.
-    const { from, end } = await findStart(log, name, start, {});
+    const from = await findStart(log, start, {});
+    const end = await findStart(log, 'end', {});
     const [repeated, dropped] = await Promise.all([
       this.countDone(saved, from, end - 1),
       this.countWaiting(saved, from - 1),
@@ -112,7 +115,7 @@ export class ConsumerChange {
   private async remove(): Promise<Output> {
     const { log, name, subject } = this;
     // An interrupted removal leaves records without a control pair.
-    const saved = await readConsumer(log, name, {}).catch(nullFor('NOT_FOUND'));
+    const saved = await readConsumer(log, name).catch(nullFor('NOT_FOUND'));
     if (saved?.instance != null)
       throw new RequestError(
         'CHANGE_REFUSED',
@@ -131,7 +134,7 @@ export class ConsumerChange {
 
   /** Reads the consumer. A change that lacks its record is refused before any question. */
   private async read(record: 'control' | 'progress'): Promise<SavedConsumer> {
-    const saved = await readConsumer(this.log, this.name, {});
+    const saved = await readConsumer(this.log, this.name);
     if (saved[record] === null) throw unusable(saved);
     return saved;
   }

@@ -3,7 +3,7 @@
  */
 import type { NodeInfo, Pair, PairPage } from '../../api';
 import { describeOneOfMany } from '../../client/answers/answers';
-import { parseRecordKey } from '../../shared/consumers/records';
+import { isRecordKey } from '../../shared/consumers/records';
 import { NOTHING, onAbort, onTimeout } from '../../client/waits';
 import { toError } from '../../shared/errors';
 import { ConditionFailedError, RequestError, badArgument } from '../../shared/requestErrors';
@@ -84,7 +84,7 @@ export class PrefixDeletion {
     for await (const page of this.pages()) {
       count ??= { index: page.index, pairs: 0, withTtl: 0, firstKey: '', lastKey: '' };
       const pairs = putUpTo(count.index, page.pairs);
-      this.records += pairs.filter(({ key }) => parseRecordKey(key) !== null).length;
+      this.records += pairs.filter(({ key }) => isRecordKey(key)).length;
       count = {
         index: count.index,
         pairs: count.pairs + pairs.length,

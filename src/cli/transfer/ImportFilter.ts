@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { PAIRS_MAX } from '../../limits/pairs';
-import { parseRecordKey } from '../../shared/consumers/records';
+import { isRecordKey, parseRecordKey } from '../../shared/consumers/records';
 import { mayBeLock, type InputLog } from './logOfLine';
 
 /**
@@ -33,7 +33,7 @@ export class ImportFilter {
     return logs.filter((log) => {
       const record = parseRecordKey(log.key);
       if (record?.kind === 'control' && log.kv !== undefined) this.controls.set(record.name, log);
-      if (record !== null) this.leftOut.records++;
+      if (isRecordKey(log.key)) this.leftOut.records++;
       else if (log.kv !== undefined && this.isOfLock(log)) this.leftOut.locks++;
       else return true;
       return false;

@@ -37,8 +37,8 @@ export class ImportedControls {
       if (this.indexes.delete(name)) await this.client.kv().delete(key, options);
       return;
     }
-    const { version, keyPrefix, order } = Object(parse(value)) as Record<string, unknown>;
-    const control = JSON.stringify({ version, generation: randomSession(), keyPrefix, order });
+    const { version, keyPrefix, order, pausedAt } = Object(parse(value)) as Record<string, unknown>;
+    const control = JSON.stringify({ version, generation: randomSession(), keyPrefix, order, pausedAt });
     this.indexes.set(name, (await this.client.kv().put(key, control, options)).index);
     if (options.ifIndex === 0) this.onPut(name);
   }

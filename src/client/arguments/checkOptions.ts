@@ -22,7 +22,7 @@ const OF_FOLLOW = [...REQUEST, ...KEYS, 'from', 'identity'];
 const OF_SCAN = [...REQUEST, ...KEYS, 'from', 'to', 'identity'];
 const OF_HANDLING = [
   ...['keyPrefix', 'order', 'from', 'codec', 'source', 'minAgeMs', 'timeoutMs', 'retryMs', 'ttlMs'],
-  ...['shared', 'onInvalid', 'onError'],
+  ...['maxAttempts', 'shared', 'onInvalid', 'onError', 'onTrouble'],
 ];
 
 /** The options of other writes, which a row must not have. */
@@ -39,6 +39,7 @@ const GUARDS: ReadonlyMap<string, string> = new Map([
   ['key', 'give a key'],
   ['keyPrefix', "give '' for all keys"],
   ['name', 'give a name'],
+  ['index', 'give the index of a dead event'],
   ['only', 'give a list of indexes'],
 ]);
 
@@ -72,13 +73,16 @@ const OPTIONS = {
   RetryLater: { own: ['allKeys'] },
   stop: { own: ['deadline'] },
   handled: { own: REQUEST },
-  listConsumers: { own: [...REQUEST, 'name'] },
-  retryConsumer: { own: REQUEST },
+  listConsumers: { own: [...REQUEST, 'name', 'after'] },
+  retryConsumer: { own: [...REQUEST, 'index', 'dead'] },
   skipEvent: { own: REQUEST },
   skipFailingEvents: { own: [...REQUEST, 'only'] },
+  skipDeadEvents: { own: [...REQUEST, 'only'] },
   skipTrimmedEvents: { own: REQUEST },
   resetConsumer: { own: [...REQUEST, 'from'] },
   removeConsumer: { own: REQUEST },
+  pauseConsumer: { own: REQUEST },
+  resumeConsumer: { own: REQUEST },
   list: { own: [...REQUEST, 'after', 'limit', 'onInvalid'] },
   watch: { own: [...REQUEST, 'key', 'onInvalid'] },
   get: { own: REQUEST },
@@ -99,8 +103,8 @@ type Call = keyof typeof OPTIONS;
 
 /** The options with a simple type. The others are checked where they are converted. */
 const TYPES: ReadonlyMap<string, 'boolean' | 'function'> = new Map([
-  ...['force', 'allKeys', 'shared', 'trimmedAsMissing'].map((name) => [name, 'boolean'] as const),
-  ...['fetch', 'onError', 'onInvalid'].map((name) => [name, 'function'] as const),
+  ...['force', 'allKeys', 'shared', 'dead', 'trimmedAsMissing'].map((name) => [name, 'boolean'] as const),
+  ...['fetch', 'onError', 'onTrouble', 'onInvalid'].map((name) => [name, 'function'] as const),
 ]);
 
 /** @throws RequestError BAD_ARGUMENT */

@@ -64,7 +64,8 @@ const OF_CONSUMERS = {
     'a consumer gets the events of all keys unless you pass keyPrefix',
   filter: 'select keys with keyPrefix, and let the handler return for other events',
   'delay delayMs minAge': 'to let each event wait, pass minAgeMs; to let one wait, throw RetryLater',
-  'attempts maxAttempts retries': 'a handler gives up an event by returning',
+  'attempts retries maxRetries retryLimit maxDeliver deadLetter':
+    'after maxAttempts, or GiveUp, an event is dead, and the consumer lists it',
   'signal deadline timeout': 'timeoutMs limits a call, and stop() ends a consumer',
   'group groupId partitions workers': 'with shared: true, all instances of a name work',
   fromBeginning: "a new consumer begins at the first log, unless you pass from, such as from: 'end'",

@@ -45,7 +45,8 @@ export class Batches {
   succeeded(run: Run, calledAt: number): void {
     const { settings, blocks, report } = this.parts;
     const { count, hasReachedHandler } = this.outcome;
-    if (hasReachedHandler) this.finishedBefore = (run.indexes[run.at + count - 1] ?? 0) + 1;
+    if (hasReachedHandler && run.deadRecord === undefined)
+      this.finishedBefore = (run.indexes[run.at + count - 1] ?? 0) + 1;
     const excess = count > 1 ? blocks.longestSince(calledAt) / (BLOCK_SHARE_MAX * settings.ttlMs) : 0;
     // A short batch shows nothing about a longer one.
     const grown = Math.max(this.size, Math.floor(count * Math.min(2, 1 / excess)));

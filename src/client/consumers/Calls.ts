@@ -19,6 +19,7 @@ import { HeldEvents, type Run } from './HeldEvents';
 import type { Caller, ProcessCalls } from './ProcessCalls';
 import { describeForRecord, failedEventOf, type Report } from './reports';
 import { pauseIn } from './RetryLater';
+import { isGiveUp } from './GiveUp';
 
 export interface CallsParts extends CallParts {
   readonly report: Report;
@@ -199,7 +200,7 @@ export class Calls implements Caller {
   }
 
   private failed(run: Run, entry: LogEntry, thrown: unknown): void {
-    const { control, batches, report } = this.parts;
+    const { settings, control, batches, report } = this.parts;
     const { held } = this;
     const pause = pauseIn(thrown);
     if (this.dropped.has(run) || control.isSkipped(run.indexes[run.at] ?? 0)) held.drop(run);
@@ -211,8 +212,12 @@ export class Calls implements Caller {
       if (pause.allKeys) held.giveBack();
     } else if (batches?.failed(run, thrown) === true) held.finished(run, 0);
     else {
-      held.ended(run, { error: describeForRecord(thrown) });
-      report(thrown, failedEventOf(entry, run.attempt));
+      const giveUp = isGiveUp(thrown);
+      held.ended(run, { error: describeForRecord(thrown), giveUp: giveUp || undefined });
+      report(
+        thrown,
+        failedEventOf(entry, run.attempt, giveUp || run.attempt >= (settings.maxAttempts ?? Infinity)),
+      );
     }
   }
 

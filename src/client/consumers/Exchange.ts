@@ -121,7 +121,7 @@ export class Exchange {
 
   private requestOf(wanted: Wanted): WorkRequest {
     const { settings, lock, control, batches, first } = this.parts;
-    const { name, keyPrefix, order, minAgeMs, retryMs, concurrency } = settings;
+    const { name, keyPrefix, order, minAgeMs, retryMs, maxAttempts, concurrency } = settings;
     const { held, isContended } = this.calls;
     const { epoch, mustReport } = this;
     const stop = this.stopped !== null;
@@ -135,7 +135,15 @@ export class Exchange {
     this.unsaved.add(number, news);
     this.calls.isContended = false;
     return {
-      ...{ name, keyPrefix, order, minAgeMs, retryMs, concurrency: order === 'log' ? 1 : concurrency },
+      ...{
+        name,
+        keyPrefix,
+        order,
+        minAgeMs,
+        retryMs,
+        maxAttempts,
+        concurrency: order === 'log' ? 1 : concurrency,
+      },
       ...(this.reportedIn === 0 && first),
       worker: {
         id: lock.key.slice(settings.keys.worker.length),
@@ -233,6 +241,11 @@ export class Exchange {
       index === undefined
         ? null
         : await settings.source.calls.readLog(index, { signal }, true).catch(() => null);
-    report(errorOf(notice), entry === null ? undefined : failedEventOf(entry, attempts));
+    report(
+      errorOf(notice),
+      entry === null
+        ? undefined
+        : failedEventOf(entry, attempts, attempts >= (settings.maxAttempts ?? Infinity)),
+    );
   }
 }

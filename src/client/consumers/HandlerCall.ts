@@ -4,13 +4,16 @@ import type { HandlerContext } from '../consumerContract';
 import type { HeldLock } from '../locks/HeldLock';
 import type { TransactionAttempt } from '../transactions/TransactionAttempt';
 import { explainTooLarge, isFinalRefusal, skipped } from './consumerErrors';
-import { COMMIT_DEADLINE_MS } from './consumerLimits';
+import { COMMIT_DEADLINE_MS, READ_DEADLINE_MS } from './consumerLimits';
 import { GenerationEnded, type ControlPair } from './ControlPair';
 import { HandlerRun } from './HandlerRun';
 import type { Run } from './HeldEvents';
 import type { Settings } from './settings';
 import type { SharedCommits } from './SharedCommits';
 import type { TimeSlices } from './TimeSlices';
+import { eventKeysOf, formatDead, REVIVED } from '../../shared/consumers/eventRecords';
+
+const DROPPED = new Error('the dead record is gone');
 
 /** The parts of a worker that a call uses. */
 export interface CallParts {
@@ -30,6 +33,7 @@ export interface CallParts {
  * transaction, which also appends the event's mark. Each conflict then runs the handler again.
  *
  * A handler that only reads gets a mark too. After a crash it would otherwise run again on a later state.
+ * The call of a revived event always has a transaction, which deletes its dead record.
  */
 export class HandlerCall {
   /** Resolves when the code of the last run has ended, even after an abort. Only this class sets it. */
@@ -58,7 +62,9 @@ export class HandlerCall {
       // Once there is a transaction, it decides the result: a promise ignores later calls of `resolve`.
       const transact = (): void => resolve(settings.inContext(() => this.transact(run)));
       const run: HandlerRun = new HandlerRun(lock, settings.timeoutMs, transact);
-      settings.inContext(() => this.begin(run)).then(resolve, reject);
+      const ended = settings.inContext(() => this.begin(run));
+      if (this.events.deadRecord !== undefined && run.transaction === null) transact();
+      ended.then(resolve, reject);
     });
   }
 
@@ -79,13 +85,17 @@ export class HandlerCall {
       await control.transact(
         { deadline: settings.timeoutMs + COMMIT_DEADLINE_MS, signal },
         (transaction) => {
-          if (first.transaction !== null) return this.runAgain(transaction);
+          if (first.transaction !== null)
+            return this.events.deadRecord === undefined
+              ? this.runAgain(transaction)
+              : this.reviveAgain(transaction);
           first.join(transaction, this.slices);
           return first.ended;
         },
         (transaction) => this.mark(transaction),
       );
     } catch (thrown) {
+      if (thrown === DROPPED) return;
       // Only a new pair makes sure that a commit with an unknown outcome can no longer be stored.
       if (thrown instanceof GenerationEnded || this.mayBeStored(thrown)) fail(thrown);
       this.abort(thrown);
@@ -105,13 +115,34 @@ export class HandlerCall {
     return this.begin(run);
   }
 
+  /** The conflict may be that the dead record is gone. Nothing is left to do then. */
+  private async reviveAgain(transaction: TransactionAttempt): Promise<void> {
+    this.isCommitting = false;
+    this.throwIfSkipped();
+    const { settings, signal } = this.parts;
+    const pair = await settings.log.kv().get(this.deadKey, { deadline: READ_DEADLINE_MS, signal });
+    if (pair?.index !== this.events.deadRecord) throw DROPPED;
+    await this.runAgain(transaction);
+  }
+
+  private get deadKey(): string {
+    const { settings, control } = this.parts;
+    return (
+      eventKeysOf(settings.name, control.generation).dead +
+      formatDead(this.index, control.hashOf(this.events.key))
+    );
+  }
+
   private mark(transaction: TransactionAttempt): void {
     const { settings, control, commits } = this.parts;
     this.throwIfSkipped();
-    const mark = {
-      generation: control.generation,
-      done: [{ keyHash: control.hashOf(this.events.key), index: this.index }],
-    };
+    const { key, deadRecord } = this.events;
+    const keyHash = control.hashOf(key) + (deadRecord === undefined ? '' : REVIVED);
+    const mark = { generation: control.generation, done: [{ keyHash, index: this.index }] };
+    if (deadRecord !== undefined) {
+      transaction.require({ key: this.deadKey, ifIndex: deadRecord });
+      transaction.write({ key: this.deadKey, value: '', kv: 'delete' });
+    }
     const markLog = { key: settings.keys.marks, value: formatRecord(mark) };
     transaction.write(markLog);
     // A task that the handler has not awaited may write after the mark.

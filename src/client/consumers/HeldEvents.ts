@@ -10,6 +10,8 @@ export interface Run {
   /** The position of the first unfinished event, and its attempt. */
   at: number;
   attempt: number;
+  /** Set if its only event is revived: the index of that event's dead record. */
+  readonly deadRecord: number | undefined;
   /** The number of events in the running call; 0 if none runs. */
   running: number;
   /** When its last event came, monotonic ms. */
@@ -70,7 +72,7 @@ export class HeldEvents {
     return all;
   }
 
-  add({ events, attempts }: Pick<WorkAnswer, 'events' | 'attempts'>): void {
+  add({ events, attempts, revived }: Pick<WorkAnswer, 'events' | 'attempts' | 'revived'>): void {
     const takenAt = performance.now();
     // The leader continues a run of the log's order. It cannot know yet that this run was cut short.
     if (this.isInLogOrder && this.wasCut) return;
@@ -99,6 +101,7 @@ export class HeldEvents {
         indexes: [entry.index],
         at: 0,
         attempt: attempts[n] ?? 1,
+        deadRecord: revived?.[entry.index],
         running: 0,
         takenAt,
       };

@@ -18,8 +18,10 @@ export class UnsavedResults {
 
   /** The field `unsaved` of a report. */
   format(hashOf: (key: string) => string): string {
-    const lasts = new Map<string, number | undefined>();
-    for (const { news } of this.sent) news.keys.forEach((key, at) => lasts.set(key, news.done[at]));
-    return [...lasts].map(([key, index]) => `${hashOf(key)}:${index ?? 0}`).join(' ');
+    const lasts = new Map<string, number>();
+    // A revived event comes after later ones of its key.
+    for (const { news } of this.sent)
+      news.keys.forEach((key, at) => lasts.set(key, Math.max(news.done[at] ?? 0, lasts.get(key) ?? 0)));
+    return [...lasts].map(([key, index]) => `${hashOf(key)}:${index}`).join(' ');
   }
 }

@@ -127,7 +127,7 @@ export function explainTooLarge(cause: RequestError): RequestError {
   return new RequestError('TOO_LARGE', {
     ...cause.parts,
     advice:
-      'the consumer itself needs one write and two reads of these; append events for the rest of the work',
+      'the consumer itself needs one write and two reads of these, and one more each for a revived event; append events for the rest of the work',
   });
 }
 

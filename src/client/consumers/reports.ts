@@ -12,14 +12,18 @@ import { RefusedValueError } from '../pairs/RefusedValueError';
 const CAUSES_MAX = 16;
 
 /**
- * Passes an error to `onError`, or prints it. It never throws.
+ * Passes an error to `onError` or `onTrouble`, or prints it. It never throws.
  *
  * @param what begins the printed line, for a handler's error that is of no single event
  */
 export type Report = (error: unknown, event?: FailedEvent, what?: string) => void;
 
-/** The reports of one instance. A bug in `onError` is printed too, and does not end the consumer. */
-export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>): Report {
+/** The reports of one instance. A bug in a callback is printed too, and does not end the consumer. */
+export function reportOf({
+  name,
+  onError,
+  onTrouble,
+}: Pick<Settings, 'name' | 'onError' | 'onTrouble'>): Report {
   // Each kind has its own limit, so that a flood of failures hides no other trouble.
   const failures = new Warnings(name);
   const others = new Warnings(name);
@@ -29,19 +33,23 @@ export function reportOf({ name, onError }: Pick<Settings, 'name' | 'onError'>):
     else if (event === undefined) others.print(text);
     else
       failures.print(
-        `event ${event.index} of ${JSON.stringify(event.key)} has failed at attempt ${event.attempt}, and will be tried again: ${text}`,
+        `event ${event.index} of ${JSON.stringify(event.key)} has failed at attempt ${event.attempt}, and ${event.isDead ? 'is dead' : 'will be tried again'}: ${text}`,
       );
   }
-  if (onError == null) return warn;
   return (error, event, what) => {
-    new Promise((resolve) => resolve(event ? onError(error, event) : onError(error))).catch(
-      (thrown: unknown) => warn(error, event, what, `; onError has failed too: ${describeError(thrown)}`),
+    const isTrouble = event === undefined && what === undefined;
+    const option = isTrouble && onTrouble != null ? 'onTrouble' : 'onError';
+    const callback: Settings['onError'] = { onError, onTrouble }[option];
+    // A program that silences failed events must still hear of a lost lock.
+    if (callback == null || (isTrouble && onTrouble == null)) warn(error, event, what);
+    new Promise((resolve) => resolve(event ? callback?.(error, event) : callback?.(error))).catch(
+      (thrown: unknown) => warn(error, event, what, `; ${option} has failed too: ${describeError(thrown)}`),
     );
   };
 }
 
-export function failedEventOf(entry: LogEntry, attempt: number): FailedEvent {
-  return { id: entry.hash, key: entry.log.key, index: entry.index, entry, attempt };
+export function failedEventOf(entry: LogEntry, attempt: number, isDead: boolean): FailedEvent {
+  return { id: entry.hash, key: entry.log.key, index: entry.index, entry, attempt, isDead };
 }
 
 /** As {@link describeError}, for a consumer's records. Their readers may have no right to the value. */
@@ -104,7 +112,9 @@ class Warnings {
     }
     if (++this.count <= WARNINGS_MAX) this.write(text);
     if (this.count === WARNINGS_MAX + 1)
-      this.write('more such warnings are left out for up to a minute; the option onError gets them all');
+      this.write(
+        'more such warnings are left out for up to a minute; the options onError and onTrouble get them all',
+      );
   }
 
   private write(text: string): void {

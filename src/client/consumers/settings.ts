@@ -34,6 +34,7 @@ export interface Settings {
   readonly shared: boolean;
   readonly timeoutMs: number;
   readonly retryMs: readonly [first: number, longest: number];
+  readonly maxAttempts: number | undefined;
   readonly ttlMs: number;
   /** 0 if each event is due at once. */
   readonly minAgeMs: number;
@@ -41,6 +42,7 @@ export interface Settings {
   readonly maxEvents: number;
   readonly handler: { readonly handle: HandleEvent } | { readonly handleBatch: HandleBatch };
   readonly onError: HandlingOptions['onError'];
+  readonly onTrouble: HandlingOptions['onTrouble'];
   /** The context in which `consume` was called. Each callback begins in it. */
   readonly inContext: InContext;
 }
@@ -100,7 +102,7 @@ function sharedSettingsOf<Value>(
   const source = options.source ?? log;
   checkClient('source', source);
   const timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
-  const { onError } = options;
+  const { onError, onTrouble, maxAttempts } = options;
   const inContext = callerContext();
   return {
     log,
@@ -114,9 +116,14 @@ function sharedSettingsOf<Value>(
     shared: options.shared === true,
     timeoutMs: timeoutMs === Infinity ? Infinity : between(1, TIMER_MS_MAX, 'timeoutMs', timeoutMs),
     retryMs: retryMsOf(options.retryMs ?? RETRY_MS),
+    maxAttempts:
+      maxAttempts == null || maxAttempts === Infinity
+        ? undefined
+        : between(1, RECORD_NUMBER_MAX, 'maxAttempts', maxAttempts),
     ttlMs: between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs', options.ttlMs ?? WORKER_TTL_MS),
     minAgeMs: minAgeMsOf(options.minAgeMs ?? 0),
     onError: onError && ((...report) => inContext(() => onError(...report))),
+    onTrouble: onTrouble && ((error) => inContext(() => onTrouble(error))),
     inContext,
   };
 }

@@ -12,6 +12,7 @@ import type { LogEntry } from '../../shared/contract';
 import { isPromise } from '../waits';
 import { pauseIn } from './RetryLater';
 import { RefusedValueError } from '../pairs/RefusedValueError';
+import { isGiveUp } from './GiveUp';
 
 /** Parses an event's value, and calls the handler or `onInvalid`. */
 export type HandleEvent = (entry: LogEntry, context: HandlerContext) => unknown;
@@ -98,7 +99,7 @@ function parserOf<Value>({ codec, onInvalid }: CodecOptions<Value>): Parser<Valu
     parse: ({ log }) => (codec == null ? (log.value.value as Value) : codec.parse(log.value.value)),
     refuse(entry, cause) {
       // A codec may fetch its schema from a target with a rate limit. The value is not invalid then.
-      if (pauseIn(cause) !== null) throw cause;
+      if (pauseIn(cause) !== null || isGiveUp(cause)) throw cause;
       const advice = onInvalid == null ? ': change the codec, or pass over such values with onInvalid' : '';
       const error = new RefusedValueError(`parse refused the value of log ${entry.index}`, cause, advice);
       if (onInvalid == null) throw error;

@@ -8,7 +8,7 @@ import {
   type WorkAnswer,
   type WorkRequest,
 } from '../../shared/consumers/work';
-import { flag, listOf, nullable, objectOf, optional, text, whole, word } from '../../shared/shapes';
+import { flag, listOf, nullable, objectOf, optional, recordOf, text, whole, word } from '../../shared/shapes';
 import { contentOf } from '../answers/answers';
 import { isEntry } from '../answers/answerShapes';
 import { CLIENT_ANSWER_LENGTH_MAX } from '../clientLimits';
@@ -47,6 +47,7 @@ const isAnswer = objectOf<WorkAnswer>({
   control: whole,
   savedTo: whole,
   alone: optional(word()),
+  revived: optional(recordOf(whole)),
   isPaused: optional(flag),
   finishedBefore: optional(whole),
 });

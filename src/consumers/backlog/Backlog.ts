@@ -1,8 +1,11 @@
+import BTree from 'sorted-btree';
 import { KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
-import { KEY_SHARES_MIN } from '../../limits/work';
+import { KEY_SHARES_MIN, LISTED_RECORDS_MAX } from '../../limits/work';
 import { keyHashOf } from '../../shared/consumers/keyHash';
-import type { Control, Failure, MarkedEvent, Progress } from '../../shared/consumers/records';
+import type { Control, MarkedEvent, Progress } from '../../shared/consumers/records';
 import { BehindKey } from './BehindKey';
+import { Revivals } from './Revivals';
+import { isPause, REVIVED, type WaitingRecord } from '../../shared/consumers/eventRecords';
 
 /** A key's last event that is done, although the progress cannot show that yet. */
 interface DoneAhead {
@@ -22,11 +25,20 @@ export class Backlog {
   finishedBefore: number | undefined;
   /** The marks up to this index were trimmed before this leader could read them; 0 if none were. */
   marksFloor = 0;
-  /** The keys with unfinished events before `next`, by their hashes. Only this class changes it. */
+  /** Whether there may be dead events. */
+  hasDead = false;
+  /**
+   * The keys with unfinished events before `next`, by their hashes: those that the progress lists, and those
+   * that have records. A key keeps a record until it has caught up. Only this class changes them.
+   */
   readonly behind = new Map<string, BehindKey>();
-  /** The failures by the indexes of their events. */
-  readonly failures = new Map<number, Failure>();
+  readonly recorded = new Map<string, BehindKey>();
+  /** The recorded keys by their first events. */
+  readonly recordedAt = new BTree<number, BehindKey>([], (a, b) => a - b);
+  /** The keys whose records must be written or deleted. Each save takes them. */
+  readonly changed = new Set<BehindKey>();
   readonly memory = { bytes: 0 };
+  readonly revivals = new Revivals(this.memory);
   readonly isInLogOrder: boolean;
   private readonly doneAhead = new Map<string, DoneAhead>();
   private readonly hashOfName: (key: string) => string;
@@ -47,7 +59,7 @@ export class Backlog {
 
   /** The first log that is still needed. All events before it are done. */
   get needed(): number {
-    let needed = this.next;
+    let needed = Math.min(this.next, this.recordedAt.minKey() ?? Infinity);
     for (const { first } of this.behind.values()) needed = Math.min(needed, first);
     return needed;
   }
@@ -73,6 +85,26 @@ export class Backlog {
     return events;
   }
 
+  /** All keys with unfinished events. There may be half a million. */
+  get keys(): BehindKey[] {
+    return [...this.behind.values(), ...this.recorded.values(), ...this.revivals.keys.values()];
+  }
+
+  keyOf(hash: string): BehindKey | undefined {
+    const { behind, recorded, revivals } = this;
+    const key = behind.get(hash);
+    if (key !== undefined || recorded.size + revivals.keys.size === 0) return key;
+    return recorded.get(hash) ?? revivals.keys.get(hash);
+  }
+
+  /** The key whose first event this is. */
+  keyAt(index: number): BehindKey | undefined {
+    const isIt = ({ first }: BehindKey): boolean => first === index;
+    return (
+      this.recordedAt.get(index) ?? this.behind.values().find(isIt) ?? this.revivals.keys.values().find(isIt)
+    );
+  }
+
   hashOf(event: Entry): string {
     return this.hashOfName(nameOf(event));
   }
@@ -83,32 +115,51 @@ export class Backlog {
     // With a prototype, V8 would make a hidden class for each key, which takes five times as long.
     const behind = Object.create(null) as Record<string, number>;
     for (const { hash, first } of this.behind.values()) behind[hash] = first;
+    const version = this.needsVersion2 ? 2 : 1;
+    if (version === 1) for (const { hash, first } of this.recorded.values()) behind[hash] = first;
     const marksFrom = this.marksFrom(needed, position);
-    return { generation: this.saved.generation, next, behind, marksFrom, needed, finishedBefore };
+    return { version, generation: this.saved.generation, next, behind, marksFrom, needed, finishedBefore };
+  }
+
+  /** Takes a waiting record that counts. Returns its key; null if the record is outdated. */
+  inheritRecord({ hash, index }: WaitingRecord, end: string): BehindKey | null {
+    let key = this.keyOf(hash);
+    if (
+      hash.endsWith(REVIVED) ? key?.first !== index : this.recordedAt.has(index) || index < (key?.first ?? 0)
+    )
+      return null;
+    key ??= new BehindKey(hash, this.memory, index);
+    if (key.record !== null) this.recordedAt.delete(key.first);
+    key.unload(index);
+    this.record(key, end);
+    return key;
   }
 
   /** Takes a mark from before this leader's lock, which has the index `at`. Call it before any event. */
   inheritMark({ keyHash, index }: MarkedEvent, at: number): void {
-    if (index < this.firstOf(keyHash)) return;
+    const first = this.firstOf(keyHash);
+    if (index < first || keyHash.endsWith(REVIVED)) return;
     // The key's earlier events are done too, and may be trimmed.
-    if (index < this.next) this.behind.set(keyHash, new BehindKey(keyHash, this.memory, index));
-    else this.behind.delete(keyHash);
+    const key = this.keyOf(keyHash);
+    key?.unload(index < this.next ? index : Infinity);
+    if (key !== undefined) this.moved(key, first);
     this.finish(keyHash, index, at);
   }
 
-  /** Takes the failures that were saved, if their events are still unfinished. */
-  inheritFailures(saved: ReadonlyMap<number, Failure | null>): void {
-    for (const { hash, first } of this.behind.values()) {
-      const failure = saved.get(first);
-      if (failure != null && !this.isDone(hash, first)) this.failures.set(first, failure);
-    }
+  /** The key has this record from the next save on. */
+  record(key: BehindKey, end: string): void {
+    key.record = end;
+    if (key.revived !== null) return;
+    this.behind.delete(key.hash);
+    this.recorded.set(key.hash, key);
+    this.recordedAt.set(key.first, key);
   }
 
   /** Takes the main reader's next event. Returns its key, if that was not behind before and is now. */
   add(event: Entry): BehindKey | null {
     const name = nameOf(event);
     const hash = this.hashOfName(name);
-    const known = this.behind.get(hash);
+    const known = this.keyOf(hash);
     const isDone = known === undefined && this.doneAhead.size > 0 && this.isDone(hash, event.logNumber);
     this.next = event.logNumber + 1;
     if (isDone) return null;
@@ -126,6 +177,7 @@ export class Backlog {
   }
 
   isDone(hash: string, index: number): boolean {
+    if (hash.endsWith(REVIVED)) return this.keyOf(hash)?.first !== index;
     return index < this.firstOf(hash) || index <= (this.doneAhead.get(hash)?.event ?? 0);
   }
 
@@ -135,11 +187,13 @@ export class Backlog {
   }
 
   /** A key's events up to an index are done. @param at the index of the mark that says so, if one does */
-  finish(hash: string, index: number, at: number | null = null, key = this.behind.get(hash)): void {
+  finish(hash: string, index: number, at: number | null = null, key = this.keyOf(hash)): void {
     if (key !== undefined && key.first <= index) {
-      if (this.failures.size > 0) this.failures.delete(key.first);
-      key.dropTo(index);
-      if (key.first === Infinity) this.behind.delete(hash);
+      const { first } = key;
+      if (key.revived === null) key.dropTo(index);
+      else this.revivals.finish(key, index);
+      if (key.revived === null || first === index) this.moved(key, first);
+      if (key.revived !== null) return;
     }
     if (index < Math.min(key?.first ?? Infinity, this.next)) return;
     const known = this.doneAhead.get(hash);
@@ -149,14 +203,37 @@ export class Backlog {
 
   /** Ends the read that has searched a stopped key's first event after a trim. Returns whether it has one. */
   resume(key: BehindKey, found: number): boolean {
+    const { first } = key;
     key.endRead([], found);
-    if (key.first === Infinity) this.behind.delete(key.hash);
+    this.moved(key, first);
     return key.first < Infinity;
+  }
+
+  /** An instance of 0.8.0 knows no records of events. It can take over while it would only miss attempts. */
+  private get needsVersion2(): boolean {
+    const { recorded } = this;
+    if (this.hasDead || recorded.size > LISTED_RECORDS_MAX) return true;
+    return recorded.values().some(({ wait }) => wait !== null && isPause(wait));
+  }
+
+  /** The event that was this key's first one is done. */
+  private moved(key: BehindKey, before: number): void {
+    const { hash, first } = key;
+    key.wait = null;
+    if (key.record === null) {
+      if (first === Infinity) this.behind.delete(hash);
+      return;
+    }
+    this.changed.add(key);
+    if (key.revived !== null) return;
+    this.recordedAt.delete(before);
+    if (first < Infinity) this.recordedAt.set(first, key);
+    else this.recorded.delete(hash);
   }
 
   /** The key's first log that the progress does not show as done. */
   private firstOf(hash: string): number {
-    return this.behind.get(hash)?.first ?? this.next;
+    return this.keyOf(hash)?.first ?? this.next;
   }
 
   /** The lowest index of a mark whose event the progress does not show as done. */

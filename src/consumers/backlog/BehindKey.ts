@@ -1,9 +1,34 @@
 import type { Entry } from '../../entry/Entry';
 import { EVENT_BYTES_OWN } from '../../limits/work';
+import type { Deque } from '../../collections/Deque';
+import type { DeadRecord, WaitKind } from '../../shared/consumers/eventRecords';
 
 /** Counts the memory of one consumer's events. */
 export interface EventMemory {
   bytes: number;
+}
+
+/** Why a key's first event waits, or has waited. It lasts until that event is done, or waits again. */
+export class Wait {
+  /** Its place in a queue. Only the queues set these three. */
+  isQueued = false;
+  round = 0;
+  turn = 0;
+  /** Whether the call that has failed took long. */
+  wasSlow = false;
+  /** Whether its next call comes before the end of its pause, and so is no new attempt. */
+  isEarly = false;
+
+  constructor(
+    readonly key: BehindKey,
+    readonly kind: WaitKind,
+    /** The number of the event's failures. */
+    readonly attempts: number,
+    /** ms since 1970 */
+    public dueAt: number,
+    /** The last error, until it is saved. */
+    public error = '',
+  ) {}
 }
 
 const NONE: Entry[] = [];
@@ -19,6 +44,11 @@ export class BehindKey {
   /** The first events. Only this class changes them, and `bytes`. */
   events = NONE;
   bytes = 0;
+  wait: Wait | null = null;
+  /** The end of the key of its waiting record; null if it has none. */
+  record: string | null = null;
+  /** Set if this is no key of the log, but the revived events of one. They run in this order. */
+  revived: Deque<DeadRecord> | null = null;
   /** The first event that the main reader has passed since {@link beginRead}; Infinity: none. */
   private passed = Infinity;
 
@@ -32,6 +62,11 @@ export class BehindKey {
   /** The index of the first unfinished event; Infinity when the key has caught up. */
   get first(): number {
     return this.events.length === 0 ? this.unread : (this.events[0]?.logNumber ?? 0);
+  }
+
+  /** The number of failures of the first event. */
+  get attempts(): number {
+    return this.wait === null ? 0 : this.wait.attempts;
   }
 
   get isWhole(): boolean {
@@ -63,8 +98,8 @@ export class BehindKey {
   }
 
   /** Frees the memory of all events. They are read again when they are needed. */
-  unload(): void {
-    this.unread = this.first;
+  unload(first = this.first): void {
+    this.unread = first;
     this.events = NONE;
     this.count(-this.bytes);
   }

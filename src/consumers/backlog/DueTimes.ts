@@ -1,8 +1,9 @@
 import type { Entry } from '../../entry/Entry';
 import { DUE_CHECK_MS, KNOWN_ENDS_MAX } from '../../limits/work';
+import type { SavedWaits } from '../../shared/consumers/records';
 
 /**
- * Decides when an event has reached `minAgeMs`. Its age is the time since its `createdAt`, or since this
+ * Decides when an event has reached `minAgeMs`. Its age is the time since its `createdAt`, or since a
  * leader first knew of its index, whichever is longer. So a wrong clock holds no event back for long.
  */
 export class DueTimes {
@@ -16,6 +17,8 @@ export class DueTimes {
   constructor(
     readonly minAgeMs: number,
     private readonly log: { readonly committedLogNumber: number },
+    /** For the last event with a date in the future. It is saved, so no deploy begins that wait anew. */
+    public known?: SavedWaits['known'],
   ) {
     this.stepMs = Math.max(DUE_CHECK_MS, minAgeMs / KNOWN_ENDS_MAX);
     this.noteEnd();
@@ -28,8 +31,13 @@ export class DueTimes {
     const byDate = createdAt + minAgeMs - Date.now();
     if (byDate <= 0) return 0;
     this.noteEnd();
-    const known = logNumber > this.dueTo ? this.ends.find(({ index }) => index >= logNumber) : undefined;
-    return known === undefined ? 0 : Math.min(byDate, known.at + minAgeMs - performance.now());
+    const end = logNumber > this.dueTo ? this.ends.find(({ index }) => index >= logNumber) : undefined;
+    if (end === undefined) return 0;
+    const knownMs = performance.now() - end.at;
+    if (byDate <= minAgeMs) return Math.min(byDate, minAgeMs - knownMs);
+    if (this.known === undefined || this.known.index < logNumber)
+      this.known = { index: end.index, at: Math.ceil(Date.now() - knownMs) };
+    return minAgeMs - Math.max(knownMs, Date.now() - this.known.at);
   }
 
   /** Without the end of the log, each event with a future date would wait `minAgeMs` after the one before. */

@@ -7,6 +7,7 @@ import type { RecordStore } from '../records/RecordStore';
 import { unusableRecord } from '../records/workErrors';
 import { nameOf, type Backlog } from './Backlog';
 import { bytesOf, type BehindKey } from './BehindKey';
+import { ownerOf } from './Revivals';
 
 /** The logs that one step of a scan reads, and the single logs that one turn reads: under a millisecond. */
 const STEP_LOGS = 256;
@@ -38,13 +39,17 @@ export class EventReads {
     const { node, backlog } = this.parts;
     const { first } = key;
     const [event] = node.reads.readFrom(first, 1, 1);
-    if (event === undefined || !this.isOwn(event) || backlog.hashOf(event) !== key.hash)
+    if (event === undefined || !this.isOwn(event) || backlog.hashOf(event) !== ownerOf(key.hash))
       throw unusableRecord(this.parts.store.name, { record: 'progress', flaw: `wrong about log ${first}` });
+    if (key.revived !== null) {
+      key.endRead([event], Infinity);
+      return;
+    }
     const name = Buffer.from((key.name = nameOf(event)));
     const step = (from: number): Selected =>
       backlog.isInLogOrder ? this.stepOfPrefix(from) : node.reads.readOfKey(name, from);
     const events = [event];
-    let left = (backlog.failures.has(first) ? 0 : backlog.keyBudget) - bytesOf(event);
+    let left = (key.attempts > 0 ? 0 : backlog.keyBudget) - bytesOf(event);
     let following = Infinity;
     key.beginRead();
     // The progress names a key's first unfinished event. So a read that ends early must find one more.

@@ -1,120 +1,130 @@
-import { CRASH_PAUSE_MS_MIN } from '../../limits/work';
+import { CRASH_PAUSE_MS_MIN, LONG_ERRORS_MAX, SHORT_ERROR_LENGTH, SLOW_CALL_MS } from '../../limits/work';
+import { isFailing } from '../../shared/consumers/eventRecords';
 import { ERROR_LENGTH_MAX } from '../../shared/consumers/recordLimits';
-import type { Failure } from '../../shared/consumers/records';
 import { shortened } from '../../shared/consumers/shortened';
-import type { Backlog } from '../backlog/Backlog';
-import type { BehindKey } from '../backlog/BehindKey';
+import { Wait, type BehindKey } from '../backlog/BehindKey';
 import type { Saves } from '../backlog/Saves';
 import type { WorkOptions } from '../backlog/WorkOptions';
+import type { RecordStore } from '../records/RecordStore';
 import { ENDED_WORKER } from '../records/workErrors';
-import { Probes } from './Probes';
+import type { Alarm } from './Alarm';
+import { EarlyTries } from './EarlyTries';
 import { pauseMsAfter, Retries, spread } from './Retries';
 
 export interface FailingParts {
-  readonly backlog: Backlog;
+  readonly store: RecordStore;
   readonly options: WorkOptions;
   readonly saves: Saves;
 }
 
+/** The error of an event that was blamed for a crash. */
+export const BLAME = `LOCK_LOST: ${ENDED_WORKER}`;
+
 /** Counts the attempts of events. It records each failure, and plans the retry. */
 export class FailingKeys {
   readonly retries: Retries;
-  private readonly probes: Probes;
+  readonly early: EarlyTries;
+  /** Also has waits that are over. */
+  private readonly blamed = new Set<Wait>();
 
-  /** @param onDue called when a timer has made a retry due */
   constructor(
     private readonly parts: FailingParts,
-    onDue: () => void,
+    alarm: Alarm,
+    triedAt: number | undefined,
   ) {
-    this.retries = new Retries(parts.options, onDue);
-    this.probes = new Probes(parts.backlog, this.retries, onDue);
+    this.retries = new Retries(parts.options, alarm);
+    this.early = new EarlyTries(this.retries, alarm, triedAt);
   }
 
-  /** Takes a key whose failure is recorded already, as under an earlier leader. Its pause goes on. */
-  inherit(key: BehindKey): void {
-    const { attempts = 1, failedAt = 0 } = this.failureOf(key) ?? {};
-    const ms = pauseMsAfter(attempts, this.parts.options.retryMs) - Math.max(0, Date.now() - failedAt);
-    this.retries.add(key, { attempts, callMs: 0, dueAt: ms > 0 ? performance.now() + ms : 0 });
+  /** Takes a failure that is recorded already. Its pause goes on, unless a deploy has made pauses shorter. */
+  inherit(wait: Wait): void {
+    const { retries } = this;
+    wait.dueAt = Math.min(wait.dueAt, retries.now + pauseMsAfter(wait.attempts, this.parts.options.retryMs));
+    if (wait.kind === 'blamed') this.blamed.add(wait);
+    retries.add(wait);
+  }
+
+  /** The number of the next call of a key's first event. An early one repeats the last number. */
+  attemptOf({ wait }: BehindKey): number {
+    return wait === null ? 1 : wait.attempts + Number(!wait.isEarly);
+  }
+
+  /** Begins the pause of a key whose call has failed. */
+  failed(key: BehindKey, error: string, calledAt: number): void {
+    const { options, saves } = this.parts;
+    const { retries } = this;
+    const last = key.wait;
+    key.unload();
+    if (last?.isEarly === true) {
+      retries.add(last);
+      return;
+    }
+    const attempts = key.attempts + 1;
+    const dueAt = retries.now + pauseMsAfter(attempts, options.retryMs);
+    const wait = (key.wait = new Wait(key, 'failing', attempts, dueAt, this.toSave(error)));
+    wait.wasSlow = performance.now() - calledAt >= SLOW_CALL_MS;
+    saves.waitChanged(key, last?.kind === 'failing');
+    retries.add(wait);
+  }
+
+  /** Counts the loss of a worker as a failure of this key's first event. {@link inherit} plans its retry. */
+  blame(key: BehindKey): Wait {
+    const { options, saves } = this.parts;
+    const attempts = key.attempts + 1;
+    key.wait = new Wait(
+      key,
+      'blamed',
+      attempts,
+      this.retries.now + pauseMsAfter(attempts, options.retryMs),
+      BLAME,
+    );
+    saves.waitChanged(key);
+    return key.wait;
   }
 
   /**
-   * The number of a call of the key's first event that begins at this time. A call that was brought forward
-   * repeats the last number, or handlers would give up early.
+   * Takes the last blame of an event back. Returns whether its key was pausing. It then needs a new place.
    */
-  attemptOf(key: BehindKey, calledAt: number): number {
-    const failure = this.failureOf(key);
-    return failure === undefined ? 1 : failure.attempts + (calledAt < this.retries.dueAtOf(key) ? 0 : 1);
-  }
-
-  /** Call it before the backlog learns that the failing event of this key is done. */
-  succeeded(key: BehindKey): void {
-    this.probes.succeeded(performance.now() < this.retries.dueAtOf(key));
-  }
-
-  /** Ends the turn of a key whose call has failed, and begins its pause. */
-  failed(key: BehindKey, error: string, calledAt: number): void {
-    const now = performance.now();
-    const attempts = this.attemptOf(key, calledAt);
-    const isEarly = attempts === this.failureOf(key)?.attempts;
-    const dueAt = isEarly
-      ? this.retries.dueAtOf(key)
-      : now + pauseMsAfter(attempts, this.parts.options.retryMs);
-    if (!isEarly)
-      this.record(key, { attempts, error: shortened(error, ERROR_LENGTH_MAX), failedAt: Date.now() });
-    key.unload();
-    this.retries.endTurn(key);
-    this.retries.add(key, { attempts, callMs: now - calledAt, dueAt });
-    this.probes.failed(key, calledAt);
-  }
-
-  /** Counts the loss of a worker as a failure of this key's first event. It plans no retry. */
-  blame(key: BehindKey): number {
-    const attempts = (this.failureOf(key)?.attempts ?? 0) + 1;
-    this.record(key, {
-      attempts,
-      error: `LOCK_LOST: ${ENDED_WORKER}`,
-      failedAt: Date.now(),
-      endedLock: true,
-    });
-    return attempts;
-  }
-
-  /** Takes the last blame of an event back. Its key may not be queued yet, as in a new epoch. */
-  acquit(index: number): void {
-    const { backlog, saves } = this.parts;
-    const failure = backlog.failures.get(index);
-    if (failure?.endedLock !== true) return;
-    if (failure.attempts === 1) backlog.failures.delete(index);
-    else backlog.failures.set(index, { ...failure, attempts: failure.attempts - 1 });
-    for (const key of this.retries.pausedKeys) if (key.first === index) this.retries.endPause(key);
-    saves.progressChanged();
+  acquit(key: BehindKey): boolean {
+    const { wait } = key;
+    if (wait?.kind !== 'blamed') return false;
+    const wasPausing = this.retries.cancel(key);
+    key.wait = wait.attempts === 1 ? null : new Wait(key, 'blamed', wait.attempts - 1, 0, BLAME);
+    this.parts.saves.waitChanged(key);
+    return wasPausing;
   }
 
   /** Begins the pauses of all blamed events anew. Otherwise they could take turns at ending the process. */
   pauseBlamed(): void {
-    const { backlog, options } = this.parts;
-    for (const key of backlog.behind.values()) {
-      const { attempts = 0, endedLock = false } = this.failureOf(key) ?? {};
-      if (!endedLock || !this.retries.cancel(key)) continue;
-      const ms = Math.max(pauseMsAfter(attempts, options.retryMs), spread(CRASH_PAUSE_MS_MIN));
-      this.retries.add(key, { attempts, callMs: 0, dueAt: performance.now() + ms });
-    }
+    const { retries, blamed } = this;
+    for (const wait of blamed)
+      if (wait.key.wait !== wait) blamed.delete(wait);
+      else if (retries.cancel(wait.key)) {
+        wait.dueAt =
+          retries.now +
+          Math.max(pauseMsAfter(wait.attempts, this.parts.options.retryMs), spread(CRASH_PAUSE_MS_MIN));
+        retries.add(wait);
+      }
   }
 
-  close(): void {
-    this.retries.close();
-    this.probes.close();
+  /** Ends the pause of a failing key. Its next call is a new attempt. */
+  endPause(key: BehindKey): void {
+    const { wait } = key;
+    if (wait === null || !isFailing(wait) || !this.retries.cancel(key)) return;
+    wait.dueAt = 0;
+    this.retries.add(wait);
   }
 
-  private record(key: BehindKey, failure: Failure): void {
-    const { backlog, saves } = this.parts;
-    if (backlog.failures.has(key.first)) saves.failuresChanged();
-    else saves.progressChanged();
-    backlog.failures.set(key.first, failure);
+  /** Call it when any key's turn is over, before the key is added again. */
+  endTurn(key: BehindKey): void {
+    this.retries.endTurn(key);
+    this.early.endTurn(key);
   }
 
-  private failureOf({ first }: BehindKey): Failure | undefined {
-    const { failures } = this.parts.backlog;
-    return failures.size === 0 ? undefined : failures.get(first);
+  toSave(error: string): string {
+    return shortened(
+      error,
+      this.parts.store.allRecords.count > LONG_ERRORS_MAX ? SHORT_ERROR_LENGTH : ERROR_LENGTH_MAX,
+    );
   }
 }

@@ -19,20 +19,29 @@ export interface LoadParts {
   readonly fail: (thrown: unknown) => void;
 }
 
+interface LoadListener {
+  add(key: BehindKey): void;
+  /** Passes over the key's first event. */
+  drop(key: BehindKey): void;
+  endTurn(key: BehindKey): void;
+  onReady(): void;
+  loadEnded(): void;
+}
+
 /** Reads the events of keys that have none in memory. A key whose first event is trimmed stops. */
 export class KeyLoads {
-  private count = 0;
+  /** The reads in progress. Only this class sets it. */
+  count = 0;
   private readonly stopped: StoppedKeys;
 
   constructor(
     private readonly parts: LoadParts,
-    /** Gets each key that may go on, and null when one has stopped. */
-    private readonly onLoaded: (key: BehindKey | null) => void,
-    private readonly onStopped: (key: BehindKey) => void,
+    private readonly queue: LoadListener,
   ) {
     this.stopped = new StoppedKeys(parts, (resumed) => {
       parts.saves.progressChanged();
-      for (const key of resumed) onLoaded(key);
+      for (const key of resumed) queue.add(key);
+      queue.onReady();
     });
   }
 
@@ -44,11 +53,13 @@ export class KeyLoads {
     return this.stopped.has(key);
   }
 
-  add(key: BehindKey): void {
+  /** @param place gets the key, unless that stops */
+  add(key: BehindKey, place: (key: BehindKey) => void): void {
     this.count++;
     this.load(key).then((isLoaded) => {
       this.count--;
-      this.onLoaded(isLoaded ? key : null);
+      if (isLoaded) place(key);
+      this.queue.loadEnded();
     }, this.parts.fail);
   }
 
@@ -64,11 +75,16 @@ export class KeyLoads {
       return true;
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError)) throw thrown;
+      // The dead record of a trimmed event stays until an operator drops it.
+      if (key.revived !== null) {
+        this.queue.drop(key);
+        return false;
+      }
       const isAccepted = await store.acceptsTrim(thrown.floor);
       if (backlog.isInLogOrder && !isAccepted) throw trimmedEvents(store.name, key.first, thrown.floor);
-      this.onStopped(key);
-      backlog.failures.delete(key.first);
-      saves.progressChanged();
+      this.queue.endTurn(key);
+      key.wait = null;
+      saves.waitChanged(key);
       this.stopped.add(key, thrown.floor);
       this.resume();
       if (!isAccepted)

@@ -1,57 +1,69 @@
 import type { Entry } from '../../entry/Entry';
 import {
+  BEGIN_STEP_KEYS,
+  KEY_LOADS_MAX,
   LIMIT_NOTICE_MS,
+  SAVED_PAUSE_MS,
   SURPLUS_EVENTS,
   SURPLUS_FROM_SHARE,
   SURPLUS_MS,
   READY_KEYS_MAX,
 } from '../../limits/work';
-import { BEHIND_KEYS_MAX, FAILING_KEYS_MAX } from '../../shared/consumers/recordLimits';
-import type { BehindKey } from '../backlog/BehindKey';
+import type { ConsumerNode } from '../../mokka/requests/ConsumerNode';
+import { isFailing, isPause, REVIVED, type DeadRecord } from '../../shared/consumers/eventRecords';
+import { BEHIND_KEYS_MAX } from '../../shared/consumers/recordLimits';
+import { Wait, type BehindKey } from '../backlog/BehindKey';
 import type { EventTaker } from '../backlog/MainReader';
-import { atLimit, ENDED_WORKER } from '../records/workErrors';
-import { FailingKeys, type FailingParts } from './FailingKeys';
+import type { RecordWrites } from '../backlog/RecordWrites';
+import { atLimit, ENDED_WORKER, slowed } from '../records/workErrors';
+import { Alarm } from './Alarm';
+import { BLAME, FailingKeys, type FailingParts } from './FailingKeys';
 import { KeyLoads, type LoadParts } from './KeyLoads';
 import { PausedKeys } from './PausedKeys';
 import { ReadyKeys } from './ReadyKeys';
+import { Slowdown } from './Slowdown';
 import type { Suspects } from './Suspects';
 
 interface QueueParts extends FailingParts, LoadParts {
+  readonly node: Pick<ConsumerNode, 'reads'>;
+  readonly writes: RecordWrites;
   readonly suspects: Suspects;
 }
 
 /**
  * Decides which key is handed out next. A key that is behind is in one place at a time: {@link ReadyKeys},
- * {@link FailingKeys}, {@link PausedKeys}, {@link KeyLoads}, or with the caller of {@link next}. So its
- * events never overlap.
+ * {@link FailingKeys}, {@link PausedKeys}, {@link KeyLoads}, among the dying, or with the caller of
+ * {@link next}. So its events never overlap.
  */
 export class KeyQueue implements EventTaker {
   /** Called when {@link next} may have a key again. */
   onReady = (): void => undefined;
   readonly failing: FailingKeys;
-  private readonly ready = new ReadyKeys();
-  private readonly paused = new PausedKeys(this.ready, () => this.onReady());
+  private readonly alarm = new Alarm(() => this.onReady());
+  readonly slowdown = new Slowdown(this.alarm);
+  private readonly ready = new ReadyKeys(this.slowdown);
+  readonly paused = new PausedKeys(this.ready, this.alarm);
   private readonly loads: KeyLoads;
   private hasBegun = false;
+  private admitsRetry = false;
   /** The events that the main reader has brought for keys that were behind already. */
   private surplus = { count: 0, endsAt: 0 };
   private limitNoticedAt = -Infinity;
 
-  constructor(private readonly parts: QueueParts) {
-    this.failing = new FailingKeys(parts, () => this.onReady());
-    const onLoaded = (key: BehindKey | null): void => {
-      if (key !== null) this.ready.putBack(key);
-      this.onReady();
-    };
-    this.loads = new KeyLoads(parts, onLoaded, (key) => this.failing.retries.endTurn(key));
+  constructor(
+    private readonly parts: QueueParts,
+    triedAt?: number,
+  ) {
+    this.failing = new FailingKeys(parts, this.alarm, triedAt);
+    this.loads = new KeyLoads(parts, this);
   }
 
   /** Whether no call may start. */
   get pausesAll(): boolean {
-    return this.paused.pausesAll;
+    return this.paused.pausesAll || this.parts.store.control.pausedAt !== undefined;
   }
 
-  /** The keys that are behind, and have had a turn. */
+  /** The keys that the progress lists, and that have had a turn. */
   get begunCount(): number {
     return this.parts.backlog.behind.size - this.ready.newCount;
   }
@@ -64,7 +76,7 @@ export class KeyQueue implements EventTaker {
     const { backlog, options } = this.parts;
     const isWithinBudget = backlog.memory.bytes < backlog.budget();
     if (backlog.isInLogOrder) {
-      const [key] = backlog.behind.values();
+      const key = backlog.keyOf('log');
       if (key === undefined) return options.wanted > 0;
       // Its worker has up to two answers, and the third is read meanwhile.
       return key.isWhole && key.events.length < 3 * options.wanted && isWithinBudget;
@@ -88,25 +100,23 @@ export class KeyQueue implements EventTaker {
     return this.surplus.count === 0 ? 0 : Math.ceil(this.surplus.endsAt - now);
   }
 
-  /** The first event that neither is done nor waits in a pause. */
+  /** The first event that neither is done nor waits in a pause. It looks at every key. */
   get firstActive(): number {
     const { backlog } = this.parts;
-    const isHeldUp = this.isAtLimit || (backlog.isInLogOrder && backlog.behind.size > 0);
+    const isHeldUp = this.isAtLimit || (backlog.isInLogOrder && backlog.keyOf('log') !== undefined);
     let first = isHeldUp ? Infinity : backlog.next;
-    for (const key of backlog.behind.values())
-      if (key.first < first && !this.isWaiting(key)) ({ first } = key);
+    for (const key of backlog.keys) if (key.first < first && !this.isWaiting(key)) ({ first } = key);
     return first;
   }
 
-  /** Queues the keys of the saved progress. Call it once the workers' options are known. */
-  begin(): void {
-    const { backlog, store, notices } = this.parts;
+  /** Queues the saved keys. Call it once the workers' options are known. */
+  async begin(): Promise<void> {
+    const { node, backlog, notices } = this.parts;
     this.hasBegun = true;
-    for (const key of backlog.behind.values()) {
-      const failure = backlog.failures.get(key.first);
-      if (failure === undefined || store.isSkipped(key.first)) this.ready.add(key);
-      else this.failing.inherit(key);
-      if (failure?.endedLock === true) notices.keep(...this.noticeOfBlame(key.first, failure.attempts));
+    for (const [at, key] of backlog.keys.entries()) {
+      if (at % BEGIN_STEP_KEYS === BEGIN_STEP_KEYS - 1) await node.reads.turn();
+      if (key.wait?.kind === 'blamed') notices.keep(...this.noticeOfBlame(key.wait));
+      this.queue(key);
     }
   }
 
@@ -115,38 +125,56 @@ export class KeyQueue implements EventTaker {
     const key = backlog.add(event);
     if (key !== null) this.ready.addNew(key);
     else if (!backlog.isInLogOrder) this.surplus.count++;
-    if (key !== null && backlog.behind.size === BEHIND_KEYS_MAX)
-      this.noticeLimit(`${BEHIND_KEYS_MAX} keys with unfinished events`);
     this.onReady();
+  }
+
+  revive(record: DeadRecord): void {
+    const key = this.parts.backlog.revivals.add(record);
+    if (key !== null && this.hasBegun) this.queue(key);
   }
 
   /** Whether no other call may run in the process that gets this key's first event. */
   runsAlone(key: BehindKey): boolean {
-    return this.parts.suspects.runsAlone(key.hash, key.first) || this.wasBlamed(key);
+    return this.parts.suspects.runsAlone(key.hash, key.first) || key.wait?.kind === 'blamed';
+  }
+
+  /** Reads the events of the keys whose pauses have ended, just ahead of the workers. */
+  admit(): void {
+    const { backlog, options } = this.parts;
+    const { ready, loads } = this;
+    this.paused.check();
+    while (this.hasBegun && loads.count < KEY_LOADS_MAX / 2 && !this.pausesAll) {
+      const count = ready.resumedCount + loads.count;
+      if (
+        count >= Math.min(options.wanted, READY_KEYS_MAX) ||
+        (count > 0 && backlog.memory.bytes > backlog.budget())
+      )
+        return;
+      const key = this.slowdown.pass('again', this.nextDue);
+      if (key === undefined) return;
+      this.load(key, (loaded) => ready.addResumed(loaded));
+    }
   }
 
   /**
    * The next key whose first event is in memory, and may run now. Return it with one of the methods below.
+   *
+   * @param worker the index of the pair of the worker that will get it
    */
-  next(): BehindKey | undefined {
+  next(worker: number): BehindKey | undefined {
     const { backlog, store, options } = this.parts;
-    const { retries } = this.failing;
-    while (!this.loads.isFull && !this.pausesAll) {
-      // A retry that needs no call frees its slot within this loop.
-      for (let key = retries.admit(); key !== undefined; key = retries.admit()) this.ready.add(key);
-      const key = this.ready.take();
+    while (!this.pausesAll) {
+      const key = this.nextEarly(worker) ?? (this.loads.isFull ? undefined : this.ready.take());
       if (key === undefined) break;
       const [event] = key.events;
-      if (event === undefined) {
-        if (key.first < Infinity) this.loads.add(key);
-      } else if (backlog.isDoneAhead(key) || store.isSkipped(key.first)) {
-        this.finish(key.hash, key.first, null, key);
-        this.giveBack(key);
-      } else {
+      if (event === undefined) this.load(key, (loaded) => this.ready.putBack(loaded));
+      else if (backlog.isDoneAhead(key) || store.isSkipped(key.first)) this.drop(key);
+      else {
         // The main reader passes only due events, but a deploy may have raised `minAgeMs` since.
         const ms = options.dueTimes.msUntilDue(event);
         if (ms <= 0) return key;
-        this.pause(key, ms, false);
+        this.endTurn(key);
+        this.paused.addYoung(key, ms);
       }
     }
     return undefined;
@@ -160,23 +188,22 @@ export class KeyQueue implements EventTaker {
    */
   finish(hash: string, index: number, at: number | null = null, known: BehindKey | null = null): void {
     const { backlog, suspects, saves } = this.parts;
-    const key = known !== null && known.first < Infinity ? known : backlog.behind.get(hash);
-    if (index < (key?.first ?? backlog.next)) return;
-    const hasFailed = key !== undefined && backlog.failures.size > 0 && backlog.failures.has(key.first);
-    if (hasFailed) {
-      if (!this.parts.store.isSkipped(key.first)) this.failing.succeeded(key);
-      this.wake(key);
-    }
-    if (key !== undefined) this.failing.retries.endTurn(key);
+    const key = known !== null && known.first < Infinity ? known : backlog.keyOf(hash);
+    if (key === undefined ? index < backlog.next || hash.endsWith(REVIVED) : index < key.first) return;
+    if (key?.wait != null && (key.revived === null || index === key.first)) this.wake(key);
+    if (key !== undefined) this.endTurn(key);
     suspects.reported(hash, index);
-    saves.eventsDone(hash, index, hasFailed);
+    saves.eventsDone();
     backlog.finish(hash, index, at, key);
   }
 
-  /** Returns a key that has had its turn. */
+  /** Returns a key that has had its turn. One that has waited must not get ahead of the others that have. */
   add(key: BehindKey): void {
     key.returned();
-    if (key.first < Infinity) this.ready.add(key);
+    if (key.first === Infinity) return;
+    if ((key.record !== null || key.revived !== null) && key.wait === null && this.paused.hasDue)
+      this.queue(key);
+    else this.ready.add(key);
   }
 
   /** Returns a key that keeps its turn. */
@@ -185,90 +212,185 @@ export class KeyQueue implements EventTaker {
     if (key.first < Infinity) this.ready.putBack(key);
   }
 
+  /** Returns a key whose first event needs no call. */
+  drop(key: BehindKey): void {
+    this.finish(key.hash, key.first, null, key);
+    this.giveBack(key);
+  }
+
   /** Returns a key whose first event has failed, in a call that began at this time. */
-  failed(key: BehindKey, error: string, calledAt: number): void {
-    this.failing.failed(key, error, calledAt);
-    if (this.parts.backlog.failures.size >= FAILING_KEYS_MAX)
-      this.noticeLimit(`${FAILING_KEYS_MAX} failing keys, so its target is probably down`);
+  failed(key: BehindKey, error: string, calledAt: number, maxAttempts = Infinity): void {
+    const { store, notices, saves } = this.parts;
+    const attempts = this.failing.attemptOf(key);
+    this.endTurn(key);
+    if (attempts >= maxAttempts) this.die(key, error);
+    else this.failing.failed(key, error, calledAt);
+    if (!this.slowdown.failed()) return;
+    notices.add(slowed(store.name), () => this.slowdown.isOn);
+    saves.progressChanged();
+  }
+
+  /** Returns a key whose first event is given up. It goes on once that is stored. */
+  die(key: BehindKey, error: string, attempts = this.failing.attemptOf(key)): void {
+    const { writes, saves } = this.parts;
+    const index = key.first;
+    const onDead = (): void => {
+      this.finish(key.hash, index, null, key);
+      this.add(key);
+      this.onReady();
+    };
+    this.endTurn(key);
+    writes.dying.push({ key, index, death: { attempts, error: this.failing.toSave(error) }, onDead });
+    void saves.now();
+  }
+
+  /** Lets a key's first event die if it has ended its worker at its last attempt. Returns whether it does. */
+  diesOfCrash(key: BehindKey): boolean {
+    const { wait } = key;
+    if (wait?.kind !== 'blamed' || wait.isEarly || wait.attempts < this.parts.options.maxAttempts)
+      return false;
+    this.die(key, BLAME, wait.attempts);
+    return true;
   }
 
   /** Returns a key whose first event runs again after this time. That is no failure. */
   pause(key: BehindKey, ms: number, allKeys: boolean): void {
+    const { backlog, saves } = this.parts;
+    const kind = allKeys || backlog.isInLogOrder ? 'allKeys' : 'paused';
+    const isRepeated = key.wait?.kind === kind;
     key.returned();
-    this.failing.retries.endTurn(key);
-    this.paused.add(key, ms, allKeys || this.parts.backlog.isInLogOrder);
+    this.endTurn(key);
+    // The clock shows whole ms, and the pause must not end early.
+    key.wait = new Wait(key, kind, key.attempts, Date.now() + ms + 1);
+    this.paused.add(key.wait);
+    saves.waitChanged(key, isRepeated && ms < SAVED_PAUSE_MS);
   }
 
   /** Returns a key whose first event ran alone when its worker was lost. */
   blame(key: BehindKey): void {
-    const attempts = this.failing.blame(key);
+    const wait = this.failing.blame(key);
     if (!this.hasBegun) return;
     key.unload();
-    this.failing.retries.endTurn(key);
-    this.failing.inherit(key);
-    this.parts.notices.add(...this.noticeOfBlame(key.first, attempts));
+    this.endTurn(key);
+    this.failing.inherit(wait);
+    this.parts.notices.add(...this.noticeOfBlame(wait));
+  }
+
+  /** Takes the last blame of an event back. */
+  acquit(index: number): void {
+    const key = this.parts.backlog.keyAt(index);
+    if (key !== undefined && this.failing.acquit(key)) this.queue(key);
   }
 
   /** Ends a key's pause, if it has one. Its next call is a new attempt. */
   endPause(key: BehindKey): void {
-    this.failing.retries.endPause(key);
-    this.paused.end(key);
+    this.failing.endPause(key);
+    if (this.paused.cancel(key)) this.ready.addResumed(key);
   }
 
   endPauses(): void {
-    for (const key of this.failing.retries.pausedKeys) this.failing.retries.endPause(key);
+    this.failing.retries.endPauses();
     this.paused.endAll();
-  }
-
-  /** Gives each failing event one call before its pause ends. That uses no attempt, and risks no crash. */
-  tryFailing(): void {
-    const { retries } = this.failing;
-    for (const key of retries.pausedKeys) if (!this.wasBlamed(key)) retries.bringForward(key);
   }
 
   /** Lets the keys go on whose first events an operator has skipped. */
   obeySkips(): void {
     const { backlog, store } = this.parts;
-    for (const key of backlog.behind.values()) if (store.isSkipped(key.first)) this.wake(key);
+    const recorded = (store.control.skipped ?? []).flatMap((index) => backlog.recordedAt.get(index) ?? []);
+    backlog.recordedAt.forRange(0, store.skippedTo, true, (_, key) => void recorded.push(key));
+    for (const keys of [recorded, backlog.behind.values(), backlog.revivals.keys.values()])
+      for (const key of keys) if (store.isSkipped(key.first)) this.wake(key);
     this.loads.resume();
   }
 
+  /** Tells the workers if the consumer takes no new events. Call it when a save has moved keys to records. */
+  checkLimit(): void {
+    const { store, notices, writes } = this.parts;
+    if (!this.isAtLimit || performance.now() < this.limitNoticedAt + LIMIT_NOTICE_MS) return;
+    this.limitNoticedAt = performance.now();
+    const what = writes.isFull
+      ? 'waiting or dead events for which the cluster’s records have no room'
+      : `${BEHIND_KEYS_MAX} keys with unfinished events`;
+    notices.add(atLimit(store.name, what), () => this.isAtLimit);
+  }
+
+  endTurn(key: BehindKey): void {
+    this.failing.endTurn(key);
+  }
+
+  loadEnded(): void {
+    this.admit();
+    this.onReady();
+  }
+
   close(): void {
-    this.failing.close();
-    this.paused.close();
+    this.hasBegun = false;
+    this.alarm.close();
   }
 
   private get isAtLimit(): boolean {
-    const { failures, behind } = this.parts.backlog;
-    return failures.size >= FAILING_KEYS_MAX || behind.size >= BEHIND_KEYS_MAX;
+    const { writes, backlog } = this.parts;
+    return writes.isFull || backlog.behind.size >= BEHIND_KEYS_MAX;
   }
 
-  private wasBlamed({ first }: BehindKey): boolean {
-    const { failures } = this.parts.backlog;
-    return failures.size > 0 && failures.get(first)?.endedLock === true;
+  /** Puts a key where its wait belongs. */
+  private queue(key: BehindKey): void {
+    const { wait } = key;
+    if (key.first === Infinity) return;
+    if (
+      (wait === null && key.record === null && key.revived === null) ||
+      this.parts.store.isSkipped(key.first)
+    )
+      this.ready.add(key);
+    else if (wait !== null && isFailing(wait)) this.failing.inherit(wait);
+    else
+      this.paused.add(
+        (key.wait = wait !== null && isPause(wait) ? wait : new Wait(key, 'ready', 0, Date.now())),
+      );
+  }
+
+  private load(key: BehindKey, place: (key: BehindKey) => void): void {
+    if (key.events.length > 0) place(key);
+    else if (key.first < Infinity) this.loads.add(key, place);
+  }
+
+  /** Retries and paused keys take turns. */
+  private readonly nextDue = (): BehindKey | undefined => {
+    const { paused } = this;
+    const { retries } = this.failing;
+    this.admitsRetry = !this.admitsRetry;
+    return this.admitsRetry ? (retries.admit() ?? paused.admit()) : (paused.admit() ?? retries.admit());
+  };
+
+  /**
+   * A key that was read for a new worker goes to any other once that worker is gone, or its pause is over.
+   */
+  private nextEarly(worker: number): BehindKey | undefined {
+    const { early, retries } = this.failing;
+    if (retries.size > 0 && !this.loads.isFull) {
+      const key = this.slowdown.pass('again', () => early.admit(worker));
+      if (key !== undefined) this.load(key, (loaded) => early.ready.push(loaded));
+    }
+    const [key] = early.ready;
+    if (key === undefined) return undefined;
+    const mayTake = early.worker === worker || early.worker === 0 || (key.wait?.dueAt ?? 0) <= retries.now;
+    return mayTake ? early.ready.shift() : undefined;
   }
 
   private isWaiting(key: BehindKey): boolean {
-    return this.failing.retries.isPaused(key) || this.paused.has(key) || this.loads.hasStopped(key);
+    return this.paused.has(key) || this.loads.hasStopped(key);
   }
 
   /** Makes a key ready whose first event needs no call. It waits for no slot of the retries. */
   private wake(key: BehindKey): void {
-    this.paused.end(key);
-    if (this.failing.retries.cancel(key)) this.ready.add(key);
+    if (this.paused.cancel(key) || this.failing.retries.cancel(key)) this.ready.addResumed(key);
   }
 
-  private noticeOfBlame(index: number, attempts: number): Parameters<QueueParts['notices']['add']> {
-    const { failures } = this.parts.backlog;
-    const lasts = (): boolean =>
-      failures.get(index)?.endedLock === true && failures.get(index)?.attempts === attempts;
-    return [{ code: 'LOCK_LOST', message: ENDED_WORKER, index, attempts }, lasts];
-  }
-
-  private noticeLimit(what: string): void {
-    const { store, notices } = this.parts;
-    if (performance.now() < this.limitNoticedAt + LIMIT_NOTICE_MS) return;
-    this.limitNoticedAt = performance.now();
-    notices.add(atLimit(store.name, what), () => this.isAtLimit);
+  private noticeOfBlame(wait: Wait): Parameters<QueueParts['notices']['add']> {
+    const { key, attempts } = wait;
+    return [
+      { code: 'LOCK_LOST', message: ENDED_WORKER, index: key.first, attempts },
+      () => key.wait === wait,
+    ];
   }
 }

@@ -1,68 +1,104 @@
-import { PAUSE_TIMER_MS_MAX } from '../../limits/work';
-import type { BehindKey } from '../backlog/BehindKey';
+import { DUE_CHECK_MS } from '../../limits/work';
+import type { BehindKey, Wait } from '../backlog/BehindKey';
+import type { Alarm } from './Alarm';
 import type { ReadyKeys } from './ReadyKeys';
+import { WaitQueue } from './WaitQueue';
+import { isFailing } from '../../shared/consumers/eventRecords';
 
-/** The keys that wait without a failure: after a `RetryLater`, or until an event is due. They use no slot. */
+/** The keys that wait without a failure, by the wall clock. They use no slot. */
 export class PausedKeys {
-  private readonly timers = new Map<BehindKey, ReturnType<typeof setTimeout>>();
-  /** The pausing keys that let no call start, and those of them whose own pauses have ended since. */
-  private readonly pausingAll = new Set<BehindKey>();
-  private readonly ended: BehindKey[] = [];
+  /** After a `RetryLater`, or only for their turns. Their events are not in memory. */
+  private readonly queue = new WaitQueue();
+  /** The pauses that let no call start. They are only as many as the slots, and end together. */
+  private pausingAll: Wait[] = [];
+  /** The keys whose first events lack the age, after a deploy has raised `minAgeMs`; each with its time. */
+  private readonly young = new Map<BehindKey, number>();
+  private youngCheckAt = Infinity;
 
   constructor(
-    /** Gets the keys whose pauses have ended. */
     private readonly ready: ReadyKeys,
-    /** Called when a timer has ended a pause. */
-    private readonly onDue: () => void,
+    private readonly alarm: Alarm,
   ) {}
 
   /** Whether no call may start. */
   get pausesAll(): boolean {
-    return this.pausingAll.size > 0;
+    return this.pausingAll.length > 0;
   }
 
-  add(key: BehindKey, ms: number, allKeys: boolean): void {
-    // Thousands of keys can pause for themselves. Those that pause all are only as many as the slots.
-    if (allKeys) this.pausingAll.add(key);
-    else key.unload();
-    this.setTimer(key, performance.now() + ms);
+  get hasDue(): boolean {
+    return this.queue.size > 0 && this.queue.dueAt <= Date.now();
   }
 
-  /** Ends a key's pause, if it has one. */
-  end(key: BehindKey): void {
-    clearTimeout(this.timers.get(key));
-    if (!this.timers.delete(key)) return;
-    if (this.pausingAll.delete(key)) this.ended.push(key);
-    else this.ready.addResumed(key);
-    if (this.pausesAll) return;
-    // The oldest event goes first. Otherwise new ones could use up the target's limit after each pause.
-    for (const each of this.ended.splice(0).sort((a, b) => b.first - a.first)) this.ready.putBack(each);
+  add(wait: Wait): void {
+    wait.isQueued = true;
+    if (wait.kind === 'allKeys') this.pausingAll.push(wait);
+    else {
+      wait.key.unload();
+      this.queue.add(wait);
+    }
+    this.alarm.within(wait.dueAt - Date.now());
   }
 
-  endAll(): void {
-    for (const key of this.timers.keys()) this.end(key);
+  addYoung(key: BehindKey, ms: number): void {
+    key.unload();
+    this.young.set(key, Date.now() + ms);
+    this.youngCheckAt = Math.min(this.youngCheckAt, Date.now() + Math.min(ms, DUE_CHECK_MS));
+    this.alarm.within(ms);
   }
 
   has(key: BehindKey): boolean {
-    return this.timers.has(key);
+    return key.wait?.isQueued === true || this.young.has(key);
   }
 
-  close(): void {
-    for (const timer of this.timers.values()) clearTimeout(timer);
+  /** Ends the pauses of all keys and for `minAgeMs` whose time has come. */
+  check(): void {
+    const { pausingAll, young } = this;
+    if (pausingAll.length + young.size === 0) return;
+    const now = Date.now();
+    const ms = pausingAll.reduce((longest, { dueAt }) => Math.max(longest, dueAt - now), 0);
+    if (ms > 0) this.alarm.within(ms);
+    else this.endPauseOfAll();
+    if (now >= this.youngCheckAt) this.endYoung(now);
+    if (young.size > 0) this.alarm.within(this.youngCheckAt - now);
   }
 
-  /** A timer may fire early, and cannot wait longer than 24 days. */
-  private setTimer(key: BehindKey, endsAt: number): void {
-    const check = (): void => {
-      if (performance.now() < endsAt) this.setTimer(key, endsAt);
-      else {
-        this.end(key);
-        this.onDue();
-      }
-    };
-    this.timers.set(
-      key,
-      setTimeout(check, Math.min(PAUSE_TIMER_MS_MAX, Math.ceil(endsAt - performance.now()))),
-    );
+  /** Returns the next key whose pause has ended. */
+  admit(): BehindKey | undefined {
+    if (this.queue.size === 0) return undefined;
+    const ms = this.queue.dueAt - Date.now();
+    if (ms <= 0) return this.queue.shift()?.key;
+    this.alarm.within(ms);
+    return undefined;
+  }
+
+  /** Removes a key. Returns whether it was there. */
+  cancel(key: BehindKey): boolean {
+    const { wait } = key;
+    if (this.young.delete(key)) return true;
+    if (wait?.isQueued !== true || isFailing(wait)) return false;
+    if (wait.kind !== 'allKeys') return this.queue.delete(wait);
+    wait.isQueued = false;
+    this.pausingAll = this.pausingAll.filter((each) => each !== wait);
+    return true;
+  }
+
+  endAll(): void {
+    this.queue.endAll();
+    this.endPauseOfAll();
+  }
+
+  /** Lets the keys be checked again that would be old enough by this time. */
+  endYoung(time = Infinity): void {
+    for (const [key, dueAt] of this.young)
+      if (dueAt <= time && this.young.delete(key)) this.ready.addResumed(key);
+    this.youngCheckAt = this.young.size === 0 ? Infinity : time + DUE_CHECK_MS;
+  }
+
+  /** The oldest event goes first. Otherwise new ones could use up the target's limit after each pause. */
+  private endPauseOfAll(): void {
+    for (const wait of this.pausingAll.splice(0).sort((a, b) => b.key.first - a.key.first)) {
+      wait.isQueued = false;
+      this.ready.putBack(wait.key);
+    }
   }
 }

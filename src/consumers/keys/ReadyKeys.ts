@@ -1,5 +1,6 @@
 import { Deque } from '../../collections/Deque';
 import type { BehindKey } from '../backlog/BehindKey';
+import type { Slowdown } from './Slowdown';
 
 /**
  * Decides which key gets the next free slot. Keys take turns, with one event each. Those whose pauses have
@@ -14,9 +15,10 @@ export class ReadyKeys {
   /** The keys that keep their turns. The last one goes first. */
   private readonly returned: BehindKey[] = [];
 
-  /** The number of keys that wait for nothing but a slot. */
-  get size(): number {
-    return this.ready.length + this.resumed.length + this.returned.length;
+  constructor(private readonly slowdown: Slowdown) {}
+
+  get resumedCount(): number {
+    return this.resumed.length;
   }
 
   get newCount(): number {
@@ -43,10 +45,14 @@ export class ReadyKeys {
 
   take(): BehindKey | undefined {
     if (this.returned.length > 0) return this.returned.pop();
-    this.wasResumed = this.resumed.length > 0 && (!this.wasResumed || this.ready.length === 0);
+    this.wasResumed = this.resumed.length > 0 && !this.wasResumed;
     if (this.wasResumed) return this.resumed.shift();
+    return this.slowdown.pass('new', this.takeReady) ?? this.resumed.shift();
+  }
+
+  private readonly takeReady = (): BehindKey | undefined => {
     const key = this.ready.shift();
     if (key === this.newKeys.at(0)) this.newKeys.shift();
     return key;
-  }
+  };
 }

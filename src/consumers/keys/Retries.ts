@@ -1,103 +1,93 @@
-import { OLDEST_RETRY_TURN, PAUSE_SPREAD, PAUSE_TIMER_MS_MAX } from '../../limits/work';
-import type { BehindKey } from '../backlog/BehindKey';
+import { OLDEST_RETRY_TURN, PAUSE_SPREAD, RANKED_ATTEMPTS_MAX } from '../../limits/work';
+import type { BehindKey, Wait } from '../backlog/BehindKey';
 import type { WorkOptions } from '../backlog/WorkOptions';
-
-/** A failing key's next call. */
-interface Retry {
-  /** The number of failed attempts, and the time that the last one took, ms. */
-  readonly attempts: number;
-  readonly callMs: number;
-  /** The end of its pause, monotonic ms; 0 once the pause is over. */
-  dueAt: number;
-}
+import type { Alarm } from './Alarm';
+import { WaitQueue } from './WaitQueue';
+import { isFailing } from '../../shared/consumers/eventRecords';
 
 /**
  * Decides when failing keys are tried again. A key pauses, is then due, and is then admitted to a slot.
  * Retries get at most half of the slots, since each may hang until its time limit.
  */
 export class Retries {
-  private readonly all = new Map<BehindKey, Retry>();
-  private readonly paused = new Map<BehindKey, ReturnType<typeof setTimeout>>();
-  /** In the order in which they became due. */
-  private readonly due = new Map<BehindKey, Retry>();
+  /** The number of keys that are not admitted. Only this class sets it. */
+  size = 0;
+  /** A key with few attempts is the most likely to succeed. A key that fails quickly holds up no other. */
+  private readonly ranks = Array.from({ length: 2 * RANKED_ATTEMPTS_MAX }, () => new WaitQueue());
   private readonly admitted = new Set<BehindKey>();
+  /** No key is due before this time. */
+  private dueAt = Infinity;
   private turns = 0;
+  private readonly clockOffset = Date.now() - performance.now();
 
   constructor(
     private readonly options: Pick<WorkOptions, 'slots'>,
-    /** Called when a timer has ended a pause. */
-    private readonly onDue: () => void,
+    private readonly alarm: Alarm,
   ) {}
 
-  get pausedKeys(): BehindKey[] {
-    return [...this.paused.keys()];
+  /** The time in ms since 1970, by a clock that nobody can set. */
+  get now(): number {
+    return this.clockOffset + performance.now();
   }
 
-  isPaused(key: BehindKey): boolean {
-    return this.paused.has(key);
+  add(wait: Wait): void {
+    wait.isEarly = false;
+    this.rankOf(wait)?.add(wait);
+    this.size++;
+    this.dueAt = Math.min(this.dueAt, wait.dueAt);
+    this.alarm.within(this.dueAt - this.now);
   }
 
-  get hasDue(): boolean {
-    return this.due.size > 0;
-  }
-
-  /** The end of the pause of a key that was brought forward, monotonic ms; 0 for any other admitted key. */
-  dueAtOf(key: BehindKey): number {
-    return this.all.get(key)?.dueAt ?? 0;
-  }
-
-  add(key: BehindKey, retry: Retry): void {
-    const ms = Math.round(retry.dueAt - performance.now());
-    const endPause = (): void => {
-      this.endPause(key);
-      this.onDue();
-    };
-    this.all.set(key, retry);
-    if (retry.dueAt === 0) this.due.set(key, retry);
-    else this.paused.set(key, setTimeout(endPause, Math.max(0, ms)));
-  }
-
-  /** Ends a key's pause, if it has one. Its next call is a new attempt. */
-  endPause(key: BehindKey): void {
-    const retry = this.all.get(key);
-    if (retry !== undefined) retry.dueAt = 0;
-    this.bringForward(key);
-  }
-
-  /** Makes a key due for one call, although its pause goes on. Returns whether it was pausing. */
-  bringForward(key: BehindKey): boolean {
-    const retry = this.all.get(key);
-    clearTimeout(this.paused.get(key));
-    if (retry === undefined || !this.paused.delete(key)) return false;
-    this.due.set(key, retry);
+  /** Removes a key that is not yet admitted. Returns whether there was one. */
+  cancel({ wait }: BehindKey): boolean {
+    if (wait === null || !isFailing(wait) || this.rankOf(wait)?.delete(wait) !== true) return false;
+    this.size--;
     return true;
+  }
+
+  endPauses(): void {
+    for (const rank of this.ranks) rank.endAll();
+    this.dueAt = 0;
   }
 
   /** Returns the next due key, unless the retries have all their slots. */
   admit(): BehindKey | undefined {
-    if (this.due.size === 0 || this.admitted.size >= this.options.slots / 2) return undefined;
+    if (this.size === 0 || this.admitted.size >= this.options.slots / 2) return undefined;
+    const { now, ranks } = this;
+    const ends = now < this.dueAt ? [this.dueAt] : ranks.map(({ dueAt }) => dueAt);
+    this.dueAt = Math.min(...ends);
+    if (now < this.dueAt) {
+      this.alarm.within(this.dueAt - now);
+      return undefined;
+    }
     const takesOldest = ++this.turns % OLDEST_RETRY_TURN === 0;
-    const [key] = [...this.due].reduce((best, each) =>
-      !takesOldest && comesBefore(each[1], best[1]) ? each : best,
-    );
-    this.due.delete(key);
-    this.admitted.add(key);
+    const key = ranks[ends.findIndex((end) => end <= (takesOldest ? this.dueAt : now))]?.shift()?.key;
+    if (key !== undefined) this.admitted.add(key);
+    this.size--;
     return key;
   }
 
   /** Call it when any key's turn is over, before the key is added again. */
   endTurn(key: BehindKey): void {
-    if (this.admitted.size > 0 && this.admitted.delete(key)) this.all.delete(key);
+    if (this.admitted.size > 0) this.admitted.delete(key);
   }
 
-  /** Removes a key that is not yet admitted. Returns whether there was one. */
-  cancel(key: BehindKey): boolean {
-    this.bringForward(key);
-    return this.due.delete(key) && this.all.delete(key);
+  /** Yields each wait that is here now, if it still is when its turn comes. */
+  present(): Iterator<Wait, undefined> {
+    const ranks = this.ranks.map((rank) => ({ rank, turns: rank.turns }));
+    return (function* (): Generator<Wait, undefined> {
+      for (const { rank, turns } of ranks)
+        for (let wait = rank.after(); wait !== undefined;) {
+          // The wait may be added again meanwhile, at another place.
+          const { round, dueAt, turn } = wait;
+          if (turn <= turns) yield wait;
+          wait = rank.after({ round, dueAt, turn });
+        }
+    })();
   }
 
-  close(): void {
-    for (const timer of this.paused.values()) clearTimeout(timer);
+  private rankOf({ attempts, wasSlow }: Wait): WaitQueue | undefined {
+    return this.ranks[2 * Math.min(Math.max(0, attempts - 1), RANKED_ATTEMPTS_MAX - 1) + Number(wasSlow)];
   }
 }
 
@@ -109,10 +99,5 @@ export function pauseMsAfter(attempts: number, [firstMs, longestMs]: WorkOptions
 
 /** Lengthens a pause a little, so that keys do not retry in step. */
 export function spread(ms: number): number {
-  return Math.min(PAUSE_TIMER_MS_MAX, ms * (1 + PAUSE_SPREAD * Math.random()));
-}
-
-/** A key with few attempts is the most likely to succeed. A key that fails quickly holds up no other. */
-function comesBefore(one: Retry, other: Retry): boolean {
-  return one.attempts === other.attempts ? one.callMs < other.callMs : one.attempts < other.attempts;
+  return ms * (1 + PAUSE_SPREAD * Math.random());
 }

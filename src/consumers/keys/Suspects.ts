@@ -27,6 +27,10 @@ export class Suspects {
     return this.guardedTo > 0;
   }
 
+  get isSearching(): boolean {
+    return this.suspectedTo + this.guardedTo + this.alone.size > 0;
+  }
+
   /** A suspect is not fetched ahead, so the next lost worker has few of them. */
   isSuspect(index: number): boolean {
     return index <= this.suspectedTo;

@@ -189,7 +189,7 @@ export class ActiveConsumer implements Holder {
     if (index === this.controlIndex || this.isReleasing) return;
     const { generation } = work?.parts.store ?? {};
     if (typeof record === 'object' && work?.failure === null && record.generation === generation)
-      work.obey(record, index);
+      await work.obey(record, index);
     else {
       this.closeWork();
       this.fault = null;
@@ -226,8 +226,6 @@ export class ActiveConsumer implements Holder {
     while (isIdle() && this.work?.parts.saves.isClean === false) {
       const { saves } = this.work.parts;
       if (!(await saves.now())) await waitAtMost(SAVE_INTERVAL_MS);
-      // Unsaved failures repeat no event.
-      else if (saves.refusal !== null) break;
     }
     this.isSaving = false;
     if (!isIdle()) return;

@@ -6,12 +6,12 @@ import type { WorkerPair } from '../../shared/consumers/workerPairs';
 import { RequestError } from '../../shared/requestErrors';
 import { EventReads } from '../backlog/EventReads';
 import { MainReader } from '../backlog/MainReader';
+import type { RecordWrites } from '../backlog/RecordWrites';
 import { Saves, type SavedWorkers } from '../backlog/Saves';
 import { WorkOptions } from '../backlog/WorkOptions';
 import { KeyQueue } from '../keys/KeyQueue';
 import { Notices } from '../keys/Notices';
 import { Suspects } from '../keys/Suspects';
-import type { FailureRecords } from '../records/FailureRecords';
 import {
   awaitsReports,
   lostWorker,
@@ -24,12 +24,13 @@ import { Results } from '../workers/Results';
 import { ResultWrites } from '../workers/ResultWrites';
 import type { HandOut, Lease, Worker } from '../workers/Worker';
 import { Workers, type WorkerParts } from '../workers/Workers';
+import { isRevived } from '../../shared/consumers/eventRecords';
 
 /** The saved state with which an epoch begins. */
 export interface OpenedRecords extends Pick<WorkerParts, 'node' | 'records' | 'store' | 'backlog'> {
   readonly epoch: number;
   readonly progress: Progress;
-  readonly failureRecords: FailureRecords;
+  readonly writes: RecordWrites;
   /** See {@link MainReader}. */
   readonly followsTrims: boolean;
   /** Ends the leader's hold on the consumer. It then begins anew, with the saved records and the reports. */
@@ -66,22 +67,29 @@ export class ConsumerWork implements SavedWorkers {
   private hasBegun = false;
   /** The control record's `retries`, as last obeyed. */
   private retries: number | undefined;
+  /** That field of the progress. */
+  private endedTo: number | undefined;
   private isDispatchDue = false;
 
   constructor(private readonly opened: OpenedRecords) {
-    const { node, records, store, backlog, progress } = opened;
-    const { crashes = {}, minAgeMs = 0 } = progress;
-    const base = { node, records, store, backlog, signal: this.ending.signal, fail: this.fail };
+    const { node, records, store, backlog, writes, progress } = opened;
+    const { crashes = {}, waits = {} } = progress;
+    const base = { node, records, store, backlog, writes, signal: this.ending.signal, fail: this.fail };
     const read = {
       ...base,
       reads: new EventReads(base),
-      saves: new Saves(base, opened.failureRecords),
-      options: new WorkOptions(minAgeMs, node.reads),
+      saves: new Saves(base),
+      options: new WorkOptions(progress, node.reads),
       suspects: new Suspects(crashes),
       notices: new Notices(),
     };
-    const parts = (this.parts = { ...read, keys: new KeyQueue(read), reported: new Map<string, Lease>() });
+    const parts = (this.parts = {
+      ...read,
+      keys: new KeyQueue(read, waits.triedAt),
+      reported: new Map<string, Lease>(),
+    });
     this.retries = crashes.retries;
+    this.endedTo = waits.endedTo;
     this.reader = new MainReader(parts, opened.followsTrims);
     this.workers = new Workers(parts, crashes);
     this.writes = new ResultWrites(parts);
@@ -166,9 +174,10 @@ export class ConsumerWork implements SavedWorkers {
     this.update();
   }
 
-  /** Carries out the skips and the retry of an operator. Each put is also a request to save. */
-  obey(control: Control, index: number): void {
+  /** Carries out the requests of operators. Each put is also a request to save. */
+  async obey(control: Control, index: number): Promise<void> {
     const { store, keys, saves } = this.parts;
+    const before = store.control;
     store.takeControl(control, index);
     this.obeyRetries();
     this.handOuts.requeue();
@@ -177,6 +186,14 @@ export class ConsumerWork implements SavedWorkers {
     saves.requested();
     this.handOuts.answerAll();
     this.reader.wake();
+    const hasRevivals = Object.entries(control.revived ?? {}).some(
+      ([event, pair]) => before.revived?.[Number(event)] !== pair,
+    );
+    if (hasRevivals || control.revivedTo !== before.revivedTo)
+      await store.events.eachDead((record) => {
+        if (isRevived(control, record) && !isRevived(before, record)) keys.revive(record);
+      });
+    this.dispatchSoon();
   }
 
   close(): void {
@@ -194,10 +211,24 @@ export class ConsumerWork implements SavedWorkers {
 
   progressSaving(): ReturnType<SavedWorkers['progressSaving']> {
     const { backlog, keys, suspects, options } = this.parts;
-    const search = suspects.record(this.hasBegun ? keys.firstActive : 0, backlog.needed);
+    const { known, minAgeMs } = options.dueTimes;
+    const needed = backlog.revivals.keys.size > 0 ? 0 : backlog.needed;
+    const search = suspects.record(this.hasBegun && suspects.isSearching ? keys.firstActive : 0, needed);
     const { workers, saved } = this.workers.listing();
     const crashes = { workers, ...search, retries: this.retries };
-    return { fields: { crashes, minAgeMs: options.dueTimes.minAgeMs || undefined }, saved };
+    const waits = {
+      endedTo: this.endedTo,
+      triedAt: keys.failing.early.triedAt,
+      known: known !== undefined && known.index >= backlog.needed ? known : undefined,
+      isFull: this.opened.writes.isFull || undefined,
+      isSlowed: keys.slowdown.isOn || undefined,
+    };
+    keys.checkLimit();
+    const hasWaits = Object.values(waits).some((each) => each !== undefined);
+    return {
+      fields: { crashes, minAgeMs: minAgeMs || undefined, waits: hasWaits ? waits : undefined },
+      saved,
+    };
   }
 
   saveEnded(newRefusal: RequestError | null): void {
@@ -277,6 +308,7 @@ export class ConsumerWork implements SavedWorkers {
       notices: [...worker.notices],
       control: store.controlIndex,
       savedTo: worker.savedTo,
+      revived: handOut?.revived,
       alone: worker.runsAlone ? 'now' : drains,
       isPaused: keys.pausesAll || undefined,
       finishedBefore: backlog.finishedBefore,
@@ -293,11 +325,14 @@ export class ConsumerWork implements SavedWorkers {
 
   /** Follows a change of the workers, or of their options. */
   private update(): void {
-    const { options, saves } = this.parts;
+    const { options, saves, keys } = this.parts;
     const { dueTimes } = options;
     const { working, haveReported } = this.workers;
     options.update(working.flatMap(({ request }) => request ?? []));
-    if (options.dueTimes !== dueTimes) saves.progressChanged();
+    if (options.dueTimes !== dueTimes) {
+      keys.paused.endYoung();
+      saves.progressChanged();
+    }
     if (this.handOuts.isOpen) this.workers.beginWork();
     else if (!this.hasBegun && haveReported && working.length > 0) this.begin().catch(this.fail);
     this.dispatchSoon();
@@ -306,12 +341,12 @@ export class ConsumerWork implements SavedWorkers {
   private async begin(): Promise<void> {
     const { keys, signal } = this.parts;
     this.hasBegun = true;
-    keys.begin();
+    await keys.begin();
     for (const worker of this.workers.all.values()) await this.commitDeferred(worker);
     if (signal.aborted) return;
+    this.handOuts.isOpen = this.failure === null;
     this.obeyRetries();
     this.workers.beginWork();
-    this.handOuts.isOpen = true;
     this.dispatchSoon();
     await this.reader.run(keys);
   }
@@ -321,11 +356,13 @@ export class ConsumerWork implements SavedWorkers {
   }
 
   private obeyRetries(): void {
-    const { store, keys, suspects } = this.parts;
-    if (!this.hasBegun || store.control.retries === this.retries) return;
+    const { node, store, keys, suspects, saves } = this.parts;
+    if (!this.handOuts.isOpen || store.control.retries === this.retries) return;
     this.retries = store.control.retries;
     suspects.followsCrash = false;
+    this.endedTo = node.reads.committedLogNumber;
     keys.endPauses();
+    saves.progressChanged();
   }
 
   /** Hands out events when this turn of the event loop has brought all that it will. */
@@ -354,7 +391,7 @@ export class ConsumerWork implements SavedWorkers {
     this.reader.passOtherLogs();
     // A node judges by the date of the first needed log whether the consumer is late.
     const hasReachedEvent = this.reader.awaitsDue && backlog.nextToSave > saves.savedNext;
-    if (hasReachedEvent || reads.isOutdated(saves.savedNext)) saves.logsPassed();
+    if (hasReachedEvent || reads.isOutdated(saves.savedNext)) saves.progressChanged();
   }
 
   private guarded(work: () => void): void {

@@ -4,6 +4,7 @@ import type { LeaderService, Reply } from '../../mokka/requests/LeaderCalls';
 import { theConsumer } from '../../shared/consumers/consumerWords';
 import {
   CONSUMERS_PREFIX,
+  EVENTS_PREFIX,
   isControl,
   parseProgress,
   parseRecord,
@@ -16,15 +17,28 @@ import { readConsumers } from '../records/readConsumers';
 import { lostWorker, unusableRecord } from '../records/workErrors';
 import { ActiveConsumer } from './ActiveConsumer';
 import { replyOfError, type ConsumerCall } from './consumerCalls';
+import { sweepRecords } from './sweepRecords';
+import { waitAtMost } from '../../system/waitAtMost';
+import { SWEEP_WAIT_MS } from '../../limits/consumers';
 
 /** The consumers that have workers, on a leader, for one term. Any other consumer costs nothing. */
 export class LeaderConsumers implements LeaderService {
   private readonly active = new Map<string, ActiveConsumer>();
-  private isClosed = false;
+  private readonly closing = new AbortController();
+  /** The sweep that runs, and the one that will follow it. */
+  private sweeps: { running: Promise<void>; next: Promise<void> | null } = {
+    running: Promise.resolve(),
+    next: null,
+  };
   private searchTimer: NodeJS.Timeout | undefined;
 
   constructor(private readonly node: ConsumerNode) {
-    if (node.reads.pairs.mayHave(CONSUMERS_PREFIX)) this.searchAfter(0);
+    if (node.reads.pairs.mayHave(CONSUMERS_PREFIX) || node.reads.pairs.mayHave(EVENTS_PREFIX))
+      this.searchAfter(0);
+  }
+
+  private get isClosed(): boolean {
+    return this.closing.signal.aborted;
   }
 
   async serve(given: object, signal: AbortSignal): Promise<Reply | null> {
@@ -33,6 +47,10 @@ export class LeaderConsumers implements LeaderService {
       if (call.kind === 'work') return await this.work(call.request, signal);
       if (call.kind === 'reached')
         return { content: { reached: await this.reached(call.name) }, entries: [] };
+      if (call.kind === 'sweep') {
+        await waitAtMost(SWEEP_WAIT_MS, this.sweep());
+        return { content: {}, entries: [] };
+      }
       return {
         content: { loads: [...this.active.values()].flatMap(({ work }) => work?.loads ?? []) },
         entries: [],
@@ -48,7 +66,7 @@ export class LeaderConsumers implements LeaderService {
   }
 
   close(): void {
-    this.isClosed = true;
+    this.closing.abort();
     clearTimeout(this.searchTimer);
     for (const consumer of this.active.values()) consumer.end();
   }
@@ -95,17 +113,29 @@ export class LeaderConsumers implements LeaderService {
   private searchAfter(ms: number): void {
     this.searchTimer ??= setTimeout(() => {
       this.searchTimer = undefined;
-      this.search().catch((thrown: unknown) => {
-        if (!(thrown instanceof RequestError)) this.logBug('the search for consumers', thrown);
-        else if (!this.isClosed) this.searchAfter(SAVE_INTERVAL_MS);
-      });
+      this.search().catch(this.searchAgain);
     }, ms);
+  }
+
+  private readonly searchAgain = (thrown: unknown): void => {
+    if (this.isClosed) return;
+    if (thrown instanceof RequestError) this.searchAfter(SAVE_INTERVAL_MS);
+    else this.logBug('the search for consumers', thrown);
+  };
+
+  private sweep(): Promise<void> {
+    const { sweeps } = this;
+    return (sweeps.next ??= sweeps.running.then(() => {
+      sweeps.next = null;
+      return (sweeps.running = sweepRecords(this.node, this.closing.signal).catch(this.searchAgain));
+    }));
   }
 
   /** Takes over the locks of earlier holds. Their workers may be gone, and send no request. */
   private async search(): Promise<void> {
     for await (const { name, isLockedByLeader } of readConsumers(this.node.reads, CONSUMERS_PREFIX))
       if (isLockedByLeader && !this.isClosed) this.activate(name);
+    await this.sweep();
   }
 
   private logBug(what: string, thrown: unknown): void {

@@ -8,7 +8,8 @@ import type { WorkerLoad } from './ConsumerWork';
 export type ConsumerCall =
   | { readonly kind: 'work'; readonly request: WorkRequest }
   | { readonly kind: 'reached'; readonly name: string }
-  | { readonly kind: 'loads' };
+  | { readonly kind: 'loads' }
+  | { readonly kind: 'sweep' };
 
 export interface ReachedReply {
   readonly reached: Reached | null;

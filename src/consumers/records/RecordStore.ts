@@ -15,6 +15,7 @@ import { TrimmedError } from '../../shared/requestErrors';
 import type { Shape } from '../../shared/shapes';
 import type { LiveRecords } from './LiveRecords';
 import { pairsUnder } from './readConsumers';
+import { EventRecords } from './EventRecords';
 
 /** The leader's hold on one consumer. */
 export interface Holder {
@@ -33,6 +34,7 @@ export const CONTROL_CONDITION = 1;
 export class RecordStore {
   readonly name: string;
   readonly keys: RecordKeys;
+  readonly events: EventRecords;
   /** Only this class sets these two. */
   control: Control;
   controlIndex: number;
@@ -45,9 +47,15 @@ export class RecordStore {
   ) {
     this.name = holder.records.name;
     this.keys = holder.records.keys;
+    this.events = new EventRecords(holder.node.reads.pairs, this.name, control.generation);
     this.control = control;
     this.controlIndex = index;
     this.skipped = new Set(control.skipped);
+  }
+
+  /** Those of the whole cluster. */
+  get allRecords(): ConsumerNode['reads']['pairs']['records'] {
+    return this.holder.node.reads.pairs.records;
   }
 
   get generation(): string {
@@ -111,7 +119,10 @@ export class RecordStore {
     return this.ofGeneration(value, isMark)?.done ?? [];
   }
 
-  /** The saved failures, by the indexes of their events; null for a pair that is of no use. */
+  /**
+   * The failures that a release before 0.9.0 has saved, by the indexes of their events; null for a pair that
+   * is of no use.
+   */
   async readFailures(): Promise<Map<number, Failure | null>> {
     const { failing } = this.keys;
     const failures = new Map<number, Failure | null>();

@@ -4,6 +4,7 @@ import { WORKERS_MAX } from '../../shared/consumers/recordLimits';
 import type { Control, RecordFault } from '../../shared/consumers/records';
 import type { Notice, WorkRequest } from '../../shared/consumers/work';
 import { badArgument, RequestError, TrimmedError } from '../../shared/requestErrors';
+import { FAILURES_IN_A_ROW_MAX, SLOW_CALLS_A_SECOND } from '../../limits/work';
 
 /** The failure of the only event that a lost worker ran. */
 export const ENDED_WORKER =
@@ -54,9 +55,13 @@ export function atLimit(name: string, what: string): Notice {
   return { code: 'BUSY', message };
 }
 
-export function cannotSave(name: string, what: 'progress' | 'failures', cause: RequestError): RequestError {
-  const effect = what === 'progress' ? ', and starts no handler until it can' : '';
-  const message = `${theConsumer({ name })} cannot save its ${what}${effect}: ${cause.message}`;
+export function slowed(name: string): Notice {
+  const message = `${theConsumer({ name })} has had ${FAILURES_IN_A_ROW_MAX} failures in a row, so its target is probably down: it starts at most ${SLOW_CALLS_A_SECOND} calls a second, until one succeeds`;
+  return { code: 'BUSY', message };
+}
+
+export function cannotSave(name: string, cause: RequestError): RequestError {
+  const message = `${theConsumer({ name })} cannot save its progress, and starts no handler until it can: ${cause.message}`;
   return new RequestError('STORE_FULL', message, { cause });
 }
 

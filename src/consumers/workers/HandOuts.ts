@@ -4,6 +4,7 @@ import type { BehindKey } from '../backlog/BehindKey';
 import { Poll } from './Poll';
 import type { HandOut, Lease, Worker } from './Worker';
 import type { WorkerParts, Workers } from './Workers';
+import { ownerOf } from '../backlog/Revivals';
 
 /**
  * Gives the keys of the queue to the requests that wait. Each free slot of any worker comes before an event
@@ -20,6 +21,12 @@ export class HandOuts {
   private alone: BehindKey[] = [];
   private drainer: Worker | null = null;
   private dispatchedAt = 0;
+  /**
+   * A key and its revived events take turns. While there are any, these are the hashes of the log's keys that
+   * are taken, and the keys that wait for one of them.
+   */
+  private taken: Set<string> | null = null;
+  private blocked: BehindKey[] = [];
 
   constructor(
     private readonly parts: WorkerParts,
@@ -80,8 +87,10 @@ export class HandOuts {
   dispatch(): void {
     const { keys, saves } = this.parts;
     if (this.drainer?.isLost === true || this.drainer?.isStopping === true) this.drainer = null;
+    if (this.isOpen) keys.admit();
     if (!this.isOpen || this.polls.size === 0 || saves.isStuck || keys.pausesAll) return;
     this.dispatchedAt = performance.now();
+    this.unblock();
     const polls = [...this.polls.values()].filter(({ isOpen }) => isOpen);
     const takers = polls.filter(({ worker }) => worker !== this.drainer);
     const hasMoreKeys = this.fillSlots(takers);
@@ -92,27 +101,40 @@ export class HandOuts {
     }
     this.giveAlone(polls);
     for (const { worker, leases } of polls) if (leases.length > 0) this.answer(worker);
+    keys.admit();
+  }
+
+  private unblock(): void {
+    const { backlog, keys } = this.parts;
+    this.taken = null;
+    if (backlog.revivals.keys.size + this.blocked.length === 0) return;
+    const leases = [...this.workers.all.values()].flatMap((worker) => worker.leases);
+    const taken = (this.taken = new Set([...leases, ...this.alone].map(({ hash }) => ownerOf(hash))));
+    const free = this.blocked.filter(({ hash }) => !taken.has(ownerOf(hash)));
+    this.blocked = this.blocked.filter(({ hash }) => taken.has(ownerOf(hash)));
+    for (const key of free) keys.giveBack(key);
   }
 
   /** Gives the requests one key each in turn, so that a few jobs spread over all workers. */
   private fillSlots(polls: readonly Poll[]): boolean {
-    for (let open = polls; open.length > 0;) {
-      open = open.filter(({ hasFreeSlot }) => hasFreeSlot);
-      for (const poll of open) {
-        const key = this.nextKey();
-        if (key === undefined) return false;
+    let hasMoreKeys = true;
+    for (let open = polls; open.length > 0;)
+      open = open.filter((poll) => {
+        if (!poll.hasFreeSlot) return false;
+        const key = this.nextKey(poll);
+        if (key === undefined) return (hasMoreKeys = false);
         const lease = this.lease(poll, key, this.parts.suspects.isSuspect(key.first) ? 'suspect' : 'plain');
         this.extend(poll, lease, (poll.request.batch ?? 1) - 1);
-      }
-    }
-    return true;
+        return true;
+      });
+    return hasMoreKeys;
   }
 
   private addKeys(poll: Poll): void {
     const { keys, suspects } = this.parts;
     // Many quick workers must not bring the consumer to its limit.
     while (poll.ahead > 0 && !poll.isFull && keys.begunCount < BEHIND_KEYS_MAX / 2) {
-      const key = this.nextKey();
+      const key = this.nextKey(poll);
       if (key === undefined) return;
       if (suspects.isSuspect(key.first)) {
         keys.giveBack(key);
@@ -128,7 +150,11 @@ export class HandOuts {
    */
   private goOn(poll: Poll): void {
     const [lease] = poll.worker.leases;
-    if (lease?.kind !== 'plain' || poll.leases.length > 0 || this.extend(poll, lease, poll.ahead) === 0)
+    if (
+      lease?.kind !== 'plain' ||
+      poll.leases.length + this.blocked.length > 0 ||
+      this.extend(poll, lease, poll.ahead) === 0
+    )
       return;
     lease.number = poll.handOut.number;
     poll.leases.push(lease);
@@ -158,13 +184,18 @@ export class HandOuts {
     if (drainer !== null && this.polls.get(drainer)?.request.alone === 'no') this.answer(drainer);
   }
 
-  private nextKey(): BehindKey | undefined {
+  private nextKey({ worker }: Poll): BehindKey | undefined {
     const { keys, reported } = this.parts;
-    for (let key = keys.next(); key !== undefined; key = keys.next()) {
+    const { taken } = this;
+    for (let key = keys.next(worker.pair.index); key !== undefined; key = keys.next(worker.pair.index)) {
       const lease = reported.size === 0 ? undefined : reported.get(key.hash);
       if (lease !== undefined) lease.key = key;
-      else if (keys.runsAlone(key)) this.alone.push(key);
-      else return key;
+      else if (taken?.has(ownerOf(key.hash)) === true) this.blocked.push(key);
+      else if (!keys.diesOfCrash(key)) {
+        taken?.add(ownerOf(key.hash));
+        if (!keys.runsAlone(key)) return key;
+        this.alone.push(key);
+      }
     }
     return undefined;
   }
@@ -183,7 +214,9 @@ export class HandOuts {
       retries: store.control.retries,
     };
     const [event] = key.events;
-    if (event !== undefined) poll.add(event, keys.failing.attemptOf(key, at));
+    if (event !== undefined) poll.add(event, keys.failing.attemptOf(key));
+    const dead = key.revived?.at(0);
+    if (dead !== undefined) (poll.handOut.revived ??= {})[dead.index] = dead.pair;
     poll.leases.push(lease);
     poll.worker.leases.push(lease);
     return lease;
@@ -191,9 +224,9 @@ export class HandOuts {
 
   /** Adds up to this many further events of a lease's key. Returns their number. */
   private extend(poll: Poll, lease: Lease, most: number): number {
-    const { store, backlog, options } = this.parts;
+    const { store, options } = this.parts;
     const { key, indexes } = lease;
-    if (most <= 0 || key === null || backlog.failures.has(key.first)) return 0;
+    if (most <= 0 || key === null || key.attempts > 0) return 0;
     const last = indexes.at(-1) ?? 0;
     let count = 0;
     for (const event of key.events) {

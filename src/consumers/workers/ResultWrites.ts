@@ -62,31 +62,47 @@ export class ResultWrites {
     const { index, logs = [], conditions = [] } = result;
     if (backlog.isDone(keyHash, index)) return { index };
     if (store.isSkipped(index) || signal.aborted) return null;
+    const record = backlog.keyOf(keyHash)?.revived?.at(0);
+    const dead = record === undefined ? [] : [{ key: store.events.keyOf(record), ifIndex: record.pair }];
     try {
       const holdsPair = { key: worker.pair.key, ifIndex: worker.pair.index };
-      await store.write([store.markOf([{ keyHash, index }]), ...logs], [holdsPair, ...conditions]);
+      await store.write(
+        [
+          store.markOf([{ keyHash, index }]),
+          ...dead.map(({ key }) => ({ key, value: '', kv: 'delete' as const })),
+          ...logs,
+        ],
+        [holdsPair, ...dead, ...conditions],
+      );
       return { index };
     } catch (thrown) {
       const condition = thrown instanceof TransactionRefusedError ? thrown.condition : null;
       if (condition === CONTROL_CONDITION)
         return store.readControl().then(() => this.commit(worker, keyHash, result));
-      if (!(thrown instanceof RequestError) || condition === 0) throw thrown;
-      if (condition === null && !REFUSALS.includes(thrown.code)) throw thrown;
-      // A condition on an index beyond the log is not final, and would never hold.
-      const isConflict = thrown instanceof TransactionRefusedError && thrown.final;
-      const notice = isConflict
-        ? falseCondition(thrown.key, index)
-        : { code: thrown.code, message: thrown.message, index };
-      worker.notify(notice);
-      return isConflict && this.mayRepeat(keyHash, index)
-        ? null
-        : { index, error: `${notice.code}: ${notice.message}` };
+      if (thrown instanceof TransactionRefusedError && thrown.key === dead[0]?.key) return { index };
+      return this.refused(worker, keyHash, index, thrown);
     }
+  }
+
+  /** Returns the failure of an event whose writes are not stored; null if it simply runs again. */
+  private refused(worker: Worker, keyHash: string, index: number, thrown: unknown): EventResult | null {
+    const condition = thrown instanceof TransactionRefusedError ? thrown.condition : null;
+    if (!(thrown instanceof RequestError) || condition === 0) throw thrown;
+    if (condition === null && !REFUSALS.includes(thrown.code)) throw thrown;
+    // A condition on an index beyond the log is not final, and would never hold.
+    const isConflict = thrown instanceof TransactionRefusedError && thrown.final;
+    const notice = isConflict
+      ? falseCondition(thrown.key, index)
+      : { code: thrown.code, message: thrown.message, index };
+    worker.notify(notice);
+    return isConflict && this.mayRepeat(keyHash, index)
+      ? null
+      : { index, error: `${notice.code}: ${notice.message}` };
   }
 
   /** Counts a conflict. Returns whether it is no failure yet. */
   private mayRepeat(keyHash: string, index: number): boolean {
-    const key = this.parts.backlog.behind.get(keyHash);
+    const key = this.parts.backlog.keyOf(keyHash);
     if (key === undefined) return true;
     const last = this.conflicts.get(key);
     const count = last?.index === index ? last.count + 1 : 1;

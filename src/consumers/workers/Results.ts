@@ -8,6 +8,14 @@ import type { WorkerParts } from './Workers';
 /** The unsaved results of a report that are taken in one turn of the event loop: a few ms of work. */
 const RESULTS_A_TURN = 2048;
 
+/** What a request says of its worker's events. */
+interface Outcomes {
+  readonly request: WorkRequest;
+  readonly done: ReadonlySet<number>;
+  readonly endings: ReadonlyMap<number, EventResult>;
+  readonly isKept: (index: number) => boolean;
+}
+
 /**
  * Takes what a request says of its worker's events. Each request lists all that the worker keeps. So the
  * events of an answer that was lost return to the queue with the next request.
@@ -51,6 +59,12 @@ export class Results {
     if (isPlain(request.worker) && number > worker.takenTo)
       for (const index of worker.notHeld(request.results.map((result) => result.index)))
         worker.notify(droppedResult(index));
+    // The commit of a revived event deletes its dead record, also without other writes.
+    const revived = new Set(known.flatMap(({ key, indexes }) => (key?.revived == null ? [] : indexes)));
+    if (revived.size > 0)
+      results = results.map((each) =>
+        revived.has(each.index) && isSuccess(each) ? { logs: [], ...each } : each,
+      );
     if (results.some(hasWrites)) results = await this.writes.commitAll(worker, known, results);
     if (worker.isLost) return;
     const done = new Set(isCurrent ? request.done : []);
@@ -64,30 +78,28 @@ export class Results {
     const running = new Set(request.running);
     const isKept = (index: number): boolean => running.has(index);
     worker.unleased = worker.unleased.filter(isKept);
-    const givenBack = known.filter((lease) => this.settle(lease, done, endings, isKept));
+    const givenBack = known.filter((lease) => this.settle(lease, { done, endings, isKept, request }));
     worker.leases = worker.leases.filter(({ indexes }) => indexes.length > 0);
     for (const { key } of givenBack.reverse()) if (key !== null) this.parts.keys.giveBack(key);
   }
 
   /** Leaves a lease only the events that its worker keeps. Returns whether it has ended without a result. */
-  private settle(
-    lease: Lease,
-    done: ReadonlySet<number>,
-    endings: ReadonlyMap<number, EventResult>,
-    isKept: (index: number) => boolean,
-  ): boolean {
+  private settle(lease: Lease, { done, endings, isKept, request }: Outcomes): boolean {
     const { keys, reported } = this.parts;
     const { hash, kind, indexes } = lease;
     let at = kind === 'stale' ? -1 : indexes.length - 1;
     while (at >= 0 && !done.has(indexes[at] ?? 0)) at--;
-    if (at >= 0) keys.finish(hash, indexes[at] ?? 0, null, lease.key);
+    if (at >= 0) {
+      keys.finish(hash, indexes[at] ?? 0, null, lease.key);
+      keys.slowdown.succeeded();
+    }
     const first = at + 1 < indexes.length ? indexes[at + 1] : undefined;
     const ending = first === undefined ? undefined : endings.get(first);
     if (first === undefined || ending !== undefined) indexes.length = 0;
     else if (at >= 0 || !indexes.every(isKept)) lease.indexes = indexes.slice(at + 1).filter(isKept);
     if (lease.indexes.length > 0) return false;
     if (kind === 'reported' || kind === 'stale') reported.delete(hash);
-    if (ending !== undefined && this.takeEnding(lease, ending)) return false;
+    if (ending !== undefined && this.takeEnding(lease, ending, request)) return false;
     if (at >= 0 && lease.key !== null) keys.add(lease.key);
     return at < 0;
   }
@@ -95,16 +107,21 @@ export class Results {
   /**
    * Takes a failure or a pause. Returns false if the event simply runs again, as after a change of leader.
    */
-  private takeEnding({ hash, kind, key, at, retries }: Lease, result: EventResult): boolean {
+  private takeEnding(
+    { hash, kind, key, at, retries }: Lease,
+    result: EventResult,
+    request: WorkRequest,
+  ): boolean {
     const { store, keys, suspects } = this.parts;
     const { index, error, retryInMs = 0, allKeys = false } = result;
     if (key === null || kind === 'stale' || store.isSkipped(index)) return false;
     // A batch leaves out skipped events.
-    if (kind !== 'reported') keys.finish(hash, index - 1);
+    if (kind !== 'reported' && key.revived === null) keys.finish(hash, index - 1);
     if (key.first !== index) return false;
     suspects.reported(hash, index);
     if (error === undefined) keys.pause(key, retryInMs, allKeys);
-    else keys.failed(key, error, at);
+    else if (result.giveUp === true) keys.die(key, error);
+    else keys.failed(key, error, at, request.maxAttempts);
     // An operator's retry also counts for a call that had begun before the cause was mended.
     if (retries !== store.control.retries) keys.endPause(key);
     return true;

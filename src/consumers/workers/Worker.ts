@@ -26,6 +26,7 @@ export interface HandOut {
   readonly number: number;
   readonly entries: Entry[];
   readonly attempts: number[];
+  revived?: Record<number, number>;
   /** Resolves with whether it may be sent; null if it needs no save. */
   saved: Promise<boolean> | null;
 }

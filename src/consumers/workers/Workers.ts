@@ -87,7 +87,7 @@ export class Workers {
       if (!this.listed.has(worker.pair.index)) void saves.now();
       if (!worker.isNew) continue;
       for (const notice of notices.lasting) worker.notify(notice);
-      this.tryAgain(working.length === 1);
+      this.tryAgain(worker, working.length === 1);
     }
   }
 
@@ -106,7 +106,7 @@ export class Workers {
     let blamed: number | undefined;
     if (isUnreported && saved !== undefined) this.lostWithLeader(index, saved);
     else if (held.to !== 0) blamed = this.lost(index, held);
-    else if (worker.hasBegun && this.working.length > 0) keys.tryFailing();
+    keys.failing.early.workerEnded(index);
     for (const { key } of ended) if (key !== null && key.first !== blamed) keys.giveBack(key);
     // A worker that has begun already may be the restart of the lost one.
     if (this.working.some(({ hasBegun }) => hasBegun)) suspects.followsCrash = false;
@@ -124,7 +124,7 @@ export class Workers {
   reportedBack(index: number): void {
     const { suspects, keys, saves } = this.parts;
     const loss = suspects.reportedBack(index);
-    if (loss?.blamed !== undefined) keys.failing.acquit(loss.blamed);
+    if (loss?.blamed !== undefined) keys.acquit(loss.blamed);
     if (loss !== undefined) saves.progressChanged();
   }
 
@@ -152,14 +152,14 @@ export class Workers {
   }
 
   /** A new worker may bring the fix for failing events. After a crash it is only a restart. */
-  private tryAgain(isSole: boolean): void {
+  private tryAgain({ pair, request }: Worker, isSole: boolean): void {
     const { suspects, keys, saves } = this.parts;
     if (suspects.followsCrash) {
       suspects.followsCrash = false;
       keys.failing.pauseBlamed();
       saves.progressChanged();
-    } else if (isSole) keys.endPauses();
-    else keys.tryFailing();
+    } else
+      keys.failing.early.workerBegan({ index: pair.index, concurrency: request?.concurrency ?? 1, isSole });
   }
 
   private lostWithLeader(index: number, held: HeldEvents): void {
@@ -171,10 +171,7 @@ export class Workers {
   /** Returns the event that is blamed, if one is. */
   private lost(index: number, held: HeldEvents): number | undefined {
     const { backlog, store, keys, suspects, saves } = this.parts;
-    const key =
-      held.alone === undefined
-        ? undefined
-        : backlog.behind.values().find(({ first }) => first === held.alone);
+    const key = held.alone === undefined ? undefined : backlog.keyAt(held.alone);
     const isBlamed = key !== undefined && !backlog.isDone(key.hash, key.first) && !store.isSkipped(key.first);
     const blamed = isBlamed ? key.first : undefined;
     suspects.lost(index, held, blamed);

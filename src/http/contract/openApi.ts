@@ -3,7 +3,7 @@ import { invariant } from '../../shared/errors';
 import { NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
 import type { DocumentedAnswer, Route } from './Route';
 import { backupHeadSchema } from './backupHeadJson';
-import { consumerListSchema } from './consumerSchemas';
+import { changedSchemas, changeSchemas, consumerListSchema } from './consumerSchemas';
 import { renewalSchema, renewedSchema } from './renewalSchemas';
 import * as schemas from './schemas';
 import * as transactions from './transactionSchemas';
@@ -44,6 +44,16 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   NodeInfo: schemas.infoSchema,
   ClusterStatus: schemas.statusSchema,
   ConsumerList: consumerListSchema,
+  ConsumerName: changeSchemas.remove,
+  ConsumerRetry: changeSchemas.retry,
+  ConsumerSkip: changeSchemas.skip,
+  ConsumerReset: changeSchemas.reset,
+  ConsumerRetried: changedSchemas.retry,
+  ConsumerSkipped: changedSchemas.skip,
+  ConsumerStart: changedSchemas.reset,
+  ConsumerRemoved: changedSchemas.remove,
+  ConsumerPaused: changedSchemas.pause,
+  ConsumerResumed: changedSchemas.resume,
   WorkRequest: workSchema,
   WorkAnswer: workAnswerSchema,
   ConsumerReached: reachedSchema,

@@ -22,18 +22,18 @@ function between(min: number, max: number, what = 'a whole number'): z.ZodInt {
   return z.int(fault).min(min, fault).max(max, fault);
 }
 
-const index = between(1, RECORD_NUMBER_MAX, 'an index');
-const indexes = z.array(index, 'must be a list of indexes');
+export const indexSchema = between(1, RECORD_NUMBER_MAX, 'an index');
+const indexes = z.array(indexSchema, 'must be a list of indexes');
 const ttlMs = between(TTL_MS_MIN, RENEWABLE_MS_MAX);
 const flag = z.boolean('must be true or false');
 
-const name = z
+export const nameSchema = z
   .string('must be a string')
   .refine(isName, `must have 1 to ${NAME_LENGTH_MAX} characters, and no # or control character`);
 
 const ticketSchema = objectLike('it as the last answer has it', {
   id: z.string().regex(/^\w{1,64}$/),
-  index,
+  index: indexSchema,
   identity: identitySchema,
   generation: z.string().max(64),
   epoch: between(0, RECORD_NUMBER_MAX),
@@ -43,8 +43,9 @@ const ticketSchema = objectLike('it as the last answer has it', {
 });
 
 const resultSchema = objectLike(RESULT_EXAMPLE, {
-  index,
+  index: indexSchema,
   error: z.string('must be a string').optional().describe('the event has failed, and is tried again'),
+  giveUp: flag.optional().describe('with error: the event is dead, and its key goes on'),
   retryInMs: between(0, RECORD_NUMBER_MAX)
     .optional()
     .describe('the event comes again then, which is no failure'),
@@ -64,6 +65,7 @@ const resultSchema = objectLike(RESULT_EXAMPLE, {
     ({ allKeys, retryInMs }) => allKeys !== true || retryInMs !== undefined,
     'must have retryInMs with allKeys',
   )
+  .refine(({ giveUp, error }) => giveUp !== true || error !== undefined, 'must have error with giveUp')
   .refine(
     ({ logs = [] }) => !logs.some(({ key }) => isReserved(key)),
     `must have no log under ${RESERVED_PREFIX}`,
@@ -72,7 +74,7 @@ const resultSchema = objectLike(RESULT_EXAMPLE, {
 const pause = between(1, 2 ** 31 - 1);
 
 export const workSchema = objectLike(WORK_EXAMPLE, {
-  name,
+  name: nameSchema,
   keyPrefix: z
     .string('must be a string')
     .refine(
@@ -84,7 +86,7 @@ export const workSchema = objectLike(WORK_EXAMPLE, {
     .describe('selects the events; a consumer keeps it for ever'),
   order: z.enum(['key', 'log'], 'must be "key" or "log"').default('key').describe('a consumer keeps it too'),
   from: z
-    .union([index, z.enum(['first', 'end'])], 'must be an index, "first" or "end"')
+    .union([indexSchema, z.enum(['first', 'end'])], 'must be an index, "first" or "end"')
     .optional()
     .describe('where a new consumer begins; at the first log by default'),
   shared: flag.default(true).describe('with false, this worker works alone, or waits to take over'),
@@ -106,6 +108,7 @@ export const workSchema = objectLike(WORK_EXAMPLE, {
     .describe(
       `the first and the longest pause of a failing event; the other workers’, or ${RETRY_MS.join(' and ')}`,
     ),
+  maxAttempts: between(1, RECORD_NUMBER_MAX).optional().describe('an event is dead after this many failures'),
   worker: ticketSchema.nullish().describe('that field of the last answer; none at first'),
   results: z.array(resultSchema, `must be a list of results, such as ${RESULT_EXAMPLE}`).default([]),
   running: indexes
@@ -121,9 +124,9 @@ export const workSchema = objectLike(WORK_EXAMPLE, {
   concurrency: between(1, BEHIND_KEYS_MAX).optional().describe(OURS),
   done: indexes.default([]).describe(OURS),
   unsaved: z.string().optional().describe(OURS),
-  outlived: index.optional().describe(OURS),
+  outlived: indexSchema.optional().describe(OURS),
   isContended: flag.optional().describe(OURS),
-  finishedBefore: index.optional().describe(OURS),
+  finishedBefore: indexSchema.optional().describe(OURS),
   batch: between(1, BATCH_EVENTS_MAX).optional().describe(OURS),
   ahead: between(0, AHEAD_EVENTS_MAX).default(0).describe(OURS),
   alone: z.enum(['no', 'soon', 'now']).optional().describe(OURS),
@@ -149,12 +152,13 @@ export const workAnswerSchema = z
     control: z.int().describe(OURS),
     savedTo: z.int().describe(OURS),
     alone: z.enum(['soon', 'now']).optional().describe(OURS),
+    revived: z.record(z.string(), z.int()).optional().describe(OURS),
     isPaused: z.boolean().optional().describe(OURS),
     finishedBefore: z.int().optional().describe(OURS),
   })
   .describe('The next events of a worker.');
 
-export const reachedQuerySchema = z.strictObject({ name });
+export const reachedQuerySchema = z.strictObject({ name: nameSchema });
 
 export const reachedSchema = z
   .object({

@@ -13,9 +13,10 @@ import { pairReadRoutes } from './pairReadRoutes';
 import { pairWriteRoutes } from './pairWriteRoutes';
 import { entryRoute, logRoute } from './readRoutes';
 import { renewRoute } from './renewRoute';
-import { consumersRoute, infoRoute, metricsRoute, statusRoute } from './stateRoutes';
+import { infoRoute, metricsRoute, statusRoute } from './stateRoutes';
 import { reachedRoute, workRoute } from './workRoutes';
 import { appendRoute, transactionRoute, trimRoute } from './writeRoutes';
+import { consumerRoutes } from './consumerRoutes';
 
 /** All routes, including that of the OpenAPI document. */
 export function allRoutes(hasMetrics: boolean): readonly Route[] {
@@ -49,7 +50,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     ...memberRoutes,
     infoRoute,
     statusRoute,
-    consumersRoute,
+    ...consumerRoutes,
     workRoute,
     reachedRoute,
     ...backupRoutes(),

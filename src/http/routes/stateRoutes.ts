@@ -1,9 +1,7 @@
 import { consumerProblem } from '../../text/consumerProblem';
 import { NOT_STORED, jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
-import { consumerListSchema, consumerQuerySchema } from '../contract/consumerSchemas';
 import type { Route } from '../contract/Route';
 import { infoSchema, noQuerySchema, statusSchema } from '../contract/schemas';
-import { checked } from '../requests/requestBody';
 
 /** `GET /v1/info`. */
 export const infoRoute: Route = {
@@ -45,21 +43,6 @@ export const statusRoute: Route = {
         consumerProblem: consumerProblem(consumers),
       }),
     );
-  },
-};
-
-/** `GET /v1/consumers`. */
-export const consumersRoute: Route = {
-  method: 'get',
-  path: '/v1/consumers',
-  operationId: 'listConsumers',
-  scope: 'read',
-  summary: 'Each consumer’s instance, waiting events, failing keys and troubles.',
-  querySchema: consumerQuerySchema,
-  answers: { 200: { description: 'The consumers', content: { [JSON_TYPE]: consumerListSchema } } },
-  serve: async (exchange, { node }) => {
-    const selection = checked(exchange.query, consumerQuerySchema);
-    exchange.answer(jsonAnswer(200, await node.consumers.list(selection)));
   },
 };
 

@@ -18,6 +18,9 @@ import { isHiding } from './keyFilter';
 /** Bytes that a page of pairs reads from the log in one turn of the event loop: about a ms of work. */
 export const PAIR_TURN_BYTES_MAX = 64 * KiB;
 
+/** The keys that `eachKey` passes in one turn: a few ms of work for its caller. */
+const KEYS_A_TURN = 1024;
+
 /** The estimated memory, in bytes, of a cached pair beside its key and value. */
 const CACHED_PAIR_BYTES_OWN = 128;
 
@@ -114,10 +117,44 @@ export class PairReads implements NodePairs {
     });
   }
 
-  /** false if this node knows of no committed pair with this ASCII prefix. It asks no other node. */
-  mayHave(prefix: string): boolean {
+  /**
+   * Calls `take` for each pair with this prefix, until it returns false. It reads no value, and gives way to
+   * other work. `take` gets the rest of the key, which must be ASCII, and the pair's index.
+   */
+  async eachKey(keyPrefix: string, take: (end: string, index: number) => unknown): Promise<void> {
+    const { pairs } = this.log;
+    const prefix = keyTextOrEmpty(keyPrefix);
+    let after = '';
+    let { gaps } = pairs;
+    const step = (): boolean => {
+      let left = KEYS_A_TURN;
+      ({ gaps } = pairs);
+      for (const [keyText, { logNumber }] of pairs.index.from(after || prefix)) {
+        if (keyText === after) continue;
+        if (!keyText.startsWith(prefix) || take(keyText.slice(prefix.length), logNumber) === false) break;
+        if (--left > 0) continue;
+        after = keyText;
+        return true;
+      }
+      return false;
+    };
+    for (let hasMore = await this.whenComplete(step); hasMore;) {
+      await this.turn();
+      hasMore = pairs.gaps === gaps ? this.logs.readNow(step) : await this.whenComplete(step);
+    }
+  }
+
+  /** The committed records of this package, and their limits. */
+  get records(): Readonly<Record<'count' | 'bytes' | 'countMax' | 'bytesMax', number>> {
+    const { RECORDS_MAX: countMax, RECORD_BYTES_MAX: bytesMax } = this.log.localLog.limits;
+    return { ...this.log.pairs.index.records, countMax, bytesMax };
+  }
+
+  /** false if this node knows of no committed pair with this prefix. It asks no other node. */
+  mayHave(keyPrefix: string): boolean {
     const { isUsed, isBehind, index } = this.log.pairs;
     if (!isUsed) return false;
+    const prefix = keyTextOrEmpty(keyPrefix);
     const [first] = index.from(prefix);
     return isBehind || first?.[0].startsWith(prefix) === true;
   }

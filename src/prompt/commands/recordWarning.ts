@@ -1,5 +1,5 @@
 /** Warns a person before a command changes the records of a consumer. */
-import { parseRecordKey } from '../../shared/consumers/records';
+import { isRecordKey } from '../../shared/consumers/records';
 import { escapeControls } from '../../text/escapeControls';
 import type { Command } from './Command';
 
@@ -8,7 +8,7 @@ export const RECORD_RISK =
 
 /** The warning for a command with these arguments; null if it changes no record. */
 export function recordWarning(command: Command, given: unknown): string | null {
-  const key = command.changedPairs?.(given).find((each) => parseRecordKey(each) !== null);
+  const key = command.changedPairs?.(given).find(isRecordKey);
   if (key === undefined) return null;
   return `${escapeControls(JSON.stringify(key))} is a record of a consumer. ${RECORD_RISK}`;
 }

@@ -1,9 +1,9 @@
 /** The command `trim`. */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
-import type { Pair, PairReader, PassedConsumers, Trimmed } from '../../api';
+import type { Pair, PassedConsumers, Trimmed } from '../../api';
 import { CONSUMERS_PREFIX, recordKeysOf } from '../../shared/consumers/records';
 import { nameConsumers, readPassedInTime } from '../../consumers/passedConsumers';
-import { readConsumers } from '../../consumers/records/readConsumers';
+import { readConsumers, type Reads } from '../../consumers/records/readConsumers';
 import { badArgument, ConditionFailedError, RequestError } from '../../shared/requestErrors';
 import { escapeControls } from '../../text/escapeControls';
 import type { Command, CommandNode } from './Command';
@@ -71,7 +71,7 @@ function passedNote({ passed }: Trimmed): string[] {
 async function runTrim(node: CommandNode, words: TrimWords): Promise<Trimmed> {
   const { index, force, yes } = words;
   if (yes) return force ? node.trim(index, { force }) : trimAfterSaves(node, index);
-  const passed = await readPassedInTime({ pairs: node.pairs, turn: nextTurn }, index);
+  const passed = await readPassedInTime(await readsOf(node), index);
   throw trimQuestion(words, passed);
 }
 
@@ -92,11 +92,11 @@ async function trimAfterSaves(node: CommandNode, index: number): Promise<Trimmed
 }
 
 /** Puts control pairs again, which makes instances save. false: none runs, or a request has failed. */
-async function askForSaves({ pairs, logApi }: CommandNode, index: number): Promise<boolean> {
+async function askForSaves(node: CommandNode, index: number): Promise<boolean> {
   try {
-    const controls = await runningControls(pairs, index);
+    const controls = await runningControls(await readsOf(node), index);
     for (const { key, value, index: ifIndex } of controls)
-      await logApi.push(key, { value }, { kv: 'put', ifIndex }).catch((thrown: unknown) => {
+      await node.logApi.push(key, { value }, { kv: 'put', ifIndex }).catch((thrown: unknown) => {
         // Someone else's put has the same effect.
         if (!(thrown instanceof ConditionFailedError)) throw thrown;
       });
@@ -108,12 +108,17 @@ async function askForSaves({ pairs, logApi }: CommandNode, index: number): Promi
 }
 
 /** The control pairs of the running consumers that need a log up to this index. */
-async function runningControls(pairs: PairReader, index: number): Promise<Pair[]> {
+async function runningControls(reads: Reads, index: number): Promise<Pair[]> {
   const found: Pair[] = [];
-  for await (const { name, instance, needed } of readConsumers({ pairs, turn: nextTurn }, CONSUMERS_PREFIX)) {
+  for await (const { name, instance, needed } of readConsumers(reads, CONSUMERS_PREFIX)) {
     if (instance === null || needed === null || needed > index) continue;
-    const control = await pairs.get(recordKeysOf(name).control);
+    const control = await reads.pairs.get(recordKeysOf(name).control);
     if (control !== null) found.push(control);
   }
   return found;
+}
+
+async function readsOf(node: CommandNode): Promise<Reads> {
+  const { floor } = await node.getDb().getState().getInfo();
+  return { pairs: node.pairs, floor: { logNumber: floor }, turn: nextTurn };
 }

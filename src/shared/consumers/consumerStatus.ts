@@ -4,7 +4,7 @@
 export interface OldestEvent {
   readonly index: number;
   readonly key: string;
-  /** The time since the leader appended it, ms, less the consumer's `minAgeMs`. */
+  /** The time since the leader appended it, ms, less `minAgeMs`; or since the end of its pause. */
   readonly ageMs: number;
 }
 
@@ -15,6 +15,21 @@ export interface FailingEvent {
   readonly key: string | null;
   readonly attempts: number;
   readonly error: string;
+}
+
+/** An event that waits for the end of a `RetryLater`. */
+export interface PausedEvent extends Pick<FailingEvent, 'index' | 'key'> {
+  /** The end of its pause, ms since 1970. */
+  readonly until: number;
+  readonly allKeys: boolean;
+}
+
+/** An event that was given up, and runs again only after a retry. */
+export interface DeadEvent extends FailingEvent {
+  /** ms since 1970 */
+  readonly diedAt: number;
+  /** Whether a retry has been asked for. The event stays listed until it has succeeded. */
+  readonly isRevived: boolean;
 }
 
 /** A running instance of a consumer. */
@@ -37,8 +52,8 @@ export interface ConsumerStatus {
   /** The oldest is first. Nodes of 0.8.0 leave this out, and instances of 0.8.0 are not listed. */
   readonly workers?: readonly WorkerStatus[] | undefined;
   /**
-   * The consumer's events that are due and not done, up to 10,000; null if that is not known. While the node
-   * scans further logs, a count above 0 may be up to two minutes old.
+   * The consumer's events that are due and not done, up to 10,000; null if that is not known. Those of paused
+   * keys are not due. While the node scans further logs, a count above 0 may be up to two minutes old.
    */
   readonly waiting: number | null;
   /** Whether the count has ended at its limit. */
@@ -46,9 +61,18 @@ export interface ConsumerStatus {
   /** null if no waiting event is known. */
   readonly oldest: OldestEvent | null;
   readonly failingKeys: number;
-  /** Whether it takes no new events, because too many keys are failing or unfinished. */
+  /** The keys that wait for the end of a `RetryLater`. */
+  readonly pausedKeys: number;
+  /** The end of a `RetryLater` that lets no call start, ms since 1970; null if there is none. */
+  readonly allKeysUntil: number | null;
+  readonly deadEvents: number;
+  /** Since when an operator has paused it, ms since 1970; null if it is not paused. */
+  readonly pausedAt: number | null;
+  /**
+   * Whether it takes no new events, because the cluster's records are full, or too many keys have stopped.
+   */
   readonly isAtLimit: boolean;
-  /** The first log that trims must keep; null if the records name none. */
+  /** The first log that trims must keep, which may be a dead event; null if the records name none. */
   readonly needed: number | null;
   /** Whether a trim has removed logs that it needs. */
   readonly isPassedByTrim: boolean;
@@ -58,8 +82,10 @@ export interface ConsumerStatus {
   readonly fault: string | null;
   /** For people: each trouble, as `what has happened: what to do`. Each continues the consumer's name. */
   readonly problems: readonly string[];
-  /** The first 1,000 failing events. Only a request for one name has them. */
+  /** Only a request for one name has these. Each has up to 1,000 events after the index `after`, in order. */
   readonly failing?: readonly FailingEvent[] | undefined;
+  readonly paused?: readonly PausedEvent[] | undefined;
+  readonly dead?: readonly DeadEvent[] | undefined;
 }
 
 /** The consumers that a token may see, in the order of their keys. */

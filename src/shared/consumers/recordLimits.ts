@@ -3,10 +3,7 @@
 /** The length of a name. With three bytes for each character, a record's key stays below 1 KiB. */
 export const NAME_LENGTH_MAX = 256;
 
-/** With this many failing keys, a consumer takes no new events. Its target is probably down. */
-export const FAILING_KEYS_MAX = 1000;
-
-/** With this many keys behind, the main reader waits. The progress then has about 300 kB. */
+/** With this many keys behind that have no records, the main reader waits. The progress then has 300 kB. */
 export const BEHIND_KEYS_MAX = 10_000;
 
 /** The workers of one consumer. Its progress lists them. */
@@ -18,8 +15,14 @@ export const INSTANCE_LENGTH_MAX = 300;
 /** The length of an error's text in a record or a warning. */
 export const ERROR_LENGTH_MAX = 1000;
 
-/** The skipped events that a control record lists: ten rounds of skipping all failing keys. */
-export const SKIPPED_MAX = 10 * FAILING_KEYS_MAX;
+/** The skipped events that a control record lists. It drops each once the leader has saved it as done. */
+export const SKIPPED_MAX = 10_000;
+
+/** The single dead events that it lists as revived, until they have run. Any number are revived at once. */
+export const REVIVED_MAX = 1000;
+
+/** The failing, the paused and the dead events on one page of a list. */
+export const LISTED_EVENTS_MAX = 1000;
 
 /** A longer record counts as too large. The longest real one, a progress, has two thirds of this. */
 export const RECORD_LENGTH_MAX = 512 * 1024;

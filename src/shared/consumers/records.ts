@@ -1,6 +1,6 @@
 /**
  * The keys and values of a consumer. They are released data: docs/consumer-design.md has their format.
- * A release that changes the meaning of any record raises the version of the control record.
+ * A record has the lowest version whose readers understand it.
  */
 import { parse, flag, listOf, objectOf, optional, recordOf, text, whole, type Shape } from '../shapes';
 import type { KeyOptions, LogEntry, NodePair } from '../contract';
@@ -10,10 +10,14 @@ import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX, RECORD_NUMBER_MAX, RECORD_PARTS_MAX
 /** The keys of this package. No handler gets one. */
 export const RESERVED_PREFIX = '_mokka/';
 export const CONSUMERS_PREFIX = `${RESERVED_PREFIX}consumers/`;
+/** The records of single events are apart, so that a read of all consumers passes none of them. */
+export const EVENTS_PREFIX = `${RESERVED_PREFIX}events/`;
 /** Ends a consumer's name in its keys, so no name may contain it. */
 export const NAME_END = '#';
 
-const VERSION = 1;
+/** Version 2 came with release 0.9.0. An instance of 0.8.0 refuses it, and so loses no event. */
+export type Version = 1 | 2;
+const VERSION_MAX = 2;
 
 /**
  * A field of this release's workers, locks and progresses. It asks the leader for the level at which
@@ -45,6 +49,11 @@ export interface Control extends OfGeneration {
   readonly skippedTo?: number | undefined;
   /** Each change of this number ends the pauses of all failing events, and those of `RetryLater`. */
   readonly retries?: number | undefined;
+  /** Set while no call may start: since when, ms since 1970. The record then has version 2. */
+  readonly pausedAt?: number | undefined;
+  /** The dead events that run again: all whose records are up to this log, and these, with their records. */
+  readonly revivedTo?: number | undefined;
+  readonly revived?: Readonly<Record<number, number>> | undefined;
 }
 
 /** An index for each of some keys, by the key's hash. */
@@ -52,6 +61,8 @@ export type IndexesByKey = Readonly<Record<string, number>>;
 
 /** An event before `next` is done, unless its key is behind at that index or an earlier one. */
 export interface Progress extends OfGeneration {
+  /** With 2, a key is also behind if it has a waiting record before `next`, and there may be dead events. */
+  readonly version: Version;
   /** The first log that the main reader has not passed. */
   readonly next: number;
   /** The first unfinished event of each key that is behind. */
@@ -66,6 +77,20 @@ export interface Progress extends OfGeneration {
   readonly minAgeMs?: number | undefined;
   /** The index after the last event that a handler of `consumeBatches` has finished. `consume` saves none. */
   readonly finishedBefore?: number | undefined;
+  readonly waits?: SavedWaits | undefined;
+}
+
+/** What a leader knows of waits beside their records. No event counts as done by these fields. */
+export interface SavedWaits {
+  /** The pauses whose records are up to this log have been ended. */
+  readonly endedTo?: number | undefined;
+  /** When a new worker last tried the failing events, ms since 1970. */
+  readonly triedAt?: number | undefined;
+  /** A leader knew of the logs up to this index at this time. That counts for a date in the future. */
+  readonly known?: { readonly index: number; readonly at: number } | undefined;
+  /** Whether the cluster has no room for a record, and whether calls are slowed after many failures. */
+  readonly isFull?: boolean | undefined;
+  readonly isSlowed?: boolean | undefined;
 }
 
 /** The search for events that end their process. No event counts as done by these fields. */
@@ -117,7 +142,7 @@ export interface WorkerRecord {
   readonly shared?: boolean | undefined;
 }
 
-/** How often an event has failed, and its last error. */
+/** How often an event has failed, and its last error, as releases before 0.9.0 have saved that. */
 export interface Failure {
   readonly attempts: number;
   readonly error: string;
@@ -152,6 +177,9 @@ export const isControl = objectOf<Control>({
   skipped: optional(listOf(positive)),
   skippedTo: optional(positive),
   retries: optional(positive),
+  pausedAt: optional(positive),
+  revivedTo: optional(positive),
+  revived: optional(isIndexesByKey),
 });
 export const isLock = objectOf<LockRecord>({ instance: text, isOfLeader: optional(flag) });
 export const isWorker = objectOf<WorkerRecord>({ instance: text, shared: optional(flag) });
@@ -169,7 +197,15 @@ const isCrashes = objectOf<SavedCrashes>({
   followsCrash: optional(flag),
   retries: optional(positive),
 });
-export const isProgress = objectOf<Omit<Progress, 'crashes' | 'minAgeMs' | 'finishedBefore'>>({
+const isWaits = objectOf<SavedWaits>({
+  endedTo: optional(positive),
+  triedAt: optional(positive),
+  known: optional(objectOf({ index: positive, at: positive })),
+  isFull: optional(flag),
+  isSlowed: optional(flag),
+});
+export const isProgress = objectOf<Omit<Progress, 'crashes' | 'minAgeMs' | 'finishedBefore' | 'waits'>>({
+  version: (value): value is Version => value === 1 || value === 2,
   generation: text,
   next: positive,
   behind: isIndexesByKey,
@@ -226,13 +262,22 @@ export function parseRecordKey(key: string): { name: string; kind: keyof RecordK
 
 /** The prefixes of the records of all consumers whose names begin with one of these texts. */
 export function recordPrefixesOf(namePrefixes: readonly string[]): string[] {
-  return namePrefixes.filter((each) => !each.includes(NAME_END)).map((each) => CONSUMERS_PREFIX + each);
+  return namePrefixes
+    .filter((each) => !each.includes(NAME_END))
+    .flatMap((each) => [CONSUMERS_PREFIX + each, EVENTS_PREFIX + each]);
 }
 
-export function formatRecord(
-  record: Control | Progress | Mark | (Failure & OfGeneration) | LockRecord | WorkerRecord,
-): string {
-  return JSON.stringify({ version: VERSION, ...record });
+/** Whether a key is that of any record of a consumer. */
+export function isRecordKey(key: string): boolean {
+  return key.startsWith(EVENTS_PREFIX) || parseRecordKey(key) !== null;
+}
+
+export function formatRecord(record: object): string {
+  return JSON.stringify({ version: 1, ...record });
+}
+
+export function formatControl(control: Control): string {
+  return formatRecord({ ...control, version: control.pausedAt === undefined ? 1 : 2 });
 }
 
 /** Why a record cannot be used. Each completes the words "the record is". */
@@ -258,8 +303,8 @@ export function parseRecord<Fields>(value: string, shape: Shape<Fields>): Fields
   if (value.length > RECORD_LENGTH_MAX || hasTooManyParts(value)) return 'too large';
   const content: unknown = parse(value);
   const { version } = Object(content) as { version?: unknown };
-  if (version === VERSION && shape(content)) return content;
-  return whole(version) && version > VERSION ? 'of a later version' : 'malformed';
+  if (whole(version) && version > VERSION_MAX) return 'of a later version';
+  return positive(version) && shape(content) ? content : 'malformed';
 }
 
 /** Parses the progress of a control record, and moves it past `skippedTo`. Or says why it cannot be used. */
@@ -270,13 +315,14 @@ export function parseProgress(
   const progress = parseRecord(value, isProgress);
   if (typeof progress === 'string') return progress;
   if (progress.generation !== generation) return 'of another generation';
-  const { next, behind, marksFrom, needed } = progress;
+  const { version, next, behind, marksFrom, needed } = progress;
   // A save comes after each log that it has passed. A copy in a shorter log would skip events.
   if (next > index) return 'ahead of its own index, as if imported from another cluster';
   const first = skippedTo + 1;
   // A consumer can go on without these fields, so a malformed one is no fault.
-  const { crashes, minAgeMs, finishedBefore }: Partial<Record<keyof Progress, unknown>> = progress;
+  const { crashes, minAgeMs, finishedBefore, waits }: Partial<Record<keyof Progress, unknown>> = progress;
   return {
+    version,
     generation,
     next: Math.max(next, first),
     behind,
@@ -285,6 +331,7 @@ export function parseProgress(
     crashes: isCrashes(crashes) ? crashes : undefined,
     minAgeMs: positive(minAgeMs) ? minAgeMs : undefined,
     finishedBefore: positive(finishedBefore) ? finishedBefore : undefined,
+    waits: isWaits(waits) ? waits : undefined,
   };
 }
 

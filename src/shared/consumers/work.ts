@@ -44,6 +44,8 @@ export interface Ticket {
 export interface EventResult {
   readonly index: number;
   readonly error?: string | undefined;
+  /** With `error`: the event is dead. */
+  readonly giveUp?: boolean | undefined;
   readonly retryInMs?: number | undefined;
   readonly allKeys?: boolean | undefined;
   /** Writes that are stored exactly once, if these conditions hold. */
@@ -72,6 +74,8 @@ export interface WorkRequest {
   /** Without one of these two, the consumer keeps its present value. */
   readonly minAgeMs?: number | undefined;
   readonly retryMs?: RetryPauses | undefined;
+  /** An event is dead at this many failures. After a crash, the newest worker's number counts. */
+  readonly maxAttempts?: number | undefined;
   readonly concurrency: number;
   readonly worker: Ticket;
 
@@ -129,7 +133,9 @@ export interface WorkAnswer {
   readonly savedTo: number;
   /** `soon`: the worker should let its process become idle. `now`: the event must run alone. */
   readonly alone?: 'soon' | 'now' | undefined;
-  /** Set while no call may start, after a pause with `allKeys`. */
+  /** For each revived one among the events: the index of its dead record. */
+  readonly revived?: Readonly<Record<number, number>> | undefined;
+  /** Set while no call may start, after a pause with `allKeys` or that of an operator. */
   readonly isPaused?: boolean | undefined;
   readonly finishedBefore?: number | undefined;
 }

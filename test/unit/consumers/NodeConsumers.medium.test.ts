@@ -11,15 +11,15 @@ import {
   RECORD_LENGTH_MAX,
   RECORD_PARTS_MAX,
 } from '../../../src/shared/consumers/recordLimits';
-import { BackgroundRead } from '../../../src/consumers/BackgroundRead';
+import { BackgroundRead } from '../../../src/consumers/records/BackgroundRead';
 import {
   NodeConsumers,
   CONSUMER_LISTS_MAX,
   COUNT_WAIT_MS,
   RECENT_PAUSE_MS,
 } from '../../../src/consumers/NodeConsumers';
-import { WaitingEvents } from '../../../src/consumers/WaitingEvents';
-import { WaitingScan } from '../../../src/consumers/WaitingScan';
+import { WaitingEvents } from '../../../src/consumers/status/WaitingEvents';
+import { WaitingScan } from '../../../src/consumers/status/WaitingScan';
 import {
   LISTED_CONSUMERS_MAX,
   NEEDED_AGE_MS_MAX,

@@ -1,6 +1,6 @@
-import { keyHashOf } from '../shared/consumers/keyHash';
-import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
-import { EARLIER_COUNT_MS_MAX, WAITING_EVENTS_MAX } from '../limits/consumers';
+import { keyHashOf } from '../../shared/consumers/keyHash';
+import type { SavedConsumer } from '../../shared/consumers/SavedConsumer';
+import { EARLIER_COUNT_MS_MAX, WAITING_EVENTS_MAX } from '../../limits/consumers';
 import { hasAge } from './hasAge';
 
 export interface ScannedEvent {
@@ -80,7 +80,7 @@ export class WaitingEvents {
 
   beginAfter(floor: number): void {
     const before = this.first;
-    const first = (this.first = Math.max(floor + 1, this.consumer.needed ?? 0));
+    const first = (this.first = Math.max(floor + 1, this.consumer.waitingFrom));
     if (first < before) this.rescanFrom(first);
     if (first > before) this.keepOnly((index) => index >= first);
     this.passTo(first);

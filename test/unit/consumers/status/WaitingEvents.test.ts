@@ -1,4 +1,4 @@
-import { WaitingEvents } from '../../../src/consumers/WaitingEvents';
+import { WaitingEvents } from '../../../../src/consumers/status/WaitingEvents';
 
 test('an event that the scan reads again for another consumer is counted once', () => {
   const events = new WaitingEvents({ isWaiting: () => true, minAgeMs: 0 } as never, () => null);

@@ -1,7 +1,7 @@
-import { FAILING_KEYS_MAX } from '../../../src/shared/consumers/recordLimits';
-import type { ConsumerStatus } from '../../../src/shared/consumers/consumerStatus';
-import { problemsOf } from '../../../src/consumers/problemsOf';
-import { STUCK_MS } from '../../../src/limits/consumers';
+import { FAILING_KEYS_MAX } from '../../../../src/shared/consumers/recordLimits';
+import type { ConsumerStatus } from '../../../../src/shared/consumers/consumerStatus';
+import { problemsOf } from '../../../../src/consumers/status/problemsOf';
+import { STUCK_MS } from '../../../../src/limits/consumers';
 
 const IDLE = { name: 'c', instance: 'host:1', fault: null, oldest: null, failingKeys: 0 } as ConsumerStatus;
 

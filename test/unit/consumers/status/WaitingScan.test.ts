@@ -1,17 +1,21 @@
-import { keyHashOf } from '../../../src/shared/consumers/keyHash';
-import { formatRecord } from '../../../src/shared/consumers/records';
-import { SavedConsumer } from '../../../src/shared/consumers/SavedConsumer';
+import { keyHashOf } from '../../../../src/shared/consumers/keyHash';
+import { formatRecord } from '../../../../src/shared/consumers/records';
+import { SavedConsumer } from '../../../../src/shared/consumers/SavedConsumer';
 import {
   WaitingScan,
   COUNT_KEPT_MS,
   COUNT_STEP_LOGS,
   COUNT_STEP_MS,
-} from '../../../src/consumers/WaitingScan';
-import { buildEntry } from '../../../src/entry/Entry';
-import { encodePayload } from '../../../src/entry/payload';
-import { COUNTED_LENGTH_MAX, EARLIER_COUNT_MS_MAX, WAITING_EVENTS_MAX } from '../../../src/limits/consumers';
-import { allCandidates } from '../../support/fakes/allCandidates';
-import { Random } from '../../support/Random';
+} from '../../../../src/consumers/status/WaitingScan';
+import { buildEntry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
+import {
+  COUNTED_LENGTH_MAX,
+  EARLIER_COUNT_MS_MAX,
+  WAITING_EVENTS_MAX,
+} from '../../../../src/limits/consumers';
+import { allCandidates } from '../../../support/fakes/allCandidates';
+import { Random } from '../../../support/Random';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers().restoreAllMocks());

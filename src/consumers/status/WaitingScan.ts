@@ -1,14 +1,14 @@
-import { isReserved } from '../shared/consumers/records';
-import type { SavedConsumer } from '../shared/consumers/SavedConsumer';
-import { PrefixMap } from '../collections/PrefixMap';
-import { entryPairWrite, KEY_AT, keyEnd, type Entry } from '../entry/Entry';
-import { COUNTED_LENGTH_MAX, COUNTED_LENGTH_MIN } from '../limits/consumers';
-import { CANDIDATES_MAX } from '../limits/reads';
-import type { GuardedNode } from '../mokka/requests/KeptLogs';
-import { waitAtMost } from '../system/waitAtMost';
-import { BackgroundRead } from './BackgroundRead';
+import { isReserved } from '../../shared/consumers/records';
+import type { SavedConsumer } from '../../shared/consumers/SavedConsumer';
+import { PrefixMap } from '../../collections/PrefixMap';
+import { entryPairWrite, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
+import { COUNTED_LENGTH_MAX, COUNTED_LENGTH_MIN } from '../../limits/consumers';
+import { CANDIDATES_MAX } from '../../limits/reads';
+import type { GuardedNode } from '../../mokka/requests/KeptLogs';
+import { waitAtMost } from '../../system/waitAtMost';
+import { BackgroundRead } from '../records/BackgroundRead';
 import { WaitingEvents, type ScannedEvent } from './WaitingEvents';
-import { MiB } from '../limits/bytes';
+import { MiB } from '../../limits/bytes';
 
 /** A count that nobody has asked for is kept this long, ms: many intervals of scrapes. */
 export const COUNT_KEPT_MS = 600_000;

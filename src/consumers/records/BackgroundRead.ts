@@ -1,4 +1,4 @@
-import { RequestError } from '../shared/requestErrors';
+import { RequestError } from '../../shared/requestErrors';
 
 /** A read that runs once at a time. If the node refuses it, as without a leader, the next run tries again. */
 export class BackgroundRead {

@@ -1,4 +1,4 @@
-import { CLOCK_APART_MS } from '../limits/trims';
+import { CLOCK_APART_MS } from '../../limits/trims';
 
 /**
  * Whether a log is at least this old, by this node's clock. A date far in the future counts as old enough.

@@ -1,0 +1,75 @@
+import { EARLY_TRIES_MS } from '../../limits/work';
+import type { BehindKey, Wait } from '../backlog/BehindKey';
+import type { Alarm } from './Alarm';
+import type { Retries } from './Retries';
+
+/** A worker that has begun, and so may bring the fix for failing events. */
+export interface NewWorker {
+  /** The index of its pair. */
+  readonly index: number;
+  readonly concurrency: number;
+  /** Whether no other works. Only then it gets the events that have ended a process. */
+  readonly isSole: boolean;
+}
+
+/** Gives each failing event one call at a new worker, before its pause ends. That uses no attempt. */
+export class EarlyTries {
+  /** The keys that are read, and wait for that worker's slots. */
+  readonly ready: BehindKey[] = [];
+  /** Those, and the ones that are being read or run. */
+  private readonly admitted = new Set<BehindKey>();
+  private round: { readonly worker: NewWorker; readonly waits: Iterator<Wait, undefined> } | null = null;
+  /** The newest worker, until its round begins. */
+  private next: NewWorker | null = null;
+
+  constructor(
+    private readonly retries: Retries,
+    private readonly alarm: Alarm,
+    /** When the last round began, ms since 1970. Only this class sets it. */
+    public triedAt: number | undefined,
+  ) {}
+
+  /** The index of the worker that gets the {@link ready} keys; 0 if any may. */
+  get worker(): number {
+    return this.round?.worker.index ?? 0;
+  }
+
+  workerBegan(worker: NewWorker): void {
+    if (this.retries.size > 0) this.next = worker;
+  }
+
+  workerEnded(index: number): void {
+    if (this.next?.index === index) this.next = null;
+    if (this.worker === index) this.round = null;
+  }
+
+  /** Returns the next key to try at a worker that has a free slot. It is no longer among the retries. */
+  admit(worker: number): BehindKey | undefined {
+    if (this.next?.index === worker) this.begin(this.next);
+    const { round, admitted } = this;
+    if (round?.worker.index !== worker || admitted.size >= round.worker.concurrency / 2) return undefined;
+    for (let wait = round.waits.next().value; wait !== undefined; wait = round.waits.next().value) {
+      const { key } = wait;
+      if ((wait.kind === 'blamed' && !round.worker.isSole) || !this.retries.cancel(key)) continue;
+      wait.isEarly = wait.dueAt > this.retries.now;
+      admitted.add(key);
+      return key;
+    }
+    return undefined;
+  }
+
+  endTurn(key: BehindKey): void {
+    if (this.admitted.size > 0) this.admitted.delete(key);
+  }
+
+  private begin(worker: NewWorker): void {
+    const sinceMs = Date.now() - (this.triedAt ?? -Infinity);
+    if (sinceMs >= 0 && sinceMs < EARLY_TRIES_MS) {
+      this.alarm.within(EARLY_TRIES_MS - sinceMs);
+      return;
+    }
+    this.triedAt = Date.now();
+    this.round = { worker, waits: this.retries.present() };
+    this.next = null;
+  }
+}
