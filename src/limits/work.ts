@@ -44,7 +44,7 @@ export const PAUSE_SPREAD = 0.1;
 export const OLDEST_RETRY_TURN = 4;
 
 /** A retry whose last call took this long, ms, comes after the quick ones with as many attempts. */
-export const SLOW_CALL_MS = 1000;
+export const SLOW_CALL_MS = 250;
 
 /** Retries with more attempts than this have one rank. By then, pauses have stopped growing. */
 export const RANKED_ATTEMPTS_MAX = 12;

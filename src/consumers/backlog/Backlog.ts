@@ -5,7 +5,7 @@ import { keyHashOf } from '../../shared/consumers/keyHash';
 import type { Control, MarkedEvent, Progress } from '../../shared/consumers/records';
 import { BehindKey } from './BehindKey';
 import { Revivals } from './Revivals';
-import { isPause, REVIVED, type WaitingRecord } from '../../shared/consumers/eventRecords';
+import { isPause, ONLY, REVIVED, type WaitingRecord } from '../../shared/consumers/eventRecords';
 
 /** A key's last event that is done, although the progress cannot show that yet. */
 interface DoneAhead {
@@ -122,7 +122,7 @@ export class Backlog {
   }
 
   /** Takes a waiting record that counts. Returns its key; null if the record is outdated. */
-  inheritRecord({ hash, index }: WaitingRecord, end: string): BehindKey | null {
+  inheritRecord({ hash, index, isOnly }: WaitingRecord, end: string): BehindKey | null {
     let key = this.keyOf(hash);
     if (
       hash.endsWith(REVIVED) ? key?.first !== index : this.recordedAt.has(index) || index < (key?.first ?? 0)
@@ -130,7 +130,7 @@ export class Backlog {
       return null;
     key ??= new BehindKey(hash, this.memory, index);
     if (key.record !== null) this.recordedAt.delete(key.first);
-    key.unload(index);
+    key.unload(index, isOnly);
     this.record(key, end);
     return key;
   }
@@ -166,6 +166,7 @@ export class Backlog {
     const key = known ?? new BehindKey(hash, this.memory);
     key.name ??= name;
     key.add(event, known === undefined || this.isInLogOrder ? Infinity : this.keyBudget);
+    if (key.record?.endsWith(ONLY) === true) this.changed.add(key);
     if (known !== undefined) return null;
     this.behind.set(hash, key);
     return key;

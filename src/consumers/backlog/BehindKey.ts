@@ -51,6 +51,8 @@ export class BehindKey {
   revived: Deque<DeadRecord> | null = null;
   /** The first event that the main reader has passed since {@link beginRead}; Infinity: none. */
   private passed = Infinity;
+  /** Whether `unread` is known to be the key's only unfinished event. */
+  private isUnreadOnly = false;
 
   constructor(
     readonly hash: string,
@@ -69,12 +71,18 @@ export class BehindKey {
     return this.wait === null ? 0 : this.wait.attempts;
   }
 
+  /** Whether the key is known to have exactly one unfinished event. */
+  get hasOnlyOne(): boolean {
+    return this.events.length === 0 ? this.isUnreadOnly : this.events.length === 1 && this.isWhole;
+  }
+
   get isWhole(): boolean {
     return this.unread === Infinity;
   }
 
   /** Takes the key's next event. It stays in memory if it is the first, or fits the budget. */
   add(event: Entry, budget: number): void {
+    this.isUnreadOnly = false;
     if (this.unread < Infinity) this.passed = Math.min(this.passed, event.logNumber);
     else if (this.bytes + bytesOf(event) > budget && this.events.length > 0) this.unread = event.logNumber;
     else {
@@ -98,7 +106,8 @@ export class BehindKey {
   }
 
   /** Frees the memory of all events. They are read again when they are needed. */
-  unload(first = this.first): void {
+  unload(first = this.first, isOnly = first === this.first && this.hasOnlyOne): void {
+    this.isUnreadOnly = isOnly;
     this.unread = first;
     this.events = NONE;
     this.count(-this.bytes);
@@ -131,6 +140,7 @@ export class BehindKey {
   endRead(events: readonly Entry[], following: number): void {
     const rest = Math.min(following, this.passed);
     this.unread = Infinity;
+    this.isUnreadOnly = false;
     for (const event of events) this.add(event, Infinity);
     this.unread = rest;
   }

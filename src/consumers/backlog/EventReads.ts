@@ -41,7 +41,8 @@ export class EventReads {
     const [event] = node.reads.readFrom(first, 1, 1);
     if (event === undefined || !this.isOwn(event) || backlog.hashOf(event) !== ownerOf(key.hash))
       throw unusableRecord(this.parts.store.name, { record: 'progress', flaw: `wrong about log ${first}` });
-    if (key.revived !== null) {
+    if (key.revived !== null || key.hasOnlyOne) {
+      key.beginRead();
       key.endRead([event], Infinity);
       return;
     }

@@ -7,7 +7,7 @@ import {
   REWRITE_BYTES_A_SECOND,
   SAVE_INTERVAL_MS,
 } from '../../limits/work';
-import { formatWaiting, type Death } from '../../shared/consumers/eventRecords';
+import { formatWaiting, isPause, type Death } from '../../shared/consumers/eventRecords';
 import { formatRecord } from '../../shared/consumers/records';
 import type { RecordStore } from '../records/RecordStore';
 import type { Backlog } from './Backlog';
@@ -126,16 +126,13 @@ export class RecordWrites {
   }
 
   /** Returns null if the key needs no record. */
-  private putOf({
-    hash,
-    first,
-    wait,
-    record,
-    revived,
-  }: BehindKey): { end: string; log: TransactionLog } | null {
+  private putOf(key: BehindKey): { end: string; log: TransactionLog } | null {
+    const { hash, first, wait, record, revived } = key;
     const { kind = 'ready', attempts = 0, dueAt = 0, error = '' } = wait ?? {};
     if (first === Infinity || (kind === 'ready' && (record === null || revived !== null))) return null;
-    const end = formatWaiting({ hash, index: first, kind, attempts, dueAt: Math.ceil(dueAt) });
+    // A later event changes that, and the error of a failure could not be written again.
+    const isOnly = isPause({ kind }) && key.hasOnlyOne;
+    const end = formatWaiting({ hash, index: first, kind, attempts, dueAt: Math.ceil(dueAt), isOnly });
     return {
       end,
       log: { key: this.store.events.keys.waiting + end, value: formatRecord({ error }), kv: 'put' },

@@ -71,6 +71,8 @@ async function skipDead(change: Change, isChosen: (index: number) => boolean): P
   );
   for (let at = 0; at < dead.length; at += TRANSACTION_LOGS_MAX)
     await change.write(dead.slice(at, at + TRANSACTION_LOGS_MAX).map((record) => deleteOf(change, record)));
+  // Nodes keep a large count until the control pair changes.
+  if (dead.length > 0) await change.put(control);
   return { ...NONE, skipped: dead.map(({ index }) => index) };
 }
 

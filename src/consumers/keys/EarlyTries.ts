@@ -8,8 +8,14 @@ export interface NewWorker {
   /** The index of its pair. */
   readonly index: number;
   readonly concurrency: number;
-  /** Whether no other works. Only then it gets the events that have ended a process. */
-  readonly isSole: boolean;
+  /** Whether it also gets the events that have ended a process. */
+  readonly takesBlamed: boolean;
+}
+
+interface Round {
+  readonly worker: NewWorker;
+  /** Those from before the worker began. */
+  readonly waits: Iterator<Wait, undefined>;
 }
 
 /** Gives each failing event one call at a new worker, before its pause ends. That uses no attempt. */
@@ -18,9 +24,9 @@ export class EarlyTries {
   readonly ready: BehindKey[] = [];
   /** Those, and the ones that are being read or run. */
   private readonly admitted = new Set<BehindKey>();
-  private round: { readonly worker: NewWorker; readonly waits: Iterator<Wait, undefined> } | null = null;
-  /** The newest worker, until its round begins. */
-  private next: NewWorker | null = null;
+  private round: Round | null = null;
+  /** That of the newest worker, until it may begin. */
+  private next: Round | null = null;
 
   constructor(
     private readonly retries: Retries,
@@ -35,22 +41,22 @@ export class EarlyTries {
   }
 
   workerBegan(worker: NewWorker): void {
-    if (this.retries.size > 0) this.next = worker;
+    if (this.retries.size > 0) this.next = { worker, waits: this.retries.present() };
   }
 
   workerEnded(index: number): void {
-    if (this.next?.index === index) this.next = null;
+    if (this.next?.worker.index === index) this.next = null;
     if (this.worker === index) this.round = null;
   }
 
   /** Returns the next key to try at a worker that has a free slot. It is no longer among the retries. */
   admit(worker: number): BehindKey | undefined {
-    if (this.next?.index === worker) this.begin(this.next);
+    if (this.next?.worker.index === worker) this.begin();
     const { round, admitted } = this;
     if (round?.worker.index !== worker || admitted.size >= round.worker.concurrency / 2) return undefined;
     for (let wait = round.waits.next().value; wait !== undefined; wait = round.waits.next().value) {
       const { key } = wait;
-      if ((wait.kind === 'blamed' && !round.worker.isSole) || !this.retries.cancel(key)) continue;
+      if ((wait.kind === 'blamed' && !round.worker.takesBlamed) || !this.retries.cancel(key)) continue;
       wait.isEarly = wait.dueAt > this.retries.now;
       admitted.add(key);
       return key;
@@ -62,14 +68,14 @@ export class EarlyTries {
     if (this.admitted.size > 0) this.admitted.delete(key);
   }
 
-  private begin(worker: NewWorker): void {
+  private begin(): void {
     const sinceMs = Date.now() - (this.triedAt ?? -Infinity);
     if (sinceMs >= 0 && sinceMs < EARLY_TRIES_MS) {
       this.alarm.within(EARLY_TRIES_MS - sinceMs);
       return;
     }
     this.triedAt = Date.now();
-    this.round = { worker, waits: this.retries.present() };
+    this.round = this.next;
     this.next = null;
   }
 }

@@ -125,6 +125,7 @@ export class KeyQueue implements EventTaker {
     const key = backlog.add(event);
     if (key !== null) this.ready.addNew(key);
     else if (!backlog.isInLogOrder) this.surplus.count++;
+    if (backlog.behind.size === BEHIND_KEYS_MAX) this.parts.saves.progressChanged();
     this.onReady();
   }
 
@@ -142,7 +143,6 @@ export class KeyQueue implements EventTaker {
   admit(): void {
     const { backlog, options } = this.parts;
     const { ready, loads } = this;
-    this.paused.check();
     while (this.hasBegun && loads.count < KEY_LOADS_MAX / 2 && !this.pausesAll) {
       const count = ready.resumedCount + loads.count;
       if (

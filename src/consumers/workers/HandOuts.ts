@@ -87,11 +87,13 @@ export class HandOuts {
   dispatch(): void {
     const { keys, saves } = this.parts;
     if (this.drainer?.isLost === true || this.drainer?.isStopping === true) this.drainer = null;
-    if (this.isOpen) keys.admit();
+    keys.paused.check();
     if (!this.isOpen || this.polls.size === 0 || saves.isStuck || keys.pausesAll) return;
     this.dispatchedAt = performance.now();
     this.unblock();
     const polls = [...this.polls.values()].filter(({ isOpen }) => isOpen);
+    if (polls.length === 0) return;
+    keys.admit();
     const takers = polls.filter(({ worker }) => worker !== this.drainer);
     const hasMoreKeys = this.fillSlots(takers);
     for (const poll of takers) {

@@ -159,7 +159,11 @@ export class Workers {
       keys.failing.pauseBlamed();
       saves.progressChanged();
     } else
-      keys.failing.early.workerBegan({ index: pair.index, concurrency: request?.concurrency ?? 1, isSole });
+      keys.failing.early.workerBegan({
+        index: pair.index,
+        concurrency: request?.concurrency ?? 1,
+        takesBlamed: isSole && !suspects.isSearching,
+      });
   }
 
   private lostWithLeader(index: number, held: HeldEvents): void {

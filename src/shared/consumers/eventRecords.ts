@@ -29,6 +29,8 @@ export interface WaitingRecord {
   readonly attempts: number;
   /** The end of its pause, ms since 1970. */
   readonly dueAt: number;
+  /** Set if the key has no other event before the progress. Nobody then searches the log for one. */
+  readonly isOnly: boolean;
 }
 
 /** A dead event. `pair` is the index of its record, which each death changes. */
@@ -57,6 +59,9 @@ export const isDeath = objectOf<Death>({ attempts: whole, error: text });
  */
 export const REVIVED = '+';
 
+/** Ends the key of a waiting record with `isOnly`. */
+export const ONLY = '/only';
+
 /** An index in the key of a dead event has this many digits, so that the keys are in the log's order. */
 const INDEX_DIGITS = String(RECORD_NUMBER_MAX).length;
 
@@ -74,17 +79,24 @@ export function isPause({ kind }: Pick<WaitingRecord, 'kind'>): boolean {
 }
 
 /** The end of a record's key, after {@link EventKeys.waiting}. */
-export function formatWaiting({ hash, index, kind, attempts, dueAt }: WaitingRecord): string {
-  return [hash, index, kind, attempts, dueAt].join('/');
+export function formatWaiting({ hash, index, kind, attempts, dueAt, isOnly }: WaitingRecord): string {
+  return [hash, index, kind, attempts, dueAt].join('/') + (isOnly ? ONLY : '');
 }
 
 /** Returns null for a key that no leader has written. */
 export function parseWaiting(end: string): WaitingRecord | null {
-  const [, hash, index, word, attempts, dueAt] =
-    /^([\w-]{1,12}\+?)\/([1-9]\d{0,14})\/(\w+)\/(\d{1,15})\/(\d{1,15})$/.exec(end) ?? [];
+  const [, hash, index, word, attempts, dueAt, only] =
+    /^([\w-]{1,12}\+?)\/([1-9]\d{0,14})\/(\w+)\/(\d{1,15})\/(\d{1,15})(\/only)?$/.exec(end) ?? [];
   const kind = WAIT_KINDS.find((each) => each === word);
   if (hash === undefined || kind === undefined) return null;
-  return { hash, index: Number(index), kind, attempts: Number(attempts), dueAt: Number(dueAt) };
+  return {
+    hash,
+    index: Number(index),
+    kind,
+    attempts: Number(attempts),
+    dueAt: Number(dueAt),
+    isOnly: only !== undefined,
+  };
 }
 
 /** The end of a record's key, after {@link EventKeys.dead}. Without a hash, it is the prefix of that. */

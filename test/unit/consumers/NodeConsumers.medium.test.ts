@@ -7,7 +7,7 @@ import {
   skipTrimmedEvents,
 } from '../../../src';
 import {
-  FAILING_KEYS_MAX,
+  LISTED_EVENTS_MAX,
   RECORD_LENGTH_MAX,
   RECORD_PARTS_MAX,
 } from '../../../src/shared/consumers/recordLimits';
@@ -107,13 +107,14 @@ describe('the status of a consumer', () => {
     expect(await shown()).toMatchObject({ hasMoreWaiting: true });
   });
 
-  test('is at its limit with too many failing keys, and lists only that many', async () => {
-    const indexes = Array.from({ length: FAILING_KEYS_MAX + 1 }, (_, at) => at + 1);
+  test('lists the failures of release 0.8.0 in pages', async () => {
+    const indexes = Array.from({ length: LISTED_EVENTS_MAX + 1 }, (_, at) => at + 1);
     const failures = indexes.map((at) => ({ key: `${RECORDS}failing/${at}`, value: '', kv: 'put' }));
     await node.appendMany([...stoppedConsumer('c', 1), ...failures]);
     await node.change({ progress: { behind: Object.fromEntries(indexes.entries()) } });
     const status = await shown();
-    expect([status?.isAtLimit, status?.failing?.length]).toEqual([true, FAILING_KEYS_MAX]);
+    const { failing } = await node.status({ after: LISTED_EVENTS_MAX });
+    expect([status?.failing?.length, failing?.length]).toEqual([LISTED_EVENTS_MAX, 1]);
   });
 
   test('shows a trim that has passed it, until the loss is accepted', async () => {
@@ -130,9 +131,9 @@ describe('the status of a consumer', () => {
     ['progress is malformed', 1, { progress: { behind: null } }],
     ['progress is too large', 1, { progress: { more: 'x'.repeat(RECORD_LENGTH_MAX) } }],
     ['progress is too large', null, { progress: { more: Array(RECORD_PARTS_MAX / 2).fill([]) } }],
-    ['progress is of a later version', 1, { progress: { version: 2 } }],
+    ['progress is of a later version', 1, { progress: { version: 3 } }],
     ['progress is of another generation', 1, { progress: { generation: 'other' } }],
-    ['control is of a later version', 1, { control: { version: 2 } }],
+    ['control is of a later version', 1, { control: { version: 3 } }],
     ['control is malformed', 1, { control: { keyPrefix: 'é'.repeat(600) } }],
     ['control is malformed', 1, { control: { keyPrefix: '\ud800' } }],
     ['control is malformed', 1, { control: { skippedTo: Number.MAX_SAFE_INTEGER } }],

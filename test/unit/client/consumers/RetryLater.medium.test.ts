@@ -45,14 +45,20 @@ test.each([
   },
 );
 
-test('a pausing key keeps its order, takes no slot, and counts as waiting but not as failing', async () => {
+test('a pausing key keeps its order, takes no slot, and counts as neither waiting nor failing', async () => {
   await node.append('a1 a2 b1 c1');
   const { runs } = await node.start(
     { concurrency: 1 },
     oncePausing(() => new RetryLater(1000)),
   );
   expect(runs).toEqual(['a1', 'b1', 'c1']);
-  expect(await shown()).toMatchObject({ waiting: 2, failingKeys: 0, oldest: { index: 1 }, problems: [] });
+  expect(await shown()).toMatchObject({
+    waiting: 0,
+    failingKeys: 0,
+    pausedKeys: 1,
+    oldest: null,
+    problems: [],
+  });
   await pass(1100);
   expect(runs).toEqual(['a1', 'b1', 'c1', 'a1', 'a2']);
 });
@@ -165,9 +171,9 @@ describe.each([false, true])('a pause with allKeys: %s', (allKeys) => {
     expect(runs).toEqual(['a1', 'a2']);
   });
 
-  test('holds up no stop, and a new instance asks the handler at once', async () => {
+  test('holds up no stop, and goes on at a new instance', async () => {
     await (await start()).stop();
-    expect((await node.start()).runs).toEqual(['a1', 'a2']);
+    expect((await node.start()).runs).toEqual([]);
   });
 });
 

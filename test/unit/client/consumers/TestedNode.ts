@@ -1,6 +1,7 @@
 import {
   consume,
   consumeBatches,
+  listConsumers,
   startNode,
   type BatchHandler,
   type ConsumeBatchesOptions,
@@ -84,6 +85,11 @@ type Save = (commit: () => Promise<void>, logs: readonly TransactionLog[]) => Pr
 
 /** The options of `consume`, and those of a test. An instance has its own process, unless it joins the last. */
 type StartOptions<Value> = ConsumeOptions<Value> & { name?: string; joinsProcess?: boolean };
+
+/** Collects all errors of an instance, unless the test has its own `onError`. */
+function callbacksOf(onError: (error: unknown) => void, options: object) {
+  return 'onError' in options ? {} : { onError, onTrouble: onError };
+}
 
 /** Settles as the promise does, or rejects at the signal. */
 function until<Result>(signal: AbortSignal | undefined, promise: Promise<Result>): Promise<Result> {
@@ -224,7 +230,7 @@ export class TestedNode {
   ) {
     if (!joinsProcess) ProcessCalls['present'] = null;
     const instance = new TestedInstance<Value>(this.newClient(), ({ client, runs }, onError) =>
-      consume(client.log, name, { onError, ...options }, (event, context) => {
+      consume(client.log, name, { ...callbacksOf(onError, options), ...options }, (event, context) => {
         runs.push(event.value);
         return handler?.(event, context);
       }),
@@ -240,7 +246,7 @@ export class TestedNode {
   ) {
     ProcessCalls['present'] = null;
     const instance = new TestedInstance<Value>(this.newClient(), ({ client, batches }, onError) =>
-      consumeBatches(client.log, 'c', { onError, ...options }, (events, context) => {
+      consumeBatches(client.log, 'c', { ...callbacksOf(onError, options), ...options }, (events, context) => {
         batches.push(events.map(({ value }) => String(value)).join(' '));
         return handler?.(events, context);
       }),
@@ -296,6 +302,19 @@ export class TestedNode {
 
   async record(name: string): Promise<Record<string, unknown> | undefined> {
     return (await awaited(this.log.kv<Record<string, unknown>>(RECORDS, JSON).get(name)))?.value;
+  }
+
+  /** The state of the consumer, with its events. */
+  async status(options: { name?: string; after?: number } = {}) {
+    const [status] = (await awaited(listConsumers(this.log, { name: 'c', ...options }))).consumers;
+    if (status === undefined) throw new Error('no consumer');
+    return status;
+  }
+
+  /** The records of single events: the kind of each waiting one, or `dead`. */
+  async eventRecords(): Promise<string[]> {
+    const pairs = await awaited(all(this.log.kv('_mokka/events/').list()));
+    return pairs.map(({ key }) => /\/(dead|failing|blamed|paused|allKeys|ready)\//.exec(key)?.[1] ?? key);
   }
 
   /** Changes fields of some records in one transaction, as an operator's tool would. */

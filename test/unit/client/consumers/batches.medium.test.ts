@@ -128,14 +128,14 @@ describe('after a batch has failed', () => {
     expect(batches).toEqual(['5', '6', '7 8', '9 10 11 12']);
   });
 
-  test('a successor runs the failing event alone, as its next attempt', async () => {
+  test('a successor tries the failing event alone, with its last attempt', async () => {
     await appendItems(5);
     await (await node.startBatches({ retryMs: 60_000 }, failsWith(1))).stop();
     const attempts: number[] = [];
     const { batches } = await node.startBatches({}, (_, { attempt }) => attempts.push(attempt));
     expect([batches, attempts]).toEqual([
-      ['1', '2 3', '4 5'],
-      [2, 1, 1],
+      ['1', '2 3 4 5'],
+      [1, 1],
     ]);
   });
 

@@ -220,13 +220,16 @@ describe('an event that was blamed for a crash', () => {
         process.start();
       },
     ],
-  ])('runs at once after %s, and pauses after its next crash', async (_, act) => {
+  ])('runs at once after %s, and pauses after its next crash', async (what, act) => {
     const process = await blamed();
     await act(process);
     await pass(300);
     await process.restart();
     await pass(1500);
-    expect([process.calls, await failing()]).toMatchObject([[{ attempt: 2 }], [{ attempts: 2 }]]);
+    expect([process.calls, await failing()]).toMatchObject([
+      [{ attempt: what === 'a clean stop' ? 1 : 2 }],
+      [{ attempts: 2 }],
+    ]);
   });
 
   test('uses up no attempt of another failing key by its crashes', async () => {
@@ -293,7 +296,9 @@ describe('after two crashes that no event has caused', () => {
       );
       for (let crash = 0; crash < 3; crash++) {
         await pass(1500);
-        await process.restart();
+        await process.instance.crash();
+        await awaited(retryConsumer(node.log, 'c'));
+        process.start();
       }
       await pass(100);
       expect(process.calls.map(({ attempt }) => attempt)).toEqual([1, 2, 3, 3]);

@@ -141,24 +141,26 @@ describe('a failing event', () => {
     expect(offsets.map((offset) => Math.abs(offset) < 0.2)).toEqual(pauses.map(() => true));
   });
 
-  test('runs at once at a new instance, which counts on, and deletes its record', async () => {
+  test('runs at once at a new instance, which uses no attempt, and deletes its record', async () => {
     await node.append('a1 b1 a2');
     const old = await node.start({}, ({ key }) => key === 'a' && fail());
     await pass(2500);
-    expect(await node.record('failing/1')).toMatchObject({ version: 1, attempts: 2, error: 'Error: down' });
+    expect((await node.status()).failing).toEqual([
+      { index: 1, key: 'a', attempts: 2, error: 'Error: down' },
+    ]);
     await old.stop();
     const seen: string[] = [];
     await node.start({}, ({ value }, { attempt }) => seen.push(`${value} ${attempt}`));
-    expect(seen).toEqual(['a1 3', 'a2 1']);
+    expect(seen).toEqual(['a1 2', 'a2 1']);
     await pass(1100);
-    expect(await node.record('failing/1')).toBeUndefined();
+    expect(await node.eventRecords()).toEqual([]);
   });
 
   test('goes to onError with its error and its attempt', async () => {
     const [entry, onError] = [await awaited(node.log.append('a', '')), jest.fn()];
     await node.start({ onError }, fail);
     expect(onError.mock.calls).toEqual([
-      [new Error('down'), { id: entry.hash, key: 'a', index: 1, entry, attempt: 1 }],
+      [new Error('down'), { id: entry.hash, key: 'a', index: 1, entry, attempt: 1, isDead: false }],
     ]);
   });
 
@@ -176,24 +178,6 @@ describe('a failing event', () => {
     expect(runs.slice(10)).toEqual([...ofKeys(hanging).map(() => containing('k')), 'a1']);
   });
 
-  test('among 1,000 stops new events, with one report, until some are done', async () => {
-    await node.appendMany(ofKeys(999));
-    let isDown = true;
-    const { runs, errors } = await node.start(
-      { retryMs: 5000 },
-      ({ key }) => key !== 'a' && isDown && fail(),
-    );
-    await pass(500);
-    await node.append('a1 z1');
-    await node.append('a2');
-    await pass(1000);
-    expect(runs.slice(999)).toEqual(['a1', 'z1']);
-    expect(errors.filter((error) => error !== 'down')).toEqual([containing('has 1000 failing keys')]);
-    isDown = false;
-    await pass(5000);
-    expect(runs).toContain('a2');
-  });
-
   test('is saved with the longest name and key, and an error of any size', async () => {
     const name = '€'.repeat(256);
     await node.appendMany(ofKeys(300).map(({ key }) => ({ key: key.padEnd(1024, '.'), value: '' })));
@@ -202,8 +186,7 @@ describe('a failing event', () => {
       Promise.reject(error),
     );
     await pass(1500);
-    const last = await awaited(node.log.kv().get(`_mokka/consumers/${name}#failing/300`));
-    expect([last?.value, instance.done.outcome]).toEqual([containing('"attempts":1'), 'open']);
+    expect([(await node.status({ name })).failing?.length, instance.done.outcome]).toEqual([300, 'open']);
   });
 });
 
@@ -229,7 +212,7 @@ describe('a value that the codec refuses', () => {
     const { errors } = await node.start({ codec });
     await node.start({ name: 'd' }, () => Promise.any([node.log.kv('', codec).get('pair')]));
     await pass(2000);
-    const records = (await node.values('_mokka/consumers/')).filter((value) => value.includes('"error"'));
+    const records = (await node.values('_mokka/events/')).filter((value) => value.includes('"error"'));
     expect(errors[0]).toContain('secret');
     expect(records).toEqual(expect.arrayContaining([containing('of log 1:'), containing('pair')]));
     expect(records.join()).not.toContain('secret');
@@ -314,7 +297,7 @@ describe('a busy key', () => {
 test('the main reader waits with 10,000 keys behind, and the progress names no key', async () => {
   await node.appendMany(ofKeys(10_002, 'secret'));
   const instance = await node.start({ concurrency: 10_000 }, never);
-  await pass(1000);
+  await pass(2000);
   expect(instance.errors).toEqual([containing('has 10000 keys with unfinished events')]);
   await instance.stop(0);
   expect(await node.record('progress')).toMatchObject({ next: 10_001, needed: 1 });

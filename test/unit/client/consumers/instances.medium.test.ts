@@ -12,6 +12,7 @@ import {
   sleep,
   TestedNode,
 } from './TestedNode';
+import { RetryLater } from '../../../../src/client';
 
 const node = new TestedNode();
 const full = () => Promise.reject(new RequestError('STORE_FULL', 'no space'));
@@ -217,19 +218,18 @@ describe('the progress', () => {
     expect(instance.runs).toEqual(['a1', 'a2', 'a3']);
   });
 
-  test('goes on while the cluster takes no new pair for a failure', async () => {
-    const instance = await node.start({ retryMs: 60_000 }, ({ key }) => key === 'a' && fail());
-    node.onSave = (commit, [log]) => (log?.key.includes('#failing/') === true ? full() : commit());
-    const failing = await node.append('a1');
+  test('leaves out a paused key only when its record is stored', async () => {
+    await node.start({}, () => Promise.reject(new RetryLater(60_000)));
+    node.onSave = (commit, [log]) => (log?.key.startsWith('_mokka/events/') === true ? full() : commit());
+    await node.append('a1');
     await pass(1500);
-    await node.append('b1');
-    expect([instance.runs, instance.errors]).toEqual([
-      ['a1', 'b1'],
-      ['down', containing('cannot save its failures')],
-    ]);
+    expect(await node.record('progress')).toMatchObject({ version: 1 });
     node.onSave = null;
     await pass(1100);
-    expect(await node.record(`failing/${failing}`)).toBeDefined();
+    expect([await node.record('progress'), await node.eventRecords()]).toMatchObject([
+      { version: 2 },
+      ['paused'],
+    ]);
   });
 
   test('of idle consumers is saved once after other logs, and never after their own', async () => {

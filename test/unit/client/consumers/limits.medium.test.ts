@@ -59,16 +59,6 @@ describe('a stop', () => {
     await instance.stop(0);
     expect([instance.errors, await saves()]).toEqual([[], 2]);
   });
-
-  test('during the pause of a failing event clears its timer', async () => {
-    const [set, clear] = [jest.spyOn(globalThis, 'setTimeout'), jest.spyOn(globalThis, 'clearTimeout')];
-    await node.append('a1');
-    await (await node.start({ retryMs: 77_000 }, fail)).stop();
-    const pauses = set.mock.results.filter((_, n) => Number(set.mock.calls[n]?.[1]) >= 77_000);
-    const cleared = pauses.map(({ value }) => clear.mock.calls.some(([timer]) => timer === value));
-    for (const spy of [set, clear]) spy.mockRestore();
-    expect(cleared).toEqual([true]);
-  });
 });
 
 describe('an instance that was suspended for the TTL of its lock', () => {

@@ -66,7 +66,7 @@ test('a deploy that raises minAgeMs also delays a failing key, which uses no slo
   await pass(1000);
   expect([instance.runs.slice(2), attempts]).toEqual([
     ['c1', 'c2'],
-    [2, 2, 2, 1],
+    [1, 1, 1, 1],
   ]);
 });
 

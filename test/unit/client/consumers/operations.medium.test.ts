@@ -8,9 +8,8 @@ import {
   skipTrimmedEvents,
   type LogClient,
 } from '../../../../src';
-import { ConditionFailedError, TrimmedError } from '../../../../src/shared/requestErrors';
+import { TrimmedError } from '../../../../src/shared/requestErrors';
 import { RECORD_NUMBER_MAX, SKIPPED_MAX } from '../../../../src/shared/consumers/recordLimits';
-import { PairClient } from '../../../../src/client/pairs/PairClient';
 import { EventReads } from '../../../../src/consumers/backlog/EventReads';
 import { MainReader } from '../../../../src/consumers/backlog/MainReader';
 import { stoppedConsumer } from '../../../support/consumers/stoppedConsumer';
@@ -50,7 +49,11 @@ test('an operation keeps the earlier requests, and a reset keeps the order', asy
   for (const index of [1, 2]) await awaited(skipEvent(node.log, 'c', index));
   await trim(1);
   await awaited(skipTrimmedEvents(node.log, 'c'));
-  expect(await awaited(retryConsumer(node.log, 'c'))).toEqual({ failingKeys: 0, isRunning: false });
+  expect(await awaited(retryConsumer(node.log, 'c'))).toEqual({
+    failingKeys: 0,
+    revived: 0,
+    isRunning: false,
+  });
   await awaited(skipEvent(node.log, 'c', 3));
   expect(await node.record('control')).toMatchObject({ skipped: [2, 3], skippedTo: 1, retries: 1 });
   await awaited(resetConsumer(node.log, 'c', { from: 2 }));
@@ -82,7 +85,11 @@ describe('retryConsumer', () => {
     await node.append('a1');
     const { runs } = await node.start(PATIENT, fail);
     for (const count of [2, 3]) {
-      expect(await awaited(retryConsumer(node.log, 'c'))).toEqual({ failingKeys: 1, isRunning: true });
+      expect(await awaited(retryConsumer(node.log, 'c'))).toEqual({
+        failingKeys: 1,
+        revived: 0,
+        isRunning: true,
+      });
       await pass(50);
       await node.change({ control: {} });
       expect(runs).toHaveLength(count);
@@ -155,7 +162,7 @@ describe('skipEvent', () => {
   test('is refused when the control record has its most skips', async () => {
     await node.append('a1');
     await (await node.start({}, fail)).stop();
-    await node.change({ control: { skipped: Array.from({ length: SKIPPED_MAX }, (_, at) => at + 2) } });
+    await node.change({ control: { skipped: Array.from({ length: SKIPPED_MAX }, (_, at) => at + 1000) } });
     await expect(awaited(skipEvent(node.log, 'c', 1))).rejects.toMatchObject({ code: 'TOO_LARGE' });
   });
 });
@@ -331,7 +338,7 @@ describe('resetConsumer', () => {
     const reset = (from: number) => expect(awaited(resetConsumer(node.log, 'c', { from }))).rejects;
     await reset(2).toMatchObject(refusal('TRIMMED', 'give an index from 3'));
     await reset((await node.lastIndex()) + 2).toMatchObject({ code: 'BAD_ARGUMENT' });
-    await node.change({ control: { version: 2 } });
+    await node.change({ control: { version: 3 } });
     await reset(3).toMatchObject(refusal('CHANGE_REFUSED', 'upgrade'));
   });
 });
@@ -349,41 +356,21 @@ describe('removeConsumer', () => {
     ]).toEqual([true, false]);
     const { logs } = await awaited(node.log.entries({ from, keyPrefix: RECORDS }));
     expect(logs.map(({ log, kv, transaction }) => [log.key, kv, transaction])).toEqual(
-      ['control', 'failing/1', 'progress'].map((key) => [RECORDS + key, 'delete', undefined]),
+      ['control', 'progress'].map((key) => [RECORDS + key, 'delete', undefined]),
     );
+    expect(await node.eventRecords()).toEqual([]);
   });
 
-  test.each([
-    ['was changed meanwhile', new ConditionFailedError(9, ''), 'CHANGE_REFUSED', true],
-    ['was deleted meanwhile', new ConditionFailedError(0, ''), 'resolved', false],
-    ['cannot be deleted', new Error('down'), 'down', true],
-  ])('keeps the progress only while a control pair may exist: it %s', async (_, error, outcome, isKept) => {
-    await node.appendMany(stoppedConsumer('c', 1));
-    jest.spyOn(PairClient.prototype, 'delete').mockRejectedValueOnce(error);
-    const call = outcomeOf(removeConsumer(node.log, 'c'));
-    await pass(50);
-    expect([call.outcome, (await node.recordKeys()).includes('progress')]).toEqual([
-      containing(outcome),
-      isKept,
-    ]);
-  });
-
-  test('keeps a pair that is no record', async () => {
-    await awaited(node.log.kv(RECORDS).put('note', ''));
-    expect([await awaited(removeConsumer(node.log, 'c')), await node.recordKeys()]).toEqual([
-      false,
-      ['note'],
-    ]);
-  });
-
-  test('keeps the progress of an instance that begins anew between its deletes', async () => {
+  test('keeps the progress of an instance that begins anew while the leader deletes the old one', async () => {
     await (await node.start()).stop();
-    jest.spyOn(PairClient.prototype, 'delete').mockImplementationOnce(async (key) => {
-      const deleted = await node.log.kv().delete(key);
-      node.startAtOnce();
-      return sleep(100).then(() => deleted);
+    const { logApi } = node.mokka;
+    const push = logApi.push.bind(logApi);
+    jest.spyOn(logApi, 'push').mockImplementation(async (key, value, options) => {
+      if (key === `${RECORDS}progress`) await node.startAtOnce().consumer.handled(0);
+      return push(key, value, options);
     });
     await awaited(removeConsumer(node.log, 'c'));
+    await pass(100);
     expect(await node.recordKeys()).toEqual(['control', 'lock', 'progress', 'worker']);
   });
 });

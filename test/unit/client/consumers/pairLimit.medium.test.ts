@@ -15,5 +15,5 @@ test('a deploy at the users’ limit of pairs works, and failures are still save
   const { runs, errors } = await node.start({ retryMs: 60_000 }, ({ key }) => key === 'b' && fail());
   await pass(1100);
   expect([runs, errors]).toEqual([['a1', 'b1'], ['down']]);
-  expect(await node.record(`failing/${index}`)).toMatchObject({ attempts: 1 });
+  expect((await node.status()).failing).toMatchObject([{ index, attempts: 1 }]);
 });

@@ -15,14 +15,17 @@ afterEach(() => jest.useRealTimers().restoreAllMocks());
 
 test('a failure without onError is printed as one line, with the program’s first frame', () => {
   const stack = 'Error\n    at Socket.emit (node:events:1:2)\n    at send (mail.js:3:4)\n    at main.js:5:6';
-  reportOf({ name: 'c', onError: undefined })(Object.assign(new Error('no\n\x1broute'), { stack }), EVENT);
+  reportOf({ name: 'c', onError: undefined, onTrouble: undefined })(
+    Object.assign(new Error('no\n\x1broute'), { stack }),
+    EVENT,
+  );
   expect(lines).toEqual([
     'mokka-cluster: consumer "c": event 7 of "a" has failed at attempt 2, and will be tried again: Error: no route, at send (mail.js:3:4)',
   ]);
 });
 
 test('a flood of failures is printed at a bounded rate, is counted, and hides no other trouble', () => {
-  const report = reportOf({ name: 'c', onError: undefined });
+  const report = reportOf({ name: 'c', onError: undefined, onTrouble: undefined });
   for (let n = 0; n < 500; n++) report('down', EVENT);
   report('lock lost');
   jest.advanceTimersByTime(60_000);
@@ -35,14 +38,14 @@ test('a flood of failures is printed at a bounded rate, is counted, and hides no
 test.each([() => JSON.parse('{') as unknown, () => Promise.reject(new SyntaxError())])(
   'an onError that fails has both errors printed',
   async (onError) => {
-    reportOf({ name: 'c', onError })('down');
+    reportOf({ name: 'c', onError, onTrouble: undefined })('down', undefined, 'a batch');
     await jest.advanceTimersByTimeAsync(0);
     expect(lines).toEqual([expect.stringContaining('down; onError has failed too: SyntaxError')]);
   },
 );
 
 test('a flood of failed batches hides no other trouble', () => {
-  const report = reportOf({ name: 'c', onError: undefined });
+  const report = reportOf({ name: 'c', onError: undefined, onTrouble: undefined });
   for (let n = 0; n < 500; n++) report('down', undefined, 'a batch has failed');
   report('lock lost');
   expect(lines.at(-1)).toContain('lock lost');
@@ -50,7 +53,7 @@ test('a flood of failed batches hides no other trouble', () => {
 
 test('an onError that fails for a batch has that batch named in the line', async () => {
   const onError = () => Promise.reject(new SyntaxError());
-  reportOf({ name: 'c', onError })('down', undefined, 'a batch has failed');
+  reportOf({ name: 'c', onError, onTrouble: undefined })('down', undefined, 'a batch has failed');
   await jest.advanceTimersByTimeAsync(0);
   expect(lines).toEqual([expect.stringContaining('a batch has failed: down; onError has failed too')]);
 });
@@ -80,5 +83,28 @@ test('any thrown value has a short text', () => {
     'AggregateError (refused)',
     'x'.repeat(1000),
     'TypeError: fetch failed (refused)',
+  ]);
+});
+
+test('the consumer’s own trouble is printed although onError silences all', () => {
+  const onError = jest.fn();
+  const report = reportOf({ name: 'c', onError, onTrouble: undefined });
+  report('of a batch', undefined, 'a batch has failed');
+  report('the lock is lost');
+  expect([lines, onError.mock.calls.flat()]).toEqual([
+    [expect.stringContaining('the lock is lost')],
+    ['of a batch', 'the lock is lost'],
+  ]);
+});
+
+test('onTrouble gets the consumer’s own trouble, and no other does', () => {
+  const [onError, onTrouble] = [jest.fn(), jest.fn()];
+  const report = reportOf({ name: 'c', onError, onTrouble });
+  report('of a batch', undefined, 'a batch has failed');
+  report('the lock is lost');
+  expect([lines, onError.mock.calls, onTrouble.mock.calls]).toEqual([
+    [],
+    [['of a batch']],
+    [['the lock is lost']],
   ]);
 });

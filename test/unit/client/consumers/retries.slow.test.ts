@@ -1,72 +1,107 @@
-import { listConsumers, retryConsumer } from '../../../../src/client';
+import { listConsumers } from '../../../../src/client';
 import { pauseMsAfter } from '../../../../src/consumers/keys/Retries';
-import { awaited, fail, hang, pass, RECORDS, TestedNode } from './TestedNode';
+import { awaited, containing, fail, hang, pass, TestedNode } from './TestedNode';
+import { Slowdown } from '../../../../src/consumers/keys/Slowdown';
 
 const node = new TestedNode();
 
 const appendKeys = (count: number, value: string) =>
   node.appendMany(Array.from({ length: count }, (_, at) => ({ key: `${value}${at}`, value })));
 
-describe('at 1,000 failing keys', () => {
-  async function startInOutage(permanent = 0) {
-    const target = { state: 'down', calls: [] as { key: string; attempt: number }[], done: 0 };
-    if (permanent > 0) await appendKeys(permanent, 'bad');
-    await appendKeys(1100 - permanent, 'good');
-    await node.start({ retryMs: 300_000, timeoutMs: 20_000 }, (event, context) => {
-      target.calls.push({ key: event.key, attempt: context.attempt });
-      if (target.state === 'hangs') return hang(event, context);
-      if (target.state === 'down' || event.value === 'bad') fail();
-      if (target.state === 'up once') target.state = 'down';
-      return target.done++;
+describe('after 1,000 failures in a row', () => {
+  async function startInOutage(count: number, retryMs = 300_000) {
+    const target = { isDown: true, calls: [] as number[] };
+    await appendKeys(count, 'good');
+    const instance = await node.start({ retryMs: [retryMs, retryMs] }, ({ key }, { attempt }) => {
+      target.calls.push(attempt);
+      if (target.isDown && key !== 'a') fail();
     });
-    await pass(1500);
-    target.calls.length = 0;
-    return target;
+    while (target.calls.length < 1000) await pass(100);
+    await pass(100);
+    /** The numbers of new events and of retries in the next two seconds. */
+    const measure = async () => {
+      target.calls.length = 0;
+      await pass(2000, 5);
+      const fresh = target.calls.filter((attempt) => attempt === 1).length;
+      return [fresh, target.calls.length - fresh].map((calls) => Math.round(calls / 20) * 10);
+    };
+    return { target, instance, measure };
   }
 
-  test('another key is probed every 2 s, with its last attempt and without a write', async () => {
-    const { calls } = await startInOutage();
-    const last = await node.lastIndex();
-    await pass(20_000);
-    expect(calls.map(({ attempt }) => attempt)).toEqual(Array(10).fill(1));
-    expect([new Set(calls.map(({ key }) => key)).size, await node.lastIndex()]).toEqual([10, last]);
+  test('200 calls start a second: half of them for new events, and ten after a minute', async () => {
+    const { instance, measure } = await startInOutage(9000, 500);
+    await pass(1000);
+    expect(await measure()).toEqual([100, 100]);
+    await pass(60_000, 500);
+    expect(await measure()).toEqual([10, 190]);
+    expect(instance.errors.filter((error) => error !== 'down')).toEqual([
+      containing('1000 failures in a row'),
+    ]);
+    expect((await node.status()).problems).toEqual([containing('runs slowly after 1000 failures in a row')]);
   });
 
-  test.each([
-    ['down', 0, 10_000],
-    ['down', 400, 10_000],
-    ['hangs', 0, 30_000],
-  ])('a target that was %s, and refuses %d keys, gets all others within %d ms', async (state, bad, ms) => {
-    const target = await startInOutage(bad);
-    target.state = state;
-    await pass(30_000, 200);
-    target.state = 'up';
-    for (let left = ms; left > 0 && target.done < 1100 - bad; left -= 100) await pass(100, 10);
-    expect([target.done, target.calls.filter(({ attempt }) => attempt > 1)]).toEqual([1100 - bad, []]);
+  test('one success ends the slowdown', async () => {
+    const { target, instance } = await startInOutage(4000);
+    target.isDown = false;
+    await pass(1000);
+    expect(instance.runs).toHaveLength(4000);
   });
 
-  test('one lucky probe does not flood a target that is down', async () => {
-    const target = await startInOutage();
-    target.state = 'up once';
-    await pass(6000);
-    expect(target.done).toBe(1);
-    expect(target.calls.length).toBeLessThan(60);
-  });
-
-  test('a probed key keeps the end of its pause', async () => {
-    const { calls } = await startInOutage();
-    await pass(290_000, 1000);
-    const key = calls.at(-1)?.key;
-    await pass(45_000);
-    expect(calls).toContainEqual({ key, attempt: 2 });
+  test('of one customer, an event of another key runs at once', async () => {
+    const { instance } = await startInOutage(1200);
+    await pass(2500, 5);
+    await node.append('a1');
+    expect(instance.runs.slice(1199)).toEqual(['good', 'a1']);
   });
 });
 
-test('below the limit of failing keys, no key is probed', async () => {
-  await appendKeys(999, 'bad');
-  const { runs } = await node.start({ retryMs: 300_000 }, fail);
-  await pass(6000);
-  expect(runs).toHaveLength(999);
+test('failures with a success among each thousand slow nothing', async () => {
+  await node.appendMany(
+    Array.from({ length: 3000 }, (_, at) => ({ key: `${at}`, value: at % 900 ? 'bad' : '' })),
+  );
+  const { runs } = await node.start({ retryMs: 300_000 }, ({ value }) => value === 'bad' && fail());
+  await pass(1500);
+  expect(runs).toHaveLength(3000);
+});
+
+describe('a new worker', () => {
+  const PATIENT = { retryMs: 300_000, shared: true };
+
+  test('gets one try of each failing event, which uses no attempt', async () => {
+    await appendKeys(100, 'bad');
+    const old = await node.start(PATIENT, fail);
+    const attempts = new Set();
+    const { runs } = await node.start(PATIENT, (_, { attempt }) => attempts.add(attempt) && fail());
+    await pass(2000);
+    expect([old.runs.length, runs.length, [...attempts]]).toEqual([100, 100, [1]]);
+    expect((await node.status()).failing?.filter((each) => each.attempts !== 1)).toEqual([]);
+  });
+
+  test('within a minute of the last one waits for that, also if none has run meanwhile', async () => {
+    await node.append('a1');
+    for (let deploy = 0; deploy < 2; deploy++) await (await node.start(PATIENT, fail)).stop();
+    await pass(1000);
+    const { runs } = await node.start(PATIENT);
+    await pass(58_000, 200);
+    expect(runs).toEqual([]);
+    await pass(1500);
+    expect(runs).toEqual(['a1']);
+  });
+
+  test('that finds no failing event does not delay the tries of the next one', async () => {
+    const first = await node.start(PATIENT, fail);
+    await node.append('a1');
+    await first.stop();
+    expect((await node.start(PATIENT)).runs).toEqual(['a1']);
+  });
+
+  test('with shorter pauses shortens the saved ones', async () => {
+    await node.append('a1');
+    await (await node.start(PATIENT, fail)).stop();
+    const { runs } = await node.start({ retryMs: 1000 }, fail);
+    await pass(1200);
+    expect(runs).toEqual(['a1', 'a1']);
+  });
 });
 
 describe('the retries that are due', () => {
@@ -107,66 +142,6 @@ test.each([
   expect(Math.max(...pauses) - Math.min(...pauses)).toBeGreaterThan(0.9 * (longest - shortest));
 });
 
-describe('with 500 failing keys', () => {
-  const saves = async () => (await node.values(`${RECORDS}progress`)).length;
-  const status = async () => (await awaited(listConsumers(node.log))).consumers[0];
-
-  async function start() {
-    await appendKeys(500, 'bad');
-    const instance = await node.start({ retryMs: 300_000 }, ({ value }) => value === 'bad' && fail());
-    await pass(3000);
-    return instance;
-  }
-
-  test('one event a second writes less than a tenth of a progress for each', async () => {
-    await start();
-    const written = async () => (await node.values(RECORDS)).join('').length;
-    const before = await written();
-    for (let second = 0; second < 60; second++) {
-      await node.append('a1');
-      await pass(1000, 50);
-    }
-    expect((await written()) - before).toBeLessThan(6 * JSON.stringify(await node.record('progress')).length);
-  });
-
-  test('a crash repeats no event that only a mark has saved', async () => {
-    const instance = await start();
-    const before = await saves();
-    await node.append('a1 a2 c1');
-    await pass(1100);
-    expect(await saves()).toBe(before);
-    await node.crashWith(instance);
-    await node.append('a3');
-    const { runs } = await node.start();
-    await pass(1000);
-    expect(runs.filter((value) => value !== 'bad')).toEqual(['a3']);
-  });
-
-  test.each<[string, number, (instance: Awaited<ReturnType<typeof start>>) => Promise<unknown>]>([
-    ['within 30 s', 500, () => pass(28_000)],
-    ['at a stop', 500, (instance) => instance.stop()],
-    ['at a put of the control pair', 500, () => awaited(retryConsumer(node.log, 'c'))],
-    ['when another key fails', 501, () => node.appendMany([{ key: 'x', value: 'bad' }])],
-  ])('the nodes learn of a marked event %s', async (_, waiting, act) => {
-    const instance = await start();
-    await node.append('a1');
-    await pass(100);
-    await act(instance);
-    await pass(1500);
-    expect(await status()).toMatchObject({ waiting, failingKeys: waiting });
-  });
-
-  test('logs that are no events cause one save in 30 s', async () => {
-    await start();
-    const before = await saves();
-    for (let put = 0; put < 10; put++) {
-      await awaited(node.log.kv().put('x', ''));
-      await pass(5000, 200);
-    }
-    expect(await saves()).toBe(before + 1);
-  });
-});
-
 describe('100 keys that have failed 16 times with long errors', () => {
   const storedAttempts = async () => {
     const { consumers } = await awaited(listConsumers(node.log, { name: 'c' }));
@@ -179,6 +154,7 @@ describe('100 keys that have failed 16 times with long errors', () => {
     ['within 15 minutes', () => pass(900_000, 1000)],
   ])('have fewer stored attempts, which catch up %s', async (_, act) => {
     await appendKeys(100, 'bad');
+    jest.spyOn(Slowdown.prototype, 'failed').mockReturnValue(false);
     const instance = await node.start(
       { concurrency: 200, retryMs: [1000, 1000], timeoutMs: Infinity },
       (event, context) => {

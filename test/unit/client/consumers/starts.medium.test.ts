@@ -2,7 +2,7 @@ import { consume, LogClient, resetConsumer, skipTrimmedEvents } from '../../../.
 import { TrimmedError } from '../../../../src/shared/requestErrors';
 import { MainReader } from '../../../../src/consumers/backlog/MainReader';
 import { KeyQueue } from '../../../../src/consumers/keys/KeyQueue';
-import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode } from './TestedNode';
+import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode, hang } from './TestedNode';
 
 const node = new TestedNode();
 const trim = async (index?: number) =>
@@ -202,8 +202,8 @@ describe('an instance is refused', () => {
   );
 
   test.each([
-    [{ control: { version: 2 } }, 'of a later version: upgrade'],
-    [{ progress: { version: 2 } }, 'of a later version: upgrade'],
+    [{ control: { version: 3 } }, 'of a later version: upgrade'],
+    [{ progress: { version: 3 } }, 'of a later version: upgrade'],
     [{ control: { skipped: 'all' } }, 'malformed'],
     [{ progress: { next: 0 } }, 'malformed'],
     [{ progress: { behind: { x: 'y' } } }, 'malformed'],
@@ -230,7 +230,7 @@ describe('an instance is refused', () => {
   test('if its progress names a put as an unfinished event', async () => {
     await awaited(node.log.kv().put('a', ''));
     await node.append('a1');
-    await (await node.start({}, fail)).stop();
+    await (await node.start({}, hang)).stop(0);
     const [hash = ''] = Object.keys((await node.record('progress'))?.['behind'] ?? {});
     await node.change({ progress: { behind: { [hash]: 1 } } });
     expect((await node.start()).done.outcome).toContain('wrong about log 1');
@@ -262,7 +262,9 @@ describe('an instance is refused', () => {
       key: ['a'],
       prefix: ['a'],
       keyprefix: ['a'],
-      maxAttempts: [5],
+      maxAttempts: [0, 1.5, 'many'],
+      attempts: [5],
+      onTrouble: [true],
       signal: [new AbortController().signal],
     };
     for (const [option, values] of Object.entries(wrong))

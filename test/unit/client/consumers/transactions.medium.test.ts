@@ -123,7 +123,7 @@ describe('the tx of a handler', () => {
     await awaited(node.log.kv().put('x', ''));
     await pass(500 + CLIENT_CONFLICT_PAUSE_MS_MAX);
     expect([done.outcome, errors]).toEqual(['open', ['down']]);
-    expect(await node.record('failing/1')).toBeDefined();
+    expect(await node.eventRecords()).toEqual(['failing']);
   });
 
   test('fails its event when conflicts have lasted for timeoutMs and a minute', async () => {

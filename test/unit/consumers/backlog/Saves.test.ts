@@ -1,27 +1,35 @@
 import type { TransactionLog } from '../../../../src/api';
+import { Wait } from '../../../../src/consumers/backlog/BehindKey';
+import { RecordWrites } from '../../../../src/consumers/backlog/RecordWrites';
 import { Saves } from '../../../../src/consumers/backlog/Saves';
-import { FailureRecords } from '../../../../src/consumers/records/FailureRecords';
 import type { RecordStore } from '../../../../src/consumers/records/RecordStore';
-import { recordKeysOf, type Failure } from '../../../../src/shared/consumers/records';
+import { REWRITE_BYTES_A_SECOND } from '../../../../src/limits/work';
+import { recordKeysOf } from '../../../../src/shared/consumers/records';
 import { RequestError } from '../../../../src/shared/requestErrors';
-import { backlogOf, FAILED, upTo, useFakeTime } from './parts';
+import { backlogOf, upTo, useFakeTime } from './parts';
 
 useFakeTime();
 
-function start(behindKeys = 100, stored = new Map<number, Failure | null>()) {
-  const backlog = backlogOf(Object.fromEntries(upTo(behindKeys).map((index) => [`k${index}`, index])));
+function start() {
+  const backlog = backlogOf(Object.fromEntries(upTo(100).map((index) => [`k${index}`, index])));
   const written: string[] = [];
   const commit = jest.fn(() => Promise.resolve());
-  const keys = recordKeysOf('c');
   const store = {
-    ...{ name: 'c', keys, generation: 'g', position: 0, markOf: () => ({ key: keys.marks }) },
-    write: (logs: TransactionLog[]) => (
-      written.push(...logs.map(({ key }) => key.replace(/.*#/, ''))),
-      commit()
-    ),
+    ...{
+      name: 'c',
+      keys: recordKeysOf('c'),
+      generation: 'g',
+      position: 0,
+      events: { keys: { waiting: '#' } },
+    },
+    allRecords: { count: 0, bytes: 0, countMax: Infinity, bytesMax: Infinity },
+    write: (logs: TransactionLog[]) => {
+      written.push(...logs.map(({ key, kv }) => (kv === 'put' ? '' : '-') + key.replace(/.*#/, '')));
+      return commit();
+    },
   } as unknown as RecordStore;
-  const failures = new FailureRecords(store, stored);
-  const saves = new Saves({ store, backlog, signal: new AbortController().signal }, failures);
+  const writes = new RecordWrites(store, backlog);
+  const saves = new Saves({ store, backlog, writes, signal: new AbortController().signal });
   const resultsSaved = jest.fn();
   const run = saves.run({
     resultsSaving: () => resultsSaved,
@@ -29,51 +37,60 @@ function start(behindKeys = 100, stored = new Map<number, Failure | null>()) {
     saveEnded: jest.fn(),
   });
   const finish = (index: number) => {
-    saves.eventsDone(`k${index}`, index, backlog.failures.has(index));
-    for (const key of backlog.behind.values()) if (key.first === index) backlog.resume(key, Infinity);
+    saves.eventsDone();
+    const key = backlog.keyAt(index);
+    if (key !== undefined) backlog.resume(key, Infinity);
+  };
+  const fail = (index: number, attempts: number, error = 'down') => {
+    const key = backlog.keyAt(index);
+    if (key === undefined) throw new Error('no key');
+    key.wait = new Wait(key, 'failing', attempts, 7, error);
+    saves.waitChanged(key, attempts > 1);
   };
   /** Lets time pass, and returns the names of the records that were sent meanwhile. */
   const writesIn = async (ms: number) => {
     await jest.advanceTimersByTimeAsync(ms);
     return written.splice(0);
   };
-  return { saves, run, failures, backlog, commit, resultsSaved, finish, writesIn };
+  return { saves, run, writes, commit, resultsSaved, finish, fail, writesIn };
 }
 
+describe('the record of a waiting event', () => {
+  test('is put before the progress, replaced without one, and deleted before one', async () => {
+    const { fail, finish, writesIn } = start();
+    fail(2, 1);
+    expect(await writesIn(20)).toEqual(['k2/2/failing/1/7', 'progress']);
+    fail(2, 2);
+    expect(await writesIn(1000)).toEqual(['k2/2/failing/2/7', '-k2/2/failing/1/7']);
+    finish(2);
+    expect(await writesIn(1000)).toEqual(['-k2/2/failing/2/7', 'progress']);
+  });
+
+  test('is sent again if the store has refused it', async () => {
+    const { fail, commit, writesIn } = start();
+    commit.mockRejectedValueOnce(new RequestError('STORE_FULL', 'no space'));
+    fail(2, 1);
+    expect(await writesIn(1020)).toEqual(['k2/2/failing/1/7', 'k2/2/failing/1/7', 'progress']);
+  });
+
+  test('is replaced in its turn when the budget is used up, and a new one does not wait', async () => {
+    const { fail, writesIn } = start();
+    const long = 'x'.repeat(100 * REWRITE_BYTES_A_SECOND - 100);
+    for (const index of [1, 2]) fail(index, 1);
+    for (let attempts = 2; attempts < 200; attempts++) {
+      await writesIn(1000);
+      fail(1, attempts, long);
+    }
+    await writesIn(1000);
+    fail(2, 2, long);
+    fail(3, 1);
+    expect(await writesIn(1000)).toEqual(['k3/3/failing/1/7', 'progress']);
+    const puts = (await writesIn(200_000)).filter((key) => !key.startsWith('-'));
+    expect(puts).toEqual(['k1/1/failing/199/7', 'k2/2/failing/2/7']);
+  });
+});
+
 describe('a finished event', () => {
-  test.each([
-    [15, 'progress'],
-    [16, 'marks'],
-  ])('with %d other keys behind is saved in the %s', async (others, record) => {
-    const { finish, writesIn } = start(others + 1);
-    finish(2);
-    expect(await writesIn(20)).toEqual([record]);
-  });
-
-  test('is saved in the progress if it has held retention back, and the next one in a mark', async () => {
-    const { finish, writesIn } = start();
-    finish(1);
-    expect(await writesIn(20)).toEqual(['progress']);
-    finish(3);
-    expect(await writesIn(1000)).toEqual(['marks']);
-  });
-
-  test('is saved in the progress if it has failed before', async () => {
-    const { backlog, finish, writesIn } = start();
-    backlog.failures.set(2, FAILED);
-    finish(2);
-    backlog.failures.delete(2);
-    expect(await writesIn(20)).toEqual(['progress']);
-  });
-
-  test('that a mark has saved causes only one more save, after 28 s', async () => {
-    const { finish, writesIn } = start();
-    finish(2);
-    expect(await writesIn(28_019)).toEqual(['marks']);
-    expect(await writesIn(1)).toEqual(['progress']);
-    expect(await writesIn(60_000)).toEqual([]);
-  });
-
   test('counts as saved for its worker only when a write is stored', async () => {
     const { commit, resultsSaved, finish, writesIn } = start();
     commit.mockRejectedValueOnce(new RequestError('STORE_FULL', 'no space'));
@@ -98,8 +115,8 @@ describe('a save that is awaited', () => {
   });
 
   test('does not refill the budget of repeated failures', async () => {
-    const { saves, failures } = start();
-    const refill = jest.spyOn(failures, 'refillBudget');
+    const { saves, writes } = start();
+    const refill = jest.spyOn(writes, 'refillBudget');
     await saves.now();
     expect(refill).not.toHaveBeenCalled();
   });
@@ -128,9 +145,4 @@ test('a save is late after a second', async () => {
   expect(saves.isStuck).toBe(false);
   await writesIn(1);
   expect(saves.isStuck).toBe(true);
-});
-
-test('a stored failure whose event no longer fails is deleted at the start, without any other change', async () => {
-  const { writesIn } = start(100, new Map([[200, FAILED]]));
-  expect(await writesIn(20)).toEqual(['failing/200']);
 });

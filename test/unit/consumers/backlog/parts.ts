@@ -4,9 +4,6 @@ import { BehindKey } from '../../../../src/consumers/backlog/BehindKey';
 import type { Entry } from '../../../../src/entry/Entry';
 import { READ_AHEAD_BYTES } from '../../../../src/limits/work';
 
-export const FAILED = { attempts: 1, error: 'down' };
-export const BLAMED = { ...FAILED, endedLock: true };
-
 export const upTo = (length: number) => Array.from({ length }, (_, at) => at + 1);
 
 /** A key whose first event has this index. */
@@ -15,7 +12,7 @@ export const keyAt = (index: number) => new BehindKey(`k${index}`, { bytes: 0 },
 export const entryAt = (logNumber: number, bytes = 0) => ({ logNumber, bytes: Buffer.alloc(bytes) }) as Entry;
 
 export function backlogOf(behind: Record<string, number>, next = 6000): Backlog {
-  const progress = { generation: 'g', next, behind, marksFrom: 1, needed: 1 };
+  const progress = { version: 1, generation: 'g', next, behind, marksFrom: 1, needed: 1 } as const;
   return new Backlog({ generation: 'g', order: 'key' }, progress, () => READ_AHEAD_BYTES);
 }
 

@@ -3,7 +3,6 @@ import { Readable } from 'node:stream';
 import {
   BEHIND_KEYS_MAX,
   ERROR_LENGTH_MAX,
-  FAILING_KEYS_MAX,
   INSTANCE_LENGTH_MAX,
 } from '../../../../src/shared/consumers/recordLimits';
 import { parseRecordKey, recordPrefixOf } from '../../../../src/shared/consumers/records';
@@ -30,15 +29,11 @@ async function saved(
 }
 
 test.each([
-  [BEHIND_KEYS_MAX - 1, FAILING_KEYS_MAX - 1, false],
-  [BEHIND_KEYS_MAX, 0, true],
-  [FAILING_KEYS_MAX, FAILING_KEYS_MAX, true],
-])(
-  'a consumer with %i unfinished and %i failing keys is at its limit: %s',
-  async (behind, count, isAtLimit) => {
-    expect((await saved(upTo(behind), failing(count))).isAtLimit).toBe(isAtLimit);
-  },
-);
+  [BEHIND_KEYS_MAX - 1, false],
+  [BEHIND_KEYS_MAX, true],
+])('a consumer with %i unfinished keys is at its limit: %s', async (behind, isAtLimit) => {
+  expect((await saved(upTo(behind))).isAtLimit).toBe(isAtLimit);
+});
 
 test('the failures are those of waiting events in this generation, by rising index', async () => {
   const { failures } = await saved([10, 3, 2], {
@@ -64,7 +59,7 @@ test('long texts are cut, and count for the length together with the progress', 
 });
 
 test('a lock and a failure that cannot be parsed still count, and say why', async () => {
-  const { failures, instance } = await saved([1], { 'failing/1': {}, lock: { version: 2 } });
+  const { failures, instance } = await saved([1], { 'failing/1': {}, lock: { version: 3 } });
   expect([failures.get(1)?.error, instance]).toEqual([
     '(the record is malformed)',
     '(the record is of a later version)',
