@@ -2,7 +2,7 @@
  * During a deploy, instances of one consumer with the clients of the last release and of today take over from
  * each other.
  */
-import { listConsumers } from '../../src/client';
+import { consume, listConsumers } from '../../src/client';
 import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { HttpCluster } from '../support/cluster/HttpCluster';
 import { healthy } from '../support/cluster/onCluster';
@@ -39,7 +39,8 @@ describe('at today’s nodes', () => {
       await mailers.expectMailedOnce();
       expect(mailers.mails.find(({ value }) => value === 7)).toMatchObject({
         pid: waiting.child.pid,
-        attempt: 2,
+        // The last release does not read today's records of failures.
+        attempt: second === TODAY ? 2 : 1,
       });
     },
   );
@@ -67,23 +68,29 @@ describe('at today’s nodes', () => {
     child.kill('SIGKILL');
     await mailers.start({ module: RELEASED.client, options: { ...options, retryMs: 100 } });
     await mailers.sent(KEYS);
-    expect(mailers.mails.find(({ value }) => value === 7)).toMatchObject({ attempt: 2 });
+    expect(mailers.mails.filter(({ value }) => value === 7)).toHaveLength(1);
   });
 
-  test('an instance of the last release repeats no event whose mark has replaced a save', async () => {
-    const mailers = new Mailers(http, 'marked');
-    await mailers.append(KEYS - 1);
-    const { child } = await mailers.start({ failsBelow: KEYS - 1, options: { retryMs: NEVER_MS } });
-    await mailers.printed(/no address/);
-    const haveFailed = async () => (await mailers.status())?.failingKeys === KEYS - 1 || undefined;
-    await until(SERVES_WITHIN_MS, 'the failures are saved', haveFailed);
-    await mailers.append(1);
-    const mark = async () => (await mailers.log.latest('_mokka/consumers/marked#marks')) ?? undefined;
-    await until(SERVES_WITHIN_MS, 'a mark', mark);
-    child.kill('SIGKILL');
-    await mailers.append(KEYS);
-    await mailers.start({ module: RELEASED.client });
-    await mailers.expectMailedOnce();
+  test.each([
+    ['a dead event', { maxAttempts: 1 }, 1],
+    ['more failing keys than a progress lists', { retryMs: NEVER_MS }, 40],
+  ])('an instance of the last release refuses a consumer with %s', async (_, options, count) => {
+    const mailers = new Mailers(http, `refused-${count}`);
+    const { log, name } = { log: mailers.log, name: `refused-${count}` };
+    const logs = Array.from({ length: count }, (__, at) => ({ key: `${name}/${at}`, value: '' }));
+    await log.appendMany(logs);
+    const today = consume(log, name, { keyPrefix: `${name}/`, onError: () => 0, ...options }, () => {
+      throw new Error('down');
+    });
+    const isSaved = async () => {
+      const { consumers } = await listConsumers(log);
+      return consumers.find((each) => each.name === name && each.failingKeys + each.deadEvents === count);
+    };
+    await until(SERVES_WITHIN_MS, 'the records are saved', isSaved);
+    await today.stop();
+    const released = require(RELEASED.client) as typeof import('../../src/client');
+    await using client = released.connect(http.connectOptions);
+    await expect(released.consume(client, name, { keyPrefix: `${name}/` }, () => 0).done).rejects.toThrow('of a later version: upgrade');
   });
 });
 

@@ -162,7 +162,7 @@ export class Workers {
       keys.failing.early.workerBegan({
         index: pair.index,
         concurrency: request?.concurrency ?? 1,
-        takesBlamed: isSole && !suspects.isSearching,
+        takesBlamed: isSole && !suspects.isSuspect(1),
       });
   }
 

@@ -119,13 +119,14 @@ test('the search gets parsed items in a batch, with a signal', async () => {
 
 test.each([
   ['NO_SUCH_MAILBOX', 1],
-  ['ECONNREFUSED', 19],
-])('the mailer that gives up notes an order once, after the error %s in %d calls', async (code, calls) => {
+  ['ECONNREFUSED', 20],
+])('the mailer that gives up has a dead event, after the error %s in %d calls', async (code, calls) => {
   const sendMail = jest.fn().mockRejectedValue(Object.assign(new Error('refused'), { code }));
-  await run('Failures', { sendMail });
+  await run('Dead events', { sendMail, GiveUp });
   await handled(await node.log.append('order/1', ORDER));
   expect(sendMail).toHaveBeenCalledTimes(calls);
-  expect(await valuesOf('unsent')).toEqual(['order/1']);
+  const { consumers: listed } = await listConsumers(node.log, { name: 'mailer' });
+  expect(listed[0]?.dead).toMatchObject([{ key: 'order/1', attempts: calls }]);
 });
 
 test('the operator’s program skips the order without a mailbox, and no other failing one', async () => {
