@@ -6,6 +6,7 @@ export function unused(): never {
 /** The consumers of a node that has none. */
 export const NO_CONSUMERS = {
   list: unused,
+  change: unused,
   work: unused,
   reached: unused,
   recent: () => Promise.resolve({ consumers: [], unlisted: 0 }),

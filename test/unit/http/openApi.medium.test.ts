@@ -116,7 +116,7 @@ test('each operation has an id of its own, and an append has the headers that th
 test('answers may get more fields, and requests may not', () => {
   for (const methods of Object.values(document.paths))
     for (const { requestBody, responses } of Object.values(methods)) {
-      expect(JSON.stringify(responses)).not.toContain('"additionalProperties"');
+      expect(JSON.stringify(responses)).not.toContain('"additionalProperties":false');
       for (const { schema } of Object.values(requestBody?.content ?? {}))
         expect(schema).toEqual(closed(schema));
     }

@@ -2,6 +2,7 @@ import { listConsumers, removeConsumer } from '../../../../src';
 import type { Grant } from '../../../../src/http/access/tokenFile';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
 import { HELD_TEXT_LENGTH_MAX } from '../../../../src/http/lines/HeldAnswers';
+import { stoppedConsumer } from '../../../support/consumers/stoppedConsumer';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { until } from '../../../support/until';
 
@@ -135,6 +136,16 @@ const OF_KEY: Record<string, (key: string) => Request[]> = {
   getWork: (key) => [get(`/v1/work?name=${encoded(key)}`)],
 };
 
+/** The changes of a consumer, with the fields that they need beside its name. */
+const CHANGES = {
+  retry: {},
+  skip: { all: 'dead' },
+  reset: { from: 'end' },
+  pause: {},
+  resume: {},
+  remove: {},
+};
+
 /** They show no key in a cluster without consumers. test/unit/consumers has the other case. */
 const FOR_ALL = ['getInfo', 'getStatus', 'getMetrics', 'listConsumers'];
 
@@ -150,7 +161,10 @@ test('each route that takes a token is tested here', () => {
   const names = ROUTES.filter(({ scope }) => scope !== null && scope !== 'admin').map(
     (route) => route.operationId,
   );
-  expect(names.sort()).toEqual([...Object.keys({ ...OF_KEY, ...OF_BACKUPS }), ...FOR_ALL, 'getLog'].sort());
+  const changes = Object.keys(CHANGES).map((action) => `${action}Consumer`);
+  expect(names.sort()).toEqual(
+    [...Object.keys({ ...OF_KEY, ...OF_BACKUPS }), ...FOR_ALL, ...changes, 'getLog'].sort(),
+  );
 });
 
 test.each(Object.entries(OF_BACKUPS))('%s is refused, since a backup has all keys', async (_, path) => {
@@ -187,6 +201,35 @@ describe.each(Object.entries(OF_KEY))('%s', (_, requestsOf) => {
       }
     }
   });
+});
+
+describe.each(Object.entries(CHANGES))('the change %s', (action, fields) => {
+  const change = (name: string) => send(post(`/v1/consumers/${action}`, { name, ...fields }));
+
+  test('refuses a name beyond the prefixes alike, whether or not the consumer exists, and stores nothing', async () => {
+    await node.log.appendMany(stoppedConsumer('billing', 1));
+    const before = await node.log.info();
+    for (const name of OTHERS) {
+      const { status, text } = await change(name);
+      expect([name, status, JSON.parse(text)]).toMatchObject([
+        name,
+        403,
+        { code: 'FORBIDDEN', prefixes: PREFIXES },
+      ]);
+    }
+    expect((await node.log.info()).index).toBe(before.index);
+  });
+
+  test('serves a consumer whose name has a prefix', async () => {
+    await node.log.appendMany(stoppedConsumer(OWN, 1, OWN));
+    expect(await change(OWN)).toMatchObject({ status: 200 });
+  });
+});
+
+test('a skip by an own consumer of all keys does not show an event beyond the prefixes', async () => {
+  await node.log.appendMany(stoppedConsumer(OWN, 1));
+  const { status, text } = await send(post('/v1/consumers/skip', { name: OWN, index: hiddenAt }));
+  expect([status, text.includes('hidden')]).toEqual([403, false]);
 });
 
 test.each([
