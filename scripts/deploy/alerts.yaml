@@ -113,7 +113,9 @@ groups:
       # All nodes report each consumer, so these rules take the maximum. A node that is cut off repeats its
       # last report for two minutes, so keep each `for` longer than that.
       - alert: MokkaConsumerStuck
-        expr: max by (job, consumer) (mokka_consumer_oldest_age_seconds) > 300
+        expr: >-
+          max by (job, consumer) (mokka_consumer_oldest_age_seconds) > 300
+          unless max by (job, consumer) (mokka_consumer_paused) == 1
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -125,6 +127,27 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: The consumer {{ $labels.consumer }} has failing keys. mokka-cluster consumers NAME lists the errors. Mend the handler, or skip the events.
+
+      - alert: MokkaConsumerDeadEvents
+        expr: max by (job, consumer) (mokka_consumer_dead_events) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The consumer {{ $labels.consumer }} has dead events. mokka-cluster consumers NAME lists the errors. Retry the events, or skip them.
+
+      - alert: MokkaConsumerLongPause
+        expr: max by (job, consumer) (mokka_consumer_all_keys_pause_end_timestamp_seconds) - time() > 3600
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The consumer {{ $labels.consumer }} pauses all keys for another {{ $value | humanizeDuration }}, after a RetryLater. mokka-cluster consumers retry NAME ends all its pauses.
+
+      - alert: MokkaConsumerAtLimit
+        expr: max by (job, consumer) (mokka_consumer_at_limit) == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The consumer {{ $labels.consumer }} takes no new events, because too many wait or are dead. Let some succeed, or skip them.
 
       # A running consumer that has already read past the trim shows this until its next save.
       - alert: MokkaConsumerPassedByTrim

@@ -30,6 +30,23 @@ export function measureConsumers(metrics: Pick<SnapshotMetrics<ConsumerSnapshot>
     (one) => one.waiting,
   );
   gauge('mokka_consumer_failing_keys', 'Keys whose first waiting event fails.', (one) => one.failingKeys);
+  gauge('mokka_consumer_paused_keys', 'Keys that wait for the end of a RetryLater.', (one) => one.pausedKeys);
+  gauge(
+    'mokka_consumer_all_keys_pause_end_timestamp_seconds',
+    'The end of a RetryLater that pauses all keys; 0 if there is none.',
+    (one) => (one.allKeysUntil ?? 0) / MS_PER_S,
+  );
+  gauge('mokka_consumer_dead_events', 'Events that were given up.', (one) => one.deadEvents);
+  gauge(
+    'mokka_consumer_paused',
+    'Whether an operator has paused the consumer.',
+    (one) => one.pausedAt !== null,
+  );
+  gauge(
+    'mokka_consumer_at_limit',
+    'Whether a limit keeps it from taking new events.',
+    (one) => one.isAtLimit,
+  );
   gauge('mokka_consumer_running', 'Whether an instance runs.', (one) => one.instance !== null);
   metrics.gauges(
     {

@@ -243,6 +243,89 @@ tests:
             exp_annotations:
               summary: The consumer mailer has failing keys. mokka-cluster consumers NAME lists the errors. Mend the handler, or skip the events.
 
+  - name: MokkaConsumerStuck leaves out a consumer that an operator has paused
+    interval: 1m
+    input_series:
+      - {
+          series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="a",consumer="mailer"}',
+          values: 1200x5,
+        }
+      - { series: 'mokka_consumer_paused{job="mokka",instance="a",consumer="mailer"}', values: 0x5 }
+      - {
+          series: 'mokka_consumer_oldest_age_seconds{job="mokka",instance="a",consumer="search"}',
+          values: 1200x5,
+        }
+      - { series: 'mokka_consumer_paused{job="mokka",instance="a",consumer="search"}', values: 0x5 }
+      - { series: 'mokka_consumer_paused{job="mokka",instance="b",consumer="search"}', values: 1x5 }
+    alert_rule_test:
+      - { alertname: MokkaConsumerStuck, eval_time: 4m, exp_alerts: [] }
+      - alertname: MokkaConsumerStuck
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: mokka, consumer: mailer, severity: ticket }
+            exp_annotations:
+              summary: The consumer mailer has an event that has waited for 20m 0s. mokka-cluster consumers says why.
+
+  - name: MokkaConsumerDeadEvents names the consumer once, though each node lacks some samples
+    interval: 1m
+    input_series:
+      - {
+          series: 'mokka_consumer_dead_events{job="mokka",instance="a",consumer="mailer"}',
+          values: 2 2 stale 2x5,
+        }
+      - { series: 'mokka_consumer_dead_events{job="mokka",instance="b",consumer="mailer"}', values: _ 2x5 }
+      - { series: 'mokka_consumer_dead_events{job="mokka",instance="a",consumer="search"}', values: 0x5 }
+    alert_rule_test:
+      - { alertname: MokkaConsumerDeadEvents, eval_time: 4m, exp_alerts: [] }
+      - alertname: MokkaConsumerDeadEvents
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: mokka, consumer: mailer, severity: ticket }
+            exp_annotations:
+              summary: The consumer mailer has dead events. mokka-cluster consumers NAME lists the errors. Retry the events, or skip them.
+
+  - name: MokkaConsumerLongPause names only a consumer whose pause lasts over another hour
+    interval: 1m
+    input_series:
+      - {
+          series: 'mokka_consumer_all_keys_pause_end_timestamp_seconds{job="mokka",instance="a",consumer="mailer"}',
+          values: 7500 7500 stale 7500x5,
+        }
+      - {
+          series: 'mokka_consumer_all_keys_pause_end_timestamp_seconds{job="mokka",instance="b",consumer="mailer"}',
+          values: _ 7500x5,
+        }
+      - {
+          series: 'mokka_consumer_all_keys_pause_end_timestamp_seconds{job="mokka",instance="a",consumer="search"}',
+          values: 3900x5,
+        }
+    alert_rule_test:
+      - { alertname: MokkaConsumerLongPause, eval_time: 4m, exp_alerts: [] }
+      - alertname: MokkaConsumerLongPause
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: mokka, consumer: mailer, severity: ticket }
+            exp_annotations:
+              summary: The consumer mailer pauses all keys for another 2h 0m 0s, after a RetryLater. mokka-cluster consumers retry NAME ends all its pauses.
+
+  - name: MokkaConsumerAtLimit names the consumer once, though each node lacks some samples
+    interval: 1m
+    input_series:
+      - {
+          series: 'mokka_consumer_at_limit{job="mokka",instance="a",consumer="mailer"}',
+          values: 1 1 stale 1x5,
+        }
+      - { series: 'mokka_consumer_at_limit{job="mokka",instance="b",consumer="mailer"}', values: _ 1x5 }
+      - { series: 'mokka_consumer_at_limit{job="mokka",instance="a",consumer="search"}', values: 0x5 }
+    alert_rule_test:
+      - { alertname: MokkaConsumerAtLimit, eval_time: 4m, exp_alerts: [] }
+      - alertname: MokkaConsumerAtLimit
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: mokka, consumer: mailer, severity: ticket }
+            exp_annotations:
+              summary: The consumer mailer takes no new events, because too many wait or are dead. Let some succeed, or skip them.
+
   - name: MokkaConsumerPassedByTrim names the consumer once, though each node lacks some samples
     interval: 1m
     input_series:

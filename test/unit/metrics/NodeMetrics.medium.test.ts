@@ -8,6 +8,7 @@ import type { MemberStatus } from '../../../src/api';
 import type { ConsumerList, ConsumerStatus } from '../../../src/shared/consumers/consumerStatus';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import type { NodeVitals } from '../../../src/mokka/status/NodeView';
+import { IDLE_CONSUMER } from '../../support/consumers/idleConsumer';
 import { NO_CONSUMERS } from '../../support/fakes/unused';
 import { LoneNode } from '../mokka/LoneNode';
 import { type Exposed, parseExposition } from '../../support/metrics/exposition';
@@ -49,6 +50,11 @@ const TYPES = {
   mokka_consumer_oldest_age_seconds: 'gauge',
   mokka_consumer_waiting_events: 'gauge',
   mokka_consumer_failing_keys: 'gauge',
+  mokka_consumer_paused_keys: 'gauge',
+  mokka_consumer_all_keys_pause_end_timestamp_seconds: 'gauge',
+  mokka_consumer_dead_events: 'gauge',
+  mokka_consumer_paused: 'gauge',
+  mokka_consumer_at_limit: 'gauge',
   mokka_consumer_running: 'gauge',
   mokka_consumer_worker_events: 'gauge',
   mokka_consumer_passed_by_trim: 'gauge',
@@ -363,21 +369,7 @@ test('a real node counts a conflict of a transaction but not of a put, an expiry
 });
 
 describe('the metrics of consumers', () => {
-  const IDLE: ConsumerStatus = {
-    name: 'idle',
-    keyPrefix: '',
-    instance: 'a:1',
-    waiting: 0,
-    hasMoreWaiting: false,
-    oldest: null,
-    failingKeys: 0,
-    isAtLimit: false,
-    needed: 1,
-    isPassedByTrim: false,
-    holdsRetention: false,
-    fault: null,
-    problems: [],
-  };
+  const IDLE: ConsumerStatus = { ...IDLE_CONSUMER, instance: 'a:1' };
 
   async function exposedWith(consumers: Partial<ConsumerStatus>[]): Promise<Map<string, Exposed>> {
     const recent = (): Promise<ConsumerList> =>
@@ -394,6 +386,11 @@ describe('the metrics of consumers', () => {
     ['waiting_events', { waiting: 3 }, 3],
     ['waiting_events', { waiting: null }, undefined],
     ['failing_keys', { failingKeys: 2 }, 2],
+    ['paused_keys', { pausedKeys: 4 }, 4],
+    ['all_keys_pause_end_timestamp_seconds', { allKeysUntil: 1500 }, 1.5],
+    ['dead_events', { deadEvents: 5 }, 5],
+    ['paused', { pausedAt: 1000 }, 1],
+    ['at_limit', { isAtLimit: true }, 1],
     ['running', { instance: null }, 0],
     ['passed_by_trim', { isPassedByTrim: true }, 1],
     ['holds_retention', { holdsRetention: true }, 1],
