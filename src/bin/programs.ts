@@ -104,7 +104,7 @@ export const PROGRAMS: readonly ListedProgram[] = [
   {
     name: 'consumers',
     usage: 'consumers [NAME]',
-    summary: 'show the consumers; retry or skip events; reset or remove one',
+    summary: 'show the consumers; retry or skip events; pause, reset or remove one',
     load: async () => (await import('./consumers')).program,
   },
   {

@@ -1,7 +1,10 @@
 import {
+  pauseConsumer,
   removeConsumer,
   resetConsumer,
+  resumeConsumer,
   retryConsumer,
+  skipDeadEvents,
   skipEvent,
   skipFailingEvents,
   skipTrimmedEvents,
@@ -10,17 +13,15 @@ import {
 } from '../../client';
 import { findStart } from '../../client/consumers/operations';
 import { unusable } from '../../shared/consumers/consumerWords';
-import type { SavedConsumer } from '../../shared/consumers/SavedConsumer';
 import { checkName } from '../../client/consumers/settings';
-import type { FailingEvent } from '../../shared/consumers/consumerStatus';
-import { RequestError, badArgument } from '../../shared/requestErrors';
+import { RequestError, TrimmedError, badArgument } from '../../shared/requestErrors';
 import { escapeControls } from '../../text/escapeControls';
-import { renderEntry } from '../../prompt/render/render';
+import { localTime, renderEntry } from '../../prompt/render/render';
 import { renderFailing } from '../../prompt/render/renderConsumers';
 import { isYes, type Output, type Shell } from '../shell/Program';
 import type { Change } from './consumerWords';
 import { countEvents, inWords, type EventCount } from './countEvents';
-import { readConsumer } from './readConsumer';
+import { readConsumer, readEvents, type ReadConsumer } from './readConsumer';
 
 /** One change of a consumer at a shell: it says what will be repeated or dropped, asks, and does it. */
 export class ConsumerChange {
@@ -38,13 +39,15 @@ export class ConsumerChange {
 
   run(change: Change): Promise<Output> {
     if (change.type === 'skip') return this.skip(change.index);
+    if (change.type === 'revive') return this.revive('index' in change ? change : { dead: true });
+    if (change.type === 'skipFailing') return this.skipAll('failing', skipFailingEvents);
+    if (change.type === 'skipDead') return this.skipAll('dead', skipDeadEvents);
     return change.type === 'reset' ? this.reset(change.from) : this[change.type]();
   }
 
   private async retry(): Promise<Output> {
     const result = await retryConsumer(this.log, this.name);
-    const when = result.isRunning ? 'now' : 'when an instance starts: none runs';
-    const tries = `tries ${inWords('failing key', { count: result.failingKeys })} again ${when}`;
+    const tries = `tries ${inWords('failing key', { count: result.failingKeys })} again ${whenOf(result)}`;
     const none = `has no failing event${result.isRunning ? '; any pause of RetryLater ends now' : ''}`;
     return {
       lines: [`${this.subject} ${result.failingKeys === 0 ? none : tries}`],
@@ -52,34 +55,69 @@ export class ConsumerChange {
     };
   }
 
+  private async revive(which: { readonly index: number } | { readonly dead: true }): Promise<Output> {
+    const result = await retryConsumer(
+      this.log,
+      this.name,
+      'index' in which ? { index: which.index } : which,
+    );
+    const runs = `runs ${inWords('dead event', { count: result.revived })} again ${whenOf(result)}`;
+    return {
+      lines: [`${this.subject} ${result.revived === 0 ? 'has no dead event that can run' : runs}`],
+      result,
+    };
+  }
+
+  private async pause(): Promise<Output> {
+    const result = await pauseConsumer(this.log, this.name);
+    const since = localTime(result.pausedAt);
+    return {
+      lines: [`${this.subject} is paused since ${since}: running calls finish, and no other starts`],
+      result,
+    };
+  }
+
+  private async resume(): Promise<Output> {
+    const result = await resumeConsumer(this.log, this.name);
+    return { lines: [`${this.subject} ${result.wasPaused ? 'goes on' : 'was not paused'}`], result };
+  }
+
   private async skip(index: number): Promise<Output> {
     const entry = await skipEvent(this.log, this.name, index);
-    const event = entry === null ? 'this token may not read it' : renderEntry(entry, this.shell.style);
+    const event =
+      entry === null ? 'it is trimmed, or this token may not read it' : renderEntry(entry, this.shell.style);
     return { lines: [`${this.subject} skips event ${index}`, event], result: { skipped: [index], entry } };
   }
 
-  private async skipFailing(): Promise<Output> {
-    const { log, name, subject } = this;
-    const saved = await this.read('progress');
-    const events: FailingEvent[] = [];
-    for (const [index, failure] of saved.failures) {
-      const key = (await log.get(index).catch(nullFor('TRIMMED', 'FORBIDDEN')))?.log.key ?? null;
-      events.push({ ...failure, index, key });
+  /** Drops only the events that the question has counted. A revived event that can still run is kept. */
+  private async skipAll(kind: 'failing' | 'dead', skipEvents: typeof skipDeadEvents): Promise<Output> {
+    const { log, name, subject, isConfirmed } = this;
+    const noun = `${kind} event`;
+    const listed = await readEvents(log, name, kind);
+    const events = listed.events.filter(({ isRevived, key }) => isRevived !== true || key === null);
+    if (events.length > 0) {
+      if (!isConfirmed) this.shell.err(renderFailing(events).join('\n'));
+      await this.confirm(`drop ${inWords(noun, { count: events.length })} of ${subject}`);
     }
-    if (events.length === 0) return { lines: [`${subject} has no failing event`], result: { skipped: [] } };
-    if (!this.isConfirmed) this.shell.err(renderFailing(events).join('\n'));
-    await this.confirm(`drop ${inWords('failing event', { count: events.length })} of ${subject}`);
-    const skipped = await skipFailingEvents(log, name, { only: events.map(({ index }) => index) });
-    const table = this.isConfirmed
-      ? renderFailing(events.filter(({ index }) => skipped.includes(index)))
-      : [];
-    const line = `${subject} skips ${inWords('failing event', { count: skipped.length })}`;
-    return { lines: [line, ...table], result: { skipped } };
+    // Even without events, the node refuses a consumer whose records cannot be used.
+    const skipped = await skipEvents(log, name, { only: events.map(({ index }) => index) });
+    if (listed.total === 0) return { lines: [`${subject} has no ${noun}`], result: { skipped, left: 0 } };
+    const dropped = new Set(skipped);
+    const { total: left } = await readEvents(log, name, kind, { after: skipped.at(-1) ?? 0, most: 0 });
+    const rest = `${inWords(noun, { count: left })} left: run this again, or skip a revived one by its index`;
+    const lines = [
+      `${subject} skips ${inWords(noun, { count: skipped.length })}`,
+      ...(isConfirmed && skipped.length > 0
+        ? renderFailing(events.filter(({ index }) => dropped.has(index)))
+        : []),
+      ...(left === 0 ? [] : [rest]),
+    ];
+    return { lines, result: { skipped, left } };
   }
 
   private async skipTrimmed(): Promise<Output> {
     const { log, name, subject } = this;
-    const { needed } = await this.read('progress');
+    const { needed } = (await this.read('progress')).saved;
     const { floor } = await log.info();
     const events = (from: number, to: number): string =>
       `waiting events in the trimmed logs ${from} to ${to}`;
@@ -92,81 +130,102 @@ export class ConsumerChange {
 
   private async reset(start: LogStart): Promise<Output> {
     const { log, name, subject } = this;
-    const saved = await this.read('control');
+    const read = await this.read('control');
     // The index is fixed before the question, so that `end` drops no event that comes meanwhile.
     const from = await findStart(log, start, {});
     const end = await findStart(log, 'end', {});
-    const [repeated, dropped] = await Promise.all([
-      this.countDone(saved, from, end - 1),
-      this.countWaiting(saved, from - 1),
+    const { floor } = await log.info();
+    const refusal = `${subject} cannot begin at log ${from}, and was not changed: give an index from ${floor + 1} to ${end}, or end`;
+    if (from <= floor) throw new TrimmedError(floor, refusal);
+    if (from > end) throw badArgument(refusal);
+    const [repeated, dropped, dead] = await Promise.all([
+      this.countDone(read, from, end - 1),
+      this.countWaiting(read, from - 1),
+      this.countDead(read, from - 1),
     ]);
+    const runs =
+      read.saved.progress === null || !read.hasAllKeys
+        ? `${inWords('event', repeated)} will run, perhaps again`
+        : `${inWords('done event', repeated)} will run again`;
     const effect =
-      saved.progress === null
-        ? `${inWords('event', repeated)} will run, perhaps again, and ${inWords('earlier event', dropped)} will not`
-        : `${inWords('done event', repeated)} will run again, and ${inWords('waiting event', dropped)} will be dropped`;
+      read.saved.progress === null
+        ? `${runs}, and ${inWords('earlier event', dropped)} will not`
+        : `${runs}, and ${lossOf(dropped, dead)} will be dropped`;
     await this.confirm(`reset ${subject} to log ${from} (${effect})`);
     await resetConsumer(log, name, { from });
     return {
       lines: [`${subject} begins anew at log ${from}: ${effect}`],
-      result: { from, repeated, dropped },
+      result: { from, repeated, dropped, dead },
     };
   }
 
   private async remove(): Promise<Output> {
     const { log, name, subject } = this;
-    // An interrupted removal leaves records without a control pair.
-    const saved = await readConsumer(log, name).catch(nullFor('NOT_FOUND'));
-    if (saved?.instance != null)
+    const read = await readConsumer(log, name).catch(nullFor('NOT_FOUND'));
+    if (read === null) return { lines: [`${subject} does not exist`], result: { removed: false } };
+    if (read.saved.instance !== null)
       throw new RequestError(
         'CHANGE_REFUSED',
-        `${subject} runs on ${saved.instance}; nothing was changed: stop all its instances first; after a crash, its lock lasts for ttlMs`,
+        `${subject} runs on ${read.saved.instance}; nothing was changed: stop all its instances first; after a crash, its lock lasts for ttlMs`,
       );
-    const waiting = saved && (await this.countWaiting(saved, (await log.info()).committedIndex));
-    const loss = waiting === null ? '' : `, with its progress and ${inWords('waiting event', waiting)}`;
+    const waiting = await this.countWaiting(read, (await log.info()).committedIndex);
+    const loss = `, with its progress and ${lossOf(waiting, await this.countDead(read))}`;
     await this.confirm(
-      saved === null
-        ? `remove any remaining records of ${subject}, which does not exist`
-        : `remove ${subject}${loss} (if it starts again, it begins anew and may repeat all events)`,
+      `remove ${subject}${loss} (if it starts again, it begins anew and may repeat all events)`,
     );
     const removed = await removeConsumer(log, name);
     return { lines: [`${subject} ${removed ? `is removed${loss}` : 'does not exist'}`], result: { removed } };
   }
 
   /** Reads the consumer. A change that lacks its record is refused before any question. */
-  private async read(record: 'control' | 'progress'): Promise<SavedConsumer> {
-    const saved = await readConsumer(this.log, this.name);
-    if (saved[record] === null) throw unusable(saved);
-    return saved;
+  private async read(record: 'control' | 'progress'): Promise<ReadConsumer> {
+    const read = await readConsumer(this.log, this.name);
+    if (read.saved[record] === null) throw unusable(read.saved);
+    return read;
   }
 
   /** Without a progress, as after an import, any event may be done. */
-  private countDone(saved: SavedConsumer, from: number, last: number): Promise<EventCount> {
-    const { control, progress } = saved;
+  private countDone(read: ReadConsumer, from: number, last: number): Promise<EventCount> {
+    const { control, progress } = read.saved;
     const skipped = control?.skipped ?? [];
     const to =
       progress === null ? last : skipped.reduce((one, other) => Math.max(one, other), progress.next - 1);
-    return this.count(saved, from, to, false);
+    return this.count(read, from, to, false);
   }
 
-  private async countWaiting(saved: SavedConsumer, to: number): Promise<EventCount> {
+  private async countWaiting(read: ReadConsumer, to: number): Promise<EventCount> {
+    const { saved } = read;
     const first = (await this.log.info()).floor + 1;
     const needed = saved.progress === null ? first : (saved.needed ?? first);
-    const { count, isExact } = await this.count(saved, Math.max(first, needed), to, true);
+    const { count, isExact } = await this.count(read, Math.max(first, needed), to, true);
     return { count, isExact: isExact && needed >= first };
   }
 
+  /** A token that is only for the consumer's records may change it, but gets no list of its events. */
+  private async countDead({ saved }: ReadConsumer, to = Infinity): Promise<EventCount> {
+    if (saved.progress?.version !== 2) return { count: 0, isExact: true };
+    const options = to === Infinity ? { most: 0 } : {};
+    const listed = await readEvents(this.log, this.name, 'dead', options).catch(nullFor('NOT_FOUND'));
+    if (listed === null) return { count: 0, isExact: false };
+    const { events, total } = listed;
+    if (to === Infinity) return { count: total, isExact: true };
+    const count = events.filter(({ index }) => index <= to).length;
+    return { count, isExact: count < events.length || count >= total };
+  }
+
   private async count(
-    saved: SavedConsumer,
+    { saved, hasAllKeys }: ReadConsumer,
     from: number,
     to: number,
     isWaiting: boolean,
   ): Promise<EventCount> {
     if (saved.control === null) return { count: 0, isExact: false };
-    return countEvents(
+    const { count, isExact } = await countEvents(
       this.log,
       { keyPrefix: saved.control.keyPrefix, from, to },
       (key, index) => saved.progress === null || saved.isWaiting(key, index) === isWaiting,
     );
+    return { count, isExact: isExact && hasAllKeys };
   }
 
   private async confirm(action: string): Promise<void> {
@@ -179,9 +238,18 @@ export class ConsumerChange {
   }
 }
 
-function nullFor(...codes: string[]): (thrown: unknown) => null {
+function whenOf({ isRunning }: { readonly isRunning: boolean }): string {
+  return isRunning ? 'now' : 'when an instance starts: none runs';
+}
+
+function lossOf(waiting: EventCount, dead: EventCount): string {
+  const hasDead = dead.count > 0 || !dead.isExact;
+  return `${inWords('waiting event', waiting)}${hasDead ? ` and ${inWords('dead event', dead)}` : ''}`;
+}
+
+function nullFor(code: string): (thrown: unknown) => null {
   return (thrown) => {
-    if (thrown instanceof RequestError && codes.includes(thrown.code)) return null;
+    if (thrown instanceof RequestError && thrown.code === code) return null;
     throw thrown;
   };
 }

@@ -1,12 +1,28 @@
 /** Formats the state of consumers for people. Any token with `append` can write its texts. */
+import { LONG_PAUSE_MS } from '../../limits/consumers';
 import type {
   ConsumerList,
   ConsumerStatus,
   FailingEvent,
   WorkerStatus,
 } from '../../shared/consumers/consumerStatus';
+import { commandFor } from '../../shared/consumers/consumerWords';
 import { escapeControls } from '../../text/escapeControls';
-import { columnsOf, paint, splitCharacters, wrap, type Style } from './render';
+import { columnsOf, localTime, paint, splitCharacters, wrap, type Style } from './render';
+
+/** The events of one kind that a person gets at once. Three such tables are about two screens. */
+export const SHOWN_EVENTS_MAX = 20;
+
+const HEAD = ['name', 'events', 'runs on', 'waiting', 'oldest', 'failing keys', 'paused keys', 'dead'];
+
+type Listed = Pick<FailingEvent, 'index' | 'key'>;
+/** The cells after an event's key, by the titles of their columns. */
+type Columns<Event> = Readonly<Record<string, (event: Event) => string>>;
+
+const FAILING_COLUMNS: Columns<FailingEvent> = {
+  attempts: ({ attempts }) => `${attempts}`,
+  error: ({ error }) => error,
+};
 
 /** The table, and the problems. A consumer that was requested by its name also has its events. */
 export function renderConsumers({ consumers, unlisted }: ConsumerList, style: Style): string[] {
@@ -15,22 +31,19 @@ export function renderConsumers({ consumers, unlisted }: ConsumerList, style: St
     problems.map((text) => paint(wrap(escapeControls(`${name} ${text}`), style.columns), 'yellow', style)),
   );
   const parts = [
-    table(['name', 'events', 'runs on', 'waiting', 'oldest', 'failing keys'], consumers.flatMap(rowsOf)),
+    table(HEAD, consumers.flatMap(rowsOf)),
     unlisted === 0 ? [] : [`and ${unlisted} more: consumers NAME shows any consumer`],
-    consumers.flatMap(eventLines),
+    consumers.flatMap(pauseLines).map((line) => wrap(escapeControls(line), style.columns)),
+    ...consumers.flatMap(eventParts),
     problems,
   ];
   return parts.flatMap((lines, at) => (at === 0 || lines.length === 0 ? lines : ['', ...lines]));
 }
 
+/** The first of some failing or dead events, and the number of the others. */
 export function renderFailing(events: readonly FailingEvent[]): string[] {
-  const rows = events.map(({ index, key, attempts, error }) => [
-    `${index}`,
-    key ?? '?',
-    `${attempts}`,
-    error,
-  ]);
-  return table(['index', 'key', 'attempts', 'error'], rows);
+  const more = events.length - SHOWN_EVENTS_MAX;
+  return [...eventTable(events, FAILING_COLUMNS), ...(more > 0 ? [`and ${more} more`] : [])];
 }
 
 /** Each further worker has a row of its own. */
@@ -45,7 +58,7 @@ function rowsOf(consumer: ConsumerStatus): string[][] {
       first,
       `${waiting ?? '?'}${hasMoreWaiting ? '+' : ''}`,
       oldest === null ? noAge : ageText(oldest.ageMs),
-      `${failingKeys}`,
+      ...[failingKeys, consumer.pausedKeys, consumer.deadEvents].map(String),
     ],
     ...others.map((worker) => ['', '', worker]),
   ];
@@ -56,12 +69,56 @@ function workerText({ instance, events, isStandby }: WorkerStatus): string {
   return events === null ? instance : `${instance} (${events} event${events === 1 ? '' : 's'})`;
 }
 
-function eventLines({ oldest, failing }: ConsumerStatus): string[] {
-  if (failing === undefined) return [];
+/** A longer pause of all keys is among the problems. */
+function pauseLines({ name, pausedAt, allKeysUntil }: ConsumerStatus): string[] {
+  const isShort = allKeysUntil !== null && allKeysUntil <= Date.now() + LONG_PAUSE_MS;
   return [
-    ...(oldest === null ? [] : [escapeControls(`oldest event: index ${oldest.index}, key ${oldest.key}`)]),
-    ...(failing.length === 0 ? [] : ['failing events:', ...renderFailing(failing)]),
+    ...(pausedAt === null
+      ? []
+      : [`${name} is paused since ${localTime(pausedAt)}: to go on, run ${commandFor('resume', name)}`]),
+    ...(isShort ? [`${name} pauses all keys until ${localTime(allKeysUntil)}, after a RetryLater`] : []),
   ];
+}
+
+/** Each kind of event has pages of its own, so that many paused events hide no dead one. */
+function eventParts({ name, oldest, failing, paused = [], dead = [] }: ConsumerStatus): string[][] {
+  if (failing === undefined) return [];
+  function page<Event extends Listed>(
+    kind: string,
+    events: readonly Event[],
+    columns: Columns<Event>,
+  ): string[] {
+    if (events.length === 0) return [];
+    const last = events.length > SHOWN_EVENTS_MAX ? events[SHOWN_EVENTS_MAX - 1] : undefined;
+    const next = last && `more ${kind} events: ${commandFor('', name, `--after ${last.index}`)}`;
+    return [
+      `${kind} events:`,
+      ...eventTable(events, columns),
+      ...(next === undefined ? [] : [escapeControls(next)]),
+    ];
+  }
+  return [
+    oldest === null ? [] : [escapeControls(`oldest event: index ${oldest.index}, key ${oldest.key}`)],
+    page('failing', failing, FAILING_COLUMNS),
+    page('paused', paused, {
+      until: ({ until, allKeys }) => localTime(until) + (allKeys ? ' (all keys)' : ''),
+    }),
+    page('dead', dead, {
+      died: ({ diedAt, isRevived }) => localTime(diedAt) + (isRevived ? ' (revived)' : ''),
+      ...FAILING_COLUMNS,
+    }),
+  ];
+}
+
+function eventTable<Event extends Listed>(events: readonly Event[], columns: Columns<Event>): string[] {
+  const rows = events
+    .slice(0, SHOWN_EVENTS_MAX)
+    .map((event) => [
+      `${event.index}`,
+      event.key ?? '?',
+      ...Object.values(columns).map((cell) => cell(event)),
+    ]);
+  return table(['index', 'key', ...Object.keys(columns)], rows);
 }
 
 /** An age in the longest unit of which it has two. */

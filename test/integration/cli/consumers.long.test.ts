@@ -1,7 +1,13 @@
 /** `consumers`, `trim` and `status` at real nodes with consumers. */
-import { consume, listConsumers, type Consumer, type LogClient } from '../../../src/client';
-import { readConsumer } from '../../../src/client/consumers/operations';
-import { CONSUMERS_PREFIX, recordKeysOf } from '../../../src/shared/consumers/records';
+import {
+  consume,
+  GiveUp,
+  listConsumers,
+  RetryLater,
+  type Consumer,
+  type LogClient,
+} from '../../../src/client';
+import { CONSUMERS_PREFIX, recordKeysOf, RESERVED_PREFIX } from '../../../src/shared/consumers/records';
 import { CONSUMER_QUESTION_EVENTS_MAX } from '../../../src/cli/consumers/countEvents';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { clientOf, start, urlsOf } from '../../support/cluster/transferShell';
@@ -26,7 +32,7 @@ beforeAll(async () => {
 beforeEach(() => void (calls = []));
 afterEach(async () => {
   for (const instance of instances.splice(0)) await instance.stop();
-  const records = log.kv(CONSUMERS_PREFIX);
+  const records = log.kv(RESERVED_PREFIX);
   for await (const { key } of records.list()) await records.delete(key);
 });
 afterAll(async () => {
@@ -44,16 +50,16 @@ const append = async (key: string, value = 'good'): Promise<number> => (await lo
 const having = (text: string): unknown => expect.stringContaining(text);
 const eventually = (holds: () => Promise<boolean> | boolean): Promise<boolean> =>
   until(60_000, holds.toString(), async () => (await holds()) || undefined);
-const failures = async (name: string): Promise<number[]> => [
-  ...(await readConsumer(log, name, {})).failures.keys(),
-];
+const statusOf = async (name: string) => (await listConsumers(log, { name })).consumers[0];
 
-/** Starts a consumer of `NAME/`, for which the value `bad` fails. Resolves when it has done one event. */
+/** Starts a consumer of `NAME/`, for which the value `bad` fails, `hopeless` dies, and `later` waits. */
 async function started(name: string): Promise<Consumer> {
   const options = { keyPrefix: `${name}/`, from: 'end', retryMs: [HOUR_MS, HOUR_MS] } as const;
   const instance = consume(log, name, { ...options, onError: () => undefined }, ({ value }) => {
     calls.push(value);
     if (value === 'bad') throw new Error('no\x1b[2Jmail');
+    if (value === 'hopeless') throw new GiveUp('no such mailbox');
+    if (value === 'later') throw new RetryLater(HOUR_MS);
   });
   instances.push(instance);
   await instance.handled(await append(`${name}/first`, 'first'));
@@ -62,7 +68,9 @@ async function started(name: string): Promise<Consumer> {
 
 async function failed(name: string, key: string): Promise<number> {
   const index = await append(`${name}/${key}`, 'bad');
-  await eventually(async () => (await failures(name)).includes(index));
+  await eventually(
+    async () => (await statusOf(name))?.failing?.some((each) => each.index === index) === true,
+  );
   return index;
 }
 
@@ -74,7 +82,7 @@ test('consumers and status show a failing consumer named retry, with escaped tex
   const index = await failed('retry', '\x07');
   await instance.stop();
   await eventually(async () => (await listConsumers(log)).consumers[0]?.waiting === 1);
-  expect((await run('consumers')).stdout).toMatch(/\nretry +retry\/ +nobody +1 +\d+ s +1\n\nretry \w/);
+  expect((await run('consumers')).stdout).toMatch(/\nretry +retry\/ +nobody +1 +\d+ s +1 +0 +0\n\nretry \w/);
   const { status, stdout } = await run('consumers retry', remote);
   expect([status, stdout]).toEqual([0, having(`oldest event: index ${index}, key retry/\\x07\n`)]);
   expect(stdout).toMatch(/retry\/\\x07 +1 +.*no\\x1b\[2Jmail/);
@@ -92,7 +100,7 @@ test('retry runs a failing event again, and skip prints it and lets its key go o
   const instance = await started('mail');
   const index = await failed('mail', 'a');
   const later = await append('mail/a');
-  expect(await resultOf('consumers retry mail')).toEqual({ failingKeys: 1, isRunning: true });
+  expect(await resultOf('consumers retry mail')).toEqual({ failingKeys: 1, revived: 0, isRunning: true });
   await eventually(() => calls.length === 3);
   expect((await run(`consumers skip mail ${index}`)).stdout).toMatch(/key +mail\/a\nvalue +bad/);
   await instance.handled(later);
@@ -110,7 +118,48 @@ test('skip --all-failing keeps an event that fails during its question', async (
     return 'y';
   });
   expect(printed).toMatchObject({ status: 0, stderr: having('all/shown') });
-  expect(await resultOf(`${line} --yes`)).toEqual({ skipped: [late] });
+  expect(await resultOf(`${line} --yes`)).toEqual({ skipped: [late], left: 0 });
+});
+
+test('consumers NAME lists many paused events in pages, with a dead one on the first', async () => {
+  await started('jobs');
+  await log.appendMany(Array.from({ length: 25 }, (_, at) => ({ key: `jobs/${at}`, value: 'later' })));
+  await append('jobs/dead', 'hopeless');
+  await eventually(async () => (await run('consumers')).stdout.includes(' 25           1\n'));
+  const { stdout } = await run('consumers jobs');
+  expect(stdout).toMatch(
+    /jobs\/19 .*\nmore paused events: .*\n\ndead events:\n.*\n.*jobs\/dead .*no such mailbox/,
+  );
+  const next = await run(/more paused events: mokka-cluster (.*)/.exec(stdout)?.[1] ?? '');
+  expect(next.stdout.match(/jobs\/\d+/g)).toEqual(['jobs/20', 'jobs/21', 'jobs/22', 'jobs/23', 'jobs/24']);
+});
+
+test('a dead event runs again after retry with its index or --dead, and skip --dead drops it', async () => {
+  await started('dead');
+  const index = await append('dead/a', 'hopeless');
+  const hasDied = async (): Promise<boolean> => (await statusOf('dead'))?.dead?.[0]?.isRevived === false;
+  for (const which of [index, '--dead']) {
+    await eventually(hasDied);
+    expect(await resultOf(`consumers retry dead ${which}`)).toMatchObject({ revived: 1 });
+  }
+  await eventually(hasDied);
+  expect(calls).toEqual(['first', 'hopeless', 'hopeless', 'hopeless']);
+  const line = 'consumers skip dead --dead';
+  expect(await run(line)).toMatchObject({ status: 2, stderr: having('would drop 1 dead event') });
+  const token = await http.createToken('--scope', 'read,append', '--prefix', `${CONSUMERS_PREFIX}dead`);
+  const unread = await run('consumers reset dead --from end', { MOKKA_TOKEN: token });
+  expect(unread.stderr).toContain('an unknown number of dead events');
+  expect((await run(`${line} --yes`)).stdout).toMatch(/skips 1 dead event\n.*\n.*no such mailbox\n$/);
+  expect(await statusOf('dead')).toMatchObject({ deadEvents: 0 });
+});
+
+test('a paused consumer is listed as such, and runs its event after resume', async () => {
+  const instance = await started('held');
+  await run('consumers pause held');
+  expect((await run('consumers')).stdout).toContain('held is paused since');
+  const index = await append('held/a');
+  expect(await resultOf('consumers resume held')).toEqual({ wasPaused: true });
+  await instance.handled(index);
 });
 
 test('reset counts repeated and dropped events, and changes nothing without a yes', async () => {
@@ -127,7 +176,7 @@ test('reset counts repeated and dropped events, and changes nothing without a ye
   expect(await run(`${line}000`)).toMatchObject({ status: 2, stderr: having('give an index from') });
   expect(await append('other')).toBe(before + 1);
   expect(await run(`${line} --yes`)).toMatchObject({ status: 0, stdout: effect });
-  expect(await readConsumer(log, 'again', {})).toMatchObject({ needed: from });
+  expect(await statusOf('again')).toMatchObject({ needed: from });
 });
 
 test('reset to the end says "at least" at its bound, and keeps an event that comes during its question', async () => {
@@ -141,7 +190,7 @@ test('reset to the end says "at least" at its bound, and keeps an event that com
     return 'yes';
   });
   expect(asked).toMatch(/at least 10.000 waiting events/);
-  expect(await readConsumer(log, 'many', {})).toMatchObject({ needed });
+  expect(await statusOf('many')).toMatchObject({ needed });
 });
 
 test('remove refuses a running consumer, says what a stopped one loses, and can be repeated', async () => {
@@ -153,8 +202,6 @@ test('remove refuses a running consumer, says what a stopped one loses, and can 
   const token = await http.createToken('--scope', 'read,append', '--prefix', `${CONSUMERS_PREFIX}old`);
   expect((await run('consumers remove old', { MOKKA_TOKEN: token })).stderr).toContain('an unknown number');
   expect(await resultOf('consumers remove old --yes')).toEqual({ removed: true });
-  await log.kv().put(recordKeysOf('old').progress, 'left by an interrupted removal');
-  expect(await resultOf('consumers remove old --yes')).toEqual({ removed: true });
   expect(await resultOf('consumers remove old --yes')).toEqual({ removed: false });
 });
 
@@ -162,7 +209,7 @@ test('an irreversible change is refused if MOKKA_URL and DATA_DIR name different
   const other = await HttpCluster.started();
   try {
     const env = { ...remote, DATA_DIR: other.cluster.dataDirectory };
-    for (const words of ['remove a --yes', 'skip a 1', 'reset a --from end --yes'])
+    for (const words of ['remove a --yes', 'skip a 1', 'retry a --dead', 'reset a --from end --yes'])
       expect(await run(`consumers ${words}`, env)).toMatchObject({
         status: 2,
         stderr: having('unsetting MOKKA_URL'),
