@@ -97,9 +97,9 @@ async function takeConsumers(page: Page, log: LogClient, folder: string): Promis
     if (key === 'order/1041') throw new Error('550 mailbox unavailable');
   });
   await page.keyboard.press('Escape');
-  await page.setViewportSize({ ...WIDE, height: 480 });
+  await page.setViewportSize({ ...WIDE, height: 520 });
   await page.getByRole('link', { name: 'Consumers' }).click();
   await page.getByRole('button', { name: 'mailer', exact: true }).click();
-  await page.locator('[data-label=attempts]', { hasText: '3' }).waitFor();
+  await page.locator('[data-label=state]', { hasText: '3 attempts' }).waitFor();
   await page.screenshot({ path: join(folder, 'consumers.png') });
 }

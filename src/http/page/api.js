@@ -192,12 +192,18 @@ export async function pair(key, signal = null) {
 }
 
 /**
- * @param {string} name '' for all; a name also brings its failing events
+ * @param {string} name '' for all; a name also brings its failing, paused and dead events
  * @param {AbortSignal} signal
+ * @param {number | ''} after the index after which those events begin
  * @returns {Promise<import('./consumerWords.js').ConsumerList>}
  */
-export function consumers(name, signal) {
-  return requestJson(`/v1/consumers?${query({ name })}`, { signal });
+export function consumers(name, signal, after = '') {
+  return requestJson(`/v1/consumers?${query({ name, after })}`, { signal });
+}
+
+/** @param {import('../../shared/consumers/changes.js').ChangeAction} action @param {object} body */
+export function changeConsumer(action, body) {
+  return postJson(`/v1/consumers/${action}`, body);
 }
 
 /**
@@ -229,10 +235,15 @@ export function lastSince() {
  * @returns {Promise<import('./words.js').Entry>}
  */
 export function append(log, headers) {
-  return requestJson('/v1/log', {
+  return postJson('/v1/log', log, headers);
+}
+
+/** @param {string} path @param {object} body @param {Record<string, string>} headers */
+function postJson(path, body, headers = {}) {
+  return requestJson(path, {
     method: 'POST',
     headers: { 'Content-Type': 'application/json', ...headers },
-    body: JSON.stringify(log),
+    body: JSON.stringify(body),
   });
 }
 

@@ -1,7 +1,7 @@
-/** Draws the tables of consumers and of failing events. */
-import { consumerCells } from './consumerWords.js';
+/** Draws the tables of consumers and of their events. */
+import { consumerCells, pauseWords, stateWords } from './consumerWords.js';
 import { newButton, newElement, part } from './elements.js';
-import { keyWords, number, shortKey, visible } from './words.js';
+import { keyWords, shortKey, visible } from './words.js';
 
 /** @typedef {import('./consumerWords.js').Consumer} Consumer */
 
@@ -16,29 +16,40 @@ export function showConsumers(consumers, choose) {
 }
 
 /** The row exists without problems too, so that a new one moves no other row. @param {Consumer} consumer */
-function problemRow({ name, problems }) {
+function problemRow(consumer) {
+  const { name, problems } = consumer;
   const cell = newElement('td', '', 'whole-line problems bad');
-  cell.colSpan = 6;
+  cell.colSpan = 8;
+  cell.append(...pauseWords(consumer).map((pause) => newElement('p', `${shortKey(name)} ${pause}`, 'hint')));
   cell.append(...problems.map((problem) => newElement('p', `${shortKey(name)} ${visible(problem)}`)));
   return newRow(cell);
 }
 
 /**
- * @param {NonNullable<Consumer['failing']>} events
- * @param {(index: number) => void} showLog
+ * @param {readonly import('./consumerWords.js').ListedEvent[]} events
+ * @param {(action: 'show' | 'retry' | 'skip', index: number) => void} act
  */
-export function showFailing(events, showLog) {
-  const rows = events.map(({ index, key, attempts, error }) =>
-    newRow(
+export function showEvents(events, act) {
+  const rows = events.map((event) => {
+    const { index, key } = event;
+    const buttons = newElement('td', '', 'whole-line writes');
+    for (const text of 'diedAt' in event && !event.isRevived ? ['Retry', 'Skip'] : ['Skip']) {
+      const button = newButton(text, 'quiet', () => act(text === 'Skip' ? 'skip' : 'retry', index));
+      // The label also keeps showRows from taking this for the button of another event.
+      button.ariaLabel = `${text} #${index}`;
+      buttons.append(button);
+    }
+    return newRow(
       ...labelledCells({
-        index: newButton(`#${index}`, 'key', () => showLog(index)),
+        index: newButton(`#${index}`, 'key', () => act('show', index)),
         key: shortKey(key ?? 'unknown'),
-        attempts: number(attempts),
+        state: stateWords(event),
       }),
-      newElement('td', visible(error), 'whole-line value'),
-    ),
-  );
-  showRows('failing', rows);
+      newElement('td', 'error' in event ? visible(event.error) : '', 'whole-line value'),
+      buttons,
+    );
+  });
+  showRows('event', rows);
 }
 
 /**
@@ -65,7 +76,7 @@ function newRow(...cells) {
 /**
  * Replaces only the cells that differ, so that the others keep the focus and a selection.
  *
- * @param {'consumer' | 'failing'} table
+ * @param {'consumer' | 'event'} table
  * @param {readonly HTMLElement[]} rows
  */
 function showRows(table, rows) {

@@ -1,8 +1,17 @@
 /** The page's texts about consumers. This file needs no browser. */
-import { counted, number, shortKey } from './words.js';
+import { counted, dayAndTime, number, shortKey } from './words.js';
 
 /** @typedef {import('../../shared/consumers/consumerStatus.js').ConsumerStatus} Consumer */
 /** @typedef {import('../../shared/consumers/consumerStatus.js').ConsumerList} ConsumerList */
+/** @typedef {'failing' | 'paused' | 'dead'} Kind */
+/** @typedef {NonNullable<Consumer[Kind]>[number]} ListedEvent */
+
+/** The field of a consumer that counts each kind of event. */
+export const TOTALS = /** @type {const} */ ({
+  failing: 'failingKeys',
+  dead: 'deadEvents',
+  paused: 'pausedKeys',
+});
 
 /** @type {[string, number][]} */
 const UNITS = [
@@ -33,21 +42,39 @@ export function consumerCells(consumer) {
     waiting: waiting === null ? 'unknown' : `${number(waiting)}${hasMoreWaiting ? '+' : ''}`,
     oldest: oldest === null ? noAge : ageWords(oldest.ageMs),
     'failing keys': number(failingKeys),
+    'paused keys': number(consumer.pausedKeys),
+    'dead events': number(consumer.deadEvents),
   };
+}
+
+/** The pauses that let no call start. Each continues the consumer's name. @param {Consumer} consumer */
+export function pauseWords({ pausedAt, allKeysUntil }) {
+  return [
+    ...(pausedAt === null ? [] : [`is paused since ${dayAndTime(pausedAt)}`]),
+    ...(allKeysUntil === null ? [] : [`starts no call until ${dayAndTime(allKeysUntil)}`]),
+  ];
+}
+
+/** @param {ListedEvent} event */
+export function stateWords(event) {
+  if ('until' in event) return `until ${dayAndTime(event.until)}${event.allKeys ? ', all keys' : ''}`;
+  const death =
+    'diedAt' in event ? `${event.isRevived ? ', revived' : ''}\ndied ${dayAndTime(event.diedAt)}` : '';
+  return counted(event.attempts, 'attempt') + death;
 }
 
 /** @param {ConsumerList} list */
 export function listSentence({ consumers, unlisted }) {
   if (consumers.length === 0) return 'There are no consumers that this token may see.';
   const more = unlisted === 0 ? '' : ` Not listed: ${number(unlisted)} more.`;
-  return `${counted(consumers.length, 'consumer')}.${more} Choose a name to see its failing events.`;
+  return `${counted(consumers.length, 'consumer')}.${more} Choose a name to see its events.`;
 }
 
-/** @param {Consumer} consumer */
-export function failingSentence({ failing = [], failingKeys, oldest }) {
-  const part = failing.length < failingKeys ? ` of ${number(failingKeys)}` : '';
-  const count =
-    failingKeys === 0 ? 'No event is failing.' : `${counted(failing.length, 'failing event')}${part}.`;
+/** @param {Consumer} consumer @param {Kind} kind @param {number} pageNumber from 1 */
+export function eventSentence(consumer, kind, pageNumber) {
+  const { oldest, [TOTALS[kind]]: total } = consumer;
+  const page = pageNumber === 1 ? '' : `Page ${number(pageNumber)}. `;
+  const count = total === 0 ? `No event is ${kind}.` : `${page}${counted(total, `${kind} event`)} in all.`;
   if (oldest === null) return count;
   return `${count} The oldest waiting event is #${oldest.index}, with the key ${shortKey(oldest.key)}.`;
 }

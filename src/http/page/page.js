@@ -1,7 +1,7 @@
 /** Takes the token, polls the state of the node that served the page, and starts the page's parts. */
 import { cancelAdd, listenForAdds } from './addLog.js';
 import * as api from './api.js';
-import { forgetConsumers, pollConsumers } from './consumerList.js';
+import { forgetConsumers, listenForConsumers, pollConsumers } from './consumerList.js';
 import { digitsIn, field, onSubmit, part, say } from './elements.js';
 import { closeKey, listenForKeys, lookUpKey } from './keyHistory.js';
 import { forgetLogs, listenForLogs, refreshLogs } from './lastLogs.js';
@@ -143,6 +143,7 @@ listenForAdds(showInPairs);
 listenForKeys(showInPairs);
 listenForPairs();
 listenForLogs();
+listenForConsumers();
 addEventListener('hashchange', () => {
   if (api.takeTokenFromAddress()) start();
   drawView();

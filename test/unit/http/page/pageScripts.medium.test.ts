@@ -1,3 +1,4 @@
+import { IDLE_CONSUMER } from '../../../support/consumers/idleConsumer';
 import { loadScript } from './loadScript';
 
 test('a key with a control character looks different from one with the text of its escape', () => {
@@ -138,6 +139,10 @@ describe('the search for the last logs of a prefix', () => {
 test.each([
   [{ waiting: 0 }, { events: 'all keys', 'runs on': 'nobody', waiting: '0', oldest: '–' }],
   [
+    { pausedKeys: 500_000, deadEvents: 2 },
+    { 'paused keys': '500,000', 'dead events': '2' },
+  ],
+  [
     { waiting: null, keyPrefix: null },
     { events: 'unknown', waiting: 'unknown', oldest: 'unknown' },
   ],
@@ -158,7 +163,5 @@ test.each([
   ],
 ])('a consumer with %j has the cells %j', (fields, cells) => {
   const { consumerCells } = loadScript('consumerWords.js') as { consumerCells: (consumer: object) => object };
-  expect(
-    consumerCells({ keyPrefix: '', instance: null, oldest: null, failingKeys: 0, ...fields }),
-  ).toMatchObject(cells);
+  expect(consumerCells({ ...IDLE_CONSUMER, ...fields })).toMatchObject(cells);
 });
