@@ -49,6 +49,7 @@ const CONSUMERS_ROWS = [
   'pauses',
   'memory',
   'stopped',
+  'waiting',
 ] as const;
 export type ConsumersRow = (typeof CONSUMERS_ROWS)[number];
 
@@ -253,6 +254,8 @@ Other measures:
                       memory      the program's peak with N events, and with ten times as many. It runs once
                       stopped     100 stopped consumers on 5 N entries: the slowest scrape, the time until all are
                                   counted (null after 55 s), and the p99 of single appends meanwhile
+                      waiting     N keys in a RetryLater: ms to pause all, for an event of another key, for one after
+                                  kill -9 of the leader, and to run all; the leader's memory. It runs once
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
                     pause in appends, reads and follow, N times each: a killed and a frozen leader,

@@ -8,7 +8,7 @@ import { HttpCluster } from '../support/cluster/HttpCluster';
 import { healthy } from '../support/cluster/onCluster';
 import { KEYS, Mailers, NEVER_MS } from '../support/consumers/Mailers';
 import { until } from '../support/until';
-import { BOTH_ORDERS, RELEASED, TODAY } from './Release';
+import { BOTH_ORDERS, clientIn, RELEASED, TODAY } from './Release';
 
 const ORDERS = BOTH_ORDERS.map(([first, second]) => ({ first, second }));
 
@@ -75,8 +75,9 @@ describe('at today’s nodes', () => {
     ['a dead event', { maxAttempts: 1 }, 1],
     ['more failing keys than a progress lists', { retryMs: NEVER_MS }, 40],
   ])('an instance of the last release refuses a consumer with %s', async (_, options, count) => {
-    const mailers = new Mailers(http, `refused-${count}`);
-    const { log, name } = { log: mailers.log, name: `refused-${count}` };
+    const name = `refused-${count}`;
+    const mailers = new Mailers(http, name);
+    const { log } = mailers;
     const logs = Array.from({ length: count }, (__, at) => ({ key: `${name}/${at}`, value: '' }));
     await log.appendMany(logs);
     const today = consume(log, name, { keyPrefix: `${name}/`, onError: () => 0, ...options }, () => {
@@ -88,9 +89,11 @@ describe('at today’s nodes', () => {
     };
     await until(SERVES_WITHIN_MS, 'the records are saved', isSaved);
     await today.stop();
-    const released = require(RELEASED.client) as typeof import('../../src/client');
-    await using client = released.connect(http.connectOptions);
-    await expect(released.consume(client, name, { keyPrefix: `${name}/` }, () => 0).done).rejects.toThrow('of a later version: upgrade');
+    const released = clientIn(RELEASED);
+    await using client = released.connect(mailers.client);
+    await expect(released.consume(client, name, { keyPrefix: `${name}/` }, () => 0).done).rejects.toThrow(
+      'of a later version: upgrade',
+    );
   });
 });
 

@@ -10,6 +10,7 @@ import { measureRateLimit } from './rateLimit';
 import { measureBacklog, measureFailing, measureMemory, measureTx } from './rates';
 import { measureReadModel } from './readModel';
 import { measureStopped } from './stopped';
+import { measureWaiting } from './waiting';
 
 const ROWS: Record<ConsumersRow, (run: JobRun, systems: readonly System[]) => Promise<void>> = {
   backlog: (run, systems) => measureBacklog(run, systems, 'backlog'),
@@ -22,6 +23,7 @@ const ROWS: Record<ConsumersRow, (run: JobRun, systems: readonly System[]) => Pr
   pauses: measurePauses,
   memory: measureMemory,
   stopped: measureStopped,
+  waiting: measureWaiting,
 };
 
 /** The rows of `--consumers`. Each has servers of its own, and each consumer a process of its own. */

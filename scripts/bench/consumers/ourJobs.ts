@@ -76,7 +76,7 @@ const JOBS: Record<Job['kind'], (log: Shipped.LogClient, job: Job) => Promise<vo
     const good = Array.from({ length: events }).filter((_, at) => !failing.has(keyOf(at, keys))).length;
     const { count, reached } = counterTo(good);
     let startedAt: number | undefined;
-    const onError = (error: unknown, event?: unknown): unknown => event ?? console.warn(error);
+    const onError = (): void => undefined;
     const consumer = consume(log, name, { keyPrefix, concurrency, onError }, async ({ key }) => {
       startedAt ??= now();
       await delay(HANDLER_MS);

@@ -171,7 +171,7 @@ export class Calls implements Caller {
     if (call.conflicts > 0 || this.recent.conflicts > 0) this.countConflicts(call.conflicts);
     // A call that was cut off stays held, so that the leader suspects it.
     if (!signal.aborted && failure === null) this.succeeded(run, calledAt);
-    else if (!signal.aborted && entry !== undefined) this.failed(run, entry, failure?.thrown);
+    else if (!signal.aborted && entry !== undefined) this.failed(run, entry, failure?.thrown, calledAt);
     if (this.isEnding) this.held.giveBack();
     if (this.calls.length === 0) this.onLastCall();
     process.callEnded(this);
@@ -199,7 +199,7 @@ export class Calls implements Caller {
     this.fetchAhead.callEnded(count, calledAt);
   }
 
-  private failed(run: Run, entry: LogEntry, thrown: unknown): void {
+  private failed(run: Run, entry: LogEntry, thrown: unknown, calledAt: number): void {
     const { settings, control, batches, report } = this.parts;
     const { held } = this;
     const pause = pauseIn(thrown);
@@ -210,9 +210,12 @@ export class Calls implements Caller {
         allKeys: pause.allKeys,
       });
       if (pause.allKeys) held.giveBack();
+      else this.fetchAhead.callEnded(1, calledAt);
     } else if (batches?.failed(run, thrown) === true) held.finished(run, 0);
     else {
       const giveUp = isGiveUp(thrown);
+      // Other failures do not count, so a target that is down gets few calls that the leader cannot slow.
+      if (giveUp) this.fetchAhead.callEnded(1, calledAt);
       held.ended(run, { error: describeForRecord(thrown), giveUp: giveUp || undefined });
       report(
         thrown,

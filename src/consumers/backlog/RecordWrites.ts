@@ -16,6 +16,9 @@ import { ownerOf } from './Revivals';
 
 const MS_A_BYTE = 1000 / REWRITE_BYTES_A_SECOND;
 
+/** The transactions in flight. With one, a distant cluster would save few records a second. */
+const WRITES_AT_ONCE = 4;
+
 /** A key that has no turn until the death of this event is stored. */
 interface Dying {
   readonly key: BehindKey;
@@ -115,12 +118,15 @@ export class RecordWrites {
     return backlog.recorded.size > size;
   }
 
-  /** Stores what is prepared. After an error, the next call goes on. */
+  /** Stores what is prepared. After an error, the next call repeats the last writes in their order. */
   async write(): Promise<void> {
     const { pending } = this;
     while (pending.length > 0) {
-      const length = Math.min(pending.length, RECORDS_A_WRITE_MAX);
-      await this.store.write(Array.from({ length }, (_, at) => pending.at(at) ?? []).flat());
+      const length = Math.min(pending.length, WRITES_AT_ONCE * RECORDS_A_WRITE_MAX);
+      const records = Array.from({ length }, (_, at) => pending.at(at) ?? []);
+      const writes = [];
+      while (records.length > 0) writes.push(this.store.write(records.splice(0, RECORDS_A_WRITE_MAX).flat()));
+      await Promise.all(writes);
       for (let left = length; left > 0; left--) pending.shift();
     }
   }

@@ -58,9 +58,10 @@ describe('npm run bench', () => {
       })),
       { row: 'stopped', to: 'without consumers', ratio: number },
       { row: 'stopped', consumers: 100, entries: 5000, scrape_max_ms: number, counted_ms: number },
+      { row: 'waiting', keys: 1000, new_leader_ms: number, waiting_mb: number },
     ]);
-    for (const { rate, p50_ms, p99_ms, median_ms, counted_ms, ratio } of rows.slice(1))
-      expect(rate ?? p50_ms ?? p99_ms ?? median_ms ?? counted_ms ?? ratio).toBeGreaterThan(0);
+    for (const { rate, p50_ms, p99_ms, median_ms, counted_ms, run_all_ms, ratio } of rows.slice(1))
+      expect(rate ?? p50_ms ?? p99_ms ?? median_ms ?? counted_ms ?? run_all_ms ?? ratio).toBeGreaterThan(0);
     expect(readdirSync(directory)).toEqual([]);
   });
 });

@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events';
 import {
   consume,
   consumeBatches,
+  GiveUp,
   listConsumers,
   RetryLater,
   skipEvent,

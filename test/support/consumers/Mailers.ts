@@ -88,7 +88,7 @@ export class Mailers {
   values: number[] = [];
   private appended = 0;
   private readonly instances: StartedProgram[] = [];
-  private readonly client: { readonly endpoints: string[]; readonly token: string };
+  readonly client: { readonly endpoints: string[]; readonly token: string };
   readonly files: Readonly<Record<'gate' | 'mails' | 'batches', string>>;
   readonly keyPrefix: string;
 

@@ -39,6 +39,7 @@ import {
   TestedNode,
 } from '../client/consumers/TestedNode';
 import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';
+import { GiveUp, RetryLater } from '../../../src/client';
 
 const node = new TestedNode();
 const shown = async () => (await awaited(listConsumers(node.log, { name: 'c' }))).consumers[0];
@@ -189,6 +190,20 @@ describe('a list', () => {
     await pass(300, 50);
     expect(call.outcome).toBe('resolved');
     expect((await list).consumers).toMatchObject([{ waiting: null, holdsRetention: true }]);
+  });
+
+  test.each([
+    [
+      'dead',
+      new GiveUp(),
+      'at its dead event 1: run mokka-cluster consumers retry c 1, or mokka-cluster consumers skip c 1',
+    ],
+    ['paused', new RetryLater(86_400_000), 'at its paused event 1'],
+  ])('names the %s event that holds retention back', async (_, thrown, words) => {
+    await node.append('a1');
+    await (await node.start({}, () => Promise.reject(thrown))).stop();
+    const { consumers } = await awaited(consumersOf(1).consumers.list());
+    expect(consumers).toMatchObject([{ holdsRetention: true, problems: [containing(words)] }]);
   });
 
   test('shows a consumer with minAgeMs as holding retention only once its first needed log is late', async () => {

@@ -1,4 +1,4 @@
-import { RequestError, skipEvent } from '../../../src';
+import { RequestError, retryConsumer, skipEvent } from '../../../src';
 import type { WorkCall } from '../../../src/api';
 import { KeyQueue } from '../../../src/consumers/keys/KeyQueue';
 import { CONTENDED_REST_MS, READ_STEP_LOGS } from '../../../src/limits/work';
@@ -281,5 +281,29 @@ describe('in a backlog of many keys,', () => {
       takes.mockClear();
     }
     expect([counts.reduce((sum, count) => sum + count), Math.max(...counts)]).toEqual([1000, READ_STEP_LOGS]);
+  });
+});
+
+describe('a dead event of a plain worker', () => {
+  test.each([
+    ['giveUp', { results: [{ index: 1, error: 'bad', giveUp: true }] }],
+    ['maxAttempts', { results: [{ index: 1, error: 'bad' }], maxAttempts: 1 }],
+  ])('dies by %s, and its key goes on', async (_, fields) => {
+    const worker = await workerWith('a', 'a');
+    expect(await worker.take(fields)).toEqual([2]);
+    expect((await node.status()).dead).toMatchObject([{ index: 1, attempts: 1, error: 'bad' }]);
+  });
+
+  test.each([
+    [{ index: 1 }, []],
+    [writing('once'), ['once']],
+  ])('loses its record with the result %j, which is stored once', async (result, stored) => {
+    const worker = await workerWith('a');
+    await worker.take({ results: [{ index: 1, error: 'bad', giveUp: true }] });
+    await awaited(retryConsumer(node.log, 'c', { index: 1 }));
+    expect(await worker.take()).toEqual([1]);
+    await awaited(worker.send({ results: [result] }));
+    expect(await worker.take({ results: [result] })).toEqual([]);
+    expect([await node.values('out'), await node.eventRecords()]).toEqual([stored, []]);
   });
 });
