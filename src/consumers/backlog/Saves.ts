@@ -106,21 +106,27 @@ export class Saves {
     else this.progressChanged();
   }
 
-  /** Saves until the work has ended. @throws if the lock is lost, or a save may still be stored */
-  async run(workers: SavedWorkers): Promise<void> {
+  /**
+   * Saves until the work has ended.
+   *
+   * @param end called if the lock is lost, or a save may still be stored. That comes before anyone who waits
+   * for this save goes on, so a worker's stop is never confirmed without it.
+   */
+  async run(workers: SavedWorkers, end: (thrown: unknown) => void): Promise<void> {
     let earliestAt = 0;
+    let awaited: Saves['awaited'] = null;
     try {
       while (await this.untilDue(earliestAt)) {
-        const { awaited } = this;
+        ({ awaited } = this);
         this.awaited = null;
-        await this.save(workers).finally(() =>
-          awaited?.resolve(this.refusal === null && this.lateAt === Infinity),
-        );
+        await this.save(workers);
+        awaited?.resolve(this.refusal === null);
         if (awaited === null || this.refusal !== null) earliestAt = performance.now() + SAVE_INTERVAL_MS;
       }
-    } finally {
-      this.awaited?.resolve(false);
+    } catch (thrown) {
+      end(thrown);
     }
+    for (const each of [awaited, this.awaited]) each?.resolve(false);
   }
 
   private saveSoon(): void {

@@ -106,7 +106,7 @@ export class ConsumerWork implements SavedWorkers {
     this.idleTimer = setInterval(() => {
       if (savedNext === (savedNext = parts.saves.savedNext)) this.guarded(() => this.saveIfOutdated());
     }, IDLE_CHECK_MS);
-    parts.saves.run(this).catch(this.end);
+    void parts.saves.run(this, this.end);
     this.workersChanged();
   }
 
