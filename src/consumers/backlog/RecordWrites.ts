@@ -9,6 +9,7 @@ import {
 } from '../../limits/work';
 import { formatWaiting, isPause, type Death } from '../../shared/consumers/eventRecords';
 import { formatRecord } from '../../shared/consumers/records';
+import { TransactionRefusedError } from '../../shared/requestErrors';
 import type { RecordStore } from '../records/RecordStore';
 import type { Backlog } from './Backlog';
 import type { BehindKey } from './BehindKey';
@@ -83,12 +84,10 @@ export class RecordWrites {
       this.lacksRoom.dead = !logs.every(this.roomFor('dead'));
       if (this.lacksRoom.dead) return;
       backlog.hasDead ||= logs.length > 0;
-      if (logs.length > 0)
-        await store.write([
-          store.markOf(dead.map(({ key, index }) => ({ keyHash: key.hash, index }))),
-          ...logs,
-        ]);
-      for (const { onDead } of dying.splice(0, some.length)) onDead();
+      const dropped = logs.length > 0 ? await this.storeDeaths(dead, logs) : undefined;
+      const ended =
+        dropped === undefined ? dying.splice(0, some.length) : dying.splice(dying.indexOf(dropped), 1);
+      for (const { onDead } of ended) onDead();
     }
   }
 
@@ -128,6 +127,28 @@ export class RecordWrites {
       while (records.length > 0) writes.push(this.store.write(records.splice(0, RECORDS_A_WRITE_MAX).flat()));
       await Promise.all(writes);
       for (let left = length; left > 0; left--) pending.shift();
+    }
+  }
+
+  /** Stores nothing if an operator has dropped the record of a revived one meanwhile. Returns that one. */
+  private async storeDeaths(
+    dead: readonly Dying[],
+    logs: readonly TransactionLog[],
+  ): Promise<Dying | undefined> {
+    const { store } = this;
+    const mark = store.markOf(dead.map(({ key, index }) => ({ keyHash: key.hash, index })));
+    const records = dead.flatMap(({ key }) => key.revived?.at(0) ?? []);
+    try {
+      await store.write(
+        [mark, ...logs],
+        records.map((record) => store.events.conditionOf(record)),
+      );
+      return undefined;
+    } catch (thrown) {
+      const refused = thrown instanceof TransactionRefusedError ? thrown.key : null;
+      const dropped = dead[logs.findIndex(({ key }) => key === refused)];
+      if (dropped === undefined) throw thrown;
+      return dropped;
     }
   }
 

@@ -70,6 +70,16 @@ export class KeyLoads {
 
   private async load(key: BehindKey): Promise<boolean> {
     const { store, backlog, reads, saves, notices } = this.parts;
+    const record = key.revived?.at(0);
+    if (record !== undefined) {
+      // The control pair lists a skip only for a while, so the record decides.
+      const isDropped = (await store.events.deadAt(record.index))?.pair !== record.pair;
+      if (key.revived?.at(0) !== record) return true;
+      if (isDropped) {
+        this.queue.drop(key);
+        return false;
+      }
+    }
     try {
       await reads.load(key);
       return true;

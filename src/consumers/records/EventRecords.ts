@@ -54,6 +54,11 @@ export class EventRecords {
     return found;
   }
 
+  /** The condition that a dead record is still there, and is of the same death. */
+  conditionOf(record: DeadRecord): { readonly key: string; readonly ifIndex: number } {
+    return { key: this.keyOf(record), ifIndex: record.pair };
+  }
+
   keyOf({ index, hash }: Pick<DeadRecord, 'index' | 'hash'>): string {
     return this.keys.dead + formatDead(index, hash);
   }

@@ -63,7 +63,7 @@ export class ResultWrites {
     if (backlog.isDone(keyHash, index)) return { index };
     if (store.isSkipped(index) || signal.aborted) return null;
     const record = backlog.keyOf(keyHash)?.revived?.at(0);
-    const dead = record === undefined ? [] : [{ key: store.events.keyOf(record), ifIndex: record.pair }];
+    const dead = record === undefined ? [] : [store.events.conditionOf(record)];
     try {
       const holdsPair = { key: worker.pair.key, ifIndex: worker.pair.index };
       await store.write(

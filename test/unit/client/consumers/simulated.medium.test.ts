@@ -1,8 +1,23 @@
 /** Faults that the client simulator has found. */
-import { RequestError } from '../../../../src/client';
-import { pass, TestedNode } from './TestedNode';
+import {
+  GiveUp,
+  listConsumers,
+  pauseConsumer,
+  RequestError,
+  resumeConsumer,
+  retryConsumer,
+  skipDeadEvents,
+  skipEvent,
+} from '../../../../src/client';
+import { awaited, pass, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
+
+const deadEvents = async () => (await awaited(listConsumers(node.log))).consumers[0]?.deadEvents;
+
+function giveUp(): never {
+  throw new GiveUp('hopeless');
+}
 
 test('a stop whose last save has an unknown outcome reports its results again', async () => {
   const first = await node.start();
@@ -15,4 +30,27 @@ test('a stop whose last save has an unknown outcome reports its results again', 
   const second = await node.start();
   await pass(2000);
   expect([first.runs, second.runs]).toEqual([['a1'], []]);
+});
+
+test('a revived event that is dropped during its call does not die again', async () => {
+  const index = await node.append('a1');
+  const { runs } = await node.start({}, () => sleep(50).then(giveUp));
+  await pass(100);
+  await awaited(retryConsumer(node.log, 'c', { index }));
+  await awaited(node.log.trim(index, { force: true }));
+  expect([await awaited(skipDeadEvents(node.log, 'c')), runs]).toEqual([[index], ['a1', 'a1']]);
+  await pass(200);
+  expect(await deadEvents()).toBe(0);
+});
+
+test('a revived event does not run after its skip, although a later skip replaces that one', async () => {
+  const last = await node.append('a1 a2 a3');
+  const { runs } = await node.start({}, giveUp);
+  await pass(1200);
+  await awaited(pauseConsumer(node.log, 'c'));
+  await awaited(retryConsumer(node.log, 'c', { dead: true }));
+  for (const index of [last - 1, last]) await awaited(skipEvent(node.log, 'c', index));
+  await awaited(resumeConsumer(node.log, 'c'));
+  await pass(200);
+  expect([runs.slice(3), await deadEvents()]).toEqual([['a1'], 1]);
 });
