@@ -38,7 +38,7 @@ export type { ClientPlant };
  * - No end: no call fails, and no stream ends, without a reason.
  * - Slow is not dead: without faults, few bodies are sent twice, and none more often unless slow disks stall.
  * - Nothing left: soon after the last call, there is no listener, timer or open request; without `close`, a
- *   second later.
+ *   second later. A consumer keeps no record of an old generation, and no waiting record of a done event.
  * - Pairs: a read of pairs is never stale. A watch never goes back, and at each mark has the pairs of that
  *   index.
  * - Transactions: one attempt at most is stored, under its own name, and its reads are current then. Results
@@ -55,11 +55,18 @@ export type { ClientPlant };
  *   while its put has no answer, if its TTL is under 5 s.
  * - Taken: a hold fails with CONDITION_FAILED only if it has seen a pair of its key.
  * - Work ends first: `keepHolding` releases no lock while its work runs.
- * - Every event: a consumer's handler succeeds for each event, unless a trim is reported or an operator skips
- *   it. No progress or mark passes an event before that. Stopped keys go on when their loss is accepted.
- * - Key's order: an event runs only after the previous one of its key has succeeded.
+ * - Every event: a consumer's handler succeeds for each event, unless a trim is reported, an operator skips
+ *   it, or it is dead. No progress or mark passes an event before that. Stopped keys go on when their loss is
+ *   accepted. A revived event runs in the end.
+ * - Key's order: an event runs only after the previous one of its key has succeeded, or its death is committed.
+ *   A revived one runs beside no other of its key.
+ * - Dead: an event dies only by GiveUp, or at its last attempt. It runs again only when it is revived, and keeps
+ *   its record until it succeeds or is skipped. Only `force` or full disks let a trim pass it.
+ * - Paused: a saved pause of RetryLater holds for later leaders and workers, until an operator ends it. So does an
+ *   operator's pause. Without faults, all workers soon obey that.
  * - Writes once: an event's writes through `tx` are stored once. Then neither it nor an earlier event of its
- *   key runs again. None are stored after its skip, or for the generation before a reset.
+ *   key runs again. None are stored after its skip, or for the generation before a reset. The commit of a
+ *   revived event also deletes its dead record.
  * - One worker: no key runs at two workers, also across a reset. Without `shared`, only one instance has calls.
  *   Aborted calls do not count, nor those of a worker that has lost its pair and cannot know that yet.
  * - No repeat: an event runs after its success only if that worker's pair has ended, after a crash or reported

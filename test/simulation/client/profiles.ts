@@ -111,9 +111,22 @@ export const OPERATOR_SEEDS = 100_000_000_000;
 /** Add this to one of those three constants, for consumers with `minAgeMs`, `RetryLater` and batches. */
 export const WITH_WAITS_AND_BATCHES = 20_000_000_000;
 
+/**
+ * Add this to any of those six, for dead events, little room for records, and saves that end their leader's
+ * hold. An operator then also revives, pauses and resumes.
+ */
+export const WITH_DEATHS = 10_000_000_000;
+
 export function usesWaitsAndBatches(seed: number): boolean {
-  const first = [OPERATOR_SEEDS, HARM_SEEDS, CONSUMER_SEEDS].find((each) => seed >= each) ?? Infinity;
-  return seed - first >= WITH_WAITS_AND_BATCHES;
+  return addedTo(seed) >= WITH_WAITS_AND_BATCHES;
+}
+
+export function usesDeaths(seed: number): boolean {
+  return addedTo(seed) % WITH_WAITS_AND_BATCHES >= WITH_DEATHS;
+}
+
+function addedTo(seed: number): number {
+  return seed - ([OPERATOR_SEEDS, HARM_SEEDS, CONSUMER_SEEDS].find((each) => seed >= each) ?? seed);
 }
 
 /** In each third hundred with locks, the key of a lock also gets plain logs: 2600 to 2699, 5600 to 5699, and so on. */

@@ -34,6 +34,22 @@ export function redefine<Owner, Name extends keyof Owner & string>(
   return () => void Object.defineProperty(owner, name, before);
 }
 
+/** Replaces a getter for all objects of a class. `around` gets its true value, and the object. */
+export function wrapGetter<Owner, Name extends keyof Owner & string>(
+  prototype: Owner,
+  name: Name,
+  around: (value: Owner[Name], self: Owner) => Owner[Name],
+): Undo {
+  const before = Object.getOwnPropertyDescriptor(prototype, name);
+  if (before?.get === undefined) throw new UnfitPlantError(`no getter ${name}`);
+  Object.defineProperty(prototype, name, {
+    get(this: Owner) {
+      return around(before.get?.call(this) as Owner[Name], this);
+    },
+  });
+  return () => void Object.defineProperty(prototype, name, before);
+}
+
 export function undoAll(steps: readonly Undo[]): Undo {
   return () => steps.forEach((step) => step());
 }

@@ -5,6 +5,7 @@ import { STOP_OVERRUN_MS } from '../../../src/client/consumers/consumerLimits';
 import type { Settings } from '../../../src/client/consumers/settings';
 import { NOTHING, onTimeout } from '../../../src/client/waits';
 import { AppendChecks } from '../client/checks/AppendChecks';
+import type { CommittedLog } from '../client/checks/CommittedLogs';
 import { ConsumerChecks, type Run } from '../client/checks/ConsumerChecks';
 import { InstanceChecks } from '../client/checks/InstanceChecks';
 import { LASTING_MS, LockChecks } from '../client/checks/LockChecks';
@@ -209,9 +210,14 @@ test.each([
 ])('the writes of a repeated event %s', async (_, usesTx, rules) => {
   const broken = await brokenRules(({ world }) => {
     const checks = new ConsumerChecks(world, PLAN);
-    const event = { log: { index: 1 }, sequence: {}, success: { usesTx } } as unknown as Run['event'];
+    const event = {
+      log: { index: 1 },
+      sequence: {},
+      success: { usesTx },
+      grave: null,
+    } as unknown as Run['event'];
     checks['present'].events.set(1, event);
-    checks['written']({ event, hasReturned: true } as Run);
+    checks['written']({ event, hasReturned: true } as Run, {} as CommittedLog);
   });
   expect(broken).toEqual(rules);
 });

@@ -1,13 +1,28 @@
 import { TrimmedError, type BatchContext, type ConsumedEvent } from '../../../../src/client';
-import type { Control, Failure, Mark, Progress } from '../../../../src/shared/consumers/records';
+import { BLAME } from '../../../../src/consumers/keys/FailingKeys';
+import {
+  eventKeysOf,
+  parseDead,
+  parseWaiting,
+  REVIVED,
+  type Death,
+} from '../../../../src/shared/consumers/eventRecords';
+import {
+  EVENTS_PREFIX,
+  type Control,
+  type Mark,
+  type Progress,
+} from '../../../../src/shared/consumers/records';
 import { Random } from '../../../support/Random';
 import { BadEvents } from '../consumers/BadEvents';
-import { RECORDS, type ConsumerPlan } from '../consumers/plan';
+import { alwaysDies, NAME, RECORDS, type ConsumerPlan } from '../consumers/plan';
 import type { World } from '../Program';
 import type { CommittedLog } from './CommittedLogs';
-import { Generation, isDone, type Event } from './Generation';
+import { DeathChecks } from './DeathChecks';
+import { Generation, isDone, isOpen, type Event, type Grave } from './Generation';
 import type { InstanceChecks } from './InstanceChecks';
 import { SharingChecks } from './SharingChecks';
+import { WaitChecks } from './WaitChecks';
 
 /**
  * One event in a call of the handler. It succeeds when it returns in time and, with `tx`, its writes are
@@ -23,17 +38,23 @@ export interface Run {
   readonly epoch: number;
   readonly attempt: number;
   readonly signal: AbortSignal;
+  /** The death after which it runs; null if its event has never died. */
+  readonly grave: Grave | null;
+  /** The run of a revived event always has a transaction. */
   usesTx: boolean;
   hasReturned: boolean;
+  gaveUp: boolean;
 }
 
 /** The promises of docs/consumers.md about events. It sees only the handlers' calls and the true log. */
 export class ConsumerChecks {
-  /** When an event last succeeded or was skipped, ms. */
+  /** When an event last succeeded, died or was skipped, ms. */
   succeededAt = 0;
   /** Whether a trim has ended an instance without an operator. No event needs to be done then. */
   hasFailed = false;
   readonly sharing: SharingChecks;
+  readonly deaths: DeathChecks;
+  readonly waits: WaitChecks;
   /** An instance goes on in an earlier generation until it learns of the reset. */
   private readonly generations = new Map<string, Generation>();
   private present: Generation;
@@ -55,6 +76,8 @@ export class ConsumerChecks {
   ) {
     this.present = new Generation(plan);
     this.sharing = new SharingChecks(world, plan);
+    this.deaths = new DeathChecks(world, plan);
+    this.waits = new WaitChecks(world, this.sharing.knownWithinMs);
     this.badEvents = new BadEvents(world, plan);
     world.times.watches.add(() => this.update());
   }
@@ -66,28 +89,66 @@ export class ConsumerChecks {
   /** The indexes of the events that must still succeed. */
   get unfinished(): number[] {
     this.update();
-    return this.present.unfinished.filter(({ sequence }) => !sequence.isStopped).map(({ log }) => log.index);
+    const { unfinished, revived } = this.present;
+    return [...unfinished.filter(({ sequence }) => !sequence.isStopped), ...revived].map(
+      ({ log }) => log.index,
+    );
+  }
+
+  /** The indexes of the events that have dead records. */
+  get dead(): number[] {
+    this.update();
+    return this.present.dead.map(({ log }) => log.index);
+  }
+
+  /** The key of a record that should be deleted: one of an old generation, or the wait of a done event. */
+  get leftover(): string | undefined {
+    const { present, world } = this;
+    const { all } = eventKeysOf(NAME, present.control?.generation ?? '');
+    const isLeft = (key: string): boolean => {
+      const event = present.events.get(present.waits.get(key)?.index ?? 0);
+      return !key.startsWith(all) || (event !== undefined && !isOpen(event) && !event.sequence.isStopped);
+    };
+    return world.logs
+      .pairsAt(this.checkedTo)
+      .keys()
+      .find((key) => key.startsWith(EVENTS_PREFIX) && isLeft(key));
   }
 
   get hasStoppedKeys(): boolean {
     return this.present.hasStoppedKeys;
   }
 
-  /** Whether only a skip can end this event. */
+  /** Whether only a skip or a death can end this event. */
   alwaysFails(index: number): boolean {
-    return this.plan.hasOperator && new Random(this.world.cluster.settings.seed, `log ${index}`).perMille(20);
+    const { plan, world } = this;
+    return (
+      (plan.hasOperator || alwaysDies(plan)) &&
+      new Random(world.cluster.settings.seed, `log ${index}`).perMille(20)
+    );
+  }
+
+  /** Call it before a trim. Returns the function to call when that has succeeded. */
+  trimBegins(index: number, force: boolean): () => void {
+    this.update();
+    const { present, deaths } = this;
+    const check = deaths.trimBegins(present, index, force, () => this.present === present);
+    return () => {
+      this.update();
+      check();
+    };
   }
 
   begins(instance: InstanceChecks, given: ConsumedEvent, attempt: number, signal: AbortSignal): Run {
     this.update();
     const { index, key, value } = given;
-    const { events, saved } = this.generations.get(instance.ticket.generation) ?? this.present;
-    const event = events.get(index);
+    const generation = this.generations.get(instance.ticket.generation) ?? this.present;
+    const event = generation.events.get(index);
     if (event?.log.key !== key || event.log.tag !== value) {
       this.violated(`Every event: log ${index} is no event ${value} of ${key}`);
       throw new Error('no event');
     }
-    const { runs } = event;
+    const { runs, grave } = event;
     const { index: pair, epoch } = instance.ticket;
     const run = {
       event,
@@ -97,20 +158,23 @@ export class ConsumerChecks {
       epoch,
       attempt,
       signal,
-      usesTx: false,
+      grave,
+      usesTx: grave !== null,
       hasReturned: false,
+      gaveUp: false,
     };
     const last = runs.findLast((each) => each.pair === pair);
-    const followsConflict = last?.attempt === attempt && last.usesTx;
+    const followsConflict = last?.attempt === attempt && last.usesTx && last.grave === grave;
     instance.begins(run, followsConflict);
     this.sharing.begins(run, given.entry.createdAt, followsConflict);
+    if (!followsConflict) this.waits.begins(run, generation);
     let { previous } = event;
     while (previous !== null && (isDone(previous) || previous.runs.at(-1)?.signal === signal))
       ({ previous } = previous);
     if (previous !== null)
       this.violated(`Key's order: event ${index} runs before ${previous.log.index} has succeeded`);
     // A plain worker does not know that it has lost its pair. Its writes are refused then.
-    if (!instance.isPlain || this.sharing.hasPair(pair)) this.checkRepeat(run, saved);
+    if (!instance.isPlain || this.sharing.hasPair(pair)) this.checkRepeat(run, generation.saved);
     runs.push(run);
     this.badEvents.begins(run);
     return run;
@@ -145,10 +209,10 @@ export class ConsumerChecks {
   }
 
   /** The handler returns, and its signal has not aborted. */
-  returns(run: Run, usesTx: boolean): void {
+  returns(run: Run): void {
     this.update();
     run.hasReturned = true;
-    if (!usesTx) this.succeeded(run);
+    if (!run.usesTx) this.succeeded(run);
   }
 
   /** `handled` has resolved for this index. */
@@ -186,7 +250,9 @@ export class ConsumerChecks {
         this.violated(`No repeat: event ${event.log.index} runs again after a clean end of the pair ${pair}`);
   }
 
-  private checkRepeat({ event }: Run, saved: Progress | null): void {
+  private checkRepeat(run: Run, saved: Progress | null): void {
+    const { event, grave } = run;
+    if (grave !== null) return this.deaths.begins(run, grave);
     const { log, sequence, success, isSkipped, isLost } = event;
     const { index } = log;
     if (index <= sequence.written)
@@ -206,26 +272,25 @@ export class ConsumerChecks {
     this.wasOvertaken ||= logs.floor >= first;
     this.present.floor = logs.floor;
     for (const log of logs.all.slice(this.checkedTo)) this.committed(log);
-    this.checkMark();
     this.checkedTo = logs.last;
   }
 
   private committed(log: CommittedLog): void {
     const { index, key, kv, tag } = log;
-    if (key.startsWith('_mokka/')) this.checkMark();
     const run = this.runsByTag.get(tag);
-    if (run !== undefined) this.written(run);
+    if (run !== undefined) this.written(run, log);
     for (const generation of new Set([this.present, ...this.generations.values()])) generation.add(log);
     this.sharing.committed(log);
-    if (key.startsWith(RECORDS.failing) && kv === 'put') this.failurePut(log);
+    if (key.startsWith(EVENTS_PREFIX)) this.recordChanged(log);
     if (key === RECORDS.lock && kv === 'put') this.lock = index;
-    if (key === RECORDS.control) this.controlPut(JSON.parse(this.world.logs.valueAt(index)) as Control);
+    if (key === RECORDS.control) this.controlPut(JSON.parse(this.world.logs.valueAt(index)) as Control, log);
     if (key === RECORDS.marks) this.mark = JSON.parse(this.world.logs.valueAt(index)) as Mark;
     if (key === RECORDS.progress)
       this.progressPut(JSON.parse(this.world.logs.valueAt(index)) as Progress, index);
+    if (index === log.runEnd) this.transactionEnded();
   }
 
-  private controlPut(control: Control): void {
+  private controlPut(control: Control, log: CommittedLog): void {
     const { generation, skippedTo = 0 } = control;
     if (skippedTo > this.world.logs.floor)
       this.violated(`Every event: log ${skippedTo} is skipped as trimmed`);
@@ -233,13 +298,34 @@ export class ConsumerChecks {
       this.present = new Generation(this.plan);
     this.generations.set(generation, this.present);
     const { length } = this.present.unfinished;
-    this.present.skip(control);
+    this.present.obey(control);
+    this.waits.controlPut(control, log);
     if (this.present.unfinished.length < length) this.succeededAt = this.world.times.now;
   }
 
-  private failurePut({ key, index }: CommittedLog): void {
-    const { endedLock } = JSON.parse(this.world.logs.valueAt(index)) as Failure;
-    if (endedLock === true) this.badEvents.blamed(Number(key.slice(RECORDS.failing.length)));
+  private recordChanged(log: CommittedLog): void {
+    const { key, kv, index: pair } = log;
+    const { present, world } = this;
+    const { all, waiting, dead } = eventKeysOf(NAME, present.control?.generation ?? '');
+    if (!key.startsWith(all)) {
+      if (kv === 'put') this.violated(`Nothing left: ${key} is put after a reset`);
+      return;
+    }
+    const wait = key.startsWith(waiting) ? parseWaiting(key.slice(waiting.length)) : null;
+    const event = present.events.get((wait ?? parseDead(key.slice(dead.length), pair))?.index ?? 0);
+    if (event === undefined) return this.violated(`Every event: ${key} is the record of no event`);
+    const { index } = event.log;
+    if (wait === null) {
+      this.succeededAt = world.times.now;
+      if (kv !== 'put')
+        return this.deaths.deleted(event, log, this.mark?.done.some((each) => each.index === index) === true);
+      if ((JSON.parse(world.logs.valueAt(pair)) as Death).error === BLAME) this.badEvents.blamed(index);
+      this.deaths.died(event, log);
+    } else if (kv === 'put') {
+      present.waits.set(key, { ...wait, pair });
+      event.wasBlamed ||= wait.kind === 'blamed';
+      if (wait.kind === 'blamed') this.badEvents.blamed(index);
+    } else present.waits.delete(key);
   }
 
   private progressPut(progress: Progress, index: number): void {
@@ -251,23 +337,25 @@ export class ConsumerChecks {
     this.expectDone(progress.needed - 1, `Every event: the progress has reached ${progress.needed}`);
   }
 
-  private checkMark(): void {
+  private transactionEnded(): void {
+    this.deaths.transactionEnded();
     const done = this.mark?.done ?? [];
     this.mark = null;
-    for (const { index } of done) {
+    for (const { keyHash, index } of done) {
       const event = this.present.events.get(index);
-      if (event === undefined || !isDone(event))
+      if (event === undefined || (keyHash.endsWith(REVIVED) ? isOpen(event) : !isDone(event)))
         this.violated(`Every event: ${index} has a mark, but is not done`);
     }
   }
 
-  private written(run: Run): void {
-    const { log, sequence, success, isSkipped } = run.event;
-    if (isSkipped || this.present.events.get(log.index) !== run.event)
+  private written(run: Run, write: CommittedLog): void {
+    const { log, sequence, success, isSkipped, grave } = run.event;
+    if ((isSkipped && grave === null) || this.present.events.get(log.index) !== run.event)
       this.violated(`Writes once: those of event ${log.index} are stored after its skip or a reset`);
     // A batch has no `tx`, so after a crash its events may run again at an instance that has.
     if (success?.usesTx === true) this.violated(`Writes once: those of event ${log.index} are stored again`);
     if (!run.hasReturned) this.violated(`Writes once: a failed run of event ${log.index} has stored its own`);
+    if (grave !== null) return this.deaths.written(run, write);
     sequence.written = log.index;
     this.succeeded(run);
   }

@@ -1,7 +1,9 @@
+import { isRevived } from '../../../../src/shared/consumers/eventRecords';
 import type { Control, Progress } from '../../../../src/shared/consumers/records';
 import { RECORDS } from '../consumers/plan';
 import type { CommittedLog } from './CommittedLogs';
 import type { Run } from './ConsumerChecks';
+import type { SavedWait } from './WaitChecks';
 
 /** The events that keep their order: those of one key, or all with the order `log`. */
 interface Sequence {
@@ -12,20 +14,41 @@ interface Sequence {
   isStopped: boolean;
 }
 
+/** One death of an event. */
+export interface Grave {
+  /** The index of its record. */
+  readonly pair: number;
+  isRevived: boolean;
+  /** Why that record was deleted, and the last log of that transaction. */
+  end: 'done' | 'skipped' | null;
+  endedIn?: number;
+}
+
 export interface Event {
   readonly log: CommittedLog;
   readonly sequence: Sequence;
   readonly previous: Event | null;
   readonly runs: Run[];
-  /** Its last run that has succeeded. */
+  /** Its last run that has succeeded, before any death. */
   success: Run | null;
   /** Whether an operator has skipped it, or has accepted its loss by a trim. */
   isSkipped: boolean;
   isLost: boolean;
+  /** Its last death; null if it has never died. */
+  grave: Grave | null;
+  /** Whether the leader has saved since then that it has ended a worker. */
+  wasBlamed: boolean;
 }
 
-export function isDone({ success, isSkipped, isLost }: Event): boolean {
-  return success !== null || isSkipped || isLost;
+/** Whether an event's key may go on. */
+export function isDone({ success, isSkipped, isLost, grave }: Event): boolean {
+  return success !== null || isSkipped || isLost || grave !== null;
+}
+
+/** Whether an event must still run, for the first time or after a revival. */
+export function isOpen(event: Event): boolean {
+  const { grave, isLost } = event;
+  return grave === null ? !isDone(event) : grave.isRevived && grave.end === null && !isLost;
 }
 
 /** The true state of a consumer's events since its start, or since a reset. */
@@ -34,6 +57,9 @@ export class Generation {
   floor = 0;
   /** The last progress that is committed. */
   saved: Progress | null = null;
+  control: Control | null = null;
+  /** The waiting records, by their keys. */
+  readonly waits = new Map<string, SavedWait>();
   readonly events = new Map<number, Event>();
   private readonly sequences = new Map<string, Sequence>();
 
@@ -41,6 +67,16 @@ export class Generation {
 
   get unfinished(): Event[] {
     return [...this.events.values()].filter((event) => !isDone(event));
+  }
+
+  /** The events that have dead records. */
+  get dead(): Event[] {
+    return [...this.events.values()].filter(({ grave }) => grave?.end === null);
+  }
+
+  /** The revived events that must still run. */
+  get revived(): Event[] {
+    return this.dead.filter((event) => isOpen(event) && event.log.index > this.floor);
   }
 
   get hasStoppedKeys(): boolean {
@@ -61,13 +97,18 @@ export class Generation {
       success: null,
       isSkipped: false,
       isLost: false,
+      grave: null,
+      wasBlamed: false,
     };
     this.sequences.set(name, sequence);
     this.events.set(log.index, sequence.last);
   }
 
-  skip({ skipped = [], skippedTo = 0 }: Control): void {
+  obey(control: Control): void {
+    const { skipped = [], skippedTo = 0 } = (this.control = control);
     for (const [index, event] of this.events) {
+      const { grave } = event;
+      if (grave !== null) grave.isRevived ||= isRevived(control, { index, hash: '', pair: grave.pair });
       event.isSkipped ||= skipped.includes(index);
       event.isLost ||= index <= skippedTo;
     }

@@ -24,13 +24,17 @@ export class InstanceChecks {
   shared = false;
   minAgeMs = 0;
   maxEvents: number | null = null;
-  /** A plain loop over HTTP keeps no results for a new leader, and cannot tell when its pair ends. */
+  maxAttempts: number | undefined;
+  /**
+   * Whether it is a loop over `POST /v1/work` instead of our client. Such a loop may repeat more events: it
+   * does not send its results again to a new leader, and it goes on working after its pair has expired.
+   */
   isPlain = false;
   /** The pauses that its leader must keep. */
   paused: Pause[] = [];
-  private readonly running = new Set<Run>();
   /** The events that it has had at a change of the leader. */
-  private readonly carried = new Set<number>();
+  readonly carried = new Set<number>();
+  private readonly running = new Set<Run>();
 
   constructor(
     readonly program: Program,
@@ -54,8 +58,7 @@ export class InstanceChecks {
     stop,
   }: Pick<WorkRequest, 'running' | 'stop'> & { worker: InstanceChecks['ticket'] }): void {
     if (worker.epoch !== this.ticket.epoch) for (const index of running) this.carried.add(index);
-    // After a stop, the next worker may be the only one. That ends all pauses.
-    if (stop || worker.index !== this.ticket.index) this.paused = [];
+    if (worker.index !== this.ticket.index) this.paused = [];
     if (stop) this.lastSaveAt = Math.min(this.lastSaveAt, this.program.world.times.now);
     this.ticket = worker;
   }

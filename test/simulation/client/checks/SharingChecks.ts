@@ -22,6 +22,13 @@ export class SharingChecks {
     private readonly plan: ConsumerPlan,
   ) {}
 
+  /** All workers learn of a pause of all keys within this time, ms. */
+  get knownWithinMs(): number {
+    const { faults, roundTrip } = this.world.profile;
+    const isCalm = faults === 'none' && this.plan.harm === null && !this.plan.isSlow;
+    return isCalm ? PAUSE_ROUND_TRIPS * roundTrip : Infinity;
+  }
+
   committed({ key, kv, index }: CommittedLog): void {
     if (!key.startsWith(RECORDS.worker)) return;
     if (kv === 'put') this.pairs.set(key, index);
@@ -70,18 +77,15 @@ export class SharingChecks {
       this.violated(run, `Due: event ${event.log.index} runs at ${Math.round(ageMs)} of ${minAgeMs} ms`);
   }
 
-  /** Pauses are only in the leader's memory, and a lost worker may not have told it. */
+  /** A pause that is not saved yet ends with its leader, and a lost worker may not have told it. */
   private checkPauses(run: Run): void {
     const { instance, event, lock } = run;
     const { now } = instance;
-    const { faults, roundTrip } = this.world.profile;
-    const isCalm = faults === 'none' && this.plan.harm === null && !this.plan.isSlow;
-    const othersMs = isCalm ? PAUSE_ROUND_TRIPS * roundTrip : Infinity;
     const lasts = ({ run: paused, to }: Pause): boolean =>
       paused.lock === lock && this.hasPair(paused.pair) && now < to - ROUNDING_MS;
     for (const other of this.instances) {
       // Calls that start together cannot know of each other's pauses.
-      const knownBy = now - (other === instance ? 0 : other.isPlain ? Infinity : othersMs);
+      const knownBy = now - (other === instance ? 0 : other.isPlain ? Infinity : this.knownWithinMs);
       const forbids = ({ run: paused, from, allKeys }: Pause): boolean =>
         paused.event === event || (allKeys && from < knownBy);
       if (other.paused.filter(lasts).some(forbids))

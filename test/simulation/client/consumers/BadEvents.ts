@@ -2,7 +2,7 @@ import { Random } from '../../../support/Random';
 import type { Run } from '../checks/ConsumerChecks';
 import { isDone, type Event } from '../checks/Generation';
 import type { World } from '../Program';
-import type { ConsumerPlan } from './plan';
+import { alwaysDies, type ConsumerPlan } from './plan';
 
 /** The runs of an event for each bad one, as docs/consumers.md promises. */
 const RUNS_MAX = 5;
@@ -47,11 +47,11 @@ export class BadEvents {
       world.cluster.violated(`Other keys: event ${index} is blamed for the end of a worker`);
   }
 
-  /** A bad event stays bad until its attempt has risen, and all events of the other keys are done. */
+  /** A bad event stays bad until it dies, or else until its attempt has risen and the other keys are done. */
   isHarmful({ event, attempt }: Run, unfinished: readonly Event[]): boolean {
     if (!this.bad.includes(event) || isDone(event)) return false;
     const waits = ({ sequence }: Event): boolean =>
       this.bad.some((each) => each.sequence === sequence && !isDone(each));
-    return attempt < LAST_ATTEMPT || !unfinished.every(waits);
+    return alwaysDies(this.plan) || attempt < LAST_ATTEMPT || !unfinished.every(waits);
   }
 }

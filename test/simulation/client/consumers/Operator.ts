@@ -1,6 +1,9 @@
 import {
+  pauseConsumer,
   resetConsumer,
+  resumeConsumer,
   retryConsumer,
+  skipDeadEvents,
   skipEvent,
   skipFailingEvents,
   skipTrimmedEvents,
@@ -13,7 +16,7 @@ import { NAME, RECORDS } from './plan';
 /** The consumer and the trims go on while an action is on its way, so it may be refused. */
 const REFUSALS = ['NOT_FOUND', 'CHANGE_REFUSED', 'TRIMMED'];
 
-/** A program that mends the consumer. After the faults it only skips the events that cannot succeed. */
+/** A program that mends the consumer. After the faults it only removes what would hold the consumer up. */
 export class Operator {
   isStopped = false;
 
@@ -27,7 +30,7 @@ export class Operator {
     const { process, random } = this.program;
     const work = async (): Promise<void> => {
       while (!this.isStopped) {
-        await (process.now() < endsAt ? this.actAtRandom() : this.skipHopeless());
+        await (process.now() < endsAt ? this.actAtRandom() : this.unblock());
         await process.sleep(random.between(1, 1000));
       }
       await this.program.checkNothingLeft();
@@ -42,13 +45,59 @@ export class Operator {
     const index = random.pick([...unfinished.slice(0, 4), world.logs.last + 1]);
     const from = random.pick(['end', random.between(world.logs.floor, world.logs.last) + 1] as const);
     if (random.perMille(plan.resets)) return this.reset(from);
+    if (plan.hasDeaths && random.perMille(750)) return this.actOnDeaths();
     return random.pick([
       () => this.skipHopeless(),
       () => this.call('skip trimmed', () => skipTrimmedEvents(client, NAME)),
-      () => this.call(`skip ${index}`, () => skipEvent(client, NAME, index)),
+      () => this.skip(index),
       () => this.call('retry', () => retryConsumer(client, NAME)),
       () => this.call('ask for a save', () => this.putControlAgain()),
     ])();
+  }
+
+  private actOnDeaths(): Promise<void> {
+    const { client, random } = this.program;
+    const { dead, waits } = this.checks;
+    if (waits.pause !== null && random.perMille(600)) return this.resume();
+    const index = random.pick(dead.length > 0 ? dead : [1]);
+    const reviveOne = (): Promise<void> =>
+      this.call(`revive ${index}`, () => retryConsumer(client, NAME, { index }));
+    const reviveAll = (): Promise<void> =>
+      this.call('revive all', () => retryConsumer(client, NAME, { dead: true }));
+    return random.pick([
+      reviveOne,
+      reviveOne,
+      reviveAll,
+      reviveAll,
+      // The skip meets the revived event at any step.
+      () =>
+        reviveOne()
+          .then(() => this.program.process.sleep(random.pick([0, 5, 50])))
+          .then(() => this.skip(index)),
+      () => this.skipDead(dead.filter(() => random.perMille(500))),
+      () => this.call('pause', () => pauseConsumer(client, NAME)),
+    ])();
+  }
+
+  private async unblock(): Promise<void> {
+    const { plan, dead, waits } = this.checks;
+    if (waits.pause !== null) await this.resume();
+    if (dead.length >= plan.room) await this.skipDead(dead);
+    await this.skipHopeless();
+  }
+
+  private resume(): Promise<void> {
+    return this.call('resume', () => resumeConsumer(this.program.client, NAME));
+  }
+
+  private skip(index: number): Promise<void> {
+    this.checks.deaths.skipping.add(index);
+    return this.call(`skip ${index}`, () => skipEvent(this.program.client, NAME, index));
+  }
+
+  private skipDead(only: readonly number[]): Promise<void> {
+    for (const index of only) this.checks.deaths.skipping.add(index);
+    return this.call(`skip dead ${only.join()}`, () => skipDeadEvents(this.program.client, NAME, { only }));
   }
 
   /** Retention may trim at once after a reset, while the instance still works at its old position. */
@@ -58,8 +107,9 @@ export class Operator {
     if (trims) this.delayAnswers();
     await this.call(`reset to ${from}`, () => resetConsumer(client, NAME, { from }));
     const index = (this.checks.saved?.needed ?? 0) - 1;
-    if (trims && index > world.logs.floor)
-      await this.call(`trim ${index}`, () => client.trim(index, { force: true }));
+    if (!trims || index <= world.logs.floor) return;
+    this.checks.trimBegins(index, true);
+    await this.call(`trim ${index}`, () => client.trim(index, { force: true }));
   }
 
   private async skipHopeless(): Promise<void> {
@@ -68,6 +118,8 @@ export class Operator {
     const only = this.checks.unfinished.filter((index) => this.checks.alwaysFails(index));
     if (only.length > 0)
       await this.call(`skip failing ${only.join()}`, () => skipFailingEvents(client, NAME, { only }));
+    // That leaves out revived events, and those that have no room for a record.
+    if (this.checks.plan.hasDeaths) for (const index of only.slice(0, 2)) await this.skip(index);
   }
 
   private putControlAgain(): Promise<unknown> {

@@ -166,7 +166,20 @@ export class Worker {
     const retryMs = [program.random.pick([5, 100, 500]), 1000] as const;
     const minAgeMs = (instance.minAgeMs = minAges.length === 0 ? 0 : program.random.pick(minAges));
     const { shared, isPlain } = instance;
-    const options = { order, keyPrefix, from: 1, shared, concurrency, ttlMs, timeoutMs, retryMs, minAgeMs };
+    const maxAttempts = (instance.maxAttempts =
+      checks.plan.maxAttempts[program.random.below(checks.plan.maxAttempts.length)]);
+    const options = {
+      order,
+      keyPrefix,
+      from: 1,
+      shared,
+      concurrency,
+      ttlMs,
+      timeoutMs,
+      retryMs,
+      minAgeMs,
+      maxAttempts,
+    };
     program.process.note(`consumes${isPlain ? ' over HTTP' : ''} with ${JSON.stringify(options)}`);
     return options;
   }
@@ -176,22 +189,24 @@ export class Worker {
     const { withBatches } = checks.plan;
     const options = this.chooseOptions();
     const onError = (error: unknown, event?: { readonly index: number }): void => {
-      program.process.note(`reports for ${event?.index ?? 'itself'}: ${String(error)}`);
-      if (event === undefined) this.reported(String(error));
+      program.process.note(`reports for ${event?.index ?? 'a batch'}: ${String(error)}`);
+    };
+    const onTrouble = (error: unknown): void => {
+      program.process.note(`reports for itself: ${String(error)}`);
+      this.reported(String(error));
     };
     const handlers = new Handlers(program, checks, instance, options, () => this.crashInCall());
     if (withBatches === 0 || !program.random.perMille(withBatches))
-      return consume(program.client, NAME, { ...options, onError }, handlers.ofEvent);
+      return consume(program.client, NAME, { ...options, onError, onTrouble }, handlers.ofEvent);
     const maxEvents = (instance.maxEvents = program.random.pick([2, 5, 500]));
-    const { order: _, concurrency: __, ...ofBatches } = { ...options, maxEvents, onError };
+    const { order: _, concurrency: __, ...ofBatches } = { ...options, maxEvents, onError, onTrouble };
     program.process.note(`takes batches of ${maxEvents}`);
     return consumeBatches(program.client, NAME, ofBatches, handlers.ofBatch);
   }
 
   private reported(text: string): void {
     const { process, world } = this.program;
-    const isOfBatch = this.instance.maxEvents !== null && /of the handler|the handler did not end/.test(text);
-    if (isOfBatch) return;
+    if (text.includes('have no room') && this.checks.plan.room < Infinity) return;
     // The instance now puts its pair anew, and a stop may cancel that.
     if (text.includes('was reset')) lingerAfterHold(this.program, this.ttlMs);
     const [, trimmed] = /its event (\d+) was trimmed/.exec(text) ?? [];

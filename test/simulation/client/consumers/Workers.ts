@@ -54,20 +54,24 @@ export class Workers {
   }
 
   /**
-   * Whether all events are done, and `handled` has said so for this index at each instance. Call it often
-   * after the last append. No instance is replaced by then, since a new one would hide that another is stuck.
+   * Whether all events are done, `handled` has said so for this index at each instance, and no needless record
+   * is left. Call it often after the last append. No instance is replaced by then, since a new one would hide
+   * that another is stuck.
    */
   haveHandled(index: number): boolean {
     const { checks, world } = this;
     const [first] = checks.unfinished;
-    if (world.times.since(Math.max(this.endsAt, checks.succeededAt)) > STALL_MS)
-      world.cluster.violated(
-        first === undefined
-          ? `Handled: it never resolves for ${index}`
-          : `${checks.plan.harm === null ? 'Every event' : 'Other keys'}: ${first} is never done`,
-      );
     const isKnown = checks.hasStoppedKeys || this.running.every(({ handledTo }) => handledTo >= index);
-    return checks.hasFailed || (first === undefined && isKnown);
+    const lack = ((): string | null => {
+      if (first !== undefined)
+        return `${checks.plan.harm === null ? 'Every event' : 'Other keys'}: ${first} is never done`;
+      if (!isKnown) return `Handled: it never resolves for ${index}`;
+      const { leftover } = checks;
+      return leftover === undefined ? null : `Nothing left: the record ${leftover} stays`;
+    })();
+    if (lack !== null && world.times.since(Math.max(this.endsAt, checks.succeededAt)) > STALL_MS)
+      world.cluster.violated(lack);
+    return checks.hasFailed || lack === null;
   }
 
   stop(): void {

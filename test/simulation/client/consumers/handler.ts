@@ -1,4 +1,5 @@
 import {
+  GiveUp,
   RetryLater,
   type BatchHandler,
   type ConsumedEvent,
@@ -53,17 +54,18 @@ export class Handlers {
     } catch (thrown) {
       const pause = pauseIn(thrown);
       if (pause !== null) return { index, retryInMs: pause.ms, allKeys: pause.allKeys };
-      return { index, error: String(thrown) };
+      return { index, error: String(thrown), giveUp: thrown instanceof GiveUp || undefined };
     }
   }
 
-  /** How many of an event's first runs fail, and how many after those get RetryLater. */
+  /** How many of an event's first runs fail, and how many after those get RetryLater, and then GiveUp. */
   private faultsOf({ value }: ConsumedEvent) {
     const { plan } = this.checks;
     const random = new Random(this.program.world.cluster.settings.seed, value);
     const usesTx = random.perMille(plan.withTx);
     const failures = random.perMille(plan.failing) ? random.between(1, 3) : 0;
-    return { usesTx, failures, pauses: random.perMille(plan.postponed) ? random.between(1, 2) : 0 };
+    const pauses = random.perMille(plan.postponed) ? random.between(1, 2) : 0;
+    return { usesTx, failures, pauses, giveUps: random.perMille(plan.givenUp) ? random.between(1, 3) : 0 };
   }
 
   private async handle(
@@ -75,9 +77,10 @@ export class Handlers {
     const { process, random } = program;
     const all = events.map((event) => {
       const run = checks.begins(instance, event, attempt, signal);
-      const { failures, pauses } = this.faultsOf(event);
+      const { failures, pauses, giveUps } = this.faultsOf(event);
       const { length } = run.event.runs;
-      return { run, fails: length <= failures, pauses: length <= failures + pauses };
+      const givesUp = length <= failures + pauses + giveUps;
+      return { run, fails: length <= failures, pauses: length <= failures + pauses, givesUp };
     });
     const runs = all.map(({ run }) => run);
     const alwaysFails = events.some(({ index }) => checks.alwaysFails(index));
@@ -94,7 +97,11 @@ export class Handlers {
       // After a pause of its process, a hanging handler may wake before its timeout.
       if (hangs ? !signal.aborted && alwaysFails : fails) throw new Error('of the handler');
       if (!fails && all.some(({ pauses }) => pauses)) throw this.retryLater(runs, addWrites !== null);
-      if (!signal.aborted) for (const run of runs) checks.returns(run, addWrites !== null);
+      if (!fails && all.some(({ givesUp }) => givesUp)) {
+        for (const run of runs) run.gaveUp = runs.length === 1;
+        throw new GiveUp('of the handler');
+      }
+      if (!signal.aborted) for (const run of runs) checks.returns(run);
     } finally {
       for (const run of runs) instance.ends(run);
     }
@@ -110,7 +117,7 @@ export class Handlers {
 
   private retryLater([first]: readonly Run[], usesTx: boolean): RetryLater {
     const { random } = this.program;
-    const ms = random.pick([1, 50, 500]);
+    const ms = random.pick(this.checks.plan.hasDeaths ? [1, 50, 500, 2000] : [1, 50, 500]);
     const allKeys = random.perMille(400);
     // A conflict runs the handler again at once, and an operator may end the pause.
     const mustPause = !usesTx && !this.checks.plan.hasOperator && first?.signal.aborted === false;

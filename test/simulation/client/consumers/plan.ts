@@ -1,6 +1,7 @@
+import { LISTED_RECORDS_MAX } from '../../../../src/limits/work';
 import { recordKeysOf } from '../../../../src/shared/consumers/records';
 import { Random } from '../../../support/Random';
-import { HARM_SEEDS, OPERATOR_SEEDS, profileOf, usesWaitsAndBatches } from '../profiles';
+import { HARM_SEEDS, OPERATOR_SEEDS, profileOf, usesDeaths, usesWaitsAndBatches } from '../profiles';
 
 export const NAME = 'mailer';
 export const RECORDS = recordKeysOf(NAME);
@@ -36,13 +37,30 @@ export interface ConsumerPlan {
   readonly harm: 'crash' | 'long block' | 'short blocks' | null;
   /** Whether such a crash takes the leader too, as with `startNode`. */
   readonly crashesLeader: boolean;
-  /** Whether marks replace saves although few keys are behind. */
-  readonly prefersMarks: boolean;
+  /** Replaces LISTED_RECORDS_MAX, so that few keys give the progress version 2. */
+  readonly listedRecords: number;
   /** Each instance takes one of these as `minAgeMs`, so a takeover may raise it. */
   readonly minAges: readonly number[];
   /** How many events of a thousand get RetryLater at first, and how many instances use `consumeBatches`. */
   readonly postponed: number;
   readonly withBatches: number;
+  /** Whether the seed is one for the following fields. */
+  readonly hasDeaths: boolean;
+  /** Each instance takes one of these as its option. */
+  readonly maxAttempts: readonly (number | undefined)[];
+  /** How many events of a thousand get GiveUp at first. */
+  readonly givenUp: number;
+  /** How many waiting records fit. One more fits if it is a dead one. */
+  readonly room: number;
+  /** How many of a thousand writes of the leader end its hold, before or after they are stored. */
+  readonly brokenSaves: number;
+}
+
+const NO_DEATHS = { hasDeaths: false, maxAttempts: [undefined], givenUp: 0, room: Infinity, brokenSaves: 0 };
+
+/** Whether each event that keeps failing dies. */
+export function alwaysDies({ maxAttempts }: ConsumerPlan): boolean {
+  return !maxAttempts.includes(undefined);
 }
 
 export function consumerPlanOf(seed: number): ConsumerPlan {
@@ -66,13 +84,24 @@ export function consumerPlanOf(seed: number): ConsumerPlan {
     resets: random.pick([0, 0, 100]),
     harm: null,
     crashesLeader: false,
-    prefersMarks: random.perMille(400),
+    listedRecords: random.pick([0, 1, 2, LISTED_RECORDS_MAX]),
+    ...(usesDeaths(seed) ? deathsOf(seed, hasOperator) : NO_DEATHS),
     ...(usesWaitsAndBatches(seed) ? waitsAndBatchesOf(seed) : { minAges: [], postponed: 0, withBatches: 0 }),
   };
   if (seed < HARM_SEEDS || hasOperator || plan.isSlow) return plan;
   const harm = random.pick(['crash', 'crash', 'long block', 'short blocks'] as const);
   const crashesLeader = harm === 'crash' && profileOf(seed).faults === 'none' && random.perMille(500);
   return { ...plan, harm, crashesLeader, plain: 0, trimsBefore: 'needed', inDoubt: 0 };
+}
+
+function deathsOf(seed: number, hasOperator: boolean) {
+  const random = new Random(seed, 'deaths');
+  const room = random.pick([Infinity, Infinity, Infinity, 1, 3]);
+  const brokenSaves = profileOf(seed).faults === 'none' ? 0 : random.pick([0, 50, 200]);
+  // Only an operator can make room that dead events have taken.
+  if (room < Infinity && !hasOperator) return { ...NO_DEATHS, hasDeaths: true, room, brokenSaves };
+  const maxAttempts = random.pick([[undefined], [1], [2], [3], [2, 4], [2, undefined]]);
+  return { hasDeaths: true, maxAttempts, givenUp: random.pick([0, 50, 200]), room, brokenSaves };
 }
 
 function waitsAndBatchesOf(seed: number) {

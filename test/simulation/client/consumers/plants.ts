@@ -20,6 +20,7 @@ import { RecordStore } from '../../../../src/consumers/records/RecordStore';
 import { Results } from '../../../../src/consumers/workers/Results';
 import { Workers } from '../../../../src/consumers/workers/Workers';
 import { redefine, wrap, type ClientPlant, type Undo } from '../wrap';
+import { RECORD_PLANTS } from './recordPlants';
 
 /** Known mistakes in the exchange between a leader and its workers. */
 const WORKER_PLANTS: readonly ClientPlant[] = [
@@ -120,22 +121,12 @@ const WORKER_PLANTS: readonly ClientPlant[] = [
 /** Known mistakes in consumers. */
 export const CONSUMER_PLANTS: readonly ClientPlant[] = [
   ...WORKER_PLANTS,
+  ...RECORD_PLANTS,
   {
     name: 'retry-keeps-slot',
     story: 'A retry that has ended still counts among the retries that may run at once.',
     rule: 'Every event',
     plant: () => wrap(Retries.prototype, 'endTurn', () => undefined),
-  },
-  {
-    name: 'mark-covers-unfinished',
-    story: 'A mark that replaces a save also lists the first events of the keys that are behind.',
-    rule: 'Every event',
-    plant: () =>
-      wrap(Saves.prototype, 'eventsDone', (eventsDone, saves, ...parameters) => {
-        eventsDone(...parameters);
-        for (const { hash, first } of saves['parts'].backlog.behind.values())
-          saves['unmarked'].set(hash, first);
-      }),
   },
   {
     name: 'stopped-key-stays',

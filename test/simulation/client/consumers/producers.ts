@@ -38,12 +38,18 @@ function write(program: Program, kind: 'append' | 'put', key: string): Promise<b
   );
 }
 
-async function trim(program: Program, { plan, saved }: ConsumerChecks): Promise<void> {
+async function trim(program: Program, checks: ConsumerChecks): Promise<void> {
+  const { plan, saved } = checks;
   const { floor, last } = program.world.logs;
   if (saved === null || program.random.perMille(800)) return;
   const index = plan.trimsBefore === null ? program.random.between(floor, last) : saved[plan.trimsBefore] - 1;
   if (index <= floor) return;
-  await program.call(`trim ${index}`, {}, {}, async () => {
-    await program.client.trim(index, { force: plan.trimsBefore !== 'needed' });
+  const force = plan.trimsBefore !== 'needed' && !(plan.hasDeaths && program.random.perMille(700));
+  // The refusal of a second try says nothing about the first one.
+  const codes = plan.hasDeaths && !force ? ['CHANGE_REFUSED', 'UNKNOWN_OUTCOME'] : [];
+  await program.call(`trim ${index}${force ? ' with force' : ''}`, {}, { codes }, async () => {
+    const succeeded = checks.trimBegins(index, force);
+    await program.client.trim(index, { force });
+    succeeded();
   });
 }

@@ -3,25 +3,36 @@ import { working } from '../../../../src/client/consumers/ownProcess';
 import { ProcessCalls } from '../../../../src/client/consumers/ProcessCalls';
 import { Backlog } from '../../../../src/consumers/backlog/Backlog';
 import { EventReads } from '../../../../src/consumers/backlog/EventReads';
-import { Saves } from '../../../../src/consumers/backlog/Saves';
 import { RecordStore } from '../../../../src/consumers/records/RecordStore';
 import { HandOuts } from '../../../../src/consumers/workers/HandOuts';
-import { EVENT_BYTES_OWN, SAVE_LATE_MS } from '../../../../src/limits/work';
+import { EVENT_BYTES_OWN, FREE_RECORDS_SHARE, SAVE_LATE_MS } from '../../../../src/limits/work';
+import { EVENTS_PREFIX } from '../../../../src/shared/consumers/records';
+import { RequestError } from '../../../../src/shared/requestErrors';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
-import { redefine, undoAll, wrap, type Undo } from '../wrap';
+import { MS } from '../ClientProcess';
+import { redefine, undoAll, wrap, wrapGetter, type Undo } from '../wrap';
 import { RECORDS, type ConsumerPlan } from './plan';
 
 /** The entry of a simulated event has about this many bytes. */
 const ENTRY_BYTES = 64;
 
+/** No save is broken after this time, ms. The programs have ended by then. */
+const BROKEN_SAVES_MS = 12_000;
+
 /** Shrinks a consumer's limits, so that few events reach them. Gives its pairs the same values in each run. */
 export function simulateConsumers(cluster: SimulatedCluster, plan: ConsumerPlan): Undo {
+  const backlogs = Backlog.prototype as unknown as Pick<Backlog, 'recorded'> & { needsVersion2: boolean };
   return undoAll([
     separateProcesses(),
-    watchSaves(cluster),
+    watchSaves(cluster, plan),
+    shrinkRoom(plan),
     delayReadsByKey(),
     redefine(Backlog.prototype, 'keyBudget', (plan.keyEvents + 0.5) * (EVENT_BYTES_OWN + ENTRY_BYTES)),
-    redefine(Saves.prototype as unknown as { isMarkSmaller: boolean }, 'isMarkSmaller', plan.prefersMarks),
+    wrapGetter(
+      backlogs,
+      'needsVersion2',
+      (needs, { recorded }) => needs || recorded.size > plan.listedRecords,
+    ),
     wrap(os, 'hostname', () => 'unknown'),
     redefine(process, 'pid', 1),
   ]);
@@ -40,15 +51,38 @@ function separateProcesses(): Undo {
   ]);
 }
 
+/** Only the records of events count here. Otherwise the pairs of crashed workers would take all room. */
+function shrinkRoom({ room }: ConsumerPlan): Undo {
+  return wrapGetter(RecordStore.prototype, 'allRecords', (records, store) => {
+    if (room === Infinity) return records;
+    const { index } = store['holder'].node.reads.pairs['log'].pairs;
+    const count = [...index.from(EVENTS_PREFIX)].filter(([key]) => key.startsWith(EVENTS_PREFIX)).length;
+    const countMax = 1 / (FREE_RECORDS_SHARE.waiting - FREE_RECORDS_SHARE.dead);
+    return { ...records, countMax, count: (1 - FREE_RECORDS_SHARE.waiting) * countMax - room - 0.5 + count };
+  });
+}
+
+/** Few faults would come between two writes of one save. An unknown outcome ends the hold just there. */
+async function breakSome(
+  cluster: SimulatedCluster,
+  plan: ConsumerPlan,
+  write: () => Promise<void>,
+): Promise<void> {
+  if (cluster.now > BROKEN_SAVES_MS * MS || 1000 * Math.random() >= plan.brokenSaves) return write();
+  if (Math.random() < 0.5) await write();
+  throw new RequestError('UNKNOWN_OUTCOME', 'simulated');
+}
+
 /** A leader hands out nothing while its progress is not stored. Nobody outside sees when a save begins. */
-function watchSaves(cluster: SimulatedCluster): Undo {
+function watchSaves(cluster: SimulatedCluster, plan: ConsumerPlan): Undo {
   const handOuts = HandOuts.prototype as unknown as { lease: HandOuts['lease']; parts: HandOuts['parts'] };
   const unsavedSince = new WeakMap<RecordStore, number>();
   return undoAll([
     wrap(RecordStore.prototype, 'write', async (write, store, logs, more) => {
-      if (logs[0]?.key !== RECORDS.progress) return write(logs, more);
+      const save = (): Promise<void> => breakSome(cluster, plan, () => write(logs, more));
+      if (logs[0]?.key !== RECORDS.progress) return save();
       unsavedSince.getOrInsert(store, performance.now());
-      await write(logs, more);
+      await save();
       unsavedSince.delete(store);
     }),
     wrap(handOuts, 'lease', (lease, { parts }, poll, key, kind) => {
