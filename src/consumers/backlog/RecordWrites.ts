@@ -24,7 +24,8 @@ const WRITES_AT_ONCE = 4;
 interface Dying {
   readonly key: BehindKey;
   readonly index: number;
-  readonly death: Death;
+  /** The put of its record. */
+  readonly log: TransactionLog;
   readonly onDead: () => void;
 }
 
@@ -37,7 +38,7 @@ export class RecordWrites {
   dueAt = Infinity;
   /** The keys that wait again, the one that was deferred first at the start. */
   readonly repeated = new Set<BehindKey>();
-  readonly dying: Dying[] = [];
+  readonly dying = new Set<Dying>();
   /** Whether the cluster had no room for a record, of each kind. */
   private readonly lacksRoom = { waiting: false, dead: false };
   /** The logs that the next progress relies on. Those of one key are stored together. */
@@ -67,28 +68,32 @@ export class RecordWrites {
     this.pending.push([{ key, value: '', kv: 'delete' }]);
   }
 
-  /** Stores each death with a mark, so no later event of its key can come first. */
+  /** Takes the death of a key's first event, for the next save. */
+  addDeath(key: BehindKey, death: Death, onDead: () => void): void {
+    const index = key.first;
+    const record = this.store.events.keyOf({ index, hash: ownerOf(key.hash) });
+    this.dying.add({ key, index, log: { key: record, value: formatRecord(death), kv: 'put' }, onDead });
+  }
+
+  /** Stores each death with a mark, so no later event of its key can come first. Those without room stay. */
   async writeDeaths(): Promise<void> {
     const { store, backlog, dying } = this;
-    this.lacksRoom.dead = false;
-    while (dying.length > 0) {
-      const some = dying.slice(0, RECORDS_A_WRITE_MAX);
-      const dead = some.filter(
-        ({ key, index }) => !store.isSkipped(index) && !backlog.isDone(key.hash, index),
-      );
-      const logs = dead.map(({ key, index, death }): TransactionLog => ({
-        key: store.events.keyOf({ index, hash: ownerOf(key.hash) }),
-        value: formatRecord(death),
-        kv: 'put',
-      }));
-      this.lacksRoom.dead = !logs.every(this.roomFor('dead'));
-      if (this.lacksRoom.dead) return;
-      backlog.hasDead ||= logs.length > 0;
-      const dropped = logs.length > 0 ? await this.storeDeaths(dead, logs) : undefined;
-      const ended =
-        dropped === undefined ? dying.splice(0, some.length) : dying.splice(dying.indexOf(dropped), 1);
-      for (const { onDead } of ended) onDead();
+    for (;;) {
+      const fits = this.roomFor('dead');
+      const isOver = ({ key, index }: Dying): boolean =>
+        store.isSkipped(index) || backlog.isDone(key.hash, index);
+      // A revived event only replaces its record.
+      const mayEnd = (each: Dying): boolean => isOver(each) || each.key.revived !== null || fits(each.log);
+      const some = dying.values().filter(mayEnd).take(RECORDS_A_WRITE_MAX).toArray();
+      if (some.length === 0) break;
+      const dead = some.filter((each) => !isOver(each));
+      const dropped = dead.length > 0 ? await this.storeDeaths(dead) : undefined;
+      for (const each of dropped === undefined ? some : [dropped]) {
+        dying.delete(each);
+        each.onDead();
+      }
     }
+    this.lacksRoom.dead = dying.size > 0;
   }
 
   /**
@@ -131,11 +136,10 @@ export class RecordWrites {
   }
 
   /** Stores nothing if an operator has dropped the record of a revived one meanwhile. Returns that one. */
-  private async storeDeaths(
-    dead: readonly Dying[],
-    logs: readonly TransactionLog[],
-  ): Promise<Dying | undefined> {
-    const { store } = this;
+  private async storeDeaths(dead: readonly Dying[]): Promise<Dying | undefined> {
+    const { store, backlog } = this;
+    backlog.hasDead = true;
+    const logs = dead.map(({ log }) => log);
     const mark = store.markOf(dead.map(({ key, index }) => ({ keyHash: key.hash, index })));
     const records = dead.flatMap(({ key }) => key.revived?.at(0) ?? []);
     try {
@@ -146,7 +150,7 @@ export class RecordWrites {
       return undefined;
     } catch (thrown) {
       const refused = thrown instanceof TransactionRefusedError ? thrown.key : null;
-      const dropped = dead[logs.findIndex(({ key }) => key === refused)];
+      const dropped = dead.find(({ log }) => log.key === refused);
       if (dropped === undefined) throw thrown;
       return dropped;
     }

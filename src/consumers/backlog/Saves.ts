@@ -183,7 +183,7 @@ export class Saves {
   /** The records come first: the progress leaves out their keys, and may pass the marks of their events. */
   private async saveResults(workers: SavedWorkers): Promise<void> {
     const { store, backlog, writes } = this.parts;
-    if (writes.dying.length > 0) await writes.writeDeaths();
+    if (writes.dying.size > 0) await writes.writeDeaths();
     if (!writes.prepare() && !this.hasChanged && writes.isFull === this.wasFull) return writes.write();
     const marked = backlog.unmarkedAhead;
     const { unsavedResults } = this;

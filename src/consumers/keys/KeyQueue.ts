@@ -240,7 +240,7 @@ export class KeyQueue implements EventTaker {
       this.onReady();
     };
     this.endTurn(key);
-    writes.dying.push({ key, index, death: { attempts, error: this.failing.toSave(error) }, onDead });
+    writes.addDeath(key, { attempts, error: this.failing.toSave(error) }, onDead);
     void saves.now();
   }
 

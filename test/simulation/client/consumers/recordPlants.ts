@@ -42,7 +42,7 @@ export const RECORD_PLANTS: readonly ClientPlant[] = [
     plant: () =>
       wrap(KeyQueue.prototype, 'die', (die, keys, ...parameters) => {
         die(...parameters);
-        keys['parts'].writes.dying.at(-1)?.onDead();
+        [...keys['parts'].writes.dying].at(-1)?.onDead();
       }),
   },
   {
@@ -57,7 +57,7 @@ export const RECORD_PLANTS: readonly ClientPlant[] = [
   {
     name: 'crash-never-kills',
     story: 'An event that ends its process outlives its last attempt.',
-    rule: 'Other keys',
+    rule: 'Dead',
     plant: () => wrap(KeyQueue.prototype, 'diesOfCrash', () => false),
   },
   {

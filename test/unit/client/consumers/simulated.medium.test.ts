@@ -9,6 +9,7 @@ import {
   skipDeadEvents,
   skipEvent,
 } from '../../../../src/client';
+import { RecordStore } from '../../../../src/consumers/records/RecordStore';
 import { awaited, pass, sleep, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -53,4 +54,22 @@ test('a revived event does not run after its skip, although a later skip replace
   await awaited(resumeConsumer(node.log, 'c'));
   await pass(200);
   expect([runs.slice(3), await deadEvents()]).toEqual([['a1'], 1]);
+});
+
+test('with little room, the deaths that fit are stored, and a revived event needs none', async () => {
+  const first = await node.append('a1');
+  const { runs } = await node.start({}, giveUp);
+  // One more dead record fits.
+  let countMax: number | undefined;
+  jest.spyOn(RecordStore.prototype, 'allRecords', 'get').mockImplementation(function (this: RecordStore) {
+    const { records } = this['holder'].node.reads.pairs;
+    return { ...records, countMax: (countMax ??= records.count + 2) };
+  });
+  await node.append('b1 c1 d1');
+  await pass(200);
+  expect(await deadEvents()).toBe(2);
+  await awaited(retryConsumer(node.log, 'c', { index: first }));
+  await pass(1200);
+  expect(runs).toEqual(['a1', 'b1', 'c1', 'd1', 'a1']);
+  expect(await awaited(skipDeadEvents(node.log, 'c'))).toContain(first);
 });
