@@ -62,7 +62,11 @@ test('waiting and dead events outlast kill -9 of all nodes, a trim and a wiped m
     await retryConsumer(log, 'hooks', { dead: true });
     await retryConsumer(log, 'hooks');
     await resumeConsumer(log, 'hooks');
-    await until(SERVES_WITHIN_MS, 'the first write', async () => (await log.latest('sent')) ?? undefined);
+    await until(
+      SERVES_WITHIN_MS,
+      'the first write',
+      async () => (await log.entries({ from: 101, key: 'sent', limit: 1 })).logs[0],
+    );
     await (await healthy(cluster)).kill();
     await shows({ pausedKeys: 0, failingKeys: 0, deadEvents: 0, waiting: 0 });
     const sent = (await all(log.scan({ from: 101, key: 'sent' }))).map((entry) => entry.log.value.value);

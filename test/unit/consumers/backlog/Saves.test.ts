@@ -31,11 +31,15 @@ function start() {
   const writes = new RecordWrites(store, backlog);
   const saves = new Saves({ store, backlog, writes, signal: new AbortController().signal });
   const resultsSaved = jest.fn();
-  const run = saves.run({
-    resultsSaving: () => resultsSaved,
-    progressSaving: () => ({ fields: {}, saved: jest.fn() }),
-    saveEnded: jest.fn(),
-  });
+  const end = jest.fn();
+  void saves.run(
+    {
+      resultsSaving: () => resultsSaved,
+      progressSaving: () => ({ fields: {}, saved: jest.fn() }),
+      saveEnded: jest.fn(),
+    },
+    end,
+  );
   const finish = (index: number) => {
     saves.eventsDone();
     const key = backlog.keyAt(index);
@@ -52,7 +56,7 @@ function start() {
     await jest.advanceTimersByTimeAsync(ms);
     return written.splice(0);
   };
-  return { saves, run, writes, commit, resultsSaved, finish, fail, writesIn };
+  return { saves, end, writes, commit, resultsSaved, finish, fail, writesIn };
 }
 
 describe('the record of a waiting event', () => {
@@ -129,11 +133,9 @@ describe('a save that is awaited', () => {
   });
 
   test('ends all saves if it may still be stored', async () => {
-    const { saves, run, commit } = start();
+    const { saves, end, commit } = start();
     commit.mockRejectedValueOnce(new RequestError('UNKNOWN_OUTCOME', 'lost'));
-    const saved = saves.now();
-    await expect(run).rejects.toThrow('lost');
-    expect(await saved).toBe(false);
+    expect([await saves.now(), end.mock.calls]).toMatchObject([false, [[{ message: 'lost' }]]]);
   });
 });
 
