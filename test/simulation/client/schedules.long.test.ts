@@ -1,6 +1,13 @@
 import { newSeeds } from '../../support/share';
 import { runClientSchedule } from './ClientSchedule';
-import { CONSUMER_SEEDS, HARM_SEEDS, OPERATOR_SEEDS, PROFILES, WITH_WAITS_AND_BATCHES } from './profiles';
+import {
+  CONSUMER_SEEDS,
+  HARM_SEEDS,
+  OPERATOR_SEEDS,
+  PROFILES,
+  WITH_DEATHS,
+  WITH_WAITS_AND_BATCHES,
+} from './profiles';
 
 /** Four seeds with locks, each with faults. */
 const WITH_LOCKS = newSeeds(4).map((seed) => (seed % 1_000_000) * 1000 + 600 + (seed % 6));
@@ -17,6 +24,11 @@ const WITH_WAITS = [...WITH_CONSUMER, ...WITH_HARM, ...WITH_OPERATOR].map(
   (seed) => seed + WITH_WAITS_AND_BATCHES,
 );
 
+/** Half of those, with dead events. */
+const WITH_DEAD_EVENTS = [...WITH_CONSUMER, ...WITH_HARM, ...WITH_OPERATOR, ...WITH_WAITS]
+  .filter((_, at) => at % 2 === 0)
+  .map((seed) => seed + WITH_DEATHS);
+
 /** Each profile twice. */
 test.each([
   ...newSeeds(2 * PROFILES.length),
@@ -25,6 +37,7 @@ test.each([
   ...WITH_HARM,
   ...WITH_OPERATOR,
   ...WITH_WAITS,
+  ...WITH_DEAD_EVENTS,
 ])('the client keeps its rules in the new schedule of seed %d', async (seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
 });

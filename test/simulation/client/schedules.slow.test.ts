@@ -10,6 +10,7 @@ import {
   usesPairs,
   usesTransactions,
   profileOf,
+  WITH_DEATHS,
   WITH_WAITS_AND_BATCHES,
 } from './profiles';
 
@@ -24,6 +25,7 @@ test.each([
   ['a consumer and bad events', 'calm', usesConsumer, HARM_SEEDS],
   ['a consumer and its operator', 'distant', usesConsumer, OPERATOR_SEEDS],
   ['a consumer that waits', 'direct', usesConsumer, CONSUMER_SEEDS + WITH_WAITS_AND_BATCHES],
+  ['dead events and their operator', 'direct', usesConsumer, OPERATOR_SEEDS + WITH_DEATHS],
 ])('the client keeps its rules with %s in the profile %s', async (_, profile, hasFeature, from) => {
   let seed = from;
   while (!hasFeature(seed) || profileOf(seed).name !== profile) seed++;

@@ -1,12 +1,14 @@
 import { TrimmedError, type BatchContext, type ConsumedEvent } from '../../../../src/client';
 import { BLAME } from '../../../../src/consumers/keys/FailingKeys';
 import {
+  countsIn,
   eventKeysOf,
   parseDead,
   parseWaiting,
   REVIVED,
   type Death,
 } from '../../../../src/shared/consumers/eventRecords';
+import { keyHashOf } from '../../../../src/shared/consumers/keyHash';
 import {
   EVENTS_PREFIX,
   type Control,
@@ -168,6 +170,7 @@ export class ConsumerChecks {
     instance.begins(run, followsConflict);
     this.sharing.begins(run, given.entry.createdAt, followsConflict);
     if (!followsConflict) this.waits.begins(run, generation);
+    this.deaths.checkAttempt(run);
     let { previous } = event;
     while (previous !== null && (isDone(previous) || previous.runs.at(-1)?.signal === signal))
       ({ previous } = previous);
@@ -334,7 +337,19 @@ export class ConsumerChecks {
     const isReset = present.saved === null && generations.size > 1;
     if (isReset) for (const log of world.logs.all.slice(progress.next - 1, index)) present.add(log);
     present.saved = progress;
+    this.checkShown(progress);
     this.expectDone(progress.needed - 1, `Every event: the progress has reached ${progress.needed}`);
+  }
+
+  /** A new leader would take an event as done that is neither listed nor recorded. */
+  private checkShown(progress: Progress): void {
+    const { control, waits, unfinished } = this.present;
+    const hashOf = keyHashOf({ generation: progress.generation, order: control?.order ?? '' });
+    const firsts = new Map(Object.entries(progress.behind));
+    for (const wait of waits.values()) if (countsIn(progress, wait)) firsts.set(wait.hash, wait.index);
+    for (const { log } of unfinished)
+      if (log.index < (firsts.get(hashOf(log.key)) ?? progress.next))
+        this.violated(`Every event: the progress and the records show event ${log.index} as done`);
   }
 
   private transactionEnded(): void {

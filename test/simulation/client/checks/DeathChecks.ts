@@ -37,6 +37,12 @@ export class DeathChecks {
     event.wasBlamed = false;
   }
 
+  /** An early try at a new worker may come after the last attempt, and a crash in it counts. */
+  checkAttempt({ event, attempt }: Run): void {
+    if (this.plan.maxAttempts.every((most = Infinity) => attempt > most + 1))
+      this.violated(`Dead: event ${event.log.index} lives to attempt ${attempt}`);
+  }
+
   /** A dead event runs. Its worker may not have heard of a skip yet. */
   begins({ event }: Run, { isRevived, end }: Grave): void {
     const { index } = event.log;

@@ -69,14 +69,23 @@ export class Operator {
       reviveOne,
       reviveAll,
       reviveAll,
-      // The skip meets the revived event at any step.
-      () =>
-        reviveOne()
-          .then(() => this.program.process.sleep(random.pick([0, 5, 50])))
-          .then(() => this.skip(index)),
+      () => reviveOne().then(() => this.skipInCall(index)),
+      () => reviveOne().then(() => this.skipInCall(index)),
       () => this.skipDead(dead.filter(() => random.perMille(500))),
       () => this.call('pause', () => pauseConsumer(client, NAME)),
     ])();
+  }
+
+  /** Skips a revived event as soon as it runs. With faults, its worker hears of that only after its commit. */
+  private async skipInCall(index: number): Promise<void> {
+    const { process, world } = this.program;
+    const runs = (): boolean =>
+      this.checks.sharing.instances
+        .values()
+        .some(({ live }) => live.some(({ event }) => event.log.index === index));
+    for (let ms = 0; ms < 100 && !runs(); ms += 2) await process.sleep(2);
+    if (world.profile.faults !== 'none') this.delayAnswers();
+    await this.skip(index);
   }
 
   private async unblock(): Promise<void> {

@@ -1,5 +1,6 @@
 import { consume, consumeBatches, RequestError, type Consumer } from '../../../../src/client';
 import { STOP_OVERRUN_MS } from '../../../../src/client/consumers/consumerLimits';
+import { EVENTS_PREFIX } from '../../../../src/shared/consumers/records';
 import type { ConsumerChecks } from '../checks/ConsumerChecks';
 import { InstanceChecks } from '../checks/InstanceChecks';
 import { LASTING_MS } from '../checks/LockChecks';
@@ -142,7 +143,9 @@ export class Worker {
     const { client, process, random } = this.program;
     const commit = client.calls.commit.bind(client.calls);
     client.calls.commit = async (logs, conditions, limit) => {
-      if (logs[0]?.key !== RECORDS.marks || !random.perMille(this.checks.plan.inDoubt))
+      // Few commits are those of revived events.
+      const factor = logs.some(({ key }) => key.startsWith(EVENTS_PREFIX)) ? 10 : 1;
+      if (logs[0]?.key !== RECORDS.marks || !random.perMille(factor * this.checks.plan.inDoubt))
         return commit(logs, conditions, limit);
       // A real error ends the retries. This one does not.
       const { deadline, signal } = limit;

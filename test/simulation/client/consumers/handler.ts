@@ -87,7 +87,9 @@ export class Handlers {
     const fails = alwaysFails || all.some((each) => each.fails);
     // A handler that hangs ignores its signal, and goes on later.
     const hangs = fails && random.perMille(250);
-    const ms = hangs ? 1.5 * this.options.timeoutMs : random.pick([0, 0, 1, 5, 20, 100]);
+    const ms = hangs
+      ? 1.5 * this.options.timeoutMs
+      : random.pick(runs[0]?.grave == null ? [0, 0, 1, 5, 20, 100] : [0, 100]);
     const waitsFirst = random.perMille(500);
     try {
       if (checks.plan.harm === 'short blocks' || runs.some((run) => checks.isHarmful(run))) await this.harm();
