@@ -273,7 +273,7 @@ export class ConsumerWork implements SavedWorkers {
     request: WorkRequest,
     signal: AbortSignal,
   ): Promise<HandOut | null> {
-    const { store, saves } = this.parts;
+    const { store, saves, keys } = this.parts;
     const { number, generation } = request.worker;
     if (this.ending.signal.aborted || worker.isLost || number < worker.number) return null;
     if (request.stop && worker.mayWork) {
@@ -285,7 +285,9 @@ export class ConsumerWork implements SavedWorkers {
       if (!(await saves.now()) && saves.refusal !== null) throw saves.refusal;
     }
     if (request.stop || this.failure !== null || generation !== store.generation) return null;
-    const hasNews = worker.notices.length > 0 || this.abortedOf(worker).length > 0;
+    // A worker that had no request waiting when a pause began would start what it has fetched ahead.
+    const missesPause = keys.pausesAll && !worker.knowsPause;
+    const hasNews = missesPause || worker.notices.length > 0 || this.abortedOf(worker).length > 0;
     return (
       worker.handOut ?? this.handOuts.poll(worker, hasNews ? { ...request, waitMs: 0 } : request, signal)
     );
@@ -301,6 +303,7 @@ export class ConsumerWork implements SavedWorkers {
     // A plain worker may still run the events of an earlier pair.
     const foreign = isPlain(ticket) && ticket.epoch === this.opened.epoch ? worker.notHeld(running) : [];
     const heard = worker.heard + worker.notices.length;
+    if (ticket.number === worker.number) worker.knowsPause = keys.pausesAll;
     const content: StoredWork['content'] = {
       worker: { ...ticket, generation, epoch: this.opened.epoch, number: ticket.number + 1, heard },
       attempts: handOut?.attempts ?? [],

@@ -64,6 +64,8 @@ export class Worker {
   isNew = false;
   hasBegun = false;
   isLost = false;
+  /** Whether its last answer has said that no call may start. */
+  knowsPause = false;
   /** The notices that it may not have got, and the number of those before. */
   readonly notices: Notice[] = [];
   heard = 0;

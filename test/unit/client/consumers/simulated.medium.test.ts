@@ -73,3 +73,18 @@ test('with little room, the deaths that fit are stored, and a revived event need
   expect(runs).toEqual(['a1', 'b1', 'c1', 'd1', 'a1']);
   expect(await awaited(skipDeadEvents(node.log, 'c'))).toContain(first);
 });
+
+test('a request that arrives after a pause has begun hears of it at once, and the next one waits', async () => {
+  const instance = await node.start();
+  const answers: unknown[] = [];
+  instance.onRequest = async (send) => {
+    await sleep(100);
+    const answer = await send();
+    answers.push(answer.isPaused);
+    return answer;
+  };
+  await node.append('a1');
+  await awaited(pauseConsumer(node.log, 'c'));
+  await pass(1000);
+  expect(answers).toEqual([true]);
+});
