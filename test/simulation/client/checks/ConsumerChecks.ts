@@ -255,7 +255,10 @@ export class ConsumerChecks {
 
   private checkRepeat(run: Run, saved: Progress | null): void {
     const { event, grave } = run;
-    if (grave !== null) return this.deaths.begins(run, grave);
+    if (grave !== null) {
+      this.deaths.begins(run, grave);
+      return;
+    }
     const { log, sequence, success, isSkipped, isLost } = event;
     const { index } = log;
     if (index <= sequence.written)
@@ -316,12 +319,17 @@ export class ConsumerChecks {
     }
     const wait = key.startsWith(waiting) ? parseWaiting(key.slice(waiting.length)) : null;
     const event = present.events.get((wait ?? parseDead(key.slice(dead.length), pair))?.index ?? 0);
-    if (event === undefined) return this.violated(`Every event: ${key} is the record of no event`);
+    if (event === undefined) {
+      this.violated(`Every event: ${key} is the record of no event`);
+      return;
+    }
     const { index } = event.log;
     if (wait === null) {
       this.succeededAt = world.times.now;
-      if (kv !== 'put')
-        return this.deaths.deleted(event, log, this.mark?.done.some((each) => each.index === index) === true);
+      if (kv !== 'put') {
+        this.deaths.deleted(event, log, this.mark?.done.some((each) => each.index === index) === true);
+        return;
+      }
       if ((JSON.parse(world.logs.valueAt(pair)) as Death).error === BLAME) this.badEvents.blamed(index);
       this.deaths.died(event, log);
     } else if (kv === 'put') {
@@ -370,7 +378,10 @@ export class ConsumerChecks {
     // A batch has no `tx`, so after a crash its events may run again at an instance that has.
     if (success?.usesTx === true) this.violated(`Writes once: those of event ${log.index} are stored again`);
     if (!run.hasReturned) this.violated(`Writes once: a failed run of event ${log.index} has stored its own`);
-    if (grave !== null) return this.deaths.written(run, write);
+    if (grave !== null) {
+      this.deaths.written(run, write);
+      return;
+    }
     sequence.written = log.index;
     this.succeeded(run);
   }

@@ -31,7 +31,9 @@ export class Operator {
     const work = async (): Promise<void> => {
       while (!this.isStopped) {
         await (process.now() < endsAt ? this.actAtRandom() : this.unblock());
-        await process.sleep(random.between(1, 1000));
+        await process.sleep(
+          random.between(1, this.checks.dead.length > 0 && process.now() < endsAt ? 200 : 1000),
+        );
       }
       await this.program.checkNothingLeft();
       this.program.hasEnded = true;

@@ -87,26 +87,26 @@ export class Handlers {
     const fails = alwaysFails || all.some((each) => each.fails);
     // A handler that hangs ignores its signal, and goes on later.
     const hangs = fails && random.perMille(250);
-    const ms = hangs
-      ? 1.5 * this.options.timeoutMs
-      : random.pick(runs[0]?.grave == null ? [0, 0, 1, 5, 20, 100] : [0, 100]);
+    const ms = hangs ? 1.5 * this.options.timeoutMs : random.pick(durationsOf(runs));
     const waitsFirst = random.perMille(500);
     try {
-      if (checks.plan.harm === 'short blocks' || runs.some((run) => checks.isHarmful(run))) await this.harm();
+      if (this.harms(runs)) await this.harm();
       if (ms > 0 && waitsFirst) await process.sleep(ms);
       if (addWrites !== null) for (const run of runs) await addWrites(run);
       if (ms > 0 && !waitsFirst) await process.sleep(ms);
       // After a pause of its process, a hanging handler may wake before its timeout.
       if (hangs ? !signal.aborted && alwaysFails : fails) throw new Error('of the handler');
       if (!fails && all.some(({ pauses }) => pauses)) throw this.retryLater(runs, addWrites !== null);
-      if (!fails && all.some(({ givesUp }) => givesUp)) {
-        for (const run of runs) run.gaveUp = runs.length === 1;
-        throw new GiveUp('of the handler');
-      }
+      giveUpIf(!fails && all.some(({ givesUp }) => givesUp), runs);
       if (!signal.aborted) for (const run of runs) checks.returns(run);
     } finally {
       for (const run of runs) instance.ends(run);
     }
+  }
+
+  private harms(runs: readonly Run[]): boolean {
+    const { checks } = this;
+    return checks.plan.harm === 'short blocks' || runs.some((run) => checks.isHarmful(run));
   }
 
   private async harm(): Promise<void> {
@@ -126,6 +126,18 @@ export class Handlers {
     if (mustPause) this.instance.pauses(first, ms, allKeys);
     return new RetryLater(ms, { allKeys });
   }
+}
+
+/** The call of a revived event is often long enough for an operator to skip it meanwhile, ms. */
+function durationsOf(runs: readonly Run[]): number[] {
+  return runs.some(({ grave }) => grave !== null) ? [0, 100] : [0, 0, 1, 5, 20, 100];
+}
+
+/** GiveUp kills no event of a larger batch. */
+function giveUpIf(givesUp: boolean, runs: readonly Run[]): void {
+  if (!givesUp) return;
+  for (const run of runs) run.gaveUp = runs.length === 1;
+  throw new GiveUp('of the handler');
 }
 
 async function write(program: Program, checks: ConsumerChecks, run: Run, tx: Transaction): Promise<void> {

@@ -44,7 +44,7 @@ async function trim(program: Program, checks: ConsumerChecks): Promise<void> {
   if (saved === null || program.random.perMille(800)) return;
   const index = plan.trimsBefore === null ? program.random.between(floor, last) : saved[plan.trimsBefore] - 1;
   if (index <= floor) return;
-  const force = plan.trimsBefore !== 'needed' && !(plan.hasDeaths && program.random.perMille(700));
+  const force = plan.trimsBefore !== 'needed' && !(plan.hasDeaths && program.random.perMille(950));
   // The refusal of a second try says nothing about the first one.
   const codes = plan.hasDeaths && !force ? ['CHANGE_REFUSED', 'UNKNOWN_OUTCOME'] : [];
   await program.call(`trim ${index}${force ? ' with force' : ''}`, {}, { codes }, async () => {
