@@ -82,7 +82,7 @@ export const RECORD_PLANTS: readonly ClientPlant[] = [
   {
     name: 'revival-beside-key',
     story: 'A revived event and the other events of its key do not exclude each other.',
-    rule: "Key's order",
+    rule: 'One worker',
     plant: () => wrap(HandOuts.prototype as unknown as { unblock: () => void }, 'unblock', () => undefined),
   },
   {
