@@ -29,7 +29,10 @@ export const SURPLUS_MS = 10;
 export const READ_STEP_LOGS = 128;
 
 /** The saved keys that a new leader queues in one turn: a few ms of work. */
-export const BEGIN_STEP_KEYS = 2048;
+export const BEGIN_STEP_KEYS = 1024;
+
+/** It first queues those that are due within this time, ms. That is longer than all take. */
+export const BEGIN_SOON_MS = 30_000;
 
 /** The keys whose events wait to be read again. Each may then have an event of a megabyte. */
 export const KEY_LOADS_MAX = 16;
@@ -98,8 +101,11 @@ export const SAVE_LATE_MS = 1000;
  */
 export const UNSAVED_RESULTS_MAX = 32_768;
 
-/** This many changed records are saved at once, so that the keys without records stay below their limit. */
-export const UNSAVED_RECORDS_MAX = 2000;
+/**
+ * This many changed records are saved at once, and twice as many stop the hand-outs. A save makes all its
+ * logs in one turn of the event loop.
+ */
+export const UNSAVED_RECORDS_MAX = 1000;
 
 /**
  * A progress lists up to this many keys although they have records. An instance of 0.8.0 can then take over.

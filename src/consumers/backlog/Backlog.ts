@@ -1,9 +1,9 @@
-import BTree from 'sorted-btree';
 import { KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { KEY_SHARES_MIN, LISTED_RECORDS_MAX } from '../../limits/work';
 import { keyHashOf } from '../../shared/consumers/keyHash';
 import type { Control, MarkedEvent, Progress } from '../../shared/consumers/records';
 import { BehindKey } from './BehindKey';
+import { KeysByIndex } from './KeysByIndex';
 import { Revivals } from './Revivals';
 import { isPause, ONLY, REVIVED, type WaitingRecord } from '../../shared/consumers/eventRecords';
 
@@ -33,8 +33,7 @@ export class Backlog {
    */
   readonly behind = new Map<string, BehindKey>();
   readonly recorded = new Map<string, BehindKey>();
-  /** The recorded keys by their first events. */
-  readonly recordedAt = new BTree<number, BehindKey>([], (a, b) => a - b);
+  readonly recordedAt = new KeysByIndex();
   /** The keys whose records must be written or deleted. Each save takes them. */
   readonly changed = new Set<BehindKey>();
   readonly memory = { bytes: 0 };
@@ -59,7 +58,7 @@ export class Backlog {
 
   /** The first log that is still needed. All events before it are done. */
   get needed(): number {
-    let needed = Math.min(this.next, this.recordedAt.minKey() ?? Infinity);
+    let needed = Math.min(this.next, this.recordedAt.first);
     for (const { first } of this.behind.values()) needed = Math.min(needed, first);
     return needed;
   }
@@ -101,7 +100,7 @@ export class Backlog {
   keyAt(index: number): BehindKey | undefined {
     const isIt = ({ first }: BehindKey): boolean => first === index;
     return (
-      this.recordedAt.get(index) ?? this.behind.values().find(isIt) ?? this.revivals.keys.values().find(isIt)
+      this.recordedAt.at(index) ?? this.behind.values().find(isIt) ?? this.revivals.keys.values().find(isIt)
     );
   }
 
@@ -121,15 +120,20 @@ export class Backlog {
     return { version, generation: this.saved.generation, next, behind, marksFrom, needed, finishedBefore };
   }
 
-  /** Takes a waiting record that counts. Returns its key; null if the record is outdated. */
-  inheritRecord({ hash, index, isOnly }: WaitingRecord, end: string): BehindKey | null {
-    let key = this.keyOf(hash);
-    if (
-      hash.endsWith(REVIVED) ? key?.first !== index : this.recordedAt.has(index) || index < (key?.first ?? 0)
-    )
-      return null;
-    key ??= new BehindKey(hash, this.memory, index);
-    if (key.record !== null) this.recordedAt.delete(key.first);
+  /**
+   * Takes a waiting record that counts. Returns its key; null if the record is outdated.
+   *
+   * @param known the key, if it is known already
+   */
+  inheritRecord(
+    { hash, index, isOnly }: WaitingRecord,
+    end: string,
+    known: BehindKey | undefined,
+  ): BehindKey | null {
+    if (hash.endsWith(REVIVED) ? known?.first !== index : index < (known?.first ?? 0)) return null;
+    const key = known ?? new BehindKey(hash, this.memory, index);
+    if (key.record !== null) this.recordedAt.delete(key, key.first);
+    key.record = null;
     key.unload(index, isOnly);
     this.record(key, end);
     return key;
@@ -148,11 +152,12 @@ export class Backlog {
 
   /** The key has this record from the next save on. */
   record(key: BehindKey, end: string): void {
+    const isNew = key.record === null && key.revived === null;
     key.record = end;
-    if (key.revived !== null) return;
+    if (!isNew) return;
     this.behind.delete(key.hash);
     this.recorded.set(key.hash, key);
-    this.recordedAt.set(key.first, key);
+    this.recordedAt.add(key);
   }
 
   /** Takes the main reader's next event. Returns its key, if that was not behind before and is now. */
@@ -227,8 +232,8 @@ export class Backlog {
     }
     this.changed.add(key);
     if (key.revived !== null) return;
-    this.recordedAt.delete(before);
-    if (first < Infinity) this.recordedAt.set(first, key);
+    this.recordedAt.delete(key, before);
+    if (first < Infinity) this.recordedAt.add(key);
     else this.recorded.delete(hash);
   }
 

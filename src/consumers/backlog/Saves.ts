@@ -63,6 +63,7 @@ export class Saves {
   /** Whether a save is late, or was refused. No event is handed out then. */
   get isStuck(): boolean {
     if (this.refusal !== null || this.unsavedResults >= 2 * UNSAVED_RESULTS_MAX) return true;
+    if (this.unsavedRecords >= 2 * UNSAVED_RECORDS_MAX) return true;
     return this.lateAt < Infinity && performance.now() >= this.lateAt;
   }
 
@@ -93,7 +94,8 @@ export class Saves {
 
   eventsDone(): void {
     this.progressChanged();
-    if (++this.unsavedResults === UNSAVED_RESULTS_MAX) void this.now();
+    if (++this.unsavedResults === UNSAVED_RESULTS_MAX || this.unsavedRecords >= UNSAVED_RECORDS_MAX)
+      void this.now();
   }
 
   /** A key's first event has a new wait. @param mayDefer whether its last one may stay saved for a while */
@@ -102,7 +104,10 @@ export class Saves {
     if (mayDefer && key.record !== null) {
       writes.repeated.add(key);
       this.saveSoon();
-    } else if (backlog.changed.add(key).size >= UNSAVED_RECORDS_MAX && !writes.isFull) void this.now();
+      return;
+    }
+    backlog.changed.add(key);
+    if (this.unsavedRecords >= UNSAVED_RECORDS_MAX) void this.now();
     else this.progressChanged();
   }
 
@@ -127,6 +132,12 @@ export class Saves {
       end(thrown);
     }
     for (const each of [awaited, this.awaited]) each?.resolve(false);
+  }
+
+  /** Those without room wait for other keys, which must go on. */
+  private get unsavedRecords(): number {
+    const { backlog, writes } = this.parts;
+    return writes.isFull ? 0 : backlog.changed.size;
   }
 
   private saveSoon(): void {

@@ -27,6 +27,8 @@ export class EarlyTries {
   private round: Round | null = null;
   /** That of the newest worker, until it may begin. */
   private next: Round | null = null;
+  /** The newest worker while the saved failures are being queued; undefined afterwards. */
+  private first: NewWorker | null | undefined = null;
 
   constructor(
     private readonly retries: Retries,
@@ -41,7 +43,14 @@ export class EarlyTries {
   }
 
   workerBegan(worker: NewWorker): void {
-    if (this.retries.size > 0) this.next = { worker, waits: this.retries.present() };
+    if (this.first !== undefined) this.first = worker;
+    else if (this.retries.size > 0) this.next = { worker, waits: this.retries.present() };
+  }
+
+  allQueued(): void {
+    const { first } = this;
+    this.first = undefined;
+    if (first != null) this.workerBegan(first);
   }
 
   workerEnded(index: number): void {

@@ -1,5 +1,6 @@
 import type { Entry } from '../../entry/Entry';
 import {
+  BEGIN_SOON_MS,
   BEGIN_STEP_KEYS,
   KEY_LOADS_MAX,
   LIMIT_NOTICE_MS,
@@ -28,6 +29,7 @@ interface QueueParts extends FailingParts, LoadParts {
   readonly node: Pick<ConsumerNode, 'reads'>;
   readonly writes: RecordWrites;
   readonly suspects: Suspects;
+  readonly signal: AbortSignal;
 }
 
 /**
@@ -109,15 +111,41 @@ export class KeyQueue implements EventTaker {
     return first;
   }
 
-  /** Queues the saved keys. Call it once the workers' options are known. */
-  async begin(): Promise<void> {
+  /**
+   * Queues the saved keys that others must wait for. Call it once the workers' options are known. Returns the
+   * rest for {@link queueRest}, those that are due soon first.
+   */
+  async begin(): Promise<BehindKey[]> {
     const { node, backlog, notices } = this.parts;
+    const soon = Date.now() + BEGIN_SOON_MS;
+    const [early, late]: [BehindKey[], BehindKey[]] = [[], []];
+    let count = 0;
     this.hasBegun = true;
-    for (const [at, key] of backlog.keys.entries()) {
+    for (const key of backlog.keys) {
+      const { wait } = key;
+      if (wait?.kind === 'blamed') notices.keep(...this.noticeOfBlame(wait));
+      if (
+        wait?.kind === 'allKeys' ||
+        wait?.kind === 'blamed' ||
+        (key.record === null && key.revived === null)
+      )
+        this.queue(key);
+      else ((wait?.dueAt ?? 0) < soon ? early : late).push(key);
+      if (++count % (8 * BEGIN_STEP_KEYS) === 0) await node.reads.turn();
+    }
+    return early.concat(late);
+  }
+
+  /** Events are handed out meanwhile, since half a million keys take seconds. A few take no turn. */
+  async queueRest(keys: readonly BehindKey[], onQueued: () => void): Promise<void> {
+    const { node, signal } = this.parts;
+    for (const [at, key] of keys.entries()) {
       if (at % BEGIN_STEP_KEYS === BEGIN_STEP_KEYS - 1) await node.reads.turn();
-      if (key.wait?.kind === 'blamed') notices.keep(...this.noticeOfBlame(key.wait));
+      if (signal.aborted) return;
       this.queue(key);
     }
+    this.failing.early.allQueued();
+    onQueued();
   }
 
   take(event: Entry): void {
@@ -296,9 +324,14 @@ export class KeyQueue implements EventTaker {
   /** Lets the keys go on whose first events an operator has skipped. */
   obeySkips(): void {
     const { backlog, store } = this.parts;
-    const recorded = (store.control.skipped ?? []).flatMap((index) => backlog.recordedAt.get(index) ?? []);
-    backlog.recordedAt.forRange(0, store.skippedTo, true, (_, key) => void recorded.push(key));
-    for (const keys of [recorded, backlog.behind.values(), backlog.revivals.keys.values()])
+    const { recordedAt } = backlog;
+    const recorded = (store.control.skipped ?? []).flatMap((index) => recordedAt.at(index) ?? []);
+    for (const keys of [
+      recorded,
+      recordedAt.upTo(store.skippedTo),
+      backlog.behind.values(),
+      backlog.revivals.keys.values(),
+    ])
       for (const key of keys) if (store.isSkipped(key.first)) this.wake(key);
     this.loads.resume();
   }

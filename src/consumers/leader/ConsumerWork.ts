@@ -65,6 +65,7 @@ export class ConsumerWork implements SavedWorkers {
   private readonly idleTimer: NodeJS.Timeout;
   private readonly openedAt = performance.now();
   private hasBegun = false;
+  private hasQueuedAll = false;
   /** The control record's `retries`, as last obeyed. */
   private retries: number | undefined;
   /** That field of the progress. */
@@ -344,14 +345,18 @@ export class ConsumerWork implements SavedWorkers {
   private async begin(): Promise<void> {
     const { keys, signal } = this.parts;
     this.hasBegun = true;
-    await keys.begin();
+    const rest = await keys.begin();
     for (const worker of this.workers.all.values()) await this.commitDeferred(worker);
     if (signal.aborted) return;
     this.handOuts.isOpen = this.failure === null;
-    this.obeyRetries();
+    const queued = keys.queueRest(rest, () => {
+      this.hasQueuedAll = true;
+      this.obeyRetries();
+      this.dispatchSoon();
+    });
     this.workers.beginWork();
     this.dispatchSoon();
-    await this.reader.run(keys);
+    await Promise.all([queued, this.reader.run(keys)]);
   }
 
   private commitDeferred(worker: Worker): Promise<void> {
@@ -360,7 +365,7 @@ export class ConsumerWork implements SavedWorkers {
 
   private obeyRetries(): void {
     const { node, store, keys, suspects, saves } = this.parts;
-    if (!this.handOuts.isOpen || store.control.retries === this.retries) return;
+    if (!this.hasQueuedAll || store.control.retries === this.retries) return;
     this.retries = store.control.retries;
     suspects.followsCrash = false;
     this.endedTo = node.reads.committedLogNumber;

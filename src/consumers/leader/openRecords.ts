@@ -85,8 +85,9 @@ async function inheritWaits(
 ): Promise<void> {
   const { endedTo = 0 } = progress.waits ?? {};
   await store.events.eachWaiting((record, end, pair) => {
-    const earlier = backlog.keyOf(record.hash)?.record ?? null;
-    const key = countsIn(progress, record) ? backlog.inheritRecord(record, end) : null;
+    const known = backlog.keyOf(record.hash);
+    const earlier = known?.record ?? null;
+    const key = countsIn(progress, record) ? backlog.inheritRecord(record, end, known) : null;
     const outdated = key === null ? end : earlier;
     if (outdated !== null) writes.drop(store.events.keys.waiting + outdated);
     if (key !== null)

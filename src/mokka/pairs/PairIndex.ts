@@ -121,6 +121,14 @@ export class PairIndex {
       yield [keyText, locationAt(this.numbers, slot)];
   }
 
+  /** As {@link from}, with only the number of each put, until `take` returns false. It makes no garbage. */
+  each(first: string, take: (keyText: string, logNumber: number) => boolean): void {
+    const { sortedSlots, numbers } = this;
+    sortedSlots.forRange(first, '\u{100}', false, (keyText, slot) =>
+      take(keyText, numbers[SLOT_LENGTH * slot + 1] ?? 0) ? undefined : { break: 0 },
+    );
+  }
+
   /** Returns a copy of the index's content, which later changes do not affect. */
   snapshot(): PairSnapshot {
     return {

@@ -124,19 +124,17 @@ export class PairReads implements NodePairs {
   async eachKey(keyPrefix: string, take: (end: string, index: number) => unknown): Promise<void> {
     const { pairs } = this.log;
     const prefix = keyTextOrEmpty(keyPrefix);
-    let after = '';
+    let from = prefix;
     let { gaps } = pairs;
     const step = (): boolean => {
       let left = KEYS_A_TURN;
       ({ gaps } = pairs);
-      for (const [keyText, { logNumber }] of pairs.index.from(after || prefix)) {
-        if (keyText === after) continue;
-        if (!keyText.startsWith(prefix) || take(keyText.slice(prefix.length), logNumber) === false) break;
-        if (--left > 0) continue;
-        after = keyText;
-        return true;
-      }
-      return false;
+      pairs.index.each(from, (keyText, logNumber) => {
+        if (!keyText.startsWith(prefix)) return false;
+        from = keyText;
+        return left-- > 0 && take(keyText.slice(prefix.length), logNumber) !== false;
+      });
+      return left < 0;
     };
     for (let hasMore = await this.whenComplete(step); hasMore;) {
       await this.turn();
