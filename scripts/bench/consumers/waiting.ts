@@ -31,7 +31,9 @@ export async function measureWaiting(run: Run): Promise<void> {
     );
   }
   const before_mb = await leaderMb();
-  let [jobs, urgent, isDue] = [counterTo(keys), counterTo(1), false];
+  let jobs = counterTo(keys);
+  let urgent = counterTo(1);
+  let isDue = false;
   const consumer = consume(log, 'waiting', { keyPrefix: KEY_PREFIX }, ({ value }) => {
     (value === 'now' ? urgent : jobs).count();
     if (value !== 'now' && !isDue) throw new RetryLater(DAY_MS);
@@ -46,7 +48,8 @@ export async function measureWaiting(run: Run): Promise<void> {
   while (others.length < 100) others.push(await urgentMs());
   await (await cluster.leader()).kill();
   const new_leader_ms = await timed(urgentMs);
-  [jobs, isDue] = [counterTo(keys), true];
+  jobs = counterTo(keys);
+  isDue = true;
   const run_all_ms = await timed(() => Promise.all([retryConsumer(log, 'waiting'), jobs.reached]));
   const other_key_ms = rounded(median(others) ?? NaN, 1);
   run.report({

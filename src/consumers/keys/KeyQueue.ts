@@ -118,7 +118,8 @@ export class KeyQueue implements EventTaker {
   async begin(): Promise<BehindKey[]> {
     const { node, backlog, notices } = this.parts;
     const soon = Date.now() + BEGIN_SOON_MS;
-    const [early, late]: [BehindKey[], BehindKey[]] = [[], []];
+    const early: BehindKey[] = [];
+    const late: BehindKey[] = [];
     let count = 0;
     this.hasBegun = true;
     for (const key of backlog.keys) {

@@ -6,7 +6,7 @@ import { FAILURES_IN_A_ROW_MAX } from '../../limits/work';
 
 type Status = Omit<ConsumerStatus, 'problems'>;
 
-/** What the records say beside the status. */
+/** Facts from the records that the status does not show. */
 export interface SavedTrouble extends Pick<SavedWaits, 'isFull' | 'isSlowed'> {
   readonly fault?: RecordFault | null;
   /** The kind of the first needed event, if it waits for a person or a date. */

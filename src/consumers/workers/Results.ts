@@ -8,7 +8,7 @@ import type { WorkerParts } from './Workers';
 /** The unsaved results of a report that are taken in one turn of the event loop: a few ms of work. */
 const RESULTS_A_TURN = 2048;
 
-/** What a request says of its worker's events. */
+/** The lists of a request, ready for look-ups. */
 interface Outcomes {
   readonly request: WorkRequest;
   readonly done: ReadonlySet<number>;

@@ -80,7 +80,7 @@ export interface Progress extends OfGeneration {
   readonly waits?: SavedWaits | undefined;
 }
 
-/** What a leader knows of waits beside their records. No event counts as done by these fields. */
+/** Facts about the waiting events that their records lack. No event counts as done by these fields. */
 export interface SavedWaits {
   /** The pauses whose records are up to this log have been ended. */
   readonly endedTo?: number | undefined;

@@ -40,7 +40,8 @@ test('waiting and dead events outlast kill -9 of all nodes, a trim and a wiped m
     await log.appendMany(events);
     const options = { keyPrefix: 'hook/', retryMs: NEVER_MS, onError: () => 0, onTrouble: () => 0 };
     const first = consume(log, 'hooks', options, ({ value }) => {
-      throw { dead: new GiveUp(), later: new RetryLater(NEVER_MS) }[value] ?? new Error('down');
+      if (value === 'dead') throw new GiveUp();
+      throw value === 'later' ? new RetryLater(NEVER_MS) : new Error('down');
     });
     const waiting = { pausedKeys: JOBS, failingKeys: OTHERS, deadEvents: OTHERS };
     await shows(waiting);

@@ -192,7 +192,7 @@ describe('a list', () => {
     expect((await list).consumers).toMatchObject([{ waiting: null, holdsRetention: true }]);
   });
 
-  test.each([
+  test.each<[string, Error, string]>([
     [
       'dead',
       new GiveUp(),

@@ -71,7 +71,7 @@ describe('a new worker', () => {
     await appendKeys(100, 'bad');
     const old = await node.start(PATIENT, fail);
     const attempts = new Set();
-    const { runs } = await node.start(PATIENT, (_, { attempt }) => attempts.add(attempt) && fail());
+    const { runs } = await node.start(PATIENT, (_, { attempt }) => (attempts.add(attempt), fail()));
     await pass(2000);
     expect([old.runs.length, runs.length, [...attempts]]).toEqual([100, 100, [1]]);
     expect((await node.status()).failing?.filter((each) => each.attempts !== 1)).toEqual([]);
