@@ -22,6 +22,7 @@ import { isYes, type Output, type Shell } from '../shell/Program';
 import type { Change } from './consumerWords';
 import { countEvents, inWords, type EventCount } from './countEvents';
 import { readConsumer, readEvents, type ReadConsumer } from './readConsumer';
+import { isControl, parseRecord, recordKeysOf } from '../../shared/consumers/records';
 
 /** One change of a consumer at a shell: it says what will be repeated or dropped, asks, and does it. */
 export class ConsumerChange {
@@ -47,10 +48,11 @@ export class ConsumerChange {
 
   private async retry(): Promise<Output> {
     const result = await retryConsumer(this.log, this.name);
-    const tries = `tries ${inWords('failing key', { count: result.failingKeys })} again ${whenOf(result)}`;
-    const none = `has no failing event${result.isRunning ? '; any pause of RetryLater ends now' : ''}`;
+    const tries = `tries ${inWords('failing key', { count: result.failingKeys })} again ${await this.whenOf(result)}`;
     return {
-      lines: [`${this.subject} ${result.failingKeys === 0 ? none : tries}`],
+      lines: [
+        `${this.subject} ${result.failingKeys === 0 ? 'has no failing event' : tries}; any pause of RetryLater ends`,
+      ],
       result,
     };
   }
@@ -61,11 +63,19 @@ export class ConsumerChange {
       this.name,
       'index' in which ? { index: which.index } : which,
     );
-    const runs = `runs ${inWords('dead event', { count: result.revived })} again ${whenOf(result)}`;
+    const runs = `runs ${inWords('dead event', { count: result.revived })} again ${await this.whenOf(result)}`;
     return {
       lines: [`${this.subject} ${result.revived === 0 ? 'has no dead event that can run' : runs}`],
       result,
     };
+  }
+
+  private async whenOf({ isRunning }: { readonly isRunning: boolean }): Promise<string> {
+    const pair = await this.log.kv().get(recordKeysOf(this.name).control);
+    const control = parseRecord(pair?.value ?? '', isControl);
+    if (typeof control === 'object' && control.pausedAt !== undefined)
+      return 'after consumers resume: it is paused';
+    return isRunning ? 'now' : 'when an instance starts: none runs';
   }
 
   private async pause(): Promise<Output> {
@@ -104,7 +114,8 @@ export class ConsumerChange {
     if (listed.total === 0) return { lines: [`${subject} has no ${noun}`], result: { skipped, left: 0 } };
     const dropped = new Set(skipped);
     const { total: left } = await readEvents(log, name, kind, { after: skipped.at(-1) ?? 0, most: 0 });
-    const rest = `${inWords(noun, { count: left })} left: run this again, or skip a revived one by its index`;
+    const again = skipped.length > 0 ? 'run this again, or ' : '';
+    const rest = `${inWords(noun, { count: left })} left: ${again}skip a revived one by its index`;
     const lines = [
       `${subject} skips ${inWords(noun, { count: skipped.length })}`,
       ...(isConfirmed && skipped.length > 0
@@ -236,10 +247,6 @@ export class ConsumerChange {
     const answer = await ask(`This will ${action}. Continue? [y/N] `, new AbortController().signal);
     if (!isYes(answer)) throw badArgument('the answer was not yes; nothing was changed');
   }
-}
-
-function whenOf({ isRunning }: { readonly isRunning: boolean }): string {
-  return isRunning ? 'now' : 'when an instance starts: none runs';
 }
 
 function lossOf(waiting: EventCount, dead: EventCount): string {

@@ -51,24 +51,23 @@ export class ControlPair {
   }
 
   /**
-   * Runs a transaction whose conditions are the worker's pair, and the control pair as it is known when
-   * `write` is called. That pair is read again after a conflict.
+   * Runs a transaction with the worker's pair as a condition. The control pair is read again after a
+   * conflict.
    *
    * @param prepare the part of each attempt that may wait. The first attempt calls it at once.
-   * @param write ends each attempt
+   * @param write ends each attempt. It gets the condition that the control pair is the known one.
    */
   async transact(
     { deadline, signal }: { readonly deadline: number; readonly signal: AbortSignal },
     prepare: (attempt: TransactionAttempt) => Promise<void>,
-    write: (attempt: TransactionAttempt) => void,
+    write: (attempt: TransactionAttempt, isUnchanged: ControlPair['condition']) => void,
   ): Promise<void> {
     let runs = 0;
     const work = async (attempt: TransactionAttempt): Promise<void> => {
       if (++runs > 1) await this.read({ deadline, signal });
       attempt.checkOpen();
       await prepare(attempt);
-      attempt.require(this.condition);
-      write(attempt);
+      write(attempt, this.condition);
     };
     const limit = { deadline, endsAt: performance.now() + deadline, signal };
     await this.settings.log.transactions.runWith(work, limit, this.holding, WRITER_PLAN);

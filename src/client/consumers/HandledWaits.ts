@@ -92,7 +92,11 @@ export class HandledWaits {
       const progress = await readReached(this.instance.settings, request);
       if (progress === null) return [0, 'no instance has begun to work'];
       const { needed, next } = progress;
-      if (needed < next) return [needed, `event ${needed} still runs, keeps failing, pauses, or was trimmed`];
+      if (needed < next)
+        return [
+          needed,
+          `event ${needed} still runs, keeps failing, pauses, or was trimmed; or the consumer is paused`,
+        ];
       return await this.findEvent(next, request);
     } catch (thrown) {
       if (isRetryable(thrown)) return NO_ANSWER;

@@ -92,7 +92,11 @@ export class HandlerCall {
           first.join(transaction, this.slices);
           return first.ended;
         },
-        (transaction) => this.mark(transaction),
+        (transaction, isUnchanged) => {
+          // Otherwise only a dead record is deleted, and each request of an operator would repeat the call.
+          if (this.run?.usesTx === true) transaction.require(isUnchanged);
+          this.mark(transaction);
+        },
       );
     } catch (thrown) {
       if (thrown === DROPPED) return;

@@ -17,6 +17,8 @@ export class HandlerRun {
   readonly ended: Promise<void>;
   /** The attempt behind the handler's `tx`; null until there is a transaction. Only this class sets it. */
   transaction: TransactionAttempt | null = null;
+  /** Whether the handler has used `tx`. Only this class sets it. */
+  usesTx = false;
   private hasEnded = false;
   private aborting: AbortController | null = null;
   private resolve = NOTHING;
@@ -94,6 +96,7 @@ export class HandlerRun {
 
   /** @throws RequestError BAD_COMMAND after the run's end */
   tx(): Transaction {
+    this.usesTx ||= !this.hasEnded;
     if (this.transaction === null && !this.hasEnded) this.beginTransaction();
     if (this.transaction !== null && !this.hasEnded) return txOf(this.transaction);
     throw new RequestError('BAD_COMMAND', {

@@ -4,6 +4,7 @@ import type { LogEntry } from '../../shared/contract';
 import type { LogEvent } from '../eventContract';
 import type { Codec, Pair } from '../pairContract';
 import { RefusedValueError } from './RefusedValueError';
+import { isPromise, NOTHING } from '../waits';
 
 /**
  * Applies the prefix and the codec of `kv` or `events`. The layers below see whole keys, which include the
@@ -68,6 +69,12 @@ export class PrefixCodec {
   decodeEvent(entry: LogEntry, advice = 'change the codec'): LogEvent<unknown> {
     const { hash, index, log } = entry;
     const value = this.parse(log.key, log.value.value, advice, index);
+    if (isPromise(value)) {
+      value.then(NOTHING, NOTHING);
+      throw badArgument(
+        'the parse of a codec for events must return a value, not a promise: only consume awaits it',
+      );
+    }
     return { id: hash, key: this.shortKey(log.key), value, index, entry };
   }
 

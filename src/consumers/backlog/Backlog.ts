@@ -130,7 +130,10 @@ export class Backlog {
     end: string,
     known: BehindKey | undefined,
   ): BehindKey | null {
-    if (hash.endsWith(REVIVED) ? known?.first !== index : index < (known?.first ?? 0)) return null;
+    const counts = hash.endsWith(REVIVED)
+      ? known !== undefined && this.revivals.prefer(known, index)
+      : index >= (known?.first ?? 0);
+    if (!counts) return null;
     const key = known ?? new BehindKey(hash, this.memory, index);
     if (key.record !== null) this.recordedAt.delete(key, key.first);
     key.record = null;

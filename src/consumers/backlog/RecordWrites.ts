@@ -173,9 +173,10 @@ export class RecordWrites {
   /** Returns the bytes that it adds to the log. */
   private replace(key: BehindKey, put: ReturnType<RecordWrites['putOf']>): number {
     this.repeated.delete(key);
-    if (key.record === (put?.end ?? null)) return 0;
+    const isSameKey = key.record === (put?.end ?? null);
+    if (isSameKey && (put === null || (key.wait?.error ?? '') === '')) return 0;
     const logs: TransactionLog[] = put === null ? [] : [put.log];
-    if (key.record !== null)
+    if (key.record !== null && !isSameKey)
       logs.push({ key: this.store.events.keys.waiting + key.record, value: '', kv: 'delete' });
     this.pending.push(logs);
     if (key.wait !== null) key.wait.error = '';

@@ -24,6 +24,18 @@ export class Revivals {
     return key;
   }
 
+  /** Lets an event go first that an earlier leader has begun. Returns whether it is there. */
+  prefer(key: BehindKey, index: number): boolean {
+    const { revived } = key;
+    if (index === key.first) return true;
+    const at = revived?.list().findIndex((each) => each.index === index) ?? -1;
+    const record = revived?.at(at);
+    if (revived === null || record === undefined) return false;
+    revived.remove(at);
+    revived.insert(0, record);
+    return true;
+  }
+
   /** One of a key's events is done, is dropped, or is dead again. */
   finish(key: BehindKey, index: number): void {
     const { revived, first } = key;

@@ -17,6 +17,7 @@ import { isEvent } from '../backlog/EventReads';
 import { FirstEvents } from '../status/EventCounts';
 import { isWithin } from '../status/listEvents';
 import type { Change } from './Change';
+import { keyHashOf } from '../../shared/consumers/keyHash';
 
 const NONE: Skipped = { skipped: [], entry: null, lost: null };
 
@@ -38,7 +39,9 @@ async function skipOne(change: Change, index: number): Promise<Skipped> {
     const pending = await change.pendingSkips();
     if (pending.length >= SKIPPED_MAX) throw tooManySkips(change);
     const skipped = [...new Set([...pending, index])];
-    await change.put({ ...change.control, skipped }, dead === null ? [] : [deleteOf(change, dead)]);
+    // The event may die before this write, as when its last failure has led to this skip.
+    const record = dead ?? (log && { index, hash: keyHashOf(change.control)(nameOf(log)) });
+    await change.put({ ...change.control, skipped }, record === undefined ? [] : [deleteOf(change, record)]);
   }
   return { ...NONE, skipped: [index], entry: event === undefined ? null : toLogEntry(event) };
 }
@@ -84,7 +87,10 @@ async function skipTrimmed(change: Change): Promise<Skipped> {
   return { ...NONE, lost: { from, to } };
 }
 
-function deleteOf({ events }: Change, record: DeadRecord): { key: string; value: ''; kv: 'delete' } {
+function deleteOf(
+  { events }: Change,
+  record: Omit<DeadRecord, 'pair'>,
+): { key: string; value: ''; kv: 'delete' } {
   return { key: events.keyOf(record), value: '', kv: 'delete' };
 }
 

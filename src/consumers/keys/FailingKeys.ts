@@ -56,6 +56,8 @@ export class FailingKeys {
     const last = key.wait;
     key.unload();
     if (last?.isEarly === true) {
+      last.error = this.toSave(error);
+      saves.waitChanged(key, true);
       retries.add(last);
       return;
     }

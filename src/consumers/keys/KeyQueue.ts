@@ -412,7 +412,10 @@ export class KeyQueue implements EventTaker {
   }
 
   private isWaiting(key: BehindKey): boolean {
-    return this.paused.has(key) || this.loads.hasStopped(key);
+    const { wait } = key;
+    const isPausing =
+      wait?.isQueued === true && wait.dueAt > (isFailing(wait) ? this.failing.retries.now : Date.now());
+    return isPausing || this.paused.isYoung(key) || this.loads.hasStopped(key);
   }
 
   /** Makes a key ready whose first event needs no call. It waits for no slot of the retries. */

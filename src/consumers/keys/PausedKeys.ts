@@ -46,8 +46,8 @@ export class PausedKeys {
     this.alarm.within(ms);
   }
 
-  has(key: BehindKey): boolean {
-    return key.wait?.isQueued === true || this.young.has(key);
+  isYoung(key: BehindKey): boolean {
+    return this.young.has(key);
   }
 
   /** Ends the pauses of all keys and for `minAgeMs` whose time has come. */

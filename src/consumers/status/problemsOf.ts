@@ -45,12 +45,16 @@ export function problemsOf(status: Status, trouble: Trouble = {}): string[] {
     );
   // No retry helps a trimmed event.
   if (failingKeys > 0 && !status.isPassedByTrim) {
-    const slowed =
-      trouble.isSlowed === true ? `, and runs slowly after ${FAILURES_IN_A_ROW_MAX} failures in a row` : '';
+    const also =
+      status.pausedKeys > 0 ? '; that retry also ends the pauses of RetryLater, which a deploy does not' : '';
     problems.push(
-      `has ${failingKeys} failing ${failingKeys === 1 ? 'key' : 'keys'}${slowed}: mend the cause and run ${commandFor('retry', name)}, or skip the events`,
+      `has ${failingKeys} failing ${failingKeys === 1 ? 'key' : 'keys'}: mend the cause and run ${commandFor('retry', name)}, or skip the events${also}`,
     );
   }
+  if (trouble.isSlowed === true && status.oldest !== null && status.instance !== null)
+    problems.push(
+      `runs slowly after ${FAILURES_IN_A_ROW_MAX} failures in a row: one call that succeeds ends that`,
+    );
   if (status.pausedAt === null) problems.push(...problemsOfWait(status, trouble));
   if (status.holdsRetention) problems.push(retentionProblem(status, trouble));
   // Without room, most of the advice above fails.

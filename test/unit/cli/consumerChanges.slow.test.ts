@@ -75,6 +75,12 @@ test('a reset needs a plain yes, and counts a skipped event after the last save 
   );
 });
 
+test('a retry of a paused consumer says that it waits for resume', async () => {
+  await addDead();
+  await run({ type: 'pause' });
+  expect(await run({ type: 'revive', index: 1 })).toMatch('after consumers resume');
+});
+
 test('each change says what it does to a stopped consumer whose failing event is trimmed', async () => {
   await (await node.start({}, fail)).stop();
   await awaited(node.log.trim(1, { force: true }));

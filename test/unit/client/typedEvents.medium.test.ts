@@ -341,3 +341,9 @@ test('the types follow the codec, and the compiler refuses other values and opti
   ];
   expect([event?.value.type, refused.length]).toEqual(['paid', 5]);
 });
+
+test('a codec whose parse returns a promise is refused, and its rejection ends no process', async () => {
+  await orders.append('1', PLACED);
+  const events = log.events('order/', { parse: () => Promise.reject(new Error('bad')), stringify: String });
+  await expect(events.latest('1')).rejects.toThrow('must return a value, not a promise');
+});

@@ -216,6 +216,39 @@ describe('a revived event', () => {
     ]);
   });
 
+  test('without tx is not repeated when others are revived during its call', async () => {
+    await kill('a1 b1 c1');
+    const { runs } = await node.start({}, () => sleep(500));
+    for (const index of [1, 2, 3]) {
+      await revive(index);
+      await pass(100);
+    }
+    await pass(3000);
+    expect([runs, await deadIndexes()]).toEqual([['a1', 'b1', 'c1'], []]);
+  });
+
+  test('that ends its process dies again, although no instance runs between the crashes', async () => {
+    await kill('a1');
+    await revive(1);
+    for (let crash = 0; crash < 3; crash++) {
+      await (await node.start({ maxAttempts: 1 }, never)).crash();
+      await pass(200);
+    }
+    await node.start({ maxAttempts: 1 }, never);
+    await pass(2000);
+    expect((await node.status()).dead).toMatchObject([{ isRevived: false, error: containing('LOCK_LOST') }]);
+  });
+
+  test('keeps its pause at a new leader, also if an earlier one was revived after it', async () => {
+    await kill('a1 a2');
+    const { runs } = await node.start({}, () => Promise.reject(new RetryLater(600_000)));
+    for (const index of [2, 1]) await revive(index);
+    await pass(1100);
+    await node.beginEpoch();
+    await pass(1100);
+    expect([runs, (await node.status()).paused]).toMatchObject([['a2'], [{ index: 2 }]]);
+  });
+
   test('is aborted by a skip, and stores nothing', async () => {
     await kill('a1', { keyPrefix: 'a' });
     const { runs } = await node.start(
@@ -270,6 +303,13 @@ describe('a dead event', () => {
     expect(await node.status()).toMatchObject({ deadEvents: 2, needed: 3 });
     await awaited(resetConsumer(node.log, 'c', { from: 'end' }));
     expect([await deadIndexes(), await node.eventRecords()]).toEqual([[], []]);
+  });
+
+  test('is dropped by a skip in onError, which comes with its death', async () => {
+    await node.append('a1');
+    await node.start({ onError: () => skipEvent(node.log, 'c', 1) }, giveUp);
+    await pass(1100);
+    expect([await deadIndexes(), node.warnings]).toEqual([[], []]);
   });
 
   test('keeps a trim from passing it, and a forced one stops no key', async () => {

@@ -37,7 +37,9 @@ describe('after 1,000 failures in a row', () => {
     expect(instance.errors.filter((error) => error !== 'down')).toEqual([
       containing('1000 failures in a row'),
     ]);
-    expect((await node.status()).problems).toEqual([containing('runs slowly after 1000 failures in a row')]);
+    expect((await node.status()).problems).toContainEqual(
+      containing('runs slowly after 1000 failures in a row'),
+    );
   });
 
   test('one success ends the slowdown', async () => {
@@ -86,6 +88,14 @@ describe('a new worker', () => {
     expect(runs).toEqual([]);
     await pass(1500);
     expect(runs).toEqual(['a1']);
+  });
+
+  test('shows the error of its own try', async () => {
+    await node.append('a1');
+    await (await node.start(PATIENT, fail)).stop();
+    await node.start(PATIENT, () => Promise.reject(new Error('new bug')));
+    await pass(1100);
+    expect((await node.status()).failing).toMatchObject([{ attempts: 1, error: 'Error: new bug' }]);
   });
 
   test('that finds no failing event does not delay the tries of the next one', async () => {
