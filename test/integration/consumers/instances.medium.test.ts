@@ -51,7 +51,7 @@ test('a deploy by SIGTERM repeats nothing, heals a failing event, and waits neit
   await mailers.expectMailedOnce();
   expect(mailers.mails.find(({ value }) => value === BAD)).toMatchObject({
     pid: mended.child.pid,
-    attempt: 2,
+    attempt: 1,
   });
   expect(await old.ended).toMatchObject({ status: 0 });
   await mailers.stop();

@@ -94,6 +94,22 @@ describe('an event is dead', () => {
     ]);
   });
 
+  test.each([new Error('down'), new RetryLater(500)])(
+    'if it ends its process at each call after %s',
+    async (thrown) => {
+      await node.append('a1');
+      const options = { maxAttempts: 2, retryMs: 500 };
+      await (await node.start(options, () => Promise.reject(thrown))).stop();
+      for (let crash = 0; crash < 5; crash++) {
+        await pass(1500);
+        const instance = await node.start(options, never);
+        await pass(1500);
+        await instance.crash();
+      }
+      expect((await node.status()).dead).toMatchObject([{ attempts: 2, error: containing('LOCK_LOST') }]);
+    },
+  );
+
   test('before the next event of its key starts, and stays so if the leader dies before its next save', async () => {
     await node.append('a1 a2');
     const instance = await node.start({}, ({ value }) =>
