@@ -174,7 +174,7 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
       );
     });
 
-    test('members lists all, and consumers lists and removes a consumer of the nodes’ release', async () => {
+    test('members lists all, and consumers lists a consumer, and removes it unless the nodes lack that route', async () => {
       expect(JSON.parse(await shell('members', '--json'))).toMatchObject({
         result: { members: [0, 1, 2].map((node) => ({ node, role: 'voter' })) },
       });
@@ -186,7 +186,12 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
       expect(JSON.parse(await shell('consumers', '--json'))).toMatchObject({
         result: { consumers: [{ name: 'mailer', fault: null }] },
       });
-      await shell('consumers', 'remove', 'mailer', '--yes');
+      const remove = ['consumers', ...remote(), 'remove', 'mailer', '--yes'];
+      if (nodes === TODAY) await shell('consumers', 'remove', 'mailer', '--yes');
+      else {
+        expect((await start(remove).ended).stderr).toContain('upgrade all nodes');
+        await run(remove, nodes);
+      }
     });
 
     test('backup continues a series of the other release, which verifies it', async () => {
