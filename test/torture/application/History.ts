@@ -1,4 +1,4 @@
-import { removeConsumer, resetConsumer, type LogClient, type NewLog } from '../../../src/client';
+import type { LogClient, NewLog } from '../../../src/client';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { stoppedConsumer } from '../../support/consumers/stoppedConsumer';
 import { SMALL_SEGMENT_BYTES } from './Nodes';
@@ -13,7 +13,10 @@ const PAIRS = 100;
 /** Retention removes whole segments, so even a short history needs many. From 3 million logs on, they have the real size. */
 const SEGMENTS = 58;
 
-/** A consumer that never runs. Retention keeps what it needs, so its resets decide how far trims get. */
+/**
+ * A consumer that never runs. Retention keeps what it needs, so its progress decides how far trims get. Its
+ * records are written directly, since nodes of 0.8.0 have no routes for that.
+ */
 const KEEPER = 'keeper';
 
 /** The logs with which a run begins. */
@@ -49,13 +52,13 @@ export class History {
   async keepFrom(index: number): Promise<void> {
     if (this.logs === 0 || index <= this.keptFrom) return;
     this.keptFrom = index;
-    await resetConsumer(this.log, KEEPER, { from: index });
+    await this.log.appendMany(stoppedConsumer(KEEPER, index, PAST_ORDERS));
   }
 
   /** Lets retention trim all, from now on. */
   async release(): Promise<void> {
     this.keptFrom = Infinity;
-    await removeConsumer(this.log, KEEPER);
+    for (const { key } of stoppedConsumer(KEEPER, 1)) await this.log.kv().delete(key);
   }
 
   private *newLogs(): Generator<NewLog> {

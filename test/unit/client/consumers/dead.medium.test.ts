@@ -94,7 +94,7 @@ describe('an event is dead', () => {
     ]);
   });
 
-  test.each([new Error('down'), new RetryLater(500)])(
+  test.each<Error>([new Error('down'), new RetryLater(500)])(
     'if it ends its process at each call after %s',
     async (thrown) => {
       await node.append('a1');
