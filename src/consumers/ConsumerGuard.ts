@@ -51,7 +51,7 @@ export class ConsumerGuard implements TrimGuard {
     throw new RequestError('CHANGE_REFUSED', {
       cause: `${theConsumer({ name })} still needs log ${safe + 1}`,
       outcome: 'nothing was trimmed',
-      advice: `the highest safe index is ${safe}: let the consumer catch up, remove it, or trim with force${all}; if that log is a dead or paused event, retry or skip it`,
+      advice: `the highest safe index is ${safe}: let the consumer catch up, retry or skip its dead or paused event, remove it, or trim with force${all}`,
     });
   }
 

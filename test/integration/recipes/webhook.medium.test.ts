@@ -87,9 +87,7 @@ afterAll(async () => {
   await once(server.close(), 'close');
 });
 
-/**
- * Delivers one order, and returns the pauses and failures. The server accepts each request after the first.
- */
+/** Delivers one order, and returns the pauses and failures. The server accepts each request after the first. */
 async function deliver(first: Answer, order: object = ORDER) {
   [requests, firstAnswer] = [[], first];
   const next = program.lines.length;

@@ -29,46 +29,57 @@ export type { ClientPlant };
  * The rules of the client, as a failure names them. Each has at least one planted bug. Times count from the
  * last fault, and not during a storm, a pause, answers of 429, or while all stores are full.
  *
- * - Once: an append is stored at most once, at the index that its caller gets. - Order: the appends of a
- * client that succeed are in the order of their calls. - Refusal: an append is never stored after a definite
- * refusal. - Every log: a reader gets each selected log once, in order. - In time: a call ends within 2 s,
- * and a waiting reader gets a log within 3 s. Behind the balancer, both have 5 s. - No end: no call fails,
- * and no stream ends, without a reason. - Slow is not dead: without faults, few bodies are sent twice, and
- * none more often unless slow disks stall. - Nothing left: soon after the last call, there is no listener,
- * timer or open request; without `close`, a second later. A consumer keeps no record of an old generation,
- * and no waiting record of a done event. - Pairs: a read of pairs is never stale. A watch never goes back,
- * and at each mark has the pairs of that index. - Transactions: one attempt at most is stored, under its own
- * name, and its reads are current then. Results and watches show only states that existed. A function that
- * loops on another state is stopped. A first run waits for no turn. An error of the first three runs comes
- * from no pair that was old at its get. - Holding: a write under a lock is stored only while the pair is that
- * lock's, and its function runs once. - One holder: no two signals of a lock are live at once, unless a
- * program is paused. - Lock is live: a pair exists while its signal is live, with the same exception. `hold`
- * returns no aborted lock. - Lock's index: it rises from holder to holder. - Lock is kept: a lock of 5 s
- * outlasts the failure of one node. - Waiter: a lock with a waiter soon has a holder. - Takeover: an outage
- * of the cluster deletes no pair whose program holds it again. The new pair may expire while its put has no
- * answer, if its TTL is under 5 s. - Taken: a hold fails with CONDITION_FAILED only if it has seen a pair of
- * its key. - Work ends first: `keepHolding` releases no lock while its work runs. - Every event: a consumer's
- * handler succeeds for each event, unless a trim is reported, an operator skips it, or it is dead. No
- * progress or mark passes an event before that. Stopped keys go on when their loss is accepted. A revived
- * event runs in the end. - Key's order: an event runs only after the previous one of its key has succeeded,
- * or its death is committed. A revived one runs beside no other of its key. - Dead: an event dies only by
- * GiveUp, or at its last attempt. It runs again only when it is revived, and keeps its record until it
- * succeeds or is skipped. Only `force` or full disks let a trim pass it. - Paused: a saved pause of
- * RetryLater holds for later leaders and workers, until an operator ends it. So does an operator's pause.
- * Without faults, all workers soon obey that. - Writes once: an event's writes through `tx` are stored once.
- * Then neither it nor an earlier event of its key runs again. None are stored after its skip, or for the
- * generation before a reset. The commit of a revived event also deletes its dead record. - One worker: no key
- * runs at two workers, also across a reset. Without `shared`, only one instance has calls. Aborted calls do
- * not count, nor those of a worker that has lost its pair and cannot know that yet. - No repeat: an event
- * runs after its success only if that worker's pair has ended, after a crash or reported trouble. So a change
- * of the leader repeats nothing, apart from the events of a plain loop over HTTP. - Other keys: events that
- * crash or block their process get a rising `attempt`, and all others get done, also if each crash takes the
- * leader. Without faults, none of those is blamed, runs under more than five pairs for each bad event, or
- * runs beside its retry. - Starts: no event is handed out while a save is overdue. No handler starts after a
- * stop, or beyond `concurrency`. - Handled: `handled` resolves at each instance, and only when the events
- * have succeeded. A batch's `finishedBefore` follows an event that has succeeded. - Due: no event runs before
- * it has the `minAgeMs` of its worker, or of a newer one. None runs within a pause of RetryLater, while that
- * leader and that worker last. Without faults, other workers soon obey `allKeys`.
+ * - Once: an append is stored at most once, at the index that its caller gets.
+ * - Order: the appends of a client that succeed are in the order of their calls.
+ * - Refusal: an append is never stored after a definite refusal.
+ * - Every log: a reader gets each selected log once, in order.
+ * - In time: a call ends within 2 s, and a waiting reader gets a log within 3 s. Behind the balancer, both
+ *   have 5 s.
+ * - No end: no call fails, and no stream ends, without a reason.
+ * - Slow is not dead: without faults, few bodies are sent twice, and none more often unless slow disks stall.
+ * - Nothing left: soon after the last call, there is no listener, timer or open request; without `close`, a
+ *   second later. A consumer keeps no record of an old generation, and no waiting record of a done event.
+ * - Pairs: a read of pairs is never stale. A watch never goes back, and at each mark has the pairs of that
+ *   index.
+ * - Transactions: one attempt at most is stored, under its own name, and its reads are current then. Results
+ *   and watches show only states that existed. A function that loops on another state is stopped. A first run
+ *   waits for no turn. An error of the first three runs comes from no pair that was old at its get.
+ * - Holding: a write under a lock is stored only while the pair is that lock's, and its function runs once.
+ * - One holder: no two signals of a lock are live at once, unless a program is paused.
+ * - Lock is live: a pair exists while its signal is live, with the same exception. `hold` returns no aborted
+ *   lock.
+ * - Lock's index: it rises from holder to holder.
+ * - Lock is kept: a lock of 5 s outlasts the failure of one node.
+ * - Waiter: a lock with a waiter soon has a holder.
+ * - Takeover: an outage of the cluster deletes no pair whose program holds it again. The new pair may expire
+ *   while its put has no answer, if its TTL is under 5 s.
+ * - Taken: a hold fails with CONDITION_FAILED only if it has seen a pair of its key.
+ * - Work ends first: `keepHolding` releases no lock while its work runs.
+ * - Every event: a consumer's handler succeeds for each event, unless a trim is reported, an operator skips
+ *   it, or it is dead. No progress or mark passes an event before that. Stopped keys go on when their loss is
+ *   accepted. A revived event runs in the end.
+ * - Key's order: an event runs only after the previous one of its key has succeeded, or its death is committed.
+ *   A revived one runs beside no other of its key.
+ * - Dead: an event dies only by GiveUp, or at its last attempt. It runs again only when it is revived, and keeps
+ *   its record until it succeeds or is skipped. Only `force` or full disks let a trim pass it.
+ * - Paused: a saved pause of RetryLater holds for later leaders and workers, until an operator ends it. So does an
+ *   operator's pause. Without faults, all workers soon obey that.
+ * - Writes once: an event's writes through `tx` are stored once. Then neither it nor an earlier event of its
+ *   key runs again. None are stored after its skip, or for the generation before a reset. The commit of a
+ *   revived event also deletes its dead record.
+ * - One worker: no key runs at two workers, also across a reset. Without `shared`, only one instance has calls.
+ *   Aborted calls do not count, nor those of a worker that has lost its pair and cannot know that yet.
+ * - No repeat: an event runs after its success only if that worker's pair has ended, after a crash or reported
+ *   trouble. So a change of the leader repeats nothing, apart from the events of a plain loop over HTTP.
+ * - Other keys: events that crash or block their process get a rising `attempt`, and all others get done, also
+ *   if each crash takes the leader. Without faults, none of those is blamed, runs under more than five pairs
+ *   for each bad event, or runs beside its retry.
+ * - Starts: no event is handed out while a save is overdue. No handler starts after a stop, or beyond
+ *   `concurrency`.
+ * - Handled: `handled` resolves at each instance, and only when the events have succeeded. A batch's
+ *   `finishedBefore` follows an event that has succeeded.
+ * - Due: no event runs before it has the `minAgeMs` of its worker, or of a newer one. None runs within a pause of
+ *   RetryLater, while that leader and that worker last. Without faults, other workers soon obey `allKeys`.
  */
 export const CLIENT_PLANTS: readonly ClientPlant[] = [
   {

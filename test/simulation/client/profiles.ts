@@ -84,8 +84,8 @@ export function usesBusyKey(seed: number): boolean {
 }
 
 /**
- * With the seeds 600 to 699, 1600 to 1699, and so on, the programs hold locks instead. Their clocks are then
- * up to 5 % slow. Further faults stop the whole cluster, cut off one program, or set wall clocks.
+ * With the seeds 600 to 699, 1600 to 1699, and so on, the programs hold locks instead. Their clocks are then up to 5 % slow. Further
+ * faults stop the whole cluster, cut off one program, or set wall clocks.
  */
 export function usesLocks(seed: number): boolean {
   return Math.floor(seed / 100) % 10 === 6 && !usesConsumer(seed);
@@ -129,10 +129,7 @@ function addedTo(seed: number): number {
   return seed - ([OPERATOR_SEEDS, HARM_SEEDS, CONSUMER_SEEDS].find((each) => seed >= each) ?? seed);
 }
 
-/**
- * In each third hundred with locks, the key of a lock also gets plain logs: 2600 to 2699, 5600 to 5699, and
- * so on.
- */
+/** In each third hundred with locks, the key of a lock also gets plain logs: 2600 to 2699, 5600 to 5699, and so on. */
 export function appendsToLock(seed: number): boolean {
   return usesLocks(seed) && Math.floor(seed / 1000) % 3 === 2;
 }

@@ -4,10 +4,7 @@ export type Undo = () => void;
 
 type Method = (...parameters: never[]) => unknown;
 
-/**
- * Replaces a method for all objects of a class. `around` gets the bound method, the object, and the
- * arguments.
- */
+/** Replaces a method for all objects of a class. `around` gets the bound method, the object, and the arguments. */
 export function wrap<Name extends string, Owner extends Record<Name, Method>>(
   prototype: Owner,
   name: Name,

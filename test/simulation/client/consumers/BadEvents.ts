@@ -10,9 +10,7 @@ const RUNS_MAX = 5;
 /** The handler gives up a bad event no earlier than at this attempt. */
 const LAST_ATTEMPT = 2;
 
-/**
- * Chooses one or two events that end their process or its lock, and checks that no other suffers for them.
- */
+/** Chooses one or two events that end their process or its lock, and checks that no other suffers for them. */
 export class BadEvents {
   private readonly bad: Event[] = [];
   /** Which first runs are those of bad events, counted from 0. */

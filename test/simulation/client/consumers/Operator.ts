@@ -78,9 +78,7 @@ export class Operator {
     ])();
   }
 
-  /**
-   * Skips a revived event as soon as it runs. With faults, its worker hears of that only after its commit.
-   */
+  /** Skips a revived event as soon as it runs. With faults, its worker hears of that only after its commit. */
   private async skipInCall(index: number): Promise<void> {
     const { process, world } = this.program;
     const runs = (): boolean =>

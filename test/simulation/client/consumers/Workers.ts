@@ -7,9 +7,7 @@ import { Operator } from './Operator';
 import { RECORDS, type ConsumerPlan } from './plan';
 import { Worker } from './Worker';
 
-/**
- * After the faults, some event succeeds within this time, ms. It outlasts a lock, and three hanging calls.
- */
+/** After the faults, some event succeeds within this time, ms. It outlasts a lock, and three hanging calls. */
 const STALL_MS = 40_000;
 
 /** The moments at which an instance ends. By chance few ends would hit one of them. */
@@ -56,9 +54,9 @@ export class Workers {
   }
 
   /**
-   * Whether all events are done, `handled` has said so for this index at each instance, and no needless
-   * record is left. Call it often after the last append. No instance is replaced by then, since a new one
-   * would hide that another is stuck.
+   * Whether all events are done, `handled` has said so for this index at each instance, and no needless record
+   * is left. Call it often after the last append. No instance is replaced by then, since a new one would hide
+   * that another is stuck.
    */
   haveHandled(index: number): boolean {
     const { checks, world } = this;

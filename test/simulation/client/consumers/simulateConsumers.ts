@@ -19,9 +19,7 @@ const ENTRY_BYTES = 64;
 /** No save is broken after this time, ms. The programs have ended by then. */
 const BROKEN_SAVES_MS = 12_000;
 
-/**
- * Shrinks a consumer's limits, so that few events reach them. Gives its pairs the same values in each run.
- */
+/** Shrinks a consumer's limits, so that few events reach them. Gives its pairs the same values in each run. */
 export function simulateConsumers(cluster: SimulatedCluster, plan: ConsumerPlan): Undo {
   const backlogs = Backlog.prototype as unknown as Pick<Backlog, 'recorded'> & { needsVersion2: boolean };
   return undoAll([
@@ -96,9 +94,7 @@ function watchSaves(cluster: SimulatedCluster, plan: ConsumerPlan): Undo {
   ]);
 }
 
-/**
- * A read of a short log ends in one turn. Some take longer here, so that the main reader goes on meanwhile.
- */
+/** A read of a short log ends in one turn. Some take longer here, so that the main reader goes on meanwhile. */
 function delayReadsByKey(): Undo {
   const reads = EventReads.prototype as unknown as { scan: EventReads['scan'] };
   return wrap(reads, 'scan', async (scan, _, ...parameters) => {

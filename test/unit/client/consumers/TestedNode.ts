@@ -83,9 +83,7 @@ export function fail(): never {
 type Commit = () => Promise<LogEntry[]>;
 type Save = (commit: () => Promise<void>, logs: readonly TransactionLog[]) => Promise<void>;
 
-/**
- * The options of `consume`, and those of a test. An instance has its own process, unless it joins the last.
- */
+/** The options of `consume`, and those of a test. An instance has its own process, unless it joins the last. */
 type StartOptions<Value> = ConsumeOptions<Value> & { name?: string; joinsProcess?: boolean };
 
 /** Collects all errors of an instance, unless the test has its own `onError`. */
