@@ -5,6 +5,7 @@ import { RequestError } from '../../../src/shared/requestErrors';
 import { listFault, missedBy, type ListRecord } from './lists';
 import { nameOfLog, pairReadFault, pairWriteFault, type PairReadRecord, type PairWriteRecord } from './pairs';
 import { BORDER_KEY } from '../../../src/mokka/replication/CountedLogs';
+import { parseRecordKey } from '../../../src/shared/consumers/records';
 
 /** The log up to which a trim removes logs, and the last log before the trim's own entry. */
 export interface CommittedTrim {
@@ -250,7 +251,7 @@ export class History {
     const pushesOf = new Map<string, TimedLog[]>();
     for (const push of [...this.pushes, ...this.transactionLogs])
       pushesOf.set(push.value, [...(pushesOf.get(push.value) ?? []), push]);
-    for (const log of logs.filter(({ expired, log }) => expired !== true && log.key !== BORDER_KEY)) {
+    for (const log of logs.filter((each) => !isOfLeader(each))) {
       const { index } = log;
       const pushes = pushesOf.get(nameOfLog(log));
       if (pushes === undefined) return `index ${index} holds ${nameOfLog(log)}, which nobody pushed`;
@@ -371,4 +372,10 @@ function brief(entry: LogEntry | undefined): string {
 
 function ms(at: number): string {
   return `${(at / 1000).toFixed(3)} ms`;
+}
+
+/** A leader pushes expiries and the border itself, and deletes the progress of a removed consumer. */
+function isOfLeader({ expired, kv, log }: LogEntry): boolean {
+  const isSwept = kv === 'delete' && parseRecordKey(log.key)?.kind === 'progress';
+  return expired === true || log.key === BORDER_KEY || isSwept;
 }
