@@ -1,6 +1,8 @@
 import type { ConsumerList } from './shared/consumers/consumerStatus';
 import type { Reached, Ticket, WorkAnswer, WorkRequest } from './shared/consumers/work';
 import type {
+  Erased,
+  ErasingMember,
   KeyOptions,
   LogHistory,
   LogPage as ClientPage,
@@ -48,6 +50,8 @@ export interface MemberStatus extends MemberProgram {
   readonly behind: number | null;
   /** True while the member loads its pairs after its start, and so is not ready; else absent. */
   readonly loadsPairs?: boolean;
+  /** Set while the member is not done with an erasure, as far as the leader has reported. */
+  readonly erasing?: ErasingMember['state'];
   /**
    * The member's wall clock minus this node's, ms, as exact as one packet's travel time. null while the
    * member is not reachable, or has sent nothing yet.
@@ -467,6 +471,10 @@ export interface CommittedRange {
   readonly hasPairs?: true;
   /** Set once the cluster's level includes transactions. */
   readonly hasTransactions?: true;
+  /** Set once the cluster's level includes erasures. */
+  readonly hasErasures?: true;
+  /** Set while this node's files may have values of committed orders. Reads return none of them. */
+  readonly isErasing?: true;
 }
 
 /** The committed log in its stored form, with the leaders' empty entries. Backups copy it. */
@@ -519,6 +527,32 @@ export interface Retain {
   readonly bytes?: number;
   /** Keeps the logs of this number of days. */
   readonly days?: number;
+  /** Erases the values of appends after some days, by the longest prefix of their keys. It trims nothing. */
+  readonly prefixes?: Readonly<Record<string, { readonly days: number }>>;
+}
+
+/** Whose values are erased. It needs a `key`, or a `keyPrefix` that is not empty. */
+export interface ErasureRequest extends KeyOptions {
+  /**
+   * The last log to cover; by default the last committed one. A caller that repeats its request must give
+   * it: a late first try could otherwise erase logs from after the answer.
+   */
+  readonly to?: number | undefined;
+}
+
+export interface ErasureApi {
+  /**
+   * Erases the values of logs on every node, for ever. A prefix leaves out the keys under `_mokka/`, unless
+   * it begins so. The present pair of a key, and present records under `_mokka/`, keep their values.
+   *
+   * It resolves when no member is `working` any more, but ERASURE_WAIT_MS after the call at the latest. A
+   * repeat with the same `to` goes on waiting.
+   *
+   * @throws RequestError Nothing was erased: BAD_ARGUMENT, TOO_LARGE, NOT_FOUND (there is no log `to` yet),
+   * NO_LEADER, BUSY, NODE_UNREACHABLE, CHANGE_REFUSED (the prefix has a pair, or a member cannot erase). It
+   * may be erased: UNKNOWN_OUTCOME.
+   */
+  erase(request: ErasureRequest): Promise<Erased>;
 }
 
 /** Trims the log. */

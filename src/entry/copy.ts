@@ -12,12 +12,16 @@ export interface StoredPair {
   readonly createdAt: number;
   /** The pair's TTL; null if it does not expire. */
   readonly ttlMs: number | null;
+  /** Only in a copy: the pair has lost its value and its TTL. */
+  readonly erased?: true;
 }
 
 const CREATED_AT_AT = NUMBER_BYTES;
 const KEY_LENGTH_AT = CREATED_AT_AT + NUMBER_BYTES;
-const HAS_TTL_AT = KEY_LENGTH_AT + 2;
-const VALUE_LENGTH_AT = HAS_TTL_AT + 1;
+const KIND_AT = KEY_LENGTH_AT + 2;
+const HAS_TTL = 1;
+const ERASED = 2;
+const VALUE_LENGTH_AT = KIND_AT + 1;
 const VALUE_LENGTH_BYTES = 3;
 /**
  * The length of a pair's header in a copy. A put has a longer header, so a copy of the largest pair fits into
@@ -41,7 +45,7 @@ export function copiedBytes({ key, value, ttlMs }: StoredPair): number {
 
 /**
  * Encodes the content of a copy. For each pair: logNumber (6 bytes), createdAt (6), length of the key (2),
- * whether it has a TTL (1), length of the value (3), key, value, and the TTL if it has one (6).
+ * kind (1: 1 with a TTL, 2 if erased, else 0), length of the value (3), key, value, and any TTL (6).
  */
 export function encodeCopy(pairs: readonly StoredPair[]): Buffer {
   const content = Buffer.allocUnsafe(pairs.reduce((sum, pair) => sum + copiedBytes(pair), 0));
@@ -51,7 +55,7 @@ export function encodeCopy(pairs: readonly StoredPair[]): Buffer {
     content.writeUIntBE(logNumber, at, NUMBER_BYTES);
     content.writeUIntBE(createdAt, at + CREATED_AT_AT, NUMBER_BYTES);
     content.writeUInt16BE(key.length, at + KEY_LENGTH_AT);
-    content[at + HAS_TTL_AT] = Number(ttlMs !== null);
+    content[at + KIND_AT] = pair.erased ? ERASED : ttlMs === null ? 0 : HAS_TTL;
     content.writeUIntBE(value.length, at + VALUE_LENGTH_AT, VALUE_LENGTH_BYTES);
     content.set(key, at + PAIR_HEADER_BYTES);
     content.set(value, at + PAIR_HEADER_BYTES + key.length);
@@ -74,7 +78,7 @@ export function checkCopy(content: Buffer): void {
 /** Whether any pair in the content of a copy has a TTL. */
 export function hasPairWithTtl(content: Buffer): boolean {
   for (let at = 0; at < content.length; at = endOfPair(content, at))
-    if (content[at + HAS_TTL_AT] === 1) return true;
+    if (content[at + KIND_AT] === HAS_TTL) return true;
   return false;
 }
 
@@ -87,32 +91,33 @@ export function decodeCopy(content: Buffer, only?: number): StoredPair[] {
     if (only !== undefined && only !== logNumber) continue;
     const valueAt = at + PAIR_HEADER_BYTES + content.readUInt16BE(at + KEY_LENGTH_AT);
     const ttlMs = ttlOf(content, at, end);
-    pairs.push({
+    const pair = {
       key: content.subarray(at + PAIR_HEADER_BYTES, valueAt),
       value: content.subarray(valueAt, ttlMs === null ? end : end - TTL_BYTES),
       logNumber,
       createdAt: content.readUIntBE(at + CREATED_AT_AT, NUMBER_BYTES),
       ttlMs,
-    });
+    };
+    pairs.push(content[at + KIND_AT] === ERASED ? { ...pair, erased: true } : pair);
   }
   return pairs;
 }
 
 function ttlOf(content: Buffer, at: number, end: number): number | null {
-  return content[at + HAS_TTL_AT] === 1 ? content.readUIntBE(end - TTL_BYTES, TTL_BYTES) : null;
+  return content[at + KIND_AT] === HAS_TTL ? content.readUIntBE(end - TTL_BYTES, TTL_BYTES) : null;
 }
 
 function endOfPair(content: Buffer, at: number): number {
   if (content.length - at < PAIR_HEADER_BYTES) throw new MalformedEntryError('a copy is cut short');
   const keyBytes = content.readUInt16BE(at + KEY_LENGTH_AT);
   const valueBytes = content.readUIntBE(at + VALUE_LENGTH_AT, VALUE_LENGTH_BYTES);
-  const hasTtl = content[at + HAS_TTL_AT] ?? 0;
-  if (hasTtl > 1) throw new MalformedEntryError('a copied pair is of no known kind');
+  const kind = content[at + KIND_AT] ?? 0;
+  if (kind > ERASED) throw new MalformedEntryError('a copied pair is of no known kind');
   if (keyBytes === 0 || keyBytes > KEY_BYTES_MAX || valueBytes > VALUE_BYTES_MAX)
     throw new MalformedEntryError(
       `a copied key of ${keyBytes} or value of ${valueBytes} bytes is out of range`,
     );
-  const end = at + PAIR_HEADER_BYTES + keyBytes + valueBytes + hasTtl * TTL_BYTES;
+  const end = at + PAIR_HEADER_BYTES + keyBytes + valueBytes + (kind === HAS_TTL ? TTL_BYTES : 0);
   if (end > content.length) throw new MalformedEntryError('a copy is cut short');
   return end;
 }

@@ -162,6 +162,18 @@ export function encodeExpiry(key: Buffer): Buffer {
   return payload;
 }
 
+/** A payload without its value and its TTL. It keeps its id, its key, and its position in a transaction. */
+export function withoutValue(payload: Buffer): Buffer {
+  const kind = kindOf(payload, 0) & ~HAS_TTL;
+  const keyEnd = PAYLOAD_HEADER_BYTES + payload.readUInt16BE(16);
+  const rest = Buffer.allocUnsafe(keyEnd + trailerBytes(kind));
+  payload.copy(rest, 0, 0, keyEnd);
+  writeUint32(0, rest, KIND_AT);
+  rest[KIND_AT] = kind;
+  if (rest.length > keyEnd) payload.copy(rest, keyEnd, payload.length - RUN_POSITION_BYTES);
+  return rest;
+}
+
 /** @throws MalformedEntryError when the bytes in this range are not a payload within the limits. */
 export function checkPayload(bytes: Buffer, start: number, end: number): void {
   if (end - start < PAYLOAD_HEADER_BYTES) throw new MalformedEntryError('a payload is cut short');

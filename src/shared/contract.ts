@@ -34,8 +34,29 @@ export interface LogEntry {
   readonly ttlMs?: number;
   /** Only in a delete that the leader has made, because the pair's TTL was over. */
   readonly expired?: true;
+  /** Only in a log whose value is erased. The value is empty, and a put has lost `kv` and `ttlMs`. */
+  readonly erased?: true;
   /** Only in a log of a transaction: the indexes of its first and last log. */
   readonly transaction?: TransactionRange;
+}
+
+/** The state of an erasure that the cluster has committed. */
+export interface Erased {
+  /** The erasure covers the logs up to and including this index. */
+  readonly to: number;
+  /** The members whose files may still have the values. Each goes on by itself. */
+  readonly notDone: readonly ErasingMember[];
+}
+
+/** A member that is not done with an erasure. */
+export interface ErasingMember {
+  readonly node: number;
+  /**
+   * - `working`: it rewrites its files, or catches up first.
+   * - `blocked`: it cannot go on, as with a full disk. Its `info` says why.
+   * - `unreachable`: the leader has no link to it.
+   */
+  readonly state: 'working' | 'blocked' | 'unreachable';
 }
 
 /** Some logs of one key, the latest first. */

@@ -15,6 +15,9 @@ export const PAIRS_LEVEL = 2;
 /** The level of a cluster that has transactions. A store saves it before their first entry. */
 export const TRANSACTIONS_LEVEL = 3;
 
+/** The level of a cluster that erases values. A store saves it before its first order or erased entry. */
+export const ERASURE_LEVEL = 5;
+
 /** The state that a node must never lose (Raft, figure 2: persistent state). */
 export interface HardState {
   /** The highest term that the node has seen. It never decreases. */

@@ -41,6 +41,9 @@ export const PAIRS_RELEASE = '0.5.0';
 /** The first release that reads runs of entries. */
 export const TRANSACTIONS_RELEASE = '0.6.0';
 
+/** The first release that reads orders to erase, and erased entries. */
+export const ERASURE_RELEASE = '0.9.0';
+
 const release = z.string().regex(/^\d+\.\d+\.\d+$/);
 const needing = z.looseObject({ needs: release });
 

@@ -1,4 +1,4 @@
-import { EntryKind, KEY_AT, keyEnd } from '../../entry/Entry';
+import { EntryKind, KEY_AT, keyEnd, kindAt } from '../../entry/Entry';
 import {
   isKeyPageWhole,
   keyPageOf,
@@ -59,7 +59,8 @@ export class SegmentKeys {
     const hash = this.hashOf(keys.keySeed);
     const hashes = Int32Array.from({ length: last - first + 1 }, (_, ordinal) => {
       const bytes = bytesAt(first + ordinal);
-      return bytes?.[0] === EntryKind.Log ? hash.of(bytes, KEY_AT, keyEnd(bytes)) : NO_KEY;
+      const isLog = bytes !== undefined && kindAt(bytes, 0) === EntryKind.Log;
+      return isLog ? hash.of(bytes, KEY_AT, keyEnd(bytes)) : NO_KEY;
     });
     const made = new KeyPagesWriter(hashes, keys.keySeed).end().bytes;
     for (const page of keys.keyFirsts.keys()) {
