@@ -18,6 +18,7 @@ export const isStatus = objectOf<ClusterStatus>({
       ...MEMBER,
       role: word(),
       reason: optional(text),
+      erasing: optional(word()),
       clockOffset: nullable(number),
     }),
   ),
