@@ -703,6 +703,8 @@ export interface ServedNode extends ClusterNode {
   /** @internal */
   readonly renewals: RenewalApi;
   /** @internal */
+  readonly erasures: ErasureApi;
+  /** @internal */
   readonly consumers: ConsumerApi;
   /** @internal */
   readonly backedUpLog: () => BackedUpLog;

@@ -22,14 +22,14 @@ const LAYERS: readonly (readonly (readonly string[])[])[] = [
     within('http', ['page', 'answers', 'access', 'contract', 'requests', 'lines', 'routes', '']),
     [
       ...within('storage', ['', 'directory', 'keys', 'segments', 'search', 'room', 'archive', 'journal']),
-      ...within('storage', ['receipts', 'earlier', 'durable', 'watch']),
+      ...within('storage', ['receipts', 'erasure', 'earlier', 'durable', 'watch']),
     ],
     within('transport', ['tls', '']),
   ],
   [
     [
       ...within('mokka', ['messages', 'context', 'members', 'log', 'pairs', 'expiry', 'replication']),
-      ...within('mokka', ['pushes', 'election', 'status', 'requests', 'changes', '']),
+      ...within('mokka', ['pushes', 'election', 'status', 'requests', 'erasure', 'changes', '']),
     ],
     ['backup'],
   ],

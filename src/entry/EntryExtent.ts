@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { entryBounds } from './entryFrames';
 
 /**
- * Where a store's file has some committed entries, in the form of `encodeEntries`. Those bytes never change,
- * so they can be read without the store while the node works.
+ * Where a store's file has some committed entries, in the form of `encodeEntries`. Those bytes never change
+ * in that file, so they can be read without the store while the node works.
  */
 export interface EntryExtent {
   /** The store's directory, and the file's path inside it. */
@@ -15,6 +15,8 @@ export interface EntryExtent {
   readonly end: number;
   /** The number of entries at the start that come before the requested one. */
   readonly skipped: number;
+  /** Whether an erasure has put another file under that name meanwhile. */
+  readonly isReplaced?: () => boolean;
 }
 
 /**
@@ -27,6 +29,7 @@ export async function readExtent(extent: EntryExtent, maxCount = Infinity): Prom
     const bytes = Buffer.allocUnsafeSlow(end - start);
     const file = await open(join(directory, name));
     const { bytesRead } = await file.read(bytes, 0, bytes.length, start).finally(() => file.close());
+    if (extent.isReplaced?.() === true) return null;
     const bounds = entryBounds(bytes.subarray(0, bytesRead)).slice(skipped, skipped + maxCount + 1);
     return bounds.length > 1 ? bytes.subarray(bounds[0], bounds.at(-1)) : null;
   } catch {

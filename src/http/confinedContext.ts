@@ -64,6 +64,7 @@ function confinedNode(node: ServedNode, keys: ConfinedKeys): ServedNode {
     storedLogs: confinedLogs(storedLogs, keys),
     getDb: () => confinedDb(node.getDb(), keys),
     trim: unused,
+    erasures: { erase: unused },
     memberApi: { getMembers: unused, changeMembers: unused },
     backedUpLog: () => {
       throw keys.refusal('a backup has all keys, and needs a token without prefixes');

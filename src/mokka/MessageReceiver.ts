@@ -12,6 +12,7 @@ import type { RenewalRequests } from './requests/RenewalRequests';
 import type { TrimRequests } from './requests/TrimRequests';
 import type { LagRequests } from './status/LagRequests';
 import type { NodeView } from './status/NodeView';
+import type { ErasureRequests } from './erasure/ErasureRequests';
 
 interface MessageReceiverParts extends NodeContext {
   readonly log: ReplicatedLog;
@@ -22,6 +23,7 @@ interface MessageReceiverParts extends NodeContext {
   readonly readerReports: ReaderReports;
   readonly renewals: RenewalRequests;
   readonly calls: LeaderCalls;
+  readonly erasures: ErasureRequests;
   readonly trims: TrimRequests;
   readonly memberRequests: MemberRequests;
   readonly lagRequests: LagRequests;
@@ -86,6 +88,9 @@ export class MessageReceiver {
       case 'call':
       case 'called':
         this.parts.calls.receive(from, message);
+        break;
+      case 'erase':
+        this.parts.erasures.receive(message);
         break;
       case 'askLags':
         if (log.leads) outbox.send(from, { type: 'lags', id: message.id, lags: view.lags });

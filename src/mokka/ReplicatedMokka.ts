@@ -58,6 +58,7 @@ import { LagRequests } from './status/LagRequests';
 import { MemberClocks } from './status/MemberClocks';
 import { NodeView, type LinkState, type NodeVitals } from './status/NodeView';
 import { PairLoading } from './status/PairLoading';
+import { NodeErasure } from './erasure/NodeErasure';
 
 export interface ReplicatedMokkaSettings extends ElectionSettings {
   /**
@@ -107,6 +108,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly leaderCalls: LeaderCalls;
   private readonly keptLogs: KeptLogs;
   private readonly trims: TrimRequests;
+  private readonly erasure: NodeErasure;
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
   private readonly timed: readonly { tick(now: number): void }[];
@@ -149,14 +151,14 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const features = this.newFeatureLevels();
     const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock, this.electorate));
     this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS, () =>
-      this.readClocks(),
+      this.greetAll(),
     );
     const lagRequests = (this.lagRequests = new LagRequests(context));
 
     // Not to be confused with `this.log`, which writes log records for people.
     const log = (this.replicatedLog = this.newLog(limits, features));
     this.emittedLogNumber = log.localLog.committedLogNumber;
-    this.pairLoading = new PairLoading(log, () => this.readClocks());
+    this.pairLoading = new PairLoading(log, () => this.greetAll());
     const gate = (this.gate = new RequestGate(log, this.electorate));
 
     const answered = (this.answered = new AnsweredLogs(log.localLog, clock));
@@ -181,8 +183,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
     const { subscriptions } = this.nodeReads;
     const readerReports = (this.readerReports = new ReaderReports(context, log, subscriptions));
+    const { eraser, requests: erasures } = (this.erasure = this.newErasure(context, features));
+    this.warnings.push(() => eraser.warning);
     const requests = { logApi, reads, lagRequests, trims, memberRequests, readerReports, renewals, calls };
-    this.receiver = new MessageReceiver({ ...context, ...requests, log, election, intake, view });
+    this.receiver = new MessageReceiver({ ...context, ...requests, erasures, log, election, intake, view });
 
     const { retain } = settings;
     const retention = retain
@@ -196,6 +200,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       lagRequests,
       trims,
       renewals,
+      erasures,
+      eraser,
       new ArchiveLog(store, this.log),
       handover,
       memberRequests,
@@ -232,6 +238,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const refusals = this.refusedTransactions;
     return {
       ...servedNode(logApi, nodeReads, trims, memberRequests, renewals, replicatedLog, refusals),
+      erasures: this.erasure.requests,
       backedUpLog: () => ({ log: nodeReads.committedLog, clusterId: this.clusterName.fingerprint }),
     };
   }
@@ -260,6 +267,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       dueLogNumber: () => reads.readNow(() => retention?.dueLogNumber() ?? 0),
       areDisksFull: () => this.keptLogs.areDisksFull,
       identity: () => this.replicatedLog.localLog.identity,
+      onErased: (listener) => this.erasure.listeners.push(listener),
       logApi: this.logApi,
       renewals: this.renewalRequests,
       calls: this.leaderCalls,
@@ -358,6 +366,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     await super.disconnect();
     const { logApi, reads, answered, trims, renewalRequests: renewals, lagRequests, memberRequests } = this;
     for (const part of [logApi, reads, answered, trims, renewals, lagRequests, memberRequests]) part.close();
+    this.erasure.requests.close();
     this.nodeReads.subscriptions.readAgain();
     if (ends) this.replicatedLog.saveAll();
   }
@@ -385,6 +394,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** @internal */
   protected override senderState(): SenderState {
     const state = Object.assign(super.senderState(), this.clockJumps.report, this.keptLogs.report);
+    Object.assign(state, this.erasure.reports.report);
     if (this.pairLoading.isLoading) state.loadsPairs = true;
     return state;
   }
@@ -393,6 +403,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   protected override get needsTicks(): boolean {
     const { replicatedLog: log, logApi, reads, trims, renewalRequests: renewals, memberRequests } = this;
     if (!(logApi.idle && reads.idle && trims.idle && renewals.idle && memberRequests.idle)) return true;
+    if (!this.erasure.requests.idle) return true;
     return log.needsTicks || log.hasTrim(logApi.searchedTo) || this.knownIdentity === null;
   }
 
@@ -438,7 +449,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   }
 
   /** Exchanges a packet with each member, so that both know the other's clock and state. */
-  private readClocks(): void {
+  private greetAll(): void {
     for (const peer of this.electorate.peers) this.greet(peer);
   }
 
@@ -482,8 +493,28 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       loadsPairs: (member) =>
         member === this.publicKey ? this.pairLoading.isLoading : this.memberReports.loadsPairs(member),
       kept: this.keptLogs,
+      erasing: () => this.erasure.reports.erasing,
       warnings: this.warnings,
       ...this.timing,
+    });
+  }
+
+  private newErasure(context: NodeContext, features: FeatureLevels): NodeErasure {
+    return new NodeErasure({
+      ...context,
+      features,
+      self: this.publicKey,
+      store: this.store,
+      log: this.replicatedLog,
+      gate: this.gate,
+      reads: this.nodeReads,
+      members: this.joined,
+      reports: this.memberReports,
+      links: this,
+      logger: this.log,
+      step: (work) => this.step(work),
+      // A caller at any member may wait for this node.
+      onChange: () => this.greetAll(),
     });
   }
 

@@ -21,7 +21,7 @@ import type { ElectionLogger, ElectionTiming } from './election/ElectionNode';
 import { LateAppends } from './election/LateAppends';
 import { MemberReports } from './election/MemberReports';
 import { quickWriteMs, WriteTimes } from './election/WriteTimes';
-import { PAIRS, storeLevel } from './members/ClusterLevel';
+import { PAIRS, storeLevel, ERASURE } from './members/ClusterLevel';
 import { Members, quorumOf, SavedRegisters } from './members/Members';
 import type { MemberRegister } from '../storage/MemberRegister';
 import { encodeLogMessage, knowsMessage } from './messages/codec';
@@ -322,6 +322,7 @@ export abstract class SafeElection extends Mokka {
       savesNoMembers: this.electorate.canChange ? undefined : true,
       keepsNoPairs: this.store.pairs === undefined ? true : undefined,
       keepsNoRuns: storeLevel(this.store) === PAIRS.level ? true : undefined,
+      erasesNothing: storeLevel(this.store) === ERASURE.level - 1 ? true : undefined,
     };
   }
 

@@ -26,7 +26,7 @@ export function servedNode(
   renewals: RenewalApi,
   log: { readonly leads: boolean },
   refusedTransactions: AddCounts,
-): Omit<ServedNode, 'consumers' | 'backedUpLog'> {
+): Omit<ServedNode, 'consumers' | 'erasures' | 'backedUpLog'> {
   return {
     logApi: {
       get since() {

@@ -157,6 +157,30 @@ export interface StoredCheckpoint {
   remove(): void;
 }
 
+/**
+ * A store's erasing of values (docs/storage.md, Erasure). The store finds the orders among its entries, and
+ * carries out those up to its commitIndex. It does none of that work by itself.
+ */
+export interface StoredErasure {
+  /** The indexes of the entries of kind 4 above the floor, ascending. */
+  readonly orders: readonly number[];
+  /** The store has no value of any order up to this index, even after a crash. It may restart at 0. */
+  readonly doneTo: number;
+  /** Whether {@link step} has work left. */
+  readonly isDue: boolean;
+  /** Why the last try of the work has failed, such as `its disk is full`; null once one has succeeded. */
+  readonly problem: string | null;
+  /**
+   * Does about a ms of work. Returns `wait` if the next step needs the disk first, and `failed` with a new
+   * {@link problem}. A later step tries again.
+   *
+   * @throws StartError STORE_FAILED
+   */
+  step(): ErasureStep;
+}
+
+export type ErasureStep = 'worked' | 'wait' | 'failed';
+
 /** A store's optional services for pairs. */
 export interface PairSupport {
   /**
@@ -212,6 +236,11 @@ export interface LogStore {
    * this flag only if it never splits these calls.
    */
   readonly keepsRuns?: boolean | undefined;
+  /**
+   * Erases values. If left out, the cluster refuses to erase. It needs {@link keepsRuns}. A wrapper of
+   * another store may forward it only if it keeps no values of its own.
+   */
+  readonly erasure?: StoredErasure | undefined;
   /**
    * @internal The cluster.json with which `openStore` opened the store; null for the demo cluster. It is not
    * saved.

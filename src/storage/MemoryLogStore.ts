@@ -6,7 +6,16 @@ import { GENESIS, IDENTITY_BYTES, type LogPoint } from '../entry/LogPoint';
 import { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
-import type { HardState, LogPart, LogStore, PairSupport, Room, StoredReceipts, OnDurable } from './LogStore';
+import {
+  type HardState,
+  type LogPart,
+  type LogStore,
+  type PairSupport,
+  type Room,
+  type StoredReceipts,
+  type OnDurable,
+  type StoredErasure,
+} from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 import { RECEIPTS_MAX } from './StoreLimits';
 import {
@@ -21,6 +30,7 @@ import {
   commitIndexAfter,
   lastIndex,
 } from './storeRules';
+import { MemoryErasure } from './MemoryErasure';
 
 /** The whole content of a store. A simulator may cut `entries` to model a disk that lost its last writes. */
 export interface StoreSnapshot {
@@ -69,7 +79,10 @@ export class MemoryLogStore implements LogStore {
     floor: GENESIS,
     receipts: null,
   };
-  private entries: Entry[] = [];
+  private readonly entries: Entry[] = [];
+  private readonly erasing = new MemoryErasure(this, this.entries);
+  /** Left out in the same subclasses as {@link keepsRuns}, because they may keep values elsewhere. */
+  readonly erasure: StoredErasure | undefined = this.keepsRuns ? this.erasing : undefined;
   private readonly empties = new EmptyEntries();
   private closed = false;
 
@@ -79,6 +92,7 @@ export class MemoryLogStore implements LogStore {
     const store = new MemoryLogStore();
     store.state = state;
     store.empties.trimTo(state.floor);
+    store.erasing.indexes.beginAt(state.floor.index);
     store.add(entries);
     return store;
   }
@@ -191,6 +205,7 @@ export class MemoryLogStore implements LogStore {
     this.checkOpen();
     checkBegin(this, floor, entries);
     this.entries.length = 0;
+    this.erasing.indexes.beginAt(floor.index);
     this.empties.cutFrom(1);
     this.empties.trimTo(floor);
     this.state = { ...this.state, floor, commitIndex: commitIndexAfter(floor, entries), receipts };
@@ -252,6 +267,7 @@ export class MemoryLogStore implements LogStore {
   }
 
   private add(entries: readonly Entry[]): void {
+    this.erasing.indexes.append(entries);
     for (const entry of entries) {
       this.entries.push(entry);
       if (entry.kind !== EntryKind.Log) this.empties.append(entry.index);

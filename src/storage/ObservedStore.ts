@@ -7,6 +7,7 @@ import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
 import { firstOfKey } from './firstOfKey';
 import type {
+  ErasureStep,
   HardState,
   LogPart,
   LogStore,
@@ -14,6 +15,7 @@ import type {
   PairSupport,
   Room,
   Space,
+  StoredErasure,
   StoredNames,
   StoredReceipts,
   StoreSearch,
@@ -22,7 +24,16 @@ import type { MemberRegister } from './MemberRegister';
 
 /** The kind of a write. `close` writes everything that is left. */
 export type WriteKind =
-  'membership' | 'identity' | 'level' | 'members' | 'hardState' | 'append' | 'seal' | 'trim' | 'close';
+  | 'membership'
+  | 'identity'
+  | 'level'
+  | 'members'
+  | 'hardState'
+  | 'append'
+  | 'seal'
+  | 'trim'
+  | 'erase'
+  | 'close';
 
 /** Hooks around a store's writes, to measure how long they take or to notice one that hangs. */
 export interface WriteObserver {
@@ -44,6 +55,7 @@ export class ObservedStore implements LogStore {
    * wrongly assumes that a register was saved.
    */
   readonly setMemberRegister?: (register: MemberRegister) => void;
+  readonly erasure: StoredErasure | undefined;
   private readonly store: LogStore;
   private readonly observer: WriteObserver;
 
@@ -55,6 +67,7 @@ export class ObservedStore implements LogStore {
     if (store.setMemberRegister !== undefined)
       this.setMemberRegister = (register) =>
         this.observe('members', () => store.setMemberRegister?.(register));
+    this.erasure = store.erasure && this.observedErasure(store.erasure);
   }
 
   get place(): string {
@@ -231,6 +244,29 @@ export class ObservedStore implements LogStore {
 
   close(): void {
     this.observe('close', () => this.store.close());
+  }
+
+  private observedErasure(erasure: StoredErasure): StoredErasure {
+    const step = (): ErasureStep => {
+      let result: ErasureStep = 'wait';
+      this.observe('erase', () => (result = erasure.step()));
+      return result;
+    };
+    return {
+      get orders() {
+        return erasure.orders;
+      },
+      get doneTo() {
+        return erasure.doneTo;
+      },
+      get isDue() {
+        return erasure.isDue;
+      },
+      get problem() {
+        return erasure.problem;
+      },
+      step,
+    };
   }
 
   private observe(kind: WriteKind, write: () => void): void {

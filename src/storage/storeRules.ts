@@ -1,10 +1,18 @@
 import { IDENTITY } from '../shared/contract';
 import { invariant } from '../shared/errors';
-import { EntryKind, entryHash, followsHash, isPlainLog, isRunOrTtl, type Entry } from '../entry/Entry';
+import {
+  EntryKind,
+  entryHash,
+  followsHash,
+  isOfErasure,
+  isPlainLog,
+  isRunOrTtl,
+  type Entry,
+} from '../entry/Entry';
 import { GENESIS, type LogPoint } from '../entry/LogPoint';
 import { continuesRun, endsRun, runEnd } from '../entry/run';
 import type { Membership } from '../api';
-import { TRANSACTIONS_LEVEL, type HardState, type LogStore } from './LogStore';
+import { ERASURE_LEVEL, TRANSACTIONS_LEVEL, type HardState, type LogStore } from './LogStore';
 import { compareRegisters, NO_REGISTER, REGISTER_LEVEL, type MemberRegister } from './MemberRegister';
 
 /**
@@ -190,7 +198,7 @@ function checkOrder(entries: readonly Entry[], after: LogPoint | null): void {
 }
 
 /**
- * Checks that entries do not end inside a run, and that the store's level allows their runs and TTLs. The
+ * Checks that entries do not end inside a run, and that the store's level allows their features. The
  * level must be saved first, so that earlier releases refuse the store before they read such an entry.
  */
 function checkRuns({ level = 0 }: LogStore, entries: readonly Entry[]): void {
@@ -201,6 +209,7 @@ function checkRuns({ level = 0 }: LogStore, entries: readonly Entry[]): void {
     level >= TRANSACTIONS_LEVEL || !entries.some(isRunOrTtl),
     () => `a run or a TTL at level ${level}`,
   );
+  invariant(level >= ERASURE_LEVEL || !entries.some(isOfErasure), () => `an erasure at level ${level}`);
 }
 
 function checkMarked(store: LogStore): void {

@@ -29,8 +29,10 @@ const first = buildEntry({ index: 1, term: 1, logNumber: 1, createdAt: CREATED_A
 /** Messages of one type, each with its bytes in hex. */
 type Samples<Type> = readonly (readonly [message: LogMessage & { readonly type: Type }, hex: string])[];
 
-/** 0.8.0 lacks the types `call` and `called`, and gets none. */
-const SAMPLES: { readonly [Type in Exclude<LogMessage['type'], 'call' | 'called'>]: Samples<Type> } = {
+/** 0.8.0 lacks the types `call`, `called` and `erase`, and gets none. */
+const SAMPLES: {
+  readonly [Type in Exclude<LogMessage['type'], 'call' | 'called' | 'erase'>]: Samples<Type>;
+} = {
   append: [
     [
       {

@@ -131,8 +131,8 @@ async function readEntries(log: CommittedLog, from: number, count: number): Prom
   const extent = (await log.locate?.(from)) ?? null;
   const bytes = extent && (await readExtent(extent, count));
   if (bytes !== null) return bytes;
-  // A trim may have removed the file meanwhile.
-  if (extent === null || (await log.locate?.(from)) === null)
+  // A trim may have removed the file meanwhile, or an erasure replaced it.
+  if (extent === null || extent.isReplaced?.() === true || (await log.locate?.(from)) === null)
     return encodeEntries((await log.read(from)).slice(0, count));
   throw new RequestError('INTERNAL', `the file ${extent.name} of this node is damaged or cannot be read`);
 }

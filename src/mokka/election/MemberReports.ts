@@ -1,6 +1,6 @@
 import type { MemberProgram } from '../../api';
 import { MEMBER_REPORT_MS } from '../../limits/reads';
-import { PAIRS } from '../members/ClusterLevel';
+import { ERASURE, PAIRS } from '../members/ClusterLevel';
 import type { SenderState } from '../messages/ElectionPacket';
 
 /**
@@ -38,11 +38,17 @@ export class MemberReports {
     return this.states.get(member) ?? {};
   }
 
+  /** A member's last report about erasures. */
+  erasureOf(member: string): Pick<SenderState, 'erasedTo' | 'erasureFails' | 'lastOrder' | 'erasing'> {
+    return this.states.get(member) ?? {};
+  }
+
   /** The highest level whose entries a member's store can keep, by its last report. */
   storeLevelOf(member: string): number {
     const store = this.states.get(member);
     if (store?.keepsNoPairs === true) return PAIRS.level - 1;
-    return store?.keepsNoRuns === true ? PAIRS.level : Infinity;
+    if (store?.keepsNoRuns === true) return PAIRS.level;
+    return store?.erasesNothing === true ? ERASURE.level - 1 : Infinity;
   }
 
   /** The release that a member last reported; null: the member was not heard since this node started. */

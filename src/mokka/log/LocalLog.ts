@@ -10,6 +10,7 @@ import {
   entryIdentity,
   entryPushId,
   EntryKind,
+  isOfErasure,
   isPairEntry,
   isPlainLog,
   isRunOrTtl,
@@ -26,7 +27,7 @@ import { firstOfKey } from '../../storage/firstOfKey';
 import type { Candidates, LogStore, OnDurable, Room, Space } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import type { LogLimits } from '../context';
-import { PAIRS, saveLevel, TRANSACTIONS } from '../members/ClusterLevel';
+import { ERASURE, PAIRS, saveLevel, TRANSACTIONS } from '../members/ClusterLevel';
 import { KnownNames } from './KnownNames';
 import { PendingTrims } from './PendingTrims';
 import { firstRemembered, PushEntries } from './PushEntries';
@@ -35,6 +36,7 @@ import { RecentEntries } from './RecentEntries';
 import { RememberedPushes } from './RememberedPushes';
 import { UncommittedBytes } from './UncommittedBytes';
 import { WatchedKeys } from './WatchedKeys';
+import { KnownOrders } from './KnownOrders';
 
 const NO_SPACE: Space = { freeBytes: 0, keptBytes: 0, isFreeing: false };
 const AMPLE_SPACE: Space = { ...NO_SPACE, freeBytes: AMPLE_SPACE_BYTES };
@@ -78,6 +80,7 @@ export class LocalLog {
   readonly names: KnownNames;
   readonly pushEntries: PushEntries;
   readonly readBack: ReadBack;
+  readonly orders = new KnownOrders();
   /** On a leader: the last logs of the keys that conditional pushes name. */
   readonly watchedKeys: WatchedKeys;
   private readonly recent: RecentEntries;
@@ -119,6 +122,10 @@ export class LocalLog {
     );
     this.committedLogNumber = this.logNumberAt(this.commitIndex);
     this.pushes.restart(this.lastIndex + 1, firstRemembered(this.store));
+    const { orders = [], doneTo = 0 } = store.erasure ?? {};
+    for (const entry of orders.flatMap((index) => (index > doneTo ? (store.entryAt(index) ?? []) : [])))
+      this.orders.add(entry);
+    this.orders.commitTo(this.commitIndex);
   }
 
   /** The cluster's identity, 32 hex digits; null until the node knows it. */
@@ -228,9 +235,19 @@ export class LocalLog {
     return index <= floor.index ? floor.logNumber : (this.entryAt(index)?.logNumber ?? 0);
   }
 
+  /** This and all other reads hide the values of committed orders. */
   entryAt(index: number): Entry | null {
+    const entry = this.storedAt(index);
+    return entry === null || !this.orders.isHiding ? entry : this.hidden(entry);
+  }
+
+  private storedAt(index: number): Entry | null {
     if (index <= this.floor.index) return null;
     return this.recent.get(index) ?? this.store.entryAt(index);
+  }
+
+  private hidden(entry: Entry, previous?: Entry): Entry {
+    return this.orders.hide(entry, () => previous ?? this.storedAt(entry.index - 1) ?? this.floor);
   }
 
   /** The committed log with this number; null if there is none, or it is trimmed. */
@@ -244,7 +261,8 @@ export class LocalLog {
    * One step of a search for the last committed log of a key below an index: see {@link LogStore.lastOfKey}.
    */
   lastOfKey(key: Buffer, below: number): Entry | number {
-    return this.store.lastOfKey(key, Math.min(below, this.commitIndex + 1));
+    const found = this.store.lastOfKey(key, Math.min(below, this.commitIndex + 1));
+    return typeof found === 'number' ? found : this.hidden(found);
   }
 
   /**
@@ -252,7 +270,8 @@ export class LocalLog {
    * be uncommitted.
    */
   firstOfKey(key: Buffer, from: number): Entry | number {
-    return firstOfKey(this.store, key, from);
+    const found = firstOfKey(this.store, key, from);
+    return typeof found === 'number' ? found : this.hidden(found);
   }
 
   /**
@@ -290,12 +309,14 @@ export class LocalLog {
   }
 
   read(from: number, maxBytes: number, maxCount: number): Entry[] {
-    return this.recent.read(from, maxBytes, maxCount) ?? this.store.read(from, maxBytes, maxCount);
+    const entries = this.recent.read(from, maxBytes, maxCount) ?? this.store.read(from, maxBytes, maxCount);
+    return this.orders.isHiding ? entries.map((entry, at) => this.hidden(entry, entries[at - 1])) : entries;
   }
 
-  /** Where a file has committed entries; null if they are trimmed, or the store names no such file. */
+  /** Where a file has committed entries; null if they are trimmed or hidden, or the store names no file. */
   locate(from: number, maxBytes: number): EntryExtent | null {
-    return from <= this.floor.index ? null : (this.store.locateEntries?.(from, maxBytes) ?? null);
+    if (from <= this.floor.index || this.orders.isHiding) return null;
+    return this.store.locateEntries?.(from, maxBytes) ?? null;
   }
 
   /**
@@ -360,6 +381,11 @@ export class LocalLog {
   /** Makes a leader's next entry: a copy of pairs. */
   stageCopy(term: number, createdAt: number, pairs: readonly StoredPair[]): Entry {
     return this.stageWithoutPush(term, createdAt, EntryKind.Copy, encodeCopy(pairs));
+  }
+
+  /** Makes a leader's next entry: an order to erase. */
+  stageOrder(term: number, createdAt: number, content: Buffer): Entry {
+    return this.stageWithoutPush(term, createdAt, EntryKind.Order, content);
   }
 
   private stageWithoutPush(term: number, createdAt: number, kind: EntryKind, content: Buffer): Entry {
@@ -548,7 +574,13 @@ export class LocalLog {
     this.uncommitted.commitTo(this.commitIndex);
     this.committedLogNumber = entry.logNumber + this.commitIndex - index;
     if (this.store.identity === null) this.learnIdentity();
+    this.orders.commitTo(this.commitIndex);
     return true;
+  }
+
+  /** The store has carried out the orders up to an index. The cached entries still have their values. */
+  erasedTo(index: number): void {
+    if (this.orders.done(index)) this.recent.trimTo(index);
   }
 
   /**
@@ -591,6 +623,7 @@ export class LocalLog {
   private addStaged(entry: Entry, id: PushId | null): void {
     this.pushes.add(entry.index, this.names.add(entry) ? null : id);
     this.trims.add(entry);
+    this.orders.add(entry);
     this.recent.add(entry);
     this.staged.push(entry);
     this.stagedBytes += entry.bytes.length;
@@ -604,12 +637,14 @@ export class LocalLog {
     for (const entry of entries) {
       this.pushes.add(entry.index, this.names.add(entry) ? null : entryPushId(entry));
       this.trims.add(entry);
+      this.orders.add(entry);
     }
     return this.recent.addReceived(entries);
   }
 
   /** Entries of a new feature may arrive before the heartbeat that reports its level. */
   private saveLevelOf(entries: readonly Entry[]): void {
+    if (this.level < ERASURE.level && entries.some(isOfErasure)) saveLevel(this.store, ERASURE.level);
     if (this.level < TRANSACTIONS.level && entries.some(isRunOrTtl))
       saveLevel(this.store, TRANSACTIONS.level);
     if (this.level < PAIRS.level && entries.some(isPairEntry)) saveLevel(this.store, PAIRS.level);
@@ -619,6 +654,7 @@ export class LocalLog {
     this.recent.truncateFrom(from);
     this.pushes.truncateFrom(from);
     this.trims.truncateFrom(from);
+    this.orders.truncateFrom(from);
   }
 }
 

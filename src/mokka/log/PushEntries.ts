@@ -1,5 +1,5 @@
 import { invariant } from '../../shared/errors';
-import { entryHasPayload, type Entry } from '../../entry/Entry';
+import { buildEntry, entryHash, entryHasPayload, isErased, type Entry } from '../../entry/Entry';
 import { type PushId, isName } from '../../entry/payload';
 import type { LogPoint, PushedEntry } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
@@ -70,7 +70,10 @@ export class PushEntries {
     if (index > this.log.floor.index) {
       const entry = this.log.entryAt(index);
       invariant(entry !== null, () => `a remembered push has no entry at ${index}`);
-      return entryHasPayload(entry, payload) ? entry : null;
+      if (!isErased(entry)) return entryHasPayload(entry, payload) ? entry : null;
+      // As with a receipt, only the hash can show that the value was the same.
+      const again = buildEntry(entry, payload, this.log.entryAt(index - 1) ?? this.log.floor);
+      return entryHash(again).equals(entryHash(entry)) ? entry : null;
     }
     const receipts = this.store.receipts?.read(index, 1);
     return receipts?.hasPayload(index, payload) === true ? receipts.at(index) : null;

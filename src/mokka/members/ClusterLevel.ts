@@ -2,7 +2,7 @@ import { REGISTER_LEVEL } from '../../storage/MemberRegister';
 import { PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
 import type { NodeInfo } from '../../api';
 import { StartError } from '../../shared/errors';
-import { PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../../storage/LogStore';
+import { ERASURE_LEVEL, PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../../storage/LogStore';
 import { PacketType, type ElectionPacket } from '../messages/ElectionPacket';
 import { hasQuorum, type Report, type Voters } from './Members';
 import { ASKS_FOR_LEVEL } from '../../shared/consumers/records';
@@ -70,6 +70,14 @@ export const HIDDEN_RECORDS: StoredFeature = {
  */
 export const WORKERS: StoredFeature = { ...HIDDEN_RECORDS, name: 'the workers of consumers' };
 
+/** Orders to erase, and erased entries. */
+export const ERASURE: StoredFeature = {
+  ...HIDDEN_RECORDS,
+  name: 'erasures',
+  level: ERASURE_LEVEL,
+  storeAdvice: 'a program’s own LogStore needs erasure, and all that transactions need (docs/library.md)',
+};
+
 /**
  * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0.
  *
@@ -77,7 +85,7 @@ export const WORKERS: StoredFeature = { ...HIDDEN_RECORDS, name: 'the workers of
  * That ends with the first use of a feature that is listed here: {@link ClusterLevel} then raises the
  * cluster's level for good.
  */
-export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS, TRANSACTIONS, HIDDEN_RECORDS];
+export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS, TRANSACTIONS, HIDDEN_RECORDS, ERASURE];
 
 /** The highest level that this release knows. */
 export function highestLevel(): number {
@@ -91,14 +99,16 @@ export function lowestVersionAt(level: number): number {
 }
 
 /** The highest level whose entries a store can keep. */
-export function storeLevel({ pairs, keepsRuns }: Pick<LogStore, 'pairs' | 'keepsRuns'>): number {
+export function storeLevel(store: Pick<LogStore, 'pairs' | 'keepsRuns' | 'erasure'>): number {
+  const { pairs, keepsRuns, erasure } = store;
   if (pairs === undefined) return PAIRS.level - 1;
-  return keepsRuns === true ? highestLevel() : PAIRS.level;
+  if (keepsRuns !== true) return PAIRS.level;
+  return erasure === undefined ? ERASURE.level - 1 : highestLevel();
 }
 
 /** @throws StartError DATA_FOREIGN when the store cannot keep the entries of this level */
 export function saveLevel(store: LogStore, level: number): void {
-  const { name, storeAdvice } = level > PAIRS.level ? TRANSACTIONS : PAIRS;
+  const { name, storeAdvice } = [ERASURE, TRANSACTIONS].find((feature) => feature.level <= level) ?? PAIRS;
   if (level > storeLevel(store))
     throw new StartError(
       'DATA_FOREIGN',

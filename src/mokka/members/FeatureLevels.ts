@@ -4,7 +4,7 @@ import { storeLevel, type ClusterLevel, type StoredFeature } from './ClusterLeve
 
 export interface FeatureLevelsParts {
   readonly self: string;
-  readonly store: Pick<LogStore, 'pairs' | 'keepsRuns'>;
+  readonly store: Pick<LogStore, 'pairs' | 'keepsRuns' | 'erasure'>;
   readonly level: Pick<ClusterLevel, 'level' | 'use'>;
   readonly members: { readonly peers: readonly string[] };
   readonly joined: { numberOf(member: string): number };

@@ -61,6 +61,8 @@ const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
  * - `savesNoMembers`: set if its store cannot save a register.
  * - `keepsNoPairs`: set if its store cannot keep pairs.
  * - `keepsNoRuns`: set if its store can keep pairs, but no transactions.
+ * - `erasesNothing`: set if its store can keep transactions, but cannot erase.
+ * - `erasedTo`, `erasureFails`, `lastOrder`, `erasing`: see ErasureReports.
  * - `loadsPairs`: set while it loads its pairs after its start.
  * - `disksFull`, `keepsLogs`: set by a leader whose trims pass every log, or may have to keep some. See
  *   KeptLogs.
@@ -82,6 +84,19 @@ const senderState = {
   savesNoMembers: z.boolean().optional(),
   keepsNoPairs: z.boolean().optional(),
   keepsNoRuns: z.boolean().optional(),
+  erasesNothing: z.boolean().optional(),
+  erasedTo: entryNumber.optional(),
+  erasureFails: z.boolean().optional(),
+  lastOrder: entryNumber.optional(),
+  erasing: z
+    .array(
+      z.object({
+        node: wholeNumber,
+        erasedTo: entryNumber,
+        state: z.enum(['working', 'blocked', 'unreachable']),
+      }),
+    )
+    .optional(),
   loadsPairs: z.boolean().optional(),
   disksFull: z.boolean().optional(),
   keepsLogs: z.boolean().optional(),

@@ -4,6 +4,7 @@ import type { PushId } from '../../entry/payload';
 import type { Receipts } from '../../entry/Receipts';
 import type { Room, Space } from '../../storage/LogStore';
 import type { PushedEntry } from '../../entry/LogPoint';
+import type { ErasureOrder } from '../../entry/order';
 
 /**
  * Messages of the log: their meaning. The files `*Codecs.ts` have their encodings. Decoding
@@ -27,6 +28,7 @@ type RequestMessage =
   | FiltersMessage
   | RenewMessage
   | RenewedMessage
+  | EraseMessage
   | CallMessage
   | CalledMessage
   | AskLagsMessage
@@ -246,6 +248,14 @@ export interface RenewedMessage {
    * or does not know the pairs yet.
    */
   readonly results: RenewalResult[] | null;
+}
+
+/** A user of a follower asks to erase values. There is no response: the order is an entry in the log. */
+export interface EraseMessage {
+  readonly type: 'erase';
+  readonly order: ErasureOrder;
+  /** The follower's commitIndex. It will see an equal order after that, so the leader appends no second one. */
+  readonly after: number;
 }
 
 /** A follower passes a request on to its leader's consumers. */

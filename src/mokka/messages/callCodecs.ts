@@ -1,8 +1,9 @@
-/** The codecs of the requests that a follower passes on to its leader's consumers. Their content is JSON. */
+/** The codecs of the requests with JSON that a follower passes on: those of consumers, and orders to erase. */
 import { z } from 'zod';
 import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
 import { bytes, messageCodec, number } from './fields';
-import type { CalledMessage, CallMessage } from './LogMessage';
+import type { CalledMessage, CallMessage, EraseMessage } from './LogMessage';
+import { decodeOrder, encodeOrder } from '../../entry/order';
 
 const CALL = 26;
 
@@ -27,6 +28,15 @@ const called = messageCodec({
   }),
 });
 
+const ERASE = 28;
+
+const erase = messageCodec({
+  tag: ERASE,
+  schema: z.tuple([z.literal(ERASE), number, bytes]),
+  toWire: ({ after, order }: EraseMessage) => [ERASE, after, encodeOrder(order)],
+  fromWire: ([, after, order]) => ({ type: 'erase', after, order: decodeOrder(order) }),
+});
+
 function toJson(content: object | null): Buffer {
   return Buffer.from(JSON.stringify(content));
 }
@@ -37,4 +47,4 @@ function fromJson(json: Buffer): object | null {
   return content;
 }
 
-export const CALL_CODECS = { call, called };
+export const CALL_CODECS = { call, called, erase };

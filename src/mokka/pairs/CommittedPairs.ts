@@ -3,6 +3,8 @@ import {
   entryPairs,
   entryPairWrite,
   entryTtlMs,
+  erasedPairKeys,
+  isErased,
   KEY_AT,
   keyEnd,
   valueEnd,
@@ -27,8 +29,8 @@ export class CommittedPairs {
   index = new PairIndex();
   indexedTo: number;
   /**
-   * How often the floor has passed entries that the index needed. Pairs may be missing then, until that
-   * floor's trim is indexed.
+   * How often the floor has passed entries that the index needed, or an entry had erased pairs. Pairs may be
+   * missing then, until that floor's trim or that entry's order is indexed.
    */
   gaps = 0;
   /** The index of the last indexed copy; 0 if there was none. */
@@ -133,6 +135,7 @@ export class CommittedPairs {
     const count = Math.min(log.limits.PAIR_STEP_ENTRIES, log.commitIndex - this.indexedTo);
     if (count <= 0) return;
     for (const entry of log.readRuns(this.indexedTo + 1, PAIR_STEP_BYTES, count)) {
+      if (isErased(entry)) this.applyErased(entry);
       if (entry.kind === EntryKind.Copy) this.applyCopy(entry);
       else this.applyWrite(entry);
       this.indexedTo = entry.index;
@@ -154,6 +157,15 @@ export class CommittedPairs {
             ttlOf(logNumber, createdAt, entryTtlMs(entry)),
           );
     if (slot !== undefined) this.onWrite?.(slot);
+  }
+
+  /** An erased pair counts as deleted. A later entry before the order deletes or replaces it anyway. */
+  private applyErased(entry: Entry): void {
+    for (const key of erasedPairKeys(entry)) {
+      this.gaps++;
+      const slot = this.index.delete(keyTextOf(key));
+      if (slot !== undefined) this.onWrite?.(slot);
+    }
   }
 
   private applyCopy(entry: Entry): void {

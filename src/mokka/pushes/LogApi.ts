@@ -1,7 +1,7 @@
 import { toError } from '../../shared/errors';
 import { ConditionFailedError, type RequestError, TrimmedError } from '../../shared/requestErrors';
 import { PUSH_CHECK_MS, WATCHED_KEYS_MAX } from '../../limits/pushes';
-import { entryHasPayload, entryPushId, type Entry, type LogEntry } from '../../entry/Entry';
+import { entryHasPayload, entryPushId, type Entry, type LogEntry, isErased } from '../../entry/Entry';
 import { encodePayload } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type {
@@ -474,7 +474,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   /** An entry with this push's id is committed. */
   private committedAs(push: PendingPush, entry: Entry, now: number): void {
     const isSame =
-      push.transaction === undefined
+      push.transaction === undefined && !isErased(entry)
         ? entryHasPayload(entry, push.payload)
         : this.parts.log.localLog.pushEntries.answerTo(push, entry.index) !== null;
     if (isSame) this.answer(push, entry, now);

@@ -195,14 +195,14 @@ export class Follower {
   }
 
   /**
-   * Whether this node may store these entries. A disk without room takes logs and copies only if the cluster
-   * needs them there, and only if they fit.
+   * Whether this node may store these entries. A disk without room takes logs, copies and orders only if the
+   * cluster needs them there, and only if they fit.
    */
   private mayStore(entries: readonly Entry[]): boolean {
     const { log } = this;
     if (log.room !== 'none') return true;
     const last =
-      entries.findLast(({ kind }) => kind === EntryKind.Log || kind === EntryKind.Copy)?.index ?? 0;
+      entries.findLast(({ kind }) => kind !== EntryKind.Empty && kind !== EntryKind.Trim)?.index ?? 0;
     return last === 0 || (last <= this.neededIndex && framedBytes(entries) <= (log.space?.freeBytes ?? 0));
   }
 

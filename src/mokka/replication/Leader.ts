@@ -1,6 +1,6 @@
 import { ProtocolError } from '../../shared/errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
-import { isPlainLog, type Entry } from '../../entry/Entry';
+import { ENTRY_BYTES_MIN, isPlainLog, type Entry } from '../../entry/Entry';
 import { encodeExpiry, payloadPairWrite, type PushId } from '../../entry/payload';
 import type { LogStore } from '../../storage/LogStore';
 import type { AppendedMessage } from '../messages/LogMessage';
@@ -18,7 +18,8 @@ import { Progress } from './Progress';
 import { type Proposal, type ProposalResult } from './Proposal';
 import { PushChecks } from './PushChecks';
 import { QuorumRoom } from './QuorumRoom';
-import { HIDDEN_RECORDS } from '../members/ClusterLevel';
+import { ERASURE, HIDDEN_RECORDS } from '../members/ClusterLevel';
+import { encodeOrder, type ErasureOrder } from '../../entry/order';
 
 export interface LeaderOptions {
   readonly outbox: Outbox;
@@ -235,6 +236,20 @@ export class Leader {
     if (!this.committed.isUsed) return this.stageTrim(floorIndex);
     this.copies.trimTo(floorIndex);
     return null;
+  }
+
+  /**
+   * Stages an order to erase. Returns false if it must be proposed again later: a quorum must first have the
+   * level of erasures, and room for the entry.
+   */
+  proposeOrder(order: ErasureOrder): boolean {
+    const { level, log } = this;
+    if (!level.allows(ERASURE)) level.prepare(ERASURE);
+    const content = encodeOrder(order);
+    const bytes = log.uncommittedBytes + ENTRY_BYTES_MIN + content.length;
+    if (!level.allows(ERASURE) || this.room.least(({ freeBytes }) => freeBytes) < bytes) return false;
+    this.sends.neededIndex = log.stageOrder(this.term, this.wallClock.now(), content).index;
+    return true;
   }
 
   private stageTrim(floorIndex: number): Entry | null {

@@ -48,10 +48,7 @@ export interface FollowedLogs {
  */
 export class FollowedPages {
   /** The pages that were read last, by the number of their first log. */
-  private readonly shared = new RecentValues<number, readonly Entry[]>(
-    FOLLOW_SHARED_PAGES_MAX,
-    FOLLOW_SHARED_BYTES_MAX,
-  );
+  private shared = newPageCache();
   private bytesLeft = FOLLOW_TURN_BYTES_MAX;
   private isRefillDue = false;
   private readonly waiting = new Deque<() => void>();
@@ -82,6 +79,11 @@ export class FollowedPages {
   /** Wakes the next waiting reader, if the byte budget of this turn of the event loop allows. */
   pass(): void {
     if (this.bytesLeft > 0) this.waiting.shift()?.();
+  }
+
+  /** Drops all cached pages, because some of their values may be erased. */
+  forget(): void {
+    this.shared = newPageCache();
   }
 
   private read(from: number): readonly Entry[] {
@@ -120,6 +122,10 @@ export class FollowedPages {
       this.pass();
     });
   }
+}
+
+function newPageCache(): RecentValues<number, readonly Entry[]> {
+  return new RecentValues(FOLLOW_SHARED_PAGES_MAX, FOLLOW_SHARED_BYTES_MAX);
 }
 
 /**

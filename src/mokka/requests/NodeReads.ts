@@ -26,7 +26,7 @@ import { PairReads, type ConfirmedLogs } from './PairReads';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
-import { TRANSACTIONS } from '../members/ClusterLevel';
+import { ERASURE, TRANSACTIONS } from '../members/ClusterLevel';
 import type { FlushRequests } from '../context';
 import type { RequestGate } from './RequestGate';
 import type { LagRequests, KnownLags } from '../status/LagRequests';
@@ -148,6 +148,12 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     };
   }
 
+  /** Drops all cached values, because an order to erase is committed. */
+  forget(): void {
+    this.pairs.forget();
+    this.subscriptions.forget();
+  }
+
   private logUpTo(end: 'commitIndex' | 'writtenIndex'): CommittedLog {
     const head = (): CommittedRange | null => {
       const { localLog, pairs } = this.parts.log;
@@ -161,6 +167,8 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
         identity,
         ...(pairs.isUsed && { hasPairs: true }),
         ...(hasTransactions && { hasTransactions }),
+        ...(localLog.level >= ERASURE.level && { hasErasures: true }),
+        ...(localLog.orders.isHiding && { isErasing: true }),
       };
     };
     return {

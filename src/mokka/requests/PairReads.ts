@@ -1,6 +1,6 @@
 import type { NodePairs, Pair, PairPage, PairPageOptions, PairsOfKeys } from '../../api';
 import { RecentMap } from '../../collections/RecentMap';
-import { entryPairs, type Entry } from '../../entry/Entry';
+import { entryPairs, isErased, type Entry } from '../../entry/Entry';
 import { keyTextOf, keyBytes } from '../../entry/payload';
 import { invariant } from '../../shared/errors';
 import { RequestError } from '../../shared/requestErrors';
@@ -55,8 +55,8 @@ interface Located {
 export class PairReads implements NodePairs {
   /** Bytes of entries that were read since a read last waited for a turn of the event loop. */
   private readBytes = 0;
-  /** The pairs that were read last, by the numbers of their puts. A committed put never changes. */
-  private readonly cached = new RecentMap<number, Pair>(CACHED_PAIR_BYTES_MAX);
+  /** The pairs that were read last, by the numbers of their puts. Only an erasure changes a put. */
+  private cached = new RecentMap<number, Pair>(CACHED_PAIR_BYTES_MAX);
   /** Caches the entry that was read last, because neighbouring pairs are often in the same copy. */
   private lastEntry: Entry | null = null;
 
@@ -68,18 +68,22 @@ export class PairReads implements NodePairs {
 
   async get(key: string): Promise<Pair | null> {
     const keyText = keyTextOf(keyBytes(key));
-    return this.slots.withinReadLimit(() =>
-      this.whenComplete(() => {
-        const location = this.log.pairs.index.get(keyText);
-        return location === undefined ? null : this.pairAt(location);
-      }),
-    );
+    const read = (): Pair | null | undefined => {
+      const location = this.log.pairs.index.get(keyText);
+      return location === undefined ? null : this.pairAt(location);
+    };
+    return this.slots.withinReadLimit(async () => {
+      for (;;) {
+        const pair = await this.whenComplete(read);
+        if (pair !== undefined) return pair;
+      }
+    });
   }
 
   getMany(keys: readonly string[]): Promise<PairsOfKeys> {
     const keyTexts = keys.map(keyTextOrRefusal);
     return this.slots.withinReadLimit(async () => {
-      // A trim during the read can empty the result. The pairs are then located again, in their copies.
+      // A trim or an erasure during the read can empty the result. The pairs are then located again.
       for (;;) {
         const { found, locations, bytes, index } = await this.whenComplete(() => this.locate(keyTexts));
         const read = (): Promise<Pair[]> => this.pairsAt(locations);
@@ -103,7 +107,7 @@ export class PairReads implements NodePairs {
     const prefix = keyTextOrEmpty(keyPrefix);
     const last = keyTextOrEmpty(after);
     return this.slots.withinReadLimit(async () => {
-      // A trim during the read can empty the page. The pairs are then selected again, in their copies.
+      // A trim or an erasure during the read can empty the page. The pairs are then selected again.
       for (;;) {
         const { locations, hasMore, index } = await this.whenComplete(() =>
           this.select(this.pairsAfter(prefix, last, isHiding(options)), limit),
@@ -140,6 +144,12 @@ export class PairReads implements NodePairs {
       await this.turn();
       hasMore = pairs.gaps === gaps ? this.logs.readNow(step) : await this.whenComplete(step);
     }
+  }
+
+  /** Drops all cached values, because some may be erased. */
+  forget(): void {
+    this.cached = new RecentMap(CACHED_PAIR_BYTES_MAX);
+    this.lastEntry = null;
   }
 
   /** The committed records of this package, and their limits. */
@@ -222,32 +232,36 @@ export class PairReads implements NodePairs {
 
   /**
    * Reads pairs, in several turns of the event loop. The result ends before the first pair whose entry was
-   * trimmed meanwhile.
+   * trimmed or erased meanwhile.
    */
   private async pairsAt(locations: readonly PairLocation[]): Promise<Pair[]> {
     const pairs: Pair[] = [];
     for (const location of locations) {
       if (this.readBytes >= PAIR_TURN_BYTES_MAX) await this.turn();
       if (location.entryIndex <= this.log.localLog.floor.index) break;
-      pairs.push(this.logs.readNow(() => this.pairAt(location)));
+      const pair = this.logs.readNow(() => this.pairAt(location));
+      if (pair === undefined) break;
+      pairs.push(pair);
     }
     return pairs;
   }
 
-  private pairAt(location: PairLocation): Pair {
+  /** Returns undefined if the value is erased. The index then gets a later put or delete of the key. */
+  private pairAt(location: PairLocation): Pair | undefined {
     const { logNumber, bytes } = location;
     this.readBytes += bytes;
     const pair = this.cached.get(logNumber) ?? this.readFromLog(location);
-    this.cached.set(logNumber, pair, CACHED_PAIR_BYTES_OWN + bytes);
+    if (pair !== undefined) this.cached.set(logNumber, pair, CACHED_PAIR_BYTES_OWN + bytes);
     return pair;
   }
 
-  private readFromLog({ entryIndex, logNumber }: PairLocation): Pair {
+  private readFromLog({ entryIndex, logNumber }: PairLocation): Pair | undefined {
     if (this.lastEntry?.index !== entryIndex) {
       this.lastEntry = this.log.localLog.entryAt(entryIndex);
       this.readBytes += this.lastEntry?.bytes.length ?? 0;
     }
     const [pair] = this.lastEntry === null ? [] : entryPairs(this.lastEntry, logNumber);
+    if (pair === undefined && this.lastEntry !== null && isErased(this.lastEntry)) return undefined;
     invariant(
       pair?.logNumber === logNumber,
       () => `the entry ${entryIndex} does not hold the put ${logNumber}`,

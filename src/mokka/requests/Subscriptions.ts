@@ -23,6 +23,8 @@ class Subscriber implements WaitingReader {
   next = 1;
   /** The logs that may match the reader's key or prefix; null if it reads all logs. */
   matches: Matches | null = null;
+  /** The first log of the last page that the reader has not taken, if it wants the rest again. */
+  unreadFrom: number | null = null;
   private hasReturned = false;
   /** Ends the reader's wait for a log; null while it does not wait. */
   private endWait: (() => void) | null = null;
@@ -87,7 +89,8 @@ class Subscriber implements WaitingReader {
  * {@link FilterIndex}.
  */
 export class Subscriptions {
-  private readonly decoded = new DecodedEntries();
+  /** Replaced with each erasure. */
+  private decoded = new DecodedEntries();
   private readonly running = new Set<Subscriber>();
   private readonly waitingForAll = new WaitingReaders();
   private readonly index: FilterIndex;
@@ -164,6 +167,12 @@ export class Subscriptions {
     this.index.step();
   }
 
+  /** Drops all cached logs, because some of their values may be erased. */
+  forget(): void {
+    this.decoded = new DecodedEntries();
+    this.pages.forget();
+  }
+
   /** Called every few ms, with the number of the last trimmed log. */
   trimmedTo(floor: number): void {
     if (floor === this.floor) return;
@@ -197,11 +206,18 @@ export class Subscriptions {
   }
 
   private async *logsOf(subscriber: Subscriber): AsyncGenerator<LogEntry, void, undefined> {
-    for await (const page of this.pagesOf(subscriber))
+    for await (const page of this.pagesOf(subscriber)) {
+      const { decoded } = this;
       for (const entry of page) {
-        yield this.decoded.logOf(entry);
+        // A reader may pause for long. After an erasure, the rest of its page is read again.
+        if (decoded !== this.decoded) {
+          subscriber.unreadFrom = entry.logNumber;
+          break;
+        }
+        yield decoded.logOf(entry);
         if (subscriber.hasEnded) return;
       }
+    }
   }
 
   private async *pagesOf(subscriber: Subscriber): AsyncGenerator<readonly Entry[], void, undefined> {
@@ -223,7 +239,9 @@ export class Subscriptions {
         const last = entries.at(-1);
         if (last !== undefined) {
           yield entries;
-          subscriber.next = last.logNumber + 1;
+          subscriber.next = subscriber.unreadFrom ?? last.logNumber + 1;
+          subscriber.unreadFrom = null;
+          if (subscriber.next <= last.logNumber) continue;
         }
         const hasScanned = next > subscriber.next;
         subscriber.skipTo(next);

@@ -1,6 +1,6 @@
 /** Forward reads that return only the logs of a key, or of the keys with a prefix. */
 import type { KeyOptions, WithReserved } from '../../api';
-import { hasKeyPrefix, isReservedLog, type Entry } from '../../entry/Entry';
+import { hasKeyPrefix, isErased, isReservedLog, type Entry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
 import { CANDIDATES_MAX, KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits/reads';
 import { badArgument } from '../../shared/requestErrors';
@@ -84,7 +84,7 @@ export interface PrefixedLogs {
 
 /**
  * Searches for the logs with a prefix from a log number on, for one turn of the event loop. `next` is `from`
- * only if this node knows no such log yet.
+ * only if this node knows no such log yet. Erased logs are left out.
  *
  * @param scan reads a page of logs, where the store names too many candidates to read them one by one
  */
@@ -103,7 +103,7 @@ export function searchPrefix(
     const read = isScanned ? scan(first) : count === 0 ? [] : logs.readFrom(first, KEY_STEP_BYTES, count);
     for (const entry of read) {
       bytes += entry.bytes.length;
-      if (hasKeyPrefix(entry, prefix)) entries.push(entry);
+      if (hasKeyPrefix(entry, prefix) && !isErased(entry)) entries.push(entry);
     }
     const isEnd = first + read.length === next;
     next = first + read.length;

@@ -27,6 +27,7 @@ import {
 } from './problem';
 import type { KnownLags, Lags } from './LagRequests';
 import type { MemberClocks } from './MemberClocks';
+import type { ErasingMember } from '../../shared/contract';
 
 /** A node's present view. Fields that only the leader knows are null on a follower. */
 export interface NodeStatus {
@@ -139,6 +140,8 @@ export interface NodeViewOptions {
   readonly loadsPairs: (member: string) => boolean;
   /** The first log that a consumer needs: see `KeptLogs`. */
   readonly kept: { requestRecent(): number | null; readonly pendingRecent: Promise<void> | null };
+  /** The members that are not done with the last erasure. */
+  readonly erasing: () => readonly ErasingMember[];
   /** Warnings of other parts around the node. Each returns null while there is nothing to warn of. */
   readonly warnings: readonly (() => string | null)[];
   /** The configured interval of heartbeats, ms. `electionTimeout` is in ms too. */
@@ -278,14 +281,17 @@ export class NodeView {
     const { self, address, nodes, links, loadsPairs } = this.options;
     const isSelf = publicKey === self;
     const { connected, reason } = isSelf ? { connected: true } : links.linkState(publicKey);
+    const node = this.memberIndex(publicKey);
+    const erasing = this.options.erasing().find((member) => member.node === node)?.state;
     return {
-      node: this.memberIndex(publicKey),
+      node,
       address: (isSelf ? address : nodes.get(publicKey)?.address) ?? '',
       role: this.roleOf(publicKey, connected),
       reachable: connected,
       ...(connected || reason === undefined ? {} : { reason }),
       behind,
       ...(connected && loadsPairs(publicKey) ? { loadsPairs: true } : {}),
+      ...(erasing === undefined ? {} : { erasing }),
       clockOffset: isSelf ? 0 : connected ? this.options.clocks.offsetOf(publicKey) : null,
       ...this.programOf(publicKey),
     };

@@ -6,8 +6,8 @@ import { invariant, StartError } from '../../shared/errors';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import { isDemoCluster } from '../../config/members/demoCluster';
 import { damaged } from '../storeErrors';
-import { PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion';
-import { PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../LogStore';
+import { ERASURE_RELEASE, PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion';
+import { ERASURE_LEVEL, PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../LogStore';
 import { memberRegister, type MemberRegister } from '../MemberRegister';
 import type { StoreDisk } from '../StoreDisk';
 import { replaceFile } from './durableFile';
@@ -38,6 +38,9 @@ const PAIRS_FORMAT = 8;
 /** The marker's format from {@link TRANSACTIONS_LEVEL} on, with the fields of {@link LEVEL_FORMAT}. */
 const TRANSACTIONS_FORMAT = 9;
 
+/** The marker's format from {@link ERASURE_LEVEL} on. It may have the field `erasedTo` too. */
+const ERASURE_FORMAT = 10;
+
 /** The name of the marker in a data directory. */
 export const MARKER_NAME = 'marker.json';
 
@@ -61,7 +64,7 @@ const fields = {
 const marker = z.discriminatedUnion('format', [
   z.strictObject({ format: z.literal(STORE_FORMAT), ...fields, checksum: z.string() }),
   z.strictObject({
-    format: z.literal([LEVEL_FORMAT, PAIRS_FORMAT, TRANSACTIONS_FORMAT]),
+    format: z.literal([LEVEL_FORMAT, PAIRS_FORMAT, TRANSACTIONS_FORMAT, ERASURE_FORMAT]),
     needs: z.string(),
     ...fields,
     restored: z
@@ -69,6 +72,7 @@ const marker = z.discriminatedUnion('format', [
       .optional(),
     level: z.number().int().min(0),
     members: memberRegister.optional(),
+    erasedTo: z.number().int().min(1).optional(),
     checksum: z.string(),
   }),
 ]);
@@ -97,6 +101,8 @@ export interface Marked extends Pick<LogStore, 'membership' | 'identity'> {
   readonly level: number;
   /** The members of the cluster; null until they first change. */
   readonly memberRegister: MemberRegister | null;
+  /** See {@link StoredErasure.doneTo}. */
+  readonly erasedTo: number;
 }
 
 /** The state of a store without a marker. */
@@ -106,6 +112,7 @@ const UNMARKED: Marked = {
   restored: null,
   level: 0,
   memberRegister: null,
+  erasedTo: 0,
 };
 
 /**
@@ -136,15 +143,15 @@ export class MarkerFile {
     const { clusterId, publicKey, membership, identity } = content;
     checkOwner(this.path, { clusterId, publicKey }, this.owner);
     if (!('level' in content)) return { ...UNMARKED, membership, identity };
-    const { restored = null, level, members = null } = content;
-    return { membership, identity, restored, level, memberRegister: members };
+    const { restored = null, level, members = null, erasedTo = 0 } = content;
+    return { membership, identity, restored, level, memberRegister: members, erasedTo };
   }
 
   /**
    * Writes the marker to disk. After a crash at any moment, either the old or the new marker is there,
    * complete.
    */
-  write({ membership, identity, restored, level, memberRegister: members }: Marked): void {
+  write({ membership, identity, restored, level, memberRegister: members, erasedTo }: Marked): void {
     invariant(membership !== 'none', () => 'a marker of a node that is nothing');
     const { clusterId, publicKey } = this.owner;
     const fields = { clusterId, publicKey, membership, identity };
@@ -157,12 +164,14 @@ export class MarkerFile {
             ...(restored === null ? {} : { restored }),
             level,
             ...(members === null ? {} : { members }),
+            ...(erasedTo === 0 ? {} : { erasedTo }),
           };
     replaceFile(this.disk, MARKER_NAME, asText({ ...content, checksum: checksumOf(content) }));
   }
 }
 
 function formatAt(level: number): { format: number; needs: string } {
+  if (level >= ERASURE_LEVEL) return { format: ERASURE_FORMAT, needs: ERASURE_RELEASE };
   if (level >= TRANSACTIONS_LEVEL) return { format: TRANSACTIONS_FORMAT, needs: TRANSACTIONS_RELEASE };
   if (level >= PAIRS_LEVEL) return { format: PAIRS_FORMAT, needs: PAIRS_RELEASE };
   return { format: LEVEL_FORMAT, needs: LEVEL_RELEASE };

@@ -26,6 +26,7 @@ import type {
   PairSupport,
   Room,
   Space,
+  StoredErasure,
   StoreSearch,
 } from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
@@ -58,6 +59,7 @@ import { CheckedEntries } from './CheckedEntries';
 import { CheckpointFile } from './CheckpointFile';
 import { KeySearch } from './KeySearch';
 import { type Loaded, openParts, type Parts } from './openParts';
+import { FileErasure, type ErasedStore } from '../erasure/FileErasure';
 
 /** The directory of a node's data, and its owner. */
 export interface DurableLogStoreOptions extends StoreOwner {
@@ -104,6 +106,8 @@ export class DurableLogStore implements LogStore {
   readonly receipts: KeptReceipts;
   readonly pairs: PairSupport;
   readonly keepsRuns = true;
+  readonly erasure: StoredErasure;
+  private readonly erasing: FileErasure;
   /** @internal */
   clusterFile: ClusterOfFile | null = null;
   private failure: StartError | null = null;
@@ -163,6 +167,33 @@ export class DurableLogStore implements LogStore {
       (bytes) => storeRoom.takesReceipts(this.takenBytes, bytes),
       limits,
     );
+    this.erasing = this.newErasure();
+    this.erasure = this.erasing;
+  }
+
+  private newErasure(): FileErasure {
+    const { disk, parts, loaded, entries, searchIndexes: indexes, storeRoom: room } = this;
+    const store: ErasedStore = {
+      ...parts,
+      ...{ disk, entries, indexes, room, state: loaded },
+      write: (work) => this.writing(work),
+      record: (work) => {
+        this.finishAppends();
+        return this.writing(() => work(this.state));
+      },
+      checkUsable: () => this.checkUsable(),
+      spareBytes: () => room.spareOf(this.takenBytes),
+      writeCommitted: () => {
+        if (!this.hasSpaceToWrite) throw new Error('its disk is full');
+        this.awaitsSync = true;
+        this.writing(() => this.writeCommitted());
+      },
+      saveDone: (erasedTo) => {
+        parts.marker.write({ ...loaded, erasedTo });
+        loaded.erasedTo = erasedTo;
+      },
+    };
+    return new FileErasure(store, loaded.tail.entries);
   }
 
   /**
@@ -398,6 +429,7 @@ export class DurableLogStore implements LogStore {
     const [first = [], ...rest] = this.piecesOf(entries);
     const commitIndex = commitIndexAfter(floor, first);
     const { journal, segments } = this.parts;
+    this.erasing.beginAt(floor);
     this.writing(() => {
       if (segments.isArchived) this.writeCommitted();
       this.receipts.replace(receipts);
@@ -512,9 +544,7 @@ export class DurableLogStore implements LogStore {
 
   /** Changes the marker on disk. */
   private mark(change: Partial<Marked>): void {
-    const { membership, identity, restored, level, memberRegister } = this;
-    const marked = { membership, identity, restored, level, memberRegister, ...change };
-    this.writing(() => this.parts.marker.write(marked));
+    this.writing(() => this.parts.marker.write({ ...this.loaded, ...change }));
     Object.assign(this.loaded, change);
   }
 
@@ -568,9 +598,7 @@ export class DurableLogStore implements LogStore {
    */
   private freeSpace(): void {
     const { journal, segments } = this.parts;
-    // The writes below need space for the last entries and a segment's index. If they failed, the node would
-    // exit.
-    if (this.spaceOnDisk.freeBytes < this.limits.JOURNAL_BYTES / 2) return;
+    if (!this.hasSpaceToWrite) return;
     this.writing(() => {
       this.writeCommitted();
       if (segments.lastIndex > segments.stored.index) segments.sync();
@@ -579,6 +607,11 @@ export class DurableLogStore implements LogStore {
       journal.saveHardState(this.state);
     });
     if (segments.lastBelow(this.floor.index) > 0) this.trimSegments(this.floor);
+  }
+
+  /** Whether the last entries and a segment's index fit on the disk. If not, their write ends the node. */
+  private get hasSpaceToWrite(): boolean {
+    return this.spaceOnDisk.freeBytes >= this.limits.JOURNAL_BYTES / 2;
   }
 
   private piecesOf(entries: readonly Entry[]): (readonly Entry[])[] {
@@ -698,6 +731,7 @@ export class DurableLogStore implements LogStore {
       recentKeys.cutFrom(first.index);
     }
     tail.append(entries);
+    this.erasing.indexes.append(entries);
     for (const entry of entries) {
       recentKeys.add(entry);
       if (entry.kind !== EntryKind.Log) empties.append(entry.index);
@@ -709,9 +743,9 @@ export class DurableLogStore implements LogStore {
    * Runs a write, and marks the store as failed if it throws. Nothing more is written then, since nobody
    * knows which part of the write is on disk.
    */
-  private writing(write: () => void): void {
+  private writing<Result>(write: () => Result): Result {
     try {
-      write();
+      return write();
     } catch (thrown) {
       throw this.fail(thrown);
     }
@@ -725,6 +759,7 @@ export class DurableLogStore implements LogStore {
   }
 
   private closeParts(): void {
+    this.erasing.close();
     this.parts.journal.close();
     this.parts.segments.close();
     this.receipts.close();

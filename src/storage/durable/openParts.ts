@@ -101,6 +101,7 @@ export interface Loaded {
   restored: RestoredEnd | null;
   level: number;
   memberRegister: MemberRegister | null;
+  erasedTo: number;
   hardState: HardState;
   commitIndex: number;
   floor: LogPoint;

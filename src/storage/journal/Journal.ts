@@ -75,6 +75,8 @@ const FILES_MIN = 3;
  * one.
  */
 export class Journal {
+  /** `stored.first` in the last record that this process has synced. Only this class sets it. */
+  recordedFirst = 0;
   private current: JournalFile | null = null;
   /** The highest index of an entry in the current file. */
   private highest = 0;
@@ -86,6 +88,8 @@ export class Journal {
   private isOpenEnded = false;
   /** The state in the last record, while another thread syncs it. Nothing may be written meanwhile. */
   private syncing: JournalState | null = null;
+  /** The files that {@link wipe} has yet to zero. */
+  private unwiped = new Set<JournalFile>();
   private readonly scratch: Buffer;
 
   constructor(
@@ -271,6 +275,35 @@ export class Journal {
     this.older = this.older.filter(isNeeded);
   }
 
+  /** Makes {@link wipe} zero all present records, and the old ones that reused files have after their ends. */
+  beginWipe(): void {
+    this.unwiped = new Set(this.files());
+  }
+
+  get isWiped(): boolean {
+    return !this.files().some((file) => this.unwiped.has(file));
+  }
+
+  /**
+   * Writes and syncs one record or one file of zeros. Returns false instead if the rest must wait until its
+   * entries are in synced segments.
+   */
+  wipe(state: JournalState): boolean {
+    this.retire(state.stored.index);
+    const file = this.spare.find((spare) => this.unwiped.has(spare.file))?.file;
+    if (file === undefined) {
+      // With a wiped file as its successor, the current one can become spare too.
+      if (this.spare.length === 0 || !this.unwiped.has(this.currentFile())) return false;
+      this.rotate(state);
+      this.sync(state);
+    } else if (this.hasUnrecordedSpares || this.unclosed !== null) this.saveHardState(state);
+    else {
+      file.wipe();
+      this.unwiped.delete(file);
+    }
+    return true;
+  }
+
   close(): void {
     for (const file of this.files()) file.release();
   }
@@ -354,6 +387,7 @@ export class Journal {
   }
 
   private synced(state: JournalState): void {
+    this.recordedFirst = state.stored.first;
     this.isOpenEnded = true;
     this.unclosed?.close(this.currentFile().generation, state);
     this.unclosed = null;

@@ -123,6 +123,12 @@ export class JournalFile {
     this.file.sync();
   }
 
+  /** Zeroes all records, of all generations. The file must not be needed any more. */
+  wipe(): void {
+    this.position = null;
+    this.allocate();
+  }
+
   /**
    * Zeroes the first sector of a file that has no valid header record. That prevents this failure:
    *

@@ -1,5 +1,14 @@
 import { invariant, MalformedEntryError } from '../../shared/errors';
-import { EntryKind, entryHashHex, isPairEntry, parseEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
+import {
+  EntryKind,
+  entryHashHex,
+  isPairEntry,
+  parseEntry,
+  isRunOrTtl,
+  type Entry,
+  isOfErasure,
+  isPlainLog,
+} from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { encodeEntries, LENGTH_BYTES, readEntryLength, entryBounds } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
@@ -7,7 +16,13 @@ import { indexName } from '../indexName';
 import type { KeyList } from '../keys/KeyList';
 import { keyPagesBytes, type KeyPagesInfo } from '../keys/KeyPages';
 import type { RecentKeys } from '../keys/RecentKeys';
-import { PAIRS_RELEASE, refuseStamped, STAMP_BYTES, TRANSACTIONS_RELEASE } from '../laterVersion';
+import {
+  PAIRS_RELEASE,
+  refuseStamped,
+  STAMP_BYTES,
+  TRANSACTIONS_RELEASE,
+  ERASURE_RELEASE,
+} from '../laterVersion';
 import { knownFault } from '../storeRules';
 import { damagedSegment } from '../storeErrors';
 import type { ReadableFile, StoreFile } from '../StoreDisk';
@@ -29,14 +44,16 @@ type Content = { -readonly [Field in keyof SegmentFooter]: SegmentFooter[Field] 
 
 /**
  * A file of committed entries, encoded as by {@link encodeEntries}. Its name is the first entry's index. Data
- * are only written at its end. When it is closed, it gets an index by key and a footer, and never changes
- * again.
+ * are only written at its end. When it is closed, it gets an index by key and a footer. From then on it
+ * changes only if an erasure replaces the whole file.
  */
 export class Segment {
   /** The offset of the last block. The initial value makes the first entry begin a block. */
   private blockStart = -Infinity;
   /** The names of all entries, if this process has written or read them, until they have a file. */
   names: NameList | null = null;
+  /** How often this process has replaced the file. Only this class sets it. */
+  rewrites = 0;
 
   private constructor(
     readonly name: string,
@@ -157,6 +174,22 @@ export class Segment {
     return this.content.empties;
   }
 
+  /** The indexes of the orders to erase. */
+  get orders(): readonly number[] {
+    return this.content.orders ?? [];
+  }
+
+  /** The footer of a closed segment. */
+  get footer(): SegmentFooter {
+    return this.content;
+  }
+
+  /** The file was replaced by one with this footer. */
+  replaced(footer: SegmentFooter): void {
+    Object.assign(this.content, footer);
+    this.rewrites++;
+  }
+
   /** The description of the index by key. Only for a closed segment. */
   get keys(): KeyPagesInfo {
     return this.content;
@@ -202,10 +235,17 @@ export class Segment {
       content.blockFirsts.push(content.last);
       content.blockStarts.push(content.bytes);
     }
-    if (entry.kind !== EntryKind.Log) content.empties.push(content.last);
-    if (isRunOrTtl(entry)) content.needs = TRANSACTIONS_RELEASE;
-    else if (isPairEntry(entry)) content.needs ??= PAIRS_RELEASE;
+    if (!isPlainLog(entry)) this.countSpecial(entry);
     content.bytes = end;
+  }
+
+  private countSpecial(entry: Entry): void {
+    const { content } = this;
+    if (entry.kind !== EntryKind.Log) content.empties.push(content.last);
+    if (entry.kind === EntryKind.Order) (content.orders ??= []).push(content.last);
+    if (isOfErasure(entry) || content.needs === ERASURE_RELEASE) content.needs = ERASURE_RELEASE;
+    else if (isRunOrTtl(entry)) content.needs = TRANSACTIONS_RELEASE;
+    else if (isPairEntry(entry)) content.needs ??= PAIRS_RELEASE;
   }
 
   private describe(last: LogPoint): void {
@@ -253,14 +293,12 @@ export class SegmentClosing {
 /** Consecutive entries of a segment that were read together. The next block reuses the memory. */
 export class EntryBlock {
   private first = 0;
-  /**
-   * The buffer for blocks, which grows to the size of the largest one. `bytes` is the part with the current
-   * block.
-   */
+  /** The buffer for blocks, which grows to the size of the largest one. */
   private memory = Buffer.alloc(0);
-  private bytes = Buffer.alloc(0);
-  /** The offset of each entry in the block, and the end of the last one. */
-  private bounds: number[] = [];
+  /** The current block. Only this class sets the fields. */
+  bytes = Buffer.alloc(0);
+  /** The offset of each entry's length prefix in the block, and the end of the last entry. */
+  bounds: number[] = [];
 
   /** The index of the first entry; 0 when nothing is loaded. */
   get firstIndex(): number {
@@ -278,13 +316,17 @@ export class EntryBlock {
    * @throws MalformedEntryError; then nothing is loaded.
    */
   load(first: number, length: number, read: (into: Buffer) => number): void {
-    this.first = 0;
-    this.bounds = [];
+    this.clear();
     if (this.memory.length < length) this.memory = Buffer.allocUnsafeSlow(length);
     this.bytes = this.memory.subarray(0, length);
     if (read(this.bytes) < length) throw new MalformedEntryError('the file ends too early');
     this.bounds = entryBounds(this.bytes);
     this.first = first;
+  }
+
+  clear(): void {
+    this.first = 0;
+    this.bounds = [];
   }
 
   addNamesTo(names: NameList): void {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { HASH_BYTES } from '../../entry/LogPoint';
-import { PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion';
+import { ERASURE_RELEASE, PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion';
 
 const count = z.number().int().nonnegative();
 /** A start checks thousands of these in each footer. `z.array(count)` would take most of its time. */
@@ -35,11 +35,10 @@ const footerSchema = z.strictObject({
   keyCount: count,
   /** The first (hash, ordinal) pair of each page of the index by key. */
   keyFirsts: counts,
-  /**
-   * The first release that reads the segment. Only set if it has a put, a delete, a copy or an entry of a
-   * run.
-   */
-  needs: z.literal([PAIRS_RELEASE, TRANSACTIONS_RELEASE]).optional(),
+  /** Indexes of the orders to erase. Only set if there are some. */
+  orders: counts.optional(),
+  /** The first release that reads the segment. Only set if it has more than plain logs and trims. */
+  needs: z.literal([PAIRS_RELEASE, TRANSACTIONS_RELEASE, ERASURE_RELEASE]).optional(),
 });
 
 /** The footer of a closed segment, which describes its entries. */

@@ -22,9 +22,14 @@ import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { RECEIPTS_MAX, SEGMENT_FILES_OPEN_MAX, type StoreLimits } from '../StoreLimits';
 import { SegmentKeys } from './SegmentKeys';
 import { type NameList } from '../NameList';
+import { keyPagesBytes } from '../keys/KeyPages';
+import type { SegmentFooter } from './SegmentFooter';
 
 /** The folder of the segments in a data directory. */
 export const SEGMENTS_FOLDER = 'log';
+
+/** The part of an index by key that is made in one step without appends: a ms of work at most. */
+const CLOSING_STEP_PART = 1 / 32;
 
 /**
  * The committed entries of the Raft log, in files. Data are only written at the end of the last file. They
@@ -108,6 +113,11 @@ export class Segments {
     return this.list.at(-1)?.last ?? this.extent.index;
   }
 
+  /** All segments that are not trimmed, the oldest first. */
+  get all(): readonly Segment[] {
+    return this.list;
+  }
+
   /** The segments that have their footers. */
   get closed(): readonly Segment[] {
     return this.list.filter(({ first }) => first < this.recentKeys.first);
@@ -153,6 +163,35 @@ export class Segments {
     this.beginClosing(only);
     this.endClosing();
     this.beginSegment();
+  }
+
+  /** Lets a segment take no more entries. {@link stepClosing} then gives it its footer. */
+  closeEarly(segment: Segment): void {
+    if (segment !== this.list.at(-1)) return;
+    if (segment.bytes < this.limits.SEGMENT_BYTES) this.beginClosing(segment);
+    this.beginSegment();
+  }
+
+  /** Goes on with the closing of a segment, as appends do. Returns whether there was one. */
+  stepClosing(): boolean {
+    const { closing } = this;
+    if (closing?.step(CLOSING_STEP_PART) === true) this.endClosing();
+    return closing !== null;
+  }
+
+  /**
+   * Renames a synced file into the place of a segment. The journal must have recorded an extent that has
+   * passed the segment: a start would otherwise expect its old length.
+   *
+   * @throws the system's errors; the segment is then unchanged
+   */
+  replace(segment: Segment, name: string, footer: SegmentFooter): void {
+    // Windows replaces no open file.
+    this.closeFile(segment.name);
+    this.disk.rename(name, pathOf(segment.name));
+    this.sum += footer.bytes - segment.bytes;
+    segment.replaced(footer);
+    this.block.clear();
   }
 
   /**
@@ -227,6 +266,11 @@ export class Segments {
     return this.trimmed.isRemoving;
   }
 
+  /** Whether trimmed files are still in the store. */
+  get hasTrimmedFiles(): boolean {
+    return !this.trimmed.isEmpty;
+  }
+
   /** Whether trimmed files are archived. */
   get isArchived(): boolean {
     return this.trimmed.isArchived;
@@ -266,7 +310,7 @@ export class Segments {
         left = 0;
         done(error);
       } else if (left === 0) {
-        if (extent.index > this.extent.index) this.extent = extent;
+        if (extent.index > this.extent.index || extent.first > this.extent.first) this.extent = extent;
         done(null);
       }
     };
@@ -306,12 +350,30 @@ export class Segments {
    * @throws StartError DATA_DAMAGED
    */
   readNames(segment: Segment, from: number, maxBytes: number, names: NameList): number {
+    const block = this.readBlocks(segment, from, maxBytes);
+    block.addNamesTo(names);
+    return block.lastIndex + 1;
+  }
+
+  /**
+   * Reads about `maxBytes` of entries, from the first one of a block on, and checks only their lengths. The
+   * next read of the store reuses the result.
+   *
+   * @throws StartError DATA_DAMAGED
+   */
+  readBlocks(segment: Segment, from: number, maxBytes: number): EntryBlock {
     const blocks = segment.blocksFrom(from, maxBytes);
     this.load(segment, blocks);
     if (this.block.lastIndex !== blocks.next - 1)
       throw damagedSegment(this.pathOf(from), `is damaged between bytes ${blocks.start} and ${blocks.end}`);
-    this.block.addNamesTo(names);
-    return blocks.next;
+    return this.block;
+  }
+
+  /** The bytes of a closed segment's index by key, unchecked. */
+  readKeyPages(segment: Segment): Buffer {
+    const pages = Buffer.alloc(keyPagesBytes(segment.keys.keyCount));
+    this.fileOf(segment.name).read(pages, segment.bytes);
+    return pages;
   }
 
   /** See {@link Segment.blocksFrom}. Returns null if no segment has the entry. */
@@ -319,7 +381,9 @@ export class Segments {
     const segment = this.segmentOf(from);
     if (segment === undefined || from > segment.last) return null;
     const { first, start, end } = segment.blocksFrom(from, maxBytes);
-    return { directory: this.disk.place, name: pathOf(segment.name), start, end, skipped: from - first };
+    const { name, rewrites } = segment;
+    const isReplaced = (): boolean => segment.rewrites > rewrites;
+    return { directory: this.disk.place, name: pathOf(name), start, end, skipped: from - first, isReplaced };
   }
 
   /**
@@ -410,6 +474,8 @@ export class Segments {
     }
     this.readTrimmed(trimmed);
     if (extent.index >= extent.first || names.includes(last)) this.openLast(names.includes(last), floor);
+    // The last segment was closed early, and its empty successor is gone.
+    else if (this.list.length > 0) this.beginSegment();
   }
 
   /**

@@ -52,7 +52,12 @@ export class TrimmedSegments {
    * Whether trimmed files are waiting to be removed or archived, and no problem of the archive blocks them.
    */
   get isRemoving(): boolean {
-    return (this.removing || this.names.length > 0) && this.problem === null;
+    return !this.isEmpty && this.problem === null;
+  }
+
+  /** Whether all trimmed files have left the store. */
+  get isEmpty(): boolean {
+    return !this.removing && this.names.length === 0;
   }
 
   add(name: string): void {

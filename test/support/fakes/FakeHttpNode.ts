@@ -80,6 +80,7 @@ export class FakeHttpNode implements HttpNode, ServedNode {
     },
   };
   readonly renewals = { renew: unused };
+  erasures: ServedNode['erasures'] = { erase: unused };
   readonly consumers = NO_CONSUMERS;
   readonly backedUpLog = unused;
   addWarning: HttpNode['addWarning'] = () => undefined;

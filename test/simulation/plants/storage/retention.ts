@@ -162,7 +162,7 @@ export const jumpSeenLate: Plant = {
   scenario: 'restarts-after-jump',
   onStore,
   onStart(mokka) {
-    mokka['readClocks'] = () => undefined;
+    mokka['greetAll'] = () => undefined;
   },
 };
 

@@ -7,7 +7,13 @@ import { isElectionPacket, PacketType } from '../../../../src/mokka/messages/Ele
 
 const names = new Map<number, string>(Object.entries(PacketType).map(([name, type]) => [type, name]));
 
-const MARKS = { [EntryKind.Empty]: 'e', [EntryKind.Log]: '', [EntryKind.Trim]: 't', [EntryKind.Copy]: 'c' };
+const MARKS = {
+  [EntryKind.Empty]: 'e',
+  [EntryKind.Log]: '',
+  [EntryKind.Trim]: 't',
+  [EntryKind.Copy]: 'c',
+  [EntryKind.Order]: 'o',
+};
 
 /** A packet between nodes in a few words. */
 export function describePacket(packet: Buffer): string {
