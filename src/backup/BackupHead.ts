@@ -1,5 +1,6 @@
 import { FileError, MalformedEntryError } from '../shared/errors';
 import {
+  ERASURE_RELEASE,
   PAIRS_RELEASE,
   RELEASE_BYTES,
   releaseIn,
@@ -49,6 +50,8 @@ import { RECEIPT_BYTES, Receipts } from '../entry/Receipts';
  * entry, with the term 0, and it has no receipts. It lacks the pairs from before its floor, so no release may
  * restore it alone.
  *
+ * A cluster that erases values writes version 7 for a whole backup, and version 8 for an increment.
+ *
  * A file of a later version begins with the same three fields as version 3. It ends with the same checksum,
  * which distinguishes it from a damaged file.
  */
@@ -70,12 +73,18 @@ export interface BackupHead {
   readonly hasPairs?: true;
   /** Set if the cluster's level is at least TRANSACTIONS_LEVEL, which implies `hasPairs`. */
   readonly hasTransactions?: true;
-  /** Set for an increment, which may have entries of any level. */
+  /** Set if the cluster's level is at least ERASURE_LEVEL. A whole backup then has the two above. */
+  readonly hasErasures?: true;
+  /** Set for an increment, which may have pairs and transactions. */
   readonly isIncrement?: true;
 }
 
 /** The latest version of the backup format ({@link BackupHead}). Files of later versions are refused. */
-export const BACKUP_FORMAT = 6;
+export const BACKUP_FORMAT = 8;
+
+/** The format versions that may have orders and erased entries. */
+const FORMAT_OF_ERASURES = 7;
+const FORMAT_OF_INCREMENTS_WITH_ERASURES = 8;
 
 /** The format version of increments, and the first release that reads them. */
 const FORMAT_OF_INCREMENTS = 6;
@@ -148,7 +157,8 @@ export function headOfRange(head: BackupHead, floor: LogPoint, last: LogPoint): 
 /** The header of the increment from the end of the file `before` to the end of the log `now`. */
 export function incrementAfter(before: BackupHead, now: BackupHead): BackupHead {
   const { entries, logs, clusterId, headHash, floor, identity } = headOfRange(now, endOf(before), endOf(now));
-  return { entries, logs, clusterId, headHash, floor, identity, isIncrement: true };
+  const head = { entries, logs, clusterId, headHash, floor, identity };
+  return { ...head, isIncrement: true, ...(now.hasErasures && { hasErasures: true }) };
 }
 
 /** A header does not have the term of its last entry. The hash covers it. */
@@ -158,7 +168,7 @@ function endOf(head: BackupHead): LogPoint {
 }
 
 /** Decodes the head that a node has sent. @throws MalformedEntryError */
-export function headOfJson({ floor, receipts, ...rest }: BackupHeadJson): BackupHead {
+export function headOfJson({ floor, receipts, ...rest }: Omit<BackupHeadJson, 'isErasing'>): BackupHead {
   const head = { ...rest, floor: decodePoint(Buffer.from(floor, 'hex')) };
   return receipts === undefined
     ? head
@@ -186,7 +196,11 @@ export function encodeHead(head: BackupHead): Buffer {
 
 /** The lowest format version from 3 on that can hold this header, and the first release that reads it. */
 function namingFormatOf(head: BackupHead): { format: number; needs: string } {
-  const { hasPairs, hasTransactions, isIncrement } = head;
+  const { hasPairs, hasTransactions, hasErasures, isIncrement } = head;
+  if (hasErasures === true) {
+    const format = isIncrement === true ? FORMAT_OF_INCREMENTS_WITH_ERASURES : FORMAT_OF_ERASURES;
+    return { format, needs: ERASURE_RELEASE };
+  }
   if (isIncrement === true) return { format: FORMAT_OF_INCREMENTS, needs: RELEASE_OF_INCREMENTS };
   if (hasTransactions === true) return { format: FORMAT_OF_TRANSACTIONS, needs: TRANSACTIONS_RELEASE };
   if (hasPairs === true) return { format: FORMAT_OF_PAIRS, needs: PAIRS_RELEASE };
@@ -233,9 +247,16 @@ export function decodeHead(file: HeadSource): BackupHead {
   if (format < FORMAT_OF_RECEIPTS) return { ...head, ...beginning };
   const hasPairs = format >= FORMAT_OF_PAIRS;
   const hasTransactions = format >= FORMAT_OF_TRANSACTIONS;
-  const features = { ...(hasPairs && { hasPairs }), ...(hasTransactions && { hasTransactions }) };
+  const hasErasures = format >= FORMAT_OF_ERASURES;
+  const erasures = { ...(hasErasures && { hasErasures }) };
+  const features = {
+    ...(hasPairs && { hasPairs }),
+    ...(hasTransactions && { hasTransactions }),
+    ...erasures,
+  };
   const length = takeWhole(file, LENGTH_BYTES).readUInt32BE();
-  if (format === FORMAT_OF_INCREMENTS) return { ...head, ...beginning, isIncrement: true };
+  if (format === FORMAT_OF_INCREMENTS || format === FORMAT_OF_INCREMENTS_WITH_ERASURES)
+    return { ...head, ...beginning, ...erasures, isIncrement: true };
   if (hasPairs && length === 0) return { ...head, ...beginning, ...features };
   const receipts = decodeReceipts(file, length, beginning.floor);
   return { ...head, ...beginning, receipts, ...features };

@@ -1,4 +1,4 @@
-import { entryHash, parseEntry, isRunOrTtl, type Entry } from '../entry/Entry';
+import { entryHash, parseEntry, isOfErasure, isRunOrTtl, type Entry } from '../entry/Entry';
 import { HASH_BYTES, type LogPoint } from '../entry/LogPoint';
 import { MalformedEntryError, FileError } from '../shared/errors';
 import { LENGTH_BYTES, readEntryLength } from '../entry/entryFrames';
@@ -96,7 +96,7 @@ export class BackupReader {
     try {
       const length = readEntryLength(this.file.take(LENGTH_BYTES), 0);
       const entry = parseEntry(this.file.take(length));
-      const fault = chainFault(entry, previous) ?? this.runFault(entry);
+      const fault = chainFault(entry, previous) ?? this.formatFault(entry);
       if (fault !== null) throw new MalformedEntryError(fault);
       return entry;
     } catch (error) {
@@ -105,7 +105,8 @@ export class BackupReader {
     }
   }
 
-  private runFault(entry: Entry): string | null {
+  private formatFault(entry: Entry): string | null {
+    if (isOfErasure(entry) && this.head.hasErasures !== true) return 'its format has no erasures';
     if (!isRunOrTtl(entry)) return null;
     if ((this.head.hasTransactions ?? this.head.isIncrement) !== true)
       return 'its format has no transactions, and no pairs that expire';

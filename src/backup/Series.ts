@@ -6,6 +6,7 @@
  * | `000001/` | a series |
  * | `000001/FIRST-LAST-HASH.backup` | its first file: a whole backup |
  * | `000001/FIRST-LAST-HASH.increment` | later entries |
+ * | `000001/has-erased-values` | an empty mark (`erasedMarks`) |
  * | `partial-RANDOM/` | a series or an increment that is not complete yet |
  *
  * FIRST and LAST are Raft's indexes, and HASH begins the last entry's hash. So equal names have equal

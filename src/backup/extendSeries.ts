@@ -4,7 +4,7 @@
  */
 import { existsSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { followsHash, type Entry } from '../entry/Entry';
+import { entryHash, followsHash, isErased, type Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
 import { FileError } from '../shared/errors';
 import { RequestError } from '../shared/requestErrors';
@@ -14,9 +14,10 @@ import { chainFault } from '../storage/storeRules';
 import { incrementAfter, lastIndexOf, type BackupHead } from './BackupHead';
 import type { BackupSource, OnProgress } from './BackupSource';
 import { BackupWriter } from './BackupWriter';
+import { markedSeries, markSeries } from './erasedMarks';
 import { inPartialFolder, removeLeftovers } from './partialFolder';
 import { fileNameOf, newestSeries, nextSeriesName, Series, seriesNames, unlessBad } from './Series';
-import { againAfterTrims, copyLog, noneIfMalformed } from './takeBackup';
+import { againIfOvertaken, copyLog, noneIfMalformed } from './takeBackup';
 
 export interface SeriesOptions {
   readonly source: BackupSource;
@@ -39,7 +40,11 @@ export interface ExtendedSeries {
   readonly head: BackupHead;
   /** null if the last series was continued. */
   readonly newSeries: SeriesReason | null;
+  /** The series in the folder that may have values which the cluster has erased. */
+  readonly withErasedValues: readonly string[];
 }
+
+type Extension = Omit<ExtendedSeries, 'withErasedValues'>;
 
 /**
  * Adds the new entries to the last series of a folder, or begins a new series. If a file of the series is
@@ -53,38 +58,38 @@ export async function extendSeries(options: SeriesOptions): Promise<ExtendedSeri
   if (seriesNames(folder).length === 0 && Series.at(folder) !== null)
     throw new RequestError('BAD_ARGUMENT', `${folder} is a single series: name the folder of all series`);
   removeLeftovers(folder);
-  return againAfterTrims(() => extend(options));
+  const extension = await againIfOvertaken(() => extend(options));
+  return { ...extension, withErasedValues: markedSeries(folder) };
 }
 
-async function extend(options: SeriesOptions): Promise<ExtendedSeries> {
+async function extend(options: SeriesOptions): Promise<Extension> {
   const { source, folder, full = false } = options;
   const names = seriesNames(folder);
   const [series] = newestSeries(folder, names);
   const outcome = series === undefined ? 'first' : await (full ? endSeries : continueSeries)(series, options);
-  if (typeof outcome !== 'string') return outcome;
+  if (typeof outcome !== 'string' && !full) return outcome;
   const head = identified(await source.head(true));
   refuseOtherCluster(folder, head);
   const path = join(folder, nextSeriesName(names));
-  const isFirst = await write(head, options, (file) => publish(dirname(file), path));
+  const [newSeries, seenTo] =
+    typeof outcome === 'string' ? [outcome, 0] : ['full' as const, lastIndexOf(outcome.head)];
+  const isFirst = await write(head, seenTo, options, (file) => publish(dirname(file), path));
   // Another run has begun that series meanwhile, perhaps with fewer entries.
   if (!isFirst) return extend({ ...options, full: false });
-  return { series: path, made: join(path, fileNameOf(head)), head, newSeries: outcome };
+  return { series: path, made: join(path, fileNameOf(head)), head, newSeries };
 }
 
 /**
  * A new series of a trimmed log with pairs has no point before its last trim. So the old one must reach it.
+ * The old one also gets the latest orders, so that a restore from it carries them out.
  */
-async function endSeries(series: Series, options: SeriesOptions): Promise<SeriesReason> {
-  const { hasPairs = false, floor } = await options.source.head(false);
-  const outcome = hasPairs && floor.index > 0 ? await continueSeries(series, options) : 'full';
-  return typeof outcome === 'string' ? outcome : 'full';
+async function endSeries(series: Series, options: SeriesOptions): Promise<Extension | SeriesReason> {
+  const { hasPairs = false, hasErasures = false, floor } = await options.source.head(false);
+  return hasErasures || (hasPairs && floor.index > 0) ? continueSeries(series, options) : 'full';
 }
 
 /** Adds an increment if there are new entries, or returns why the series cannot go on. */
-async function continueSeries(
-  series: Series,
-  options: SeriesOptions,
-): Promise<ExtendedSeries | SeriesReason> {
+async function continueSeries(series: Series, options: SeriesOptions): Promise<Extension | SeriesReason> {
   const { source } = options;
   const last = unlessBad(() => series.headOf(series.chain.at(-1) ?? series.base, series.headOf(series.base)));
   if (last === null) return 'damaged';
@@ -98,7 +103,7 @@ async function continueSeries(
   const fault = head.entries > 0 ? await linkFault(source, head, now.floor) : 'diverged';
   if (fault !== null) return fault;
   const made = join(series.path, fileNameOf(head));
-  await write(head, options, (file) => publish(file, made));
+  await write(head, head.floor.index, options, (file) => publish(file, made));
   return { ...continued, made };
 }
 
@@ -118,10 +123,14 @@ async function linkFault(
     (await source.read(index, { head: { ...increment, entries: 1 } }).catch(noneIfMalformed))[0];
   const next = await entryAt(end.index + 1);
   if (next === undefined) return null;
+  // An erased entry may fit after any other (`buildErased`).
+  if (isErased(next) || !followsHash(next, end)) {
+    const previous = floor.index === end.index ? floor : await entryAt(end.index);
+    if (previous === undefined || !followsHash(next, previous)) return null;
+    if (!entryHash(previous).equals(entryHash(end))) return 'diverged';
+  }
   // The last file's checksum was not checked, so its header may count the logs wrongly.
-  if (followsHash(next, end)) return chainFault(next, end) === null ? null : 'damaged';
-  const previous = floor.index === end.index ? floor : await entryAt(end.index);
-  return previous !== undefined && followsHash(next, previous) ? 'diverged' : null;
+  return chainFault(next, end) === null ? null : 'damaged';
 }
 
 function identified(head: BackupHead): BackupHead {
@@ -144,15 +153,24 @@ function refuseOtherCluster(folder: string, { clusterId }: BackupHead): void {
   }
 }
 
-/** Writes a complete file into a partial folder, and lets `move` take it from there. */
+/**
+ * Writes a complete file into a partial folder, and lets `move` take it from there. Before that, it marks the
+ * folder's series if the file has a new order, or a trim may have hidden one.
+ *
+ * @param seenTo Raft's index up to which the last series has this log; 0 if that is not known
+ */
 function write(
   head: BackupHead,
+  seenTo: number,
   { source, folder, onProgress = () => undefined }: SeriesOptions,
   move: (file: string) => boolean,
 ): Promise<boolean> {
   return inPartialFolder(folder, async (partial) => {
     const file = join(partial, fileNameOf(head));
-    await BackupWriter.write(file, (writer) => copyLog(source, head, writer, onProgress));
+    const { lastOrder } = await BackupWriter.write(file, (writer) =>
+      copyLog(source, head, writer, onProgress),
+    );
+    if (lastOrder > seenTo || (head.hasErasures === true && head.floor.index > seenTo)) markSeries(folder);
     return move(file);
   });
 }

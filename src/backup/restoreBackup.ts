@@ -2,17 +2,27 @@ import { resolve } from 'node:path';
 import { keyOf } from '../config/members/Member';
 import { FileError, invariant } from '../shared/errors';
 import { RequestError } from '../shared/requestErrors';
-import { entryHashHex, EntryKind, entryTrim, isPairEntry, isRunOrTtl, type Entry } from '../entry/Entry';
+import {
+  entryHashHex,
+  EntryKind,
+  entryTrim,
+  isOfErasure,
+  isPairEntry,
+  isRunOrTtl,
+  type Entry,
+} from '../entry/Entry';
 import { restoredEnd } from '../entry/RestoredEnd';
 import { DurableLogStore } from '../storage/durable/DurableLogStore';
 import type { StoreOwner } from '../storage/directory/MarkerFile';
-import { PAIRS_LEVEL, TRANSACTIONS_LEVEL } from '../storage/LogStore';
+import { ERASURE_LEVEL, PAIRS_LEVEL, TRANSACTIONS_LEVEL } from '../storage/LogStore';
 import { REGISTER_LEVEL, type MemberRegister, type RegisteredMember } from '../storage/MemberRegister';
 import type { CheckedPairs } from '../storage/PairCheck';
 import { asStoreFailed } from '../storage/storeErrors';
 import { headOfRange, type BackupHead } from './BackupHead';
 import type { OnProgress } from './BackupSource';
 import { BuildingDisk } from './BuildingDisk';
+import { MissingPairs } from './MissingPairs';
+import { ordersAfter, type LaterOrders } from './ordersAfter';
 import { RestorePoints, type RestorePoint } from './RestorePoints';
 import { RestoreStaging } from './RestoreStaging';
 import { Series } from './Series';
@@ -52,6 +62,9 @@ export interface RestoreOptions {
 export interface RestoredBackup extends BackupHead, CheckedPairs {
   /** Its last entry. `isAtLog`: a restore until its last log ends there too. */
   readonly end: RestorePoint & { readonly isAtLog: boolean };
+  /** The orders to erase that follow its end in the backup. Their values may be back. */
+  readonly leftOut: LaterOrders;
+  readonly missing: Pick<MissingPairs, 'keys' | 'isIncomplete'>;
 }
 
 /**
@@ -106,10 +119,14 @@ async function fill(
 ): Promise<RestoredBackup> {
   const { head } = reader;
   const points = new RestorePoints(head);
+  const missing = new MissingPairs();
   store.setMembership('voter');
   for await (const page of reader.pages(onProgress)) {
     const entries = page.entries.filter(({ index }) => index <= endIndex);
-    for (const entry of entries) points.add(entry);
+    for (const entry of entries) {
+      points.add(entry);
+      missing.add(entry);
+    }
     append(store, head, entries);
     // A single file is no larger than its node's log was. The node carries out its trims, and can archive.
     if (file instanceof Series) await trim(store, disk, entries);
@@ -129,13 +146,17 @@ async function fill(
   // A point has all pairs, although the file was not read to its end.
   const pairs = endIndex === Infinity ? reader.pairs : {};
   const isAtLog = points.last?.index === last.index;
-  return { ...headOfRange(head, floor, last), ...pairs, end: { ...points.at(last), isAtLog } };
+  const end = { ...points.at(last), isAtLog };
+  const leftOut = endIndex === Infinity ? { orders: [], isIncomplete: false } : await ordersAfter(file, end);
+  return { ...headOfRange(head, floor, last), ...pairs, end, leftOut, missing };
 }
 
 /** Stores entries as committed. The level comes first: below it, a trim would lose the pairs. */
 function append(store: DurableLogStore, head: BackupHead, entries: readonly Entry[]): void {
   const last = entries.at(-1);
   if (last === undefined) return;
+  if (store.level < ERASURE_LEVEL && (head.hasErasures ?? entries.some(isOfErasure)))
+    store.setLevel(ERASURE_LEVEL);
   if (store.level < TRANSACTIONS_LEVEL && (head.hasTransactions ?? entries.some(isRunOrTtl)))
     store.setLevel(TRANSACTIONS_LEVEL);
   if (store.level < PAIRS_LEVEL && (head.hasPairs ?? entries.some(isPairEntry))) store.setLevel(PAIRS_LEVEL);

@@ -1,17 +1,18 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { InvariantError, MalformedEntryError } from '../shared/errors';
 import { RequestError } from '../shared/requestErrors';
-import { entryHashHex, EntryKind, entryTrim, type Entry } from '../entry/Entry';
+import { entryHashHex, EntryKind, entryOrder, entryTrim, isOfErasure, type Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
 import { PairCheck, type CheckedPairs } from '../storage/PairCheck';
 import { chainFault } from '../storage/storeRules';
-import { lastIndexOf, lastLogOf, type BackupHead } from './BackupHead';
+import { incrementAfter, lastIndexOf, lastLogOf, type BackupHead } from './BackupHead';
 import type { BackupSource, OnProgress, PageRequest } from './BackupSource';
 import { BackupWriter } from './BackupWriter';
+import { MissingPairs } from './MissingPairs';
 
 /**
- * How often a backup begins, if trims overtake it. Each new try begins just after a trim, and so has the most
- * time until the next one.
+ * How often a backup begins, if trims or erasures overtake it. Each new try begins just after one, and so has
+ * the most time until the next.
  */
 export const BACKUP_TRIES_MAX = 5;
 
@@ -24,17 +25,24 @@ export interface TakenBackup extends BackupHead, CheckedPairs {
    * the floor if a trim was pending.
    */
   readonly trimsTo: number;
+  /** Raft's index of its last order to erase; 0 if it has none. */
+  readonly lastOrder: number;
+  /** The keys of the pairs that it lacks: see {@link MissingPairs}. */
+  readonly missingPairs: readonly string[];
 }
+
+/** An order after a backup's end has changed entries that the backup cannot take in that form. */
+class ErasedMeanwhile extends Error {}
 
 /**
  * Copies a node's log to a file. The copy ends with the last entry that the source has when it begins.
- * Committed entries never change, so the copy is consistent even while logs are added. The hash of each entry
- * is checked. If the backup fails, no file remains. `onProgress` is called after each page.
+ * Only an erasure changes committed entries, so the copy is consistent even while logs are added. The hash of
+ * each entry is checked. If the backup fails, no file remains. `onProgress` is called after each page.
  *
  * @param isConfirmed whether a leader confirms the source's head. If not, the file gets no identity, and so
  * must show by its trim entry that it lacks no pair ({@link PairCheck}).
  * @throws FileError TARGET_EXISTS, FILE_FAILED; RequestError TRIMMED when trims overtake each try, BUSY when
- * a leader replaces the last entries; the errors of the source.
+ * erasures do, or a leader replaces the last entries; the errors of the source.
  */
 export function takeBackup(
   source: BackupSource,
@@ -42,7 +50,7 @@ export function takeBackup(
   onProgress: OnProgress = () => undefined,
   isConfirmed = true,
 ): Promise<TakenBackup> {
-  return againAfterTrims(() =>
+  return againIfOvertaken(() =>
     BackupWriter.write(out, async (writer) => {
       const head = await source.head(true);
       return copyLog(source, isConfirmed ? head : { ...head, identity: null }, writer, onProgress);
@@ -50,14 +58,20 @@ export function takeBackup(
   );
 }
 
-/** Runs a backup, and begins it again if a trim overtakes it. */
-export async function againAfterTrims<T>(backup: () => Promise<T>): Promise<T> {
+/** Runs a backup, and begins it again if a trim or an erasure overtakes it. */
+export async function againIfOvertaken<T>(backup: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     try {
       return await backup();
     } catch (cause) {
-      if (!(cause instanceof RequestError) || cause.code !== 'TRIMMED') throw cause;
+      const isTrimmed = cause instanceof RequestError && cause.code === 'TRIMMED';
+      if (!isTrimmed && !(cause instanceof ErasedMeanwhile)) throw cause;
       if (tries < BACKUP_TRIES_MAX) continue;
+      if (!isTrimmed)
+        throw new RequestError(
+          'BUSY',
+          `pairs were erased while the log was copied, in ${tries} tries: pause the erasures, and take the backup again`,
+        );
       const message = `the log was trimmed while it was copied, in each of ${tries} tries: take the backup again, over a faster link or with fewer writes`;
       throw new RequestError('TRIMMED', message, { cause });
     }
@@ -74,12 +88,18 @@ export async function copyLog(
   const { floor, entries } = head;
   let last: LogPoint = floor;
   let trimsTo = floor.logNumber;
+  let lastOrder = 0;
+  const missing = new MissingPairs();
   const pairs = new PairCheck(floor.index, head.hasPairs, head.identity);
   writer.begin(head);
   for await (const page of checkedPages(source, head)) {
     for (const entry of page) {
       if (entry.kind === EntryKind.Trim) trimsTo = Math.max(trimsTo, entryTrim(entry).floor.logNumber);
+      if (entry.kind === EntryKind.Order) lastOrder = entry.index;
+      // The header is written already, in a format without erasures.
+      if (isOfErasure(entry) && head.hasErasures !== true) throw new ErasedMeanwhile();
       pairs.add(entry);
+      if (head.hasErasures === true) missing.add(entry);
       last = entry;
     }
     await writer.add(page);
@@ -87,7 +107,20 @@ export async function copyLog(
   }
   if (entryHashHex(last) !== head.headHash || last.logNumber !== lastLogOf(head))
     throw mismatch(source, `the node's entry ${last.index} is not the one that it named`);
-  return { ...head, lastTerm: last.term, trimsTo, ...pairs.result };
+  const missingPairs = missing.keys;
+  if ((missingPairs.length > 0 || missing.isIncomplete) && (await isOrderedAfter(source, head)))
+    throw new ErasedMeanwhile();
+  return { ...head, lastTerm: last.term, trimsTo, lastOrder, missingPairs, ...pairs.result };
+}
+
+/**
+ * Whether an order that erases puts has followed a head. If not, another try would lack the same pairs: the
+ * cluster was restored without them, or the node catches up.
+ */
+async function isOrderedAfter(source: BackupSource, head: BackupHead): Promise<boolean> {
+  for await (const page of checkedPages(source, incrementAfter(head, await source.head(false))))
+    if (page.some((entry) => entry.kind === EntryKind.Order && !entryOrder(entry).keepsPuts)) return true;
+  return false;
 }
 
 /**
@@ -97,7 +130,7 @@ export async function copyLog(
 async function* checkedPages(source: BackupSource, head: BackupHead): AsyncGenerator<readonly Entry[]> {
   const end = lastIndexOf(head);
   const readAfter = async (index: number, check?: PageRequest['check']): Promise<readonly Entry[]> =>
-    index === end ? [] : (await source.read(index + 1, { head, check })).slice(0, end - index);
+    index >= end ? [] : (await source.read(index + 1, { head, check })).slice(0, end - index);
   const readAhead = (index: number): Promise<readonly Entry[]> => {
     const page = readAfter(index).catch(noneIfMalformed);
     // Nobody awaits this page if the one before it fails.

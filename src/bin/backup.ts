@@ -2,7 +2,7 @@
  * `mokka-cluster backup`: copies the log of a running cluster to a file or into a series.
  */
 import { resolve } from 'node:path';
-import { backupOutput, seriesOutput } from '../cli/backups/backupOutput';
+import { backupOutput, missingWarnings, seriesOutput } from '../cli/backups/backupOutput';
 import type { NodeInfo } from '../api';
 import { BackupOverHttp } from '../cli/backups/BackupOverHttp';
 import { ClusterOverHttp } from '../cli/remote/ClusterOverHttp';
@@ -132,6 +132,7 @@ function withoutLeader(
   const doubt = all ? `; ${end}; ${uncertain} of the logs may never have been acknowledged` : '';
   const { lines, result, warnings, status } = backupOutput(head, made, `written to ${made}${doubt}`);
   if (!all && !json) warnings.unshift(end);
+  warnings.push(...missingWarnings(head.missingPairs));
   if (leftOut > 0)
     warnings.push(
       `warning: this backup leaves out ${leftOut} of the node's logs, which may have been acknowledged: --all copies them too`,

@@ -1,6 +1,6 @@
 /** `mokka-cluster restore FILE`: creates the data directory of a stopped node from a backup. */
 import { resolve } from 'node:path';
-import { backupOutput, pointInWords } from '../cli/backups/backupOutput';
+import { pointInWords, restoreOutput } from '../cli/backups/backupOutput';
 import { chooseBackup, chooseEnd, laterEndWarnings, parseUntil, untilOf } from '../cli/backups/restoreChoice';
 import { limitHeap } from '../cli/process/limitHeap';
 import { commandOf, TIME_FORMS } from '../cli/shell/indexOrTime';
@@ -67,7 +67,7 @@ export const program = defineProgram(USAGE, {
 function outputOfFile(restored: RestoredBackup, config: NodeConfig): Output {
   const others = otherMembers(config);
   const next = others === null ? '' : `; restore ${others} from this same file too, before any is started`;
-  return backupOutput(restored, config.dataDirectory, targetOf(config) + next);
+  return restoreOutput(restored, config.dataDirectory, targetOf(config) + next);
 }
 
 /** Adds the last log, and the command that ends at the same entry. */
@@ -78,7 +78,7 @@ function outputWithCommand(
   sameCluster: boolean,
 ): Output {
   const { end } = restored;
-  const { lines, result, warnings, status } = backupOutput(restored, config.dataDirectory, targetOf(config));
+  const { lines, result, warnings, status } = restoreOutput(restored, config.dataDirectory, targetOf(config));
   const until = untilOf(end);
   const from = resolve(path);
   const command = commandOf(callOf(sameCluster, until, from));

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { answerOf, noAnswer, refusalOf, unreachable, type NodeAnswer } from '../../client/answers/answers';
 import { parse } from '../../shared/shapes';
 import { RequestError } from '../../shared/requestErrors';
@@ -10,7 +11,12 @@ import { decodeEntries } from '../../entry/entryFrames';
 import { MalformedEntryError } from '../../shared/errors';
 import { backupHeadSchema } from '../../http/contract/backupHeadJson';
 import { TRANSFER_DEADLINE_MS, TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
-import { BACKUP_EXTENT_BYTES, BACKUP_RESPONSE_BYTES_MAX } from '../../limits/backups';
+import {
+  BACKUP_ERASING_POLL_MS,
+  BACKUP_ERASING_WAIT_MS,
+  BACKUP_EXTENT_BYTES,
+  BACKUP_RESPONSE_BYTES_MAX,
+} from '../../limits/backups';
 import { headOfJson, lastIndexOf, type BackupHead } from '../../backup/BackupHead';
 import type { BackupSource, PageRequest } from '../../backup/BackupSource';
 import { escapeControls } from '../../text/escapeControls';
@@ -29,6 +35,8 @@ export class BackupOverHttp implements BackupSource {
   readonly mayChange: boolean;
   private readonly requests: ShellRequests;
   private readonly damaged = new Set<string>();
+  /** The time that is left for all waits for erasures, ms. */
+  private patienceMs = BACKUP_ERASING_WAIT_MS;
 
   /** @param extent only a local node has another than `confirmed` */
   constructor(
@@ -41,14 +49,38 @@ export class BackupOverHttp implements BackupSource {
     this.requests = new ShellRequests(cluster);
   }
 
-  head(withReceipts: boolean): Promise<BackupHead> {
+  async head(withReceipts: boolean): Promise<BackupHead> {
+    const { head, isErasing } = await this.presentHead(withReceipts);
+    if (!isErasing || this.patienceMs <= 0) return head;
+    await this.waitForErasure();
+    return (await this.presentHead(withReceipts)).head;
+  }
+
+  private async waitForErasure(): Promise<void> {
+    this.warn(
+      `note: the node is erasing values: waiting up to ${Math.ceil(this.patienceMs / 1000)} s for it`,
+    );
+    const endAt = performance.now() + this.patienceMs;
+    do {
+      await sleep(BACKUP_ERASING_POLL_MS, undefined, { signal: this.signal });
+      const { isErasing } = await this.presentHead(false);
+      this.patienceMs = endAt - performance.now();
+      if (!isErasing) return;
+    } while (this.patienceMs > 0);
+    this.warn(
+      'warning: the node is still erasing: see mokka-cluster status. The backup goes on, and gets none of those values',
+    );
+  }
+
+  private presentHead(withReceipts: boolean): Promise<{ head: BackupHead; isErasing: boolean }> {
     const path = this.cluster.isLocal
       ? `${OWNER_PATHS.backupHead}?extent=${this.extent}${withReceipts ? '&receipts=true' : ''}`
       : `/v1/backup/head${withReceipts ? '?receipts=true' : ''}`;
     return this.get(path, TRANSFER_FIRST_DEADLINE_MS, (answer) => {
       const { data } = backupHeadSchema.safeParse(parse(answer.text));
       if (data === undefined) throw noAnswer(answer);
-      return headOfJson(data);
+      const { isErasing = false, ...json } = data;
+      return { head: headOfJson(json), isErasing };
     });
   }
 

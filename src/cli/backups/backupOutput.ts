@@ -4,9 +4,12 @@ import type { LogPoint } from '../../entry/LogPoint';
 import { lastLogOf, type BackupHead } from '../../backup/BackupHead';
 import type { ExtendedSeries, SeriesReason } from '../../backup/extendSeries';
 import type { PointRange } from '../../backup/findPoint';
+import type { NamedOrder } from '../../backup/ordersAfter';
+import type { RestoredBackup } from '../../backup/restoreBackup';
 import type { RestorePoint } from '../../backup/RestorePoints';
 import { seriesNames, type Series } from '../../backup/Series';
 import type { UndoableTrim } from '../../backup/verifyBackup';
+import { KEYS_SHOWN_MAX } from '../../limits/backups';
 import type { CheckedPairs } from '../../storage/PairCheck';
 import { escapeControls } from '../../text/escapeControls';
 import type { Output } from '../shell/Program';
@@ -38,12 +41,18 @@ export function backupOutput(
 }
 
 /** The output of `backup --into`. */
-export function seriesOutput({ series, made, head, newSeries }: ExtendedSeries): Output {
+export function seriesOutput({ series, made, head, newSeries, withErasedValues }: ExtendedSeries): Output {
   const { entries, logs, floor, clusterId, headHash, identity } = head;
   const lastIndex = lastLogOf(head);
-  const result = { entries, logs, lastIndex, clusterId, identity, headHash, made, series, newSeries };
+  const facts = { entries, logs, lastIndex, clusterId, identity, headHash, made, series, newSeries };
+  const result = { ...facts, ...(withErasedValues.length > 0 && { withErasedValues }) };
+  const advice = withErasedValues.includes(series)
+    ? 'begin a clean one with --full, and then remove'
+    : 'remove';
+  const warning = `warning: erased values may still be in ${withErasedValues.join(', ')}: ${advice} those series`;
+  const warnings = withErasedValues.length > 0 ? [escapeControls(warning)] : [];
   if (made === null)
-    return { result, lines: [escapeControls(`nothing new: ${series} ends with log ${lastIndex}`)] };
+    return { result, warnings, lines: [escapeControls(`nothing new: ${series} ends with log ${lastIndex}`)] };
   const added =
     logs === 0 ? '0 of them logs' : `${logs} of them logs (${floor.logNumber + 1} to ${lastIndex})`;
   const lines = [
@@ -53,7 +62,54 @@ export function seriesOutput({ series, made, head, newSeries }: ExtendedSeries):
   if (newSeries !== null) lines.push(`this begins a new series, because ${REASONS[newSeries]}`);
   if (newSeries !== null && newSeries !== 'first' && floor.index > 0)
     lines.push('keep the series before it too: this one cannot restore every earlier point');
-  return { result, lines: lines.map(escapeControls) };
+  return { result, warnings, lines: lines.map(escapeControls) };
+}
+
+/** The output of `restore`, which adds what erasures mean for the restored log. */
+export function restoreOutput(
+  restored: RestoredBackup,
+  made: string,
+  outcome: string,
+): ReturnType<typeof backupOutput> {
+  const { result, warnings, ...rest } = backupOutput(restored, made, outcome);
+  const { orders, isIncomplete } = restored.leftOut;
+  const { keys } = restored.missing;
+  // A log that reaches all its orders lacks no pair, however many were erased.
+  const lacksOthers = restored.missing.isIncomplete && (keys.length > 0 || orders.length > 0 || isIncomplete);
+  if (orders.length > 0)
+    warnings.push(
+      `warning: --until leaves out the erasure of ${someOf(orders.map(orderInWords))}; those values may be back: erase them again`,
+    );
+  if (isIncomplete)
+    warnings.push(
+      'warning: --until may leave out erasures that are not named here: a later file is bad or missing, or they are too many',
+    );
+  warnings.push(...missingWarnings(keys));
+  if (lacksOthers) warnings.push('warning: too many pairs are erased to name all that are missing');
+  const erasures = {
+    ...(orders.length > 0 && { erasuresLeftOut: orders }),
+    ...(keys.length > 0 && { missingPairs: keys }),
+    ...((isIncomplete || lacksOthers) && { listsMayBeIncomplete: true }),
+  };
+  return { ...rest, result: { ...result, ...erasures }, warnings };
+}
+
+export function missingWarnings(keys: readonly string[]): string[] {
+  const names = someOf(keys.map((key) => JSON.stringify(key)));
+  return keys.length > 0
+    ? [`warning: pairs are missing because their values were erased later: ${names}`]
+    : [];
+}
+
+function orderInWords(order: NamedOrder): string {
+  const words =
+    'key' in order ? `key ${JSON.stringify(order.key)}` : `prefix ${JSON.stringify(order.keyPrefix)}`;
+  return order.isRule === true ? `${words} (by retain.prefixes)` : words;
+}
+
+function someOf(names: readonly string[]): string {
+  const others = names.length > KEYS_SHOWN_MAX ? ` and ${names.length - KEYS_SHOWN_MAX} more` : '';
+  return escapeControls(names.slice(0, KEYS_SHOWN_MAX).join(', ') + others);
 }
 
 /** Describes the points that --until may name. The words follow the path of the backup. */

@@ -16,6 +16,8 @@ export const backupHeadSchema = z
     identity: hexOf(IDENTITY_BYTES).nullable(),
     hasPairs: z.literal(true).exactOptional(),
     hasTransactions: z.literal(true).exactOptional(),
+    hasErasures: z.literal(true).exactOptional(),
+    isErasing: z.literal(true).exactOptional().describe('the node is not done with an erasure'),
     receipts: z.string().exactOptional().describe('the receipts of trimmed entries, in base64'),
   })
   .describe('The entries that a backup will have.');
@@ -23,7 +25,7 @@ export const backupHeadSchema = z
 export type BackupHeadJson = z.infer<typeof backupHeadSchema>;
 
 export function backupHeadJson(range: CommittedRange, clusterId: string): BackupHeadJson {
-  const { floor, last, identity, hasPairs, hasTransactions } = range;
+  const { floor, last, identity, hasPairs, hasTransactions, hasErasures, isErasing } = range;
   return {
     entries: last.index - floor.index,
     logs: last.logNumber - floor.logNumber,
@@ -33,5 +35,7 @@ export function backupHeadJson(range: CommittedRange, clusterId: string): Backup
     identity,
     ...(hasPairs && { hasPairs }),
     ...(hasTransactions && { hasTransactions }),
+    ...(hasErasures && { hasErasures }),
+    ...(isErasing && { isErasing }),
   };
 }

@@ -4,11 +4,14 @@ import {
   buildEntry,
   entryHashHex,
   EntryKind,
+  isOfErasure,
   isPairEntry,
   isRunOrTtl,
   type Entry,
 } from '../../../src/entry/Entry';
 import { GENESIS, GENESIS_HASH } from '../../../src/entry/LogPoint';
+import { encodeOrder, type ErasureOrder } from '../../../src/entry/order';
+import { OrderSet } from '../../../src/entry/OrderSet';
 import { Receipts } from '../../../src/entry/Receipts';
 import { restoredEnd, restoredIdentity } from '../../../src/entry/RestoredEnd';
 import { encodeTrim } from '../../../src/entry/trim';
@@ -43,11 +46,34 @@ export class GrowingLog implements BackupSource {
 
   /** Appends a trim up to Raft's index, and carries it out. */
   trim(index: number): this {
-    const last = pointOf(this.entries, this.entries.length);
     this.floor = pointOf(this.entries, index);
+    return this.addOfKind(EntryKind.Trim, encodeTrim({ floor: this.floor, identity: IDENTITY }));
+  }
+
+  /** Appends an order for all logs of a key, and carries it out. */
+  erase(key: string, fields: Partial<ErasureOrder> = {}): this {
+    const { entries } = this;
+    const range = { after: 0, to: pointOf(entries, entries.length).logNumber };
+    const order = {
+      key,
+      isPrefix: false,
+      ...range,
+      keepsPuts: false,
+      keptLogs: [],
+      keptPrefixes: [],
+      ...fields,
+    };
+    const orders = new OrderSet([order]);
+    for (const [at, entry] of entries.entries())
+      if (orders.covers(entry.bytes)) entries[at] = orders.erase(entry, entries[at - 1] ?? null);
+    return this.addOfKind(EntryKind.Order, encodeOrder(order));
+  }
+
+  /** Appends an entry that is no log. */
+  addOfKind(kind: EntryKind, content: Buffer): this {
+    const last = pointOf(this.entries, this.entries.length);
     const header = { ...last, index: last.index + 1, createdAt: Date.parse(timeAt(last.index + 1)) };
-    const content = encodeTrim({ floor: this.floor, identity: IDENTITY });
-    this.entries.push(buildEntry(header, content, last, undefined, EntryKind.Trim));
+    this.entries.push(buildEntry(header, content, last, undefined, kind));
     return this;
   }
 
@@ -80,6 +106,7 @@ export class GrowingLog implements BackupSource {
       ...(trimmed.length > 0 && { receipts: Receipts.of(trimmed, GENESIS_HASH) }),
       ...(entries.some(isPairEntry) && { hasPairs: true }),
       ...(entries.some(isRunOrTtl) && { hasPairs: true, hasTransactions: true }),
+      ...(entries.some(isOfErasure) && { hasPairs: true, hasTransactions: true, hasErasures: true }),
     });
   }
 

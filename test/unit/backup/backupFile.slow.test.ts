@@ -70,8 +70,8 @@ describe('a backup', () => {
     ['a mixed log', entries],
     ['a long log', longLog],
   ])('of %s is read back as it was, in pages within the limit', async (_name, log) => {
-    const { lastTerm, trimsTo, ...head } = await takeBackup(sourceOf(log), path);
-    expect([lastTerm, trimsTo]).toEqual([log.at(-1)?.term, 0]);
+    const { lastTerm, trimsTo, lastOrder, missingPairs, ...head } = await takeBackup(sourceOf(log), path);
+    expect([lastTerm, trimsTo, lastOrder, missingPairs]).toEqual([log.at(-1)?.term, 0, 0, []]);
     expect(head).toEqual(headOf(log));
     const maxBytes = 500_000;
     const read = readAll(path, maxBytes);
@@ -91,7 +91,8 @@ describe('a backup', () => {
     const head = await takeBackup(sourceOf(entries.slice(3), { floor }), path);
     expect(head).toMatchObject({ entries: entries.length - 3, logs: 5, floor });
     const read = readAll(path, 400);
-    expect({ ...read.head, lastTerm: 3, trimsTo: floor.logNumber }).toEqual(head);
+    const found = { lastTerm: 3, trimsTo: floor.logNumber, lastOrder: 0, missingPairs: [] };
+    expect({ ...read.head, ...found }).toEqual(head);
     expect(read.pages.flat()).toEqual(entries.slice(3));
   });
 

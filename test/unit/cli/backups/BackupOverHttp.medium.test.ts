@@ -7,6 +7,7 @@ import { encodeEntries } from '../../../../src/entry/entryFrames';
 import { encodePoint, GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { RECEIPT_BYTES, Receipts } from '../../../../src/entry/Receipts';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../../../src/limits/transfer';
+import { BACKUP_ERASING_WAIT_MS } from '../../../../src/limits/backups';
 import { REMEMBERED_PUSHES_MAX } from '../../../../src/limits/log';
 import { headOf } from '../../../support/storage/backupFixture';
 import { buildLog, logs } from '../../../support/storage/logFixture';
@@ -99,6 +100,21 @@ test.each([
 test('a page that is trimmed fails at once with TRIMMED', async () => {
   const trimmed = { status: 410, body: JSON.stringify({ code: 'TRIMMED', detail: 'trimmed', floor: 2 }) };
   await expect(answering(trimmed, PAGE).read(1, { head })).rejects.toMatchObject({ code: 'TRIMMED' });
+});
+
+describe('a node that erases', () => {
+  const ERASING = headWith({ isErasing: true, logs: 0 });
+
+  test('is waited for with a note, and its later head is taken', async () => {
+    expect(await answering(ERASING, ERASING, HEAD, HEAD).head(true)).toEqual(head);
+    expect(warnings).toEqual([expect.stringContaining('erasing values: waiting up to 60 s')]);
+  });
+
+  test('is copied with a warning when the time is over, and is not waited for again', async () => {
+    const source = answering(ERASING, { ...ERASING, takesMs: BACKUP_ERASING_WAIT_MS }, ERASING, ERASING);
+    expect([await source.head(false), await source.head(true)]).toEqual(Array(2).fill({ ...head, logs: 0 }));
+    expect(warnings).toEqual([expect.stringContaining('waiting'), expect.stringContaining('still erasing')]);
+  });
 });
 
 describe('the time for retries', () => {

@@ -100,8 +100,15 @@ test('entries whose file a trim removes after they were located fail with TRIMME
 });
 
 test('entries whose file is missing without a trim fail with INTERNAL', async () => {
-  log.locate = () => Promise.resolve({ ...writeSegment(), name: 'missing' });
+  const extent = { ...writeSegment(), name: 'missing' };
+  log.locate = () => Promise.resolve({ ...extent });
   expect(await jsonAt(ENTRIES)).toMatchObject({ code: 'INTERNAL' });
+});
+
+test('a head says that the cluster has erasures, and that the node is not done', async () => {
+  const flags = { hasErasures: true, isErasing: true } as const;
+  log.head = () => range(2, 8).then((found) => found && { ...found, ...flags });
+  expect(await jsonAt(HEAD)).toMatchObject(flags);
 });
 
 test.each([HEAD, ENTRIES])('the response to %s may not be stored by a proxy', async (path) => {

@@ -1,9 +1,11 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { entryHash, type Entry } from '../../../../src/entry/Entry';
+import { buildErased, contentOf, entryHash, isErased, type Entry } from '../../../../src/entry/Entry';
+import { withoutValue } from '../../../../src/entry/payload';
 import { DirectoryArchive } from '../../../../src/storage/archive/DirectoryArchive';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { verifyStore, type VerifiedStore } from '../../../../src/storage/durable/verifyStore';
+import { ERASURE_LEVEL } from '../../../../src/storage/LogStore';
 import { STORE_LIMITS } from '../../../../src/storage/StoreLimits';
 import { until } from '../../../support/until';
 import { runs } from '../../../support/runs';
@@ -31,15 +33,17 @@ async function fill(
   log: readonly Entry[],
   segmentBytes: number,
   identity = IDENTITY,
+  into = made,
 ): Promise<void> {
-  const directory = join(made, `node-${index}`);
+  const directory = join(into, `node-${index}`);
   mkdirSync(directory, { recursive: true });
   const disk = new SteppedDisk(directory);
-  const archive = DirectoryArchive.open(join(made, 'archive'), index);
+  const archive = DirectoryArchive.open(join(into, 'archive'), index);
   const limits = { ...STORE_LIMITS, SEGMENT_BYTES: segmentBytes };
   const store = openOn(disk, limits, archive);
   store.setMembership('voter');
   store.setIdentity(identity);
+  if (log.some(isErased)) store.setLevel(ERASURE_LEVEL);
   for (const entry of log) {
     store.append([entry], entry.index);
     disk.endLater();
@@ -111,6 +115,31 @@ test.each([
     .filter((name) => name.endsWith('.seg') && !name.includes(OTHER_IDENTITY));
   expect(found.archived?.files).toBe(files.length);
   expect(found.archived?.lastLog).toBeGreaterThan(100);
+});
+
+describe('with a node whose every tenth log is erased', () => {
+  const erased = LOG.map((entry, at) =>
+    at % 10 !== 9 ? entry : buildErased(entry, withoutValue(contentOf(entry.bytes)), LOG[at - 1] ?? null),
+  );
+  beforeEach(() => fill(2, erased, 110_000, IDENTITY, base));
+
+  test('each store and the archives are whole, though they have entries in both forms', async () => {
+    for (const store of [data, join(base, 'node-2')])
+      expect(await verify(store, archive)).toMatchObject({ entries: ENTRIES, headHash });
+  });
+
+  test.each([
+    ['an archive', 20, () => folderOf(2)],
+    ['a store', 160, () => join(base, 'node-2', 'log')],
+  ])('a flipped bit in the time of an erased log of %s is found', async (_, index, folder) => {
+    const bytes = erased[index - 1]?.bytes ?? Buffer.alloc(0);
+    for (const path of readdirSync(folder()).map((name) => join(folder(), name))) {
+      const content = readFileSync(path);
+      const at = content.indexOf(bytes);
+      if (at >= 0) writeFileSync(path, content.fill(content.readUInt8(at + 24) ^ 1, at + 24, at + 25));
+    }
+    await expect(verify(join(base, 'node-2'), archive)).rejects.toThrow(`position ${index}`);
+  });
 });
 
 test('without archives the log is checked from its floor on', async () => {
