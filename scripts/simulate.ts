@@ -24,6 +24,7 @@ import {
   type ScheduleResult,
 } from '../test/simulation/simulator/Schedule';
 import { shrink } from '../test/simulation/simulator/shrink';
+import { seedWithErasures } from '../test/simulation/simulator/erasure/erasurePlan';
 
 const SHOWN_EVENTS = 60;
 const CLIENT_PLANT_NAMES = CLIENT_PLANTS.map(({ name }) => name).join(', ');
@@ -45,7 +46,8 @@ Runs clusters in a simulated world, with faults, and checks that nothing committ
   --pairs         skips the seeds whose schedules have no pairs
   --transactions  the same for transactions
   --expiry        the same for pairs with a TTL
-  --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink, --pairs, --transactions, --expiry or --only.
+  --erasures      the same for erasures
+  --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink, --pairs, --transactions, --expiry, --erasures or --only.
                   Its bugs for --plant are ${CLIENT_PLANT_NAMES}
   --rewrite-seeds finds a seed that catches each planted bug, and saves it in test/simulation/plants/caught/firstSeeds.json.
                   With --client it takes only the client's bugs, and with --plant only one.
@@ -74,6 +76,7 @@ interface Options {
   readonly pairs: boolean;
   readonly transactions: boolean;
   readonly expiry: boolean;
+  readonly erasures: boolean;
   readonly events: number;
   readonly run: (seed: number) => Promise<Outcome>;
 }
@@ -129,6 +132,7 @@ async function runSchedules(options: Options): Promise<void> {
     if (options.pairs) seed = seedWithPairs(seed);
     if (options.transactions) seed = seedWithTransactions(seed);
     if (options.expiry) seed = seedWithExpiry(seed);
+    if (options.erasures) seed = seedWithErasures(seed);
     const begun = `seed ${seed}`;
     if (showsProgress) progress.show(`${begun}, ${describeDone(options, number, elapsed())}`);
     else process.stdout.write(begun);
@@ -218,6 +222,7 @@ function readArguments() {
       pairs: { type: 'boolean' },
       transactions: { type: 'boolean' },
       expiry: { type: 'boolean' },
+      erasures: { type: 'boolean' },
       client: { type: 'boolean' },
       'rewrite-seeds': { type: 'boolean' },
       help: { type: 'boolean' },
@@ -231,9 +236,14 @@ type Arguments = ReturnType<typeof readArguments>;
 function readOptions(values: Arguments): Options {
   const { schedules, seed, seconds, plant, only, client = false } = values;
   const size = readNumber('--size', values.size, 1, MEMBERS_MAX);
-  const { shrink, pairs, transactions, expiry } = values;
-  if (client && [values.size, only, shrink, pairs, transactions, expiry].some((value) => value !== undefined))
-    throw new Error('--client takes no --size, --shrink, --pairs, --transactions, --expiry or --only');
+  const { shrink, pairs, transactions, expiry, erasures } = values;
+  if (
+    client &&
+    [values.size, only, shrink, pairs, transactions, expiry, erasures].some((value) => value !== undefined)
+  )
+    throw new Error(
+      '--client takes no --size, --shrink, --pairs, --transactions, --expiry, --erasures or --only',
+    );
   const planted = plants.get(plant ?? '');
   return {
     schedules:
@@ -247,6 +257,7 @@ function readOptions(values: Arguments): Options {
     pairs: pairs === true || planted?.needsPairs === true,
     transactions: transactions === true || planted?.needsTransactions === true,
     expiry: expiry === true || planted?.needsExpiry === true,
+    erasures: erasures === true || planted?.needsErasures === true,
     events: readNumber('--events', values.events, 1, 1_000_000) ?? SHOWN_EVENTS,
     run: client
       ? schedulesOfClient(readClientPlant(plant))

@@ -67,7 +67,9 @@ export class ObservedStore implements LogStore {
     if (store.setMemberRegister !== undefined)
       this.setMemberRegister = (register) =>
         this.observe('members', () => store.setMemberRegister?.(register));
-    this.erasure = store.erasure && this.observedErasure(store.erasure);
+    const { erasure } = store;
+    const stored = (): StoredErasure | undefined => erasure;
+    this.erasure = erasure && withStep(stored, () => this.erase(erasure));
   }
 
   get place(): string {
@@ -246,27 +248,10 @@ export class ObservedStore implements LogStore {
     this.observe('close', () => this.store.close());
   }
 
-  private observedErasure(erasure: StoredErasure): StoredErasure {
-    const step = (): ErasureStep => {
-      let result: ErasureStep = 'wait';
-      this.observe('erase', () => (result = erasure.step()));
-      return result;
-    };
-    return {
-      get orders() {
-        return erasure.orders;
-      },
-      get doneTo() {
-        return erasure.doneTo;
-      },
-      get isDue() {
-        return erasure.isDue;
-      },
-      get problem() {
-        return erasure.problem;
-      },
-      step,
-    };
+  private erase(erasure: StoredErasure): ErasureStep {
+    let result: ErasureStep = 'wait';
+    this.observe('erase', () => (result = erasure.step()));
+    return result;
   }
 
   private observe(kind: WriteKind, write: () => void): void {
@@ -289,5 +274,24 @@ function nested(outer: WriteObserver, inner: WriteObserver): WriteObserver {
       inner.reported();
       outer.reported();
     },
+  };
+}
+
+/** A view of a store's erasure, with another `step`. */
+export function withStep(erasure: () => StoredErasure | undefined, step: () => ErasureStep): StoredErasure {
+  return {
+    get orders() {
+      return erasure()?.orders ?? [];
+    },
+    get doneTo() {
+      return erasure()?.doneTo ?? 0;
+    },
+    get isDue() {
+      return erasure()?.isDue ?? false;
+    },
+    get problem() {
+      return erasure()?.problem ?? null;
+    },
+    step,
   };
 }

@@ -14,6 +14,7 @@ export type DiskWrite =
   | { readonly kind: 'hardState'; readonly hardState: HardState }
   | { readonly kind: 'append'; readonly entries: readonly Entry[]; readonly commitIndex: number }
   | { readonly kind: 'seal' }
+  | { readonly kind: 'erase' }
   | { readonly kind: 'trim'; readonly floor: LogPoint }
   | {
       readonly kind: 'begin';
@@ -30,6 +31,7 @@ export function applyWrite(store: LogStore, write: DiskWrite): void {
   else if (write.kind === 'members') store.setMemberRegister?.(write.register);
   else if (write.kind === 'hardState') store.saveHardState(write.hardState);
   else if (write.kind === 'seal') store.seal();
+  else if (write.kind === 'erase') store.erasure?.step();
   else if (write.kind === 'trim') store.trimTo(write.floor);
   else if (write.kind === 'begin') store.beginAt(write.floor, write.entries, write.receipts);
   else store.append(write.entries, write.commitIndex);

@@ -39,6 +39,8 @@ export interface Plant {
   readonly needsTransactions?: true;
   /** The same for pairs with a TTL. */
   readonly needsExpiry?: true;
+  /** The same for erasures. */
+  readonly needsErasures?: true;
   /** The store that the node is given in place of its disk. */
   store?(disk: SimulatedDisk, publicKey: string): LogStore;
   /** A store that is like users' was opened on its disk. Without this there are stores in memory. */

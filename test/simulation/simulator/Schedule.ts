@@ -10,7 +10,7 @@ import { ListClients } from './clients/ListClients';
 import { Holders } from './expiry/Holders';
 import { PairClients } from './pairs/PairClients';
 import { playRestored } from './pairs/playRestored';
-import { settlePairs } from './pairs/settlePairs';
+import { demand, settlePairs } from './pairs/settlePairs';
 import { LATE_REPORT_DELAYS, SHORT_REPORT_DELAYS, WALL_START } from './Machine';
 import { DISTANT_PACE, errorsOf, planOf, type SchedulePlan } from './plan';
 import type { Plant } from './Plant';
@@ -21,6 +21,8 @@ import { SimulatedCluster, ViolationError } from './SimulatedCluster';
 import { Bank } from './transactions/Bank';
 import { hasTransactions } from './transactions/bankPlan';
 import { Trace } from './checks/Trace';
+import { Erasers } from './erasure/Erasers';
+import { hasErasures } from './erasure/erasurePlan';
 
 export interface ScheduleOptions {
   readonly seed: number;
@@ -209,6 +211,7 @@ export class Schedule {
     }
     if (step.kind === 'bank') this.bank.step(step.step);
     else if (step.kind === 'holder') this.holders.hold(step.plan);
+    else if (step.kind === 'erase') new Erasers(this.cluster).erase(step.node, step.keys);
     else if (step.kind === 'pair') this.pairs.get(step.node, step.key);
     else if (step.kind === 'pairs') this.pairs.page(step.node, step.options);
     else if (step.kind === 'backup') this.pairs.backup(step.node);
@@ -233,9 +236,11 @@ export class Schedule {
     { what, node, key, limit, draw }: ClientStep & { readonly kind: 'list' },
     known: number,
   ): void {
+    // A read by prefix leaves out erased logs, which the history would miss.
+    const asPrefix = draw % 8 === 0 && !hasErasures(this.options.seed);
     if (what === 'latest') this.lists.latest(node, key);
     else if (what === 'page') this.lists.page(node, 1 + (draw % (known + 2)), limit);
-    else if (draw % 4 === 0) this.lists.first(node, key, limit, 1 + (draw % (known + 2)), draw % 8 === 0);
+    else if (draw % 4 === 0) this.lists.first(node, key, limit, 1 + (draw % (known + 2)), asPrefix);
     else this.lists.last(node, key, limit, draw % 2 === 0 || known === 0 ? null : 1 + (draw % known));
   }
 
@@ -335,6 +340,7 @@ export class Schedule {
     this.clients.get(reader, index + FAR_AHEAD, (entry) => (isMissed = entry === null));
     this.reach(`a confirmed miss on node ${reader}`, () => isMissed);
     this.retain();
+    if (hasErasures(plan.settings.seed)) this.demandErasure();
     if (plan.settings.pairs)
       settlePairs(
         cluster,
@@ -364,6 +370,15 @@ export class Schedule {
     push(0);
     this.reach(`a push on node ${node}`, () => index > 0);
     return index;
+  }
+
+  /** All members must get done with a last erasure, and so with all earlier ones. */
+  private demandErasure(): void {
+    const { cluster } = this;
+    demand(cluster, this.reach.bind(this), 'an erasure on all members', () => {
+      const begun = new Erasers(cluster).erase(this.random.pick(cluster.members), { key: 'key' });
+      return () => begun.answer?.notDone.length === 0;
+    });
   }
 
   /** People look after the machines: each member runs, also one that is added only now. */

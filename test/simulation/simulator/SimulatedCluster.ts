@@ -465,6 +465,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     process.disk.inspect(() => this.checks.check(process));
     this.transitions.stepped(process);
     if (this.settings.plant?.keepsUnsynced?.(process.disk) !== true) process.disk.sync();
+    this.checks.erasures.check(process);
     const machine = this.machine(process.node);
     const { membership } = machine.disk;
     if (machine.lastMembership !== membership) {

@@ -7,12 +7,14 @@ import { wholeLength } from '../../../src/entry/run';
 import type { Membership } from '../../../src/api';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
 import type {
+  ErasureStep,
   HardState,
   LogPart,
   LogStore,
   OnDurable,
   Room,
   Space,
+  StoredErasure,
   StoredNames,
   StoredReceipts,
   StoreSearch,
@@ -23,6 +25,10 @@ import { MemoryLogStore, type StoreSnapshot } from '../../../src/storage/MemoryL
 import { applyWrite, syncsOf, type DiskWrite } from './DiskWrite';
 import { foundAfterCrash } from './checks/foundAfterCrash';
 import type { SimulatedStore } from './SimulatedStore';
+import { withStep } from '../../../src/storage/ObservedStore';
+
+/** µs that a step of an erasure takes: a few fit into a node's turn, so that faults come between them. */
+const ERASURE_STEP_TIME = 400;
 
 /** How long writes take, and which of them fail. */
 export interface DiskHealth {
@@ -240,6 +246,34 @@ export class SimulatedDisk implements LogStore {
 
   get pairs(): LogStore['pairs'] {
     return this.visible.pairs;
+  }
+
+  readonly erasure: StoredErasure = withStep(
+    () => this.visible.erasure,
+    () => this.erase(),
+  );
+
+  /** A step of the store that users run writes nothing that the model must know. */
+  private erase(): ErasureStep {
+    let result: ErasureStep = 'worked';
+    if (this.durable === null) this.write({ kind: 'erase' });
+    else
+      try {
+        this.durable.write((store) => (result = store.erasure.step()), this.health.failsNext());
+      } finally {
+        this.progressed(ERASURE_STEP_TIME);
+      }
+    return result;
+  }
+
+  /** Whether any file has these bytes, now or after a crash. */
+  has(bytes: Buffer): boolean {
+    return this.durable?.has(bytes) ?? this.snapshot().entries.some((entry) => entry.bytes.includes(bytes));
+  }
+
+  /** The entries above the floor, in their stored form; none after a failed write. */
+  get readable(): Entry[] {
+    return this.durable?.hasFailed === true ? [] : this.read(this.floor.index + 1, Infinity, Infinity);
   }
 
   trimmable(): readonly LogPart[] {

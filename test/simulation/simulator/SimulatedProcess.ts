@@ -1,7 +1,7 @@
-import { EntryKind, entryPairWrite, isPairEntry, isRunOrTtl } from '../../../src/entry/Entry';
+import { EntryKind, entryPairWrite, isOfErasure, isPairEntry, isRunOrTtl } from '../../../src/entry/Entry';
 import { framedBytes } from '../../../src/entry/entryFrames';
 import { StartError } from '../../../src/shared/errors';
-import { PAIRS, TRANSACTIONS } from '../../../src/mokka/members/ClusterLevel';
+import { ERASURE, PAIRS, TRANSACTIONS } from '../../../src/mokka/members/ClusterLevel';
 import { drainMicrotasks } from './world/microtasks';
 import { SimulatedTimer, type Host } from './world/hostGlobals';
 import { UnfitPlantError } from './Plant';
@@ -10,6 +10,12 @@ import type { SyncChoice } from '../../support/storage/CrashingDisk';
 import type { DiskWrite } from './DiskWrite';
 import type { SimulatedDisk } from './SimulatedDisk';
 import type { SimulatedMokka } from './SimulatedMokka';
+
+const FEATURES_OF_ENTRIES = [
+  [isOfErasure, ERASURE],
+  [isRunOrTtl, TRANSACTIONS],
+  [isPairEntry, PAIRS],
+] as const;
 
 /** A packet that a process has written. */
 export interface Send {
@@ -137,9 +143,9 @@ export class SimulatedProcess implements Host {
   /** An earlier release must refuse a store with pairs at its start, so the level comes first. */
   private checkLevel(write: DiskWrite): void {
     if (!('entries' in write)) return;
-    const isLatest = write.entries.some(isRunOrTtl);
-    if (!isLatest && !write.entries.some(isPairEntry)) return;
-    const { name, level, protocolVersion } = isLatest ? TRANSACTIONS : PAIRS;
+    const feature = FEATURES_OF_ENTRIES.find(([isOf]) => write.entries.some(isOf))?.[1];
+    if (feature === undefined) return;
+    const { name, level, protocolVersion } = feature;
     if (this.version < protocolVersion || this.disk.level < level)
       this.world.violated(
         `node ${this.node} stores ${name} at level ${this.disk.level}, with protocol ${this.version}`,

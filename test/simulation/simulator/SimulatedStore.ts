@@ -70,6 +70,10 @@ export class SimulatedStore {
     withBytesOf(this.random, () => call(store));
   }
 
+  has(bytes: Buffer): boolean {
+    return this.files.has(bytes);
+  }
+
   /** Whether the journal syncs beside the thread now. */
   get isSyncing(): boolean {
     return this.files.isSyncing;

@@ -19,6 +19,7 @@ import { Random } from '../../support/Random';
 import { SPARES_MAX, type ClusterSettings } from './SimulatedCluster';
 import { distantNetwork, QUIET_NETWORK, type NetworkSettings } from './SimulatedNetwork';
 import { bankStepsOf, hasTransactions, withRoomForAccounts } from './transactions/bankPlan';
+import { erasureStepsOf, hasErasures } from './erasure/erasurePlan';
 
 /** A schedule, before it runs: all of it follows from the seed. */
 export interface SchedulePlan {
@@ -177,8 +178,8 @@ const REAL_ARITHMETIC_EVERY = 100;
  *   one in memory.
  * - From seed 10,000 on, members may change. A fifth of these schedules aim their faults at the moments when
  *   a node saves another register, term or level. Some others have round trips of 100 to 400 ms.
- * - Later seeds also have pairs (pairs/pairPlan.ts), transactions (transactions/bankPlan.ts) and expiry
- *   (expiry/expiryPlan.ts).
+ * - Later seeds also have pairs (pairs/pairPlan.ts), transactions (transactions/bankPlan.ts), expiry
+ *   (expiry/expiryPlan.ts) and erasures (erasure/erasurePlan.ts).
  */
 export function planOf(seed: number, size: number | null): SchedulePlan {
   const near = withPairSteps(nearPlanOf(seed, size));
@@ -199,6 +200,8 @@ function withPairSteps(plan: SchedulePlan): SchedulePlan {
     steps.push(...bankStepsOf(new Random(seed, 'bank steps'), size + spares, plan.faultsEndAt));
   if (hasExpiry(seed))
     steps.push(...holderStepsOf(new Random(seed, 'holder steps'), size + spares, plan.faultsEndAt));
+  if (hasErasures(seed))
+    steps.push(...erasureStepsOf(new Random(seed, 'erasure steps'), size + spares, plan.faultsEndAt));
   return { ...plan, clientSteps: [...plan.clientSteps, ...steps] };
 }
 

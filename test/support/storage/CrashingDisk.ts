@@ -230,6 +230,12 @@ export class CrashingDisk implements StoreDisk {
     return [...this.currentNames.values()].reduce((sum, { current }) => sum + current.length, 0);
   }
 
+  /** Whether a search finds these bytes in any file, now or after a crash that follows the settled steps. */
+  has(bytes: Buffer): boolean {
+    const contents = [...this.currentNames.values(), ...this.durableNames.values()];
+    return contents.some(({ current, onDisk }) => current.includes(bytes) || onDisk.includes(bytes));
+  }
+
   allNames(): string[] {
     return [...this.currentNames.keys()].sort();
   }

@@ -9,6 +9,7 @@ import { runSchedule } from '../../simulator/Schedule';
 import { seedWithTransactions } from '../../simulator/transactions/bankPlan';
 import { plants } from '../plants';
 import type { PlantSearch } from './PlantSearch';
+import { seedWithErasures } from '../../simulator/erasure/erasurePlan';
 
 /** A simulator that needs more schedules than this to find a known bug would not find an unknown one. */
 const SCHEDULES_MAX = 200;
@@ -40,7 +41,9 @@ export function searchInNodes(plant: Plant): PlantSearch {
   };
 }
 
-function seedWithFeature({ needsExpiry, needsTransactions, needsPairs }: Plant, from: number): number {
+function seedWithFeature(plant: Plant, from: number): number {
+  const { needsErasures, needsExpiry, needsTransactions, needsPairs } = plant;
+  if (needsErasures === true) return seedWithErasures(from);
   if (needsExpiry === true) return seedWithExpiry(from);
   if (needsTransactions === true) return seedWithTransactions(from);
   return needsPairs === true ? seedWithPairs(from) : from;
@@ -49,7 +52,11 @@ function seedWithFeature({ needsExpiry, needsTransactions, needsPairs }: Plant, 
 function seedsMaxOf(plant: Plant): number {
   if (plant.scenario !== undefined) return SCENARIO_SEEDS_MAX;
   const needsFeature =
-    plant.changesMembers ?? plant.needsPairs ?? plant.needsTransactions ?? plant.needsExpiry;
+    plant.changesMembers ??
+    plant.needsPairs ??
+    plant.needsTransactions ??
+    plant.needsExpiry ??
+    plant.needsErasures;
   return needsFeature === true ? FEATURE_SCHEDULES_MAX : SCHEDULES_MAX;
 }
 

@@ -13,6 +13,7 @@ import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import { describePairs } from '../../../support/history/pairs';
 import { heldBy, withEntry, type HeldPair, type HeldPairs } from '../pairs/heldPairs';
 import type { SimulatedProcess } from '../SimulatedProcess';
+import { keyTextOf } from '../../../../src/entry/payload';
 
 const NONE: HeldPairs = new Map();
 
@@ -31,6 +32,7 @@ export class PairChecks {
       readonly settings: { readonly limits: Partial<LogLimits> };
       violated(message: string): void;
     },
+    private readonly erasures: { coversPut(key: string, logNumber: number): boolean },
   ) {}
 
   get present(): HeldPairs {
@@ -53,7 +55,7 @@ export class PairChecks {
     if (runOf(entry) === null ? isPairEntry(entry) : endsRun(entry)) this.checkLimits();
   }
 
-  /** After an event of a process. It may lack only the pairs whose entries it has trimmed. */
+  /** After an event of a process. It may lack only the pairs whose entries are trimmed or erased. */
   check(process: SimulatedProcess): void {
     if (this.present === NONE) return;
     const { pairs, localLog } = process.mokka['replicatedLog'];
@@ -62,7 +64,12 @@ export class PairChecks {
     const state = `${indexedTo} ${floor} ${gaps}`;
     if (pairs['loading'] !== null || this.compared.get(process) === state) return;
     this.compared.set(process, state);
-    const due = [...(this.after[indexedTo] ?? NONE).values()].filter(({ entryIndex }) => entryIndex > floor);
+    const isErased = (pair: HeldPair): boolean =>
+      index.get(keyTextOf(Buffer.from(pair.key))) === undefined &&
+      this.erasures.coversPut(pair.key, pair.index);
+    const due = [...(this.after[indexedTo] ?? NONE).values()].filter(
+      (pair) => pair.entryIndex > floor && !isErased(pair),
+    );
     const wanted = describeIndex(
       due.map((pair) => `${pair.key}@${pair.index} in ${pair.entryIndex}${describeTtl(pair)}`),
       bytesOf(due),

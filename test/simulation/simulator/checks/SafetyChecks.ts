@@ -14,6 +14,8 @@ import { RetentionChecks } from './RetentionChecks';
 import { receiptFault } from './receiptFault';
 import { runFault } from './runFault';
 import type { Trace } from './Trace';
+import { ErasureChecks } from './ErasureChecks';
+import type { SimulatedDisk } from '../SimulatedDisk';
 
 /** A committed entry, as the checks remember it. */
 export interface CommittedEntry {
@@ -42,7 +44,7 @@ export interface CheckedWorld {
   readonly trace: Trace;
   machine(node: number): {
     readonly keys: { readonly publicKey: string };
-    readonly disk: { snapshot(): StoreSnapshot };
+    readonly disk: Pick<SimulatedDisk, 'snapshot' | 'has' | 'readable'>;
     readonly lostDisks: readonly StoreSnapshot[];
   };
   nodeOf(publicKey: string | null): number | null;
@@ -90,10 +92,12 @@ export class SafetyChecks {
   readonly retention: RetentionChecks;
   readonly pairs: PairChecks;
   readonly expiry: ExpiryChecks;
+  readonly erasures: ErasureChecks;
   private readonly members: MemberChecks;
 
   constructor(private readonly world: CheckedWorld) {
-    this.pairs = new PairChecks(world);
+    this.erasures = new ErasureChecks(world, this.committed);
+    this.pairs = new PairChecks(world, this.erasures);
     this.expiry = new ExpiryChecks(world);
     this.retention = new RetentionChecks(world, this.pairs);
     this.members = new MemberChecks({
@@ -159,11 +163,12 @@ export class SafetyChecks {
     this.members.found(node, memberRegister);
     this.held.set(node, [...this.hashesTo(floor.index), ...entries.map(hashOf)]);
     this.hardStateSaved(node, hardState);
+    this.erasures.checkDisk(node);
   }
 
   /** All disks were restored from a backup, which ends with the last of these entries. */
   restored(committed: readonly CommittedEntry[]): void {
-    for (const known of committed) this.add({ ...known, committedIn: known.term });
+    for (const known of committed) this.add({ ...known, committedIn: known.term }, true);
     for (const node of this.world.nodes) this.died({ node });
   }
 
@@ -343,10 +348,11 @@ export class SafetyChecks {
     this.add({ entry, index, logNumber, kind, term: entry.term, hash, pushKey, committedIn, electorate });
   }
 
-  private add(known: CommittedEntry): void {
+  private add(known: CommittedEntry, isRestored = false): void {
     const { entry, kind } = known;
     this.committed.push(known);
     this.expiry.committed(entry, this.pairs.present);
+    this.erasures.add(entry, this.pairs.present, isRestored);
     this.pairs.committed(entry);
     if (kind === EntryKind.Trim) {
       const { floor } = entryTrim(entry);

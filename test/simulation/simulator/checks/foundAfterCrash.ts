@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Entry } from '../../../../src/entry/Entry';
+import { type Entry, entryHash, isErased } from '../../../../src/entry/Entry';
 import { endsRun } from '../../../../src/entry/run';
 import type { LogStore } from '../../../../src/storage/LogStore';
 import { MemoryLogStore, type StoreSnapshot } from '../../../../src/storage/MemoryLogStore';
@@ -64,5 +64,11 @@ function isSame(one: StoreSnapshot, other: StoreSnapshot): boolean {
 }
 
 function isSameLog(one: readonly Entry[], other: readonly Entry[]): boolean {
-  return one.length === other.length && one.every(({ bytes }, at) => other[at]?.bytes.equals(bytes) === true);
+  return one.length === other.length && one.every((entry, at) => isSameEntry(entry, other[at]));
+}
+
+/** The model in memory erases nothing. ErasureChecks checks the erased forms. */
+function isSameEntry(one: Entry, other: Entry | undefined): boolean {
+  if (other === undefined) return false;
+  return isErased(one) ? entryHash(one).equals(entryHash(other)) : one.bytes.equals(other.bytes);
 }

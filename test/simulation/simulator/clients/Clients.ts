@@ -174,13 +174,15 @@ export class Clients {
     const invokedAt = cluster.now;
     cluster.trace.add(invokedAt, 'get', node, index, () => `a client asks node ${node} for index ${index}`);
     process.handle(() => {
+      const knownTo = process.mokka.commitIndex;
       void process.mokka
         .getDb()
         .getEntry()
         .get(index)
         .then(
-          (entry) =>
+          (found) =>
             process.answer((completedAt) => {
+              const entry = found && cluster.checks.erasures.restored(found, knownTo);
               const what = (): string =>
                 `node ${node} answers: index ${index} is ${entry?.log.value.value ?? 'not there'}`;
               cluster.trace.add(completedAt, 'got', node, entry === null ? 0 : index, what);

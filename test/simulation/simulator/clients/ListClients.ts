@@ -81,12 +81,13 @@ export class ListClients {
     if (process === null) return;
     const invokedAt = cluster.now;
     cluster.trace.add(invokedAt, 'list', node, 0, () => `a client asks node ${node} for ${what}`);
+    const knownTo = process.mokka.commitIndex;
     const answered = (answer: Answer): void =>
       process.answer((completedAt) => {
-        const { logs } = answer;
+        const logs = answer.logs.map((log) => cluster.checks.erasures.restored(log, knownTo));
         const words = (): string => `node ${node} gives ${logs.length} logs for ${what}`;
         cluster.trace.add(completedAt, 'listed', node, logs.length, words);
-        this.history.lists.push({ ...question, ...answer, node, invokedAt, completedAt });
+        this.history.lists.push({ ...question, ...answer, logs, node, invokedAt, completedAt });
       });
     const failed = (thrown: unknown): void => {
       const { message } = toError(thrown);

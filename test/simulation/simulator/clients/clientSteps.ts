@@ -1,4 +1,4 @@
-import type { PairPageOptions } from '../../../../src/api';
+import type { KeyOptions, PairPageOptions } from '../../../../src/api';
 import type { Random } from '../../../support/Random';
 import type { HolderPlan } from '../expiry/expiryPlan';
 import type { BankStep } from '../transactions/bankPlan';
@@ -36,6 +36,7 @@ export type ClientStep = { readonly at: number } & (
   | { readonly kind: 'pair'; readonly node: number; readonly key: string }
   | { readonly kind: 'pairs'; readonly node: number; readonly options: PairPageOptions }
   | { readonly kind: 'backup'; readonly node: number }
+  | { readonly kind: 'erase'; readonly node: number; readonly keys: KeyOptions }
   | { readonly kind: 'bank'; readonly step: BankStep }
   | { readonly kind: 'holder'; readonly plan: HolderPlan }
 );

@@ -48,7 +48,8 @@ export class PairClients {
   backup(node: number): BegunRead {
     return this.ask(node, 'a backup', async (mokka) => {
       const backup = await takeBackup(mokka);
-      if (backup === null) return null;
+      // A real backup goes on to an order that has come meanwhile.
+      if (backup === null || this.cluster.checks.erasures.lastIndex > backup.last.index) return null;
       this.backups.push(backup);
       const pairs = sortedPairs(backup.entries.reduce(withEntry, new Map()).values());
       if (pairs.length > 0 && backup.hasPairs !== true) throw new Error('it does not say that it has pairs');

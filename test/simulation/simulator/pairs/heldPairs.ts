@@ -1,5 +1,11 @@
 import type { Pair } from '../../../../src/api';
-import { entryPairs, entryPairWrite, logParts, type Entry } from '../../../../src/entry/Entry';
+import {
+  entryPairs,
+  entryPairWrite,
+  erasedPairKeys,
+  logParts,
+  type Entry,
+} from '../../../../src/entry/Entry';
 
 /** A pair, with the position of its last put or copy. */
 export interface HeldPair extends Pair {
@@ -21,7 +27,9 @@ export function heldBy(entry: Entry): HeldPair[] {
 }
 
 /** The pairs after one more entry. */
-export function withEntry(before: HeldPairs, entry: Entry): HeldPairs {
+export function withEntry(pairs: HeldPairs, entry: Entry): HeldPairs {
+  const erased = erasedPairKeys(entry).map(String);
+  const before = erased.length === 0 ? pairs : new Map([...pairs].filter(([key]) => !erased.includes(key)));
   if (entryPairWrite(entry) === 'delete')
     return new Map([...before].filter(([key]) => key !== logParts(entry).key));
   const held = heldBy(entry);

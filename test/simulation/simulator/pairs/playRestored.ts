@@ -1,6 +1,6 @@
 import { entryHashHex, toLogEntry } from '../../../../src/entry/Entry';
 import { restoredEnd } from '../../../../src/entry/RestoredEnd';
-import { PAIRS_LEVEL, TRANSACTIONS_LEVEL } from '../../../../src/storage/LogStore';
+import { ERASURE_LEVEL, PAIRS_LEVEL, TRANSACTIONS_LEVEL } from '../../../../src/storage/LogStore';
 import type { StoreSnapshot } from '../../../../src/storage/MemoryLogStore';
 import { pairReadFault } from '../../../support/history/pairs';
 import { Clients } from '../clients/Clients';
@@ -45,13 +45,14 @@ export function playRestored({ settings, checks, trace }: SimulatedCluster, back
 }
 
 /** As `restoreBackup` leaves a store. That needs real files. */
-function restoredStore({ floor, last, entries, hasPairs, hasTransactions }: Backup): StoreSnapshot {
+function restoredStore({ floor, last, entries, ...range }: Backup): StoreSnapshot {
+  const levels = [range.hasErasures && ERASURE_LEVEL, range.hasTransactions && TRANSACTIONS_LEVEL];
   return {
     hardState: { term: last.term, votedFor: null },
     membership: 'voter',
     identity: null,
     restored: restoredEnd(last.index, entryHashHex(last)),
-    level: hasTransactions === true ? TRANSACTIONS_LEVEL : hasPairs === true ? PAIRS_LEVEL : 0,
+    level: [...levels, range.hasPairs && PAIRS_LEVEL].find((level) => level !== undefined) ?? 0,
     commitIndex: last.index,
     floor,
     entries,

@@ -100,7 +100,12 @@ export function demandPairs(cluster: SimulatedCluster, { history }: Clients, rea
 }
 
 /** Tries again and again until a try has succeeded. `attempt` returns the test of that. */
-function demand(cluster: SimulatedCluster, reach: Reach, what: string, attempt: () => () => boolean): void {
+export function demand(
+  cluster: SimulatedCluster,
+  reach: Reach,
+  what: string,
+  attempt: () => () => boolean,
+): void {
   const tries: (() => boolean)[] = [];
   const isDone = (): boolean => tries.some((hasSucceeded) => hasSucceeded());
   const next = (): void => {

@@ -224,9 +224,9 @@ test('data of the highest known level are opened, and those of a higher one refu
       node: { role: 'follower', term: TERM },
       onRaised: () => undefined,
     });
-  store.setLevel(4);
-  expect(start().level).toBe(4);
   store.setLevel(5);
+  expect(start().level).toBe(5);
+  store.setLevel(6);
   expect(start).toThrow('run the release that the other nodes run');
 });
 
