@@ -16,7 +16,7 @@ export type { Codec, ListOptions, Pair, PairChange, Pairs, PutOptions, WatchOpti
 export type { AppendOptions, EventFollowOptions, Events, EventScanOptions, LogEvent } from './client';
 export type { Transaction, TransactionEvents, TransactionPairs, TransactionResult } from './client';
 export type { HoldOptions, KeepHoldingOptions, Lock, TransactionOptions } from './client';
-export type { Membership, PairWrite, TransactionRange } from './client';
+export type { Erased, EraseOptions, ErasingMember, Membership, PairWrite, TransactionRange } from './client';
 export {
   openCommandSocket,
   type CommandSocket,

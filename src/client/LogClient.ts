@@ -16,6 +16,7 @@ import { checkOptions } from './arguments/checkOptions';
 import { namedSession, randomSession } from './arguments/sessions';
 import { atCaller } from './atCaller';
 import { ClientCalls } from './calls/ClientCalls';
+import { eraseLogs } from './calls/erase';
 import { TrimmedReads, type ClientMaker } from './calls/TrimmedReads';
 import { badArgument } from '../shared/requestErrors';
 import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX } from './clientLimits';
@@ -26,6 +27,7 @@ import type {
   ConnectArguments,
   EntriesOptions,
   EntriesPage,
+  EraseOptions,
   FollowOptions,
   HistoryOptions,
   NewLog,
@@ -33,7 +35,7 @@ import type {
   ScanOptions,
   TrimOptions,
 } from './contract';
-import type { LogEntry, LogHistory, NodeInfo, Trimmed } from '../shared/contract';
+import type { Erased, LogEntry, LogHistory, NodeInfo, Trimmed } from '../shared/contract';
 import { DISPOSE } from './dispose';
 import type { Events } from './eventContract';
 import { EventClient } from './events/EventClient';
@@ -248,6 +250,18 @@ export class LogClient {
     const { identity } = this.calls.cluster;
     const headers = { ...TRIM.headers, ...(identity !== null && { 'mokka-if-identity': identity }) };
     return this.calls.request({ ...TRIM, headers, body }, options, (answer) => contentOf(answer, isTrimmed));
+  }
+
+  /**
+   * Erases the values of a key's logs, or of those with a prefix, on every node and for ever. Later logs keep
+   * theirs, and so does the present pair of a `key`. It needs a token with the scope admin. Resolves when
+   * each member is done, blocked or unreachable, however long that takes. Each request has the deadline.
+   *
+   * @throws RequestError CHANGE_REFUSED when the prefix has a pair, or a member cannot erase; UNKNOWN_OUTCOME
+   * or the signal's reason, after which the values may be erased.
+   */
+  erase(options: EraseOptions): Promise<Erased> {
+    return eraseLogs(this.calls, options);
   }
 
   /** The state of the node that answers. @throws RequestError; the signal's reason. */

@@ -8,6 +8,9 @@ export interface TrimOptions extends RequestOptions {
   readonly force?: boolean | undefined;
 }
 
+/** Options of `erase`. It needs either a `key`, or a `keyPrefix` that is not empty. */
+export interface EraseOptions extends RequestOptions, KeyOptions {}
+
 /** How to reach a cluster. */
 export interface ConnectOptions {
   /**

@@ -17,8 +17,9 @@ export interface LogEvent<Value = string> {
 /** Selects the events to follow. Give `key` or `keyPrefix` without the prefix of `events`. */
 export interface EventFollowOptions extends FollowOptions {
   /**
-   * Is called for each value that the codec refuses, with its key without the prefix. The call then goes on
-   * without that event. A returned promise is awaited. If the function fails, the call fails with that error.
+   * Is called for each value that the codec refuses or that is erased, with its key without the prefix. The
+   * call then goes on without that event. A returned promise is awaited. If the function fails, the call
+   * fails with that error.
    */
   readonly onInvalid?: ((key: string, error: RequestError, entry: LogEntry) => unknown) | undefined;
 }
@@ -28,7 +29,8 @@ export interface EventScanOptions extends EventFollowOptions, ScanOptions {}
 
 /**
  * The events under one prefix. Each call works as that of the same name on `log`, but reads leave out puts
- * and deletes. If the codec fails, the code is BAD_ARGUMENT.
+ * and deletes. If the codec fails, the code is BAD_ARGUMENT. A read of one key fails with ERASED at an erased
+ * log, and a read of a prefix leaves that log out.
  */
 export interface Events<Value = string> {
   /**

@@ -57,6 +57,7 @@ export type {
   ConnectOptions,
   EntriesOptions,
   EntriesPage,
+  EraseOptions,
   FollowOptions,
   HistoryOptions,
   KeyOptions,
@@ -67,6 +68,8 @@ export type {
   TrimOptions,
 } from './contract';
 export type {
+  Erased,
+  ErasingMember,
   LogEntry,
   LogHistory,
   LogPage,

@@ -58,6 +58,7 @@ const ENDS_ADDS: Readonly<Record<RequestErrorCode, boolean>> = {
   UNAUTHENTICATED: false,
   FORBIDDEN: false,
   LOCK_LOST: false,
+  ERASED: false,
 };
 
 const ADD_ERRORS = (Object.keys(ENDS_ADDS) as RequestErrorCode[]).filter((code) => ENDS_ADDS[code]);
@@ -188,6 +189,10 @@ export class NodeMetrics {
     metrics.gauge(
       { name: 'mokka_floor_index', help: 'Index of the last trimmed log.' },
       ({ info }) => info.floor,
+    );
+    metrics.gauge(
+      { name: 'mokka_erasing', help: 'Whether this node is not done with an erasure.' },
+      ({ info, members }) => members.some(({ node, erasing }) => node === info.node && erasing !== undefined),
     );
   }
 

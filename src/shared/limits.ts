@@ -57,3 +57,9 @@ export const RENEWED_PAIRS_MAX = 1000;
 export function isTtl(ms: unknown, max = TTL_MS_MAX): boolean {
   return typeof ms === 'number' && Number.isInteger(ms) && ms >= TTL_MS_MIN && ms <= max;
 }
+
+/**
+ * A request waits this long for the members that erase, ms. It is then answered, long before a client or a
+ * proxy gives up, and can be repeated.
+ */
+export const ERASURE_WAIT_MS = 5000;

@@ -7,6 +7,7 @@ const CODES = [
   'TOO_LARGE',
   'NOT_FOUND',
   'TRIMMED',
+  'ERASED',
   'POSITION_FOREIGN',
   'NO_LEADER',
   'BUSY',

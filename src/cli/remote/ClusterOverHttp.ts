@@ -2,8 +2,11 @@ import type {
   ClusterMembers,
   ClusterNode,
   Db,
+  ErasureApi,
+  LogPage,
   MemberApi,
   MemberChange,
+  PageOptions,
   PairReader,
   PushApi,
   Trimmed,
@@ -12,6 +15,7 @@ import { LogClient } from '../../client/LogClient';
 import { contentOf, type NodeAnswer } from '../../client/answers/answers';
 import type { Shape } from '../../shared/shapes';
 import { throwWithoutKey } from '../../client/atCaller';
+import { requestErasure } from '../../client/calls/erase';
 import { Deadline } from '../../client/nodes/Deadline';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
 import { PairPages } from '../../client/pairs/PairPages';
@@ -22,6 +26,8 @@ import { PagedLogs } from './PagedLogs';
 import type { Cluster } from './Cluster';
 import { ShellRequests } from './ShellRequests';
 import { TransactionsOverHttp } from './TransactionsOverHttp';
+import { LogPages } from '../../client/reads/LogPages';
+import { PAGE_LOGS_MAX } from '../../shared/limits';
 
 /**
  * After this time, ms, a command that fails is only repeated if some node is ready. That is
@@ -97,6 +103,24 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
   trim(index: number, options?: Parameters<ClusterNode['trim']>[1]): Promise<Trimmed> {
     return this.client.trim(index, { ...options, signal: this.signal, deadline: TRIM_ANSWER_MS_MAX });
   }
+
+  readonly erasures: ErasureApi = {
+    erase: (request) => {
+      const { calls } = this.client;
+      // An erasure may take minutes, and each of its requests must outlast an election.
+      this.requests.restartPatience();
+      return requestErasure(calls, request, calls.cluster.identity, { signal: this.signal });
+    },
+  };
+
+  readonly storedLogs = {
+    page: (options: PageOptions): Promise<LogPage> =>
+      new LogPages(this.client.calls, options, { signal: this.signal }).read(
+        options.from ?? 1,
+        Infinity,
+        options.limit ?? PAGE_LOGS_MAX,
+      ),
+  };
 
   getDb(): Db {
     const { client, signal } = this;

@@ -70,7 +70,7 @@ class ShellEndpoints extends Endpoints {
  */
 export class ShellRequests extends NodeRequests {
   declare readonly endpoints: ShellEndpoints;
-  private readonly startedAt = performance.now();
+  private startedAt = performance.now();
   private hasAnswered = false;
   private isWaiting = false;
   /** The error in the last answer, if a retry may get past it. */
@@ -83,6 +83,11 @@ export class ShellRequests extends NodeRequests {
     const { endpoints, token, ca, isLocal } = cluster;
     const transport = isLocal ? socketTransport(endpoints) : transportTrusting(ca);
     super(new ShellEndpoints(endpoints), token, CLIENT_IDLE_MS, transport);
+  }
+
+  /** Lets `retryMs` count from now. */
+  restartPatience(): void {
+    this.startedAt = performance.now();
   }
 
   /** @throws Fault; RequestError when no retry can help */

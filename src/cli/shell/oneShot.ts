@@ -13,6 +13,7 @@ import {
 } from '../../prompt/commands/CommandTable';
 import { escapeControls } from '../../text/escapeControls';
 import type { ParsedCommand } from '../../prompt/commands/Command';
+import { erase, eraseWords } from '../../prompt/commands/eraseCommand';
 import { trimmedNote } from '../../prompt/commands/keyCommands';
 import { inspectEarlierNode, isEarlierRelease } from '../local/earlierNode';
 import type { Cluster } from '../remote/Cluster';
@@ -45,6 +46,10 @@ import { requireOneCluster } from './urlVariable';
 import { valueFromInput } from './valueFromInput';
 
 const ENDED_READ = 'interrupted before the node answered';
+const ENDED_ERASURE =
+  'you ended the wait; the erasure may be committed, and the members then go on: run the command again to be sure';
+
+const IRREVERSIBLE: ReadonlySet<string | undefined> = new Set([trim.name, erase.name]);
 
 /** The environment of a command. */
 interface OneShotEnvironment extends Shell {
@@ -70,7 +75,7 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   const environment = { ...shell, isForPerson, signal: shell.catchSignals() };
   if (plain !== null && shot.follow) return follow(cluster, plain, shot, environment);
   const deletedPrefix = name === 'kv delete' ? shot.prefix : undefined;
-  if (name === 'trim' || deletedPrefix !== undefined)
+  if (IRREVERSIBLE.has(name) || deletedPrefix !== undefined)
     await requireOneCluster(shot.choice, cluster, shell.env, environment.signal).finally(() => {
       if (environment.signal.aborted)
         throw new RequestError('NODE_UNREACHABLE', `${ENDED_READ}; nothing was changed`);
@@ -130,18 +135,24 @@ async function answerOfPairs(
 async function answer(
   cluster: Cluster,
   parsed: ParsedCommand,
-  { json, pairOptions }: OneShot,
+  { json, pairOptions, isConfirmed }: OneShot,
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const { command } = parsed;
   if (environment.isForPerson) await warnOfRecordChange(parsed, environment, environment.signal);
   using node = new ClusterOverHttp(cluster);
   const work = node.run(parsed).catch((thrown: unknown) => ofEarlierNode(cluster, command.name, thrown));
-  const result = await waitFor(work, command.effect === 'write' ? cluster : null, environment);
-  if (json) return { result };
+  const result = await waitFor(work, command.effect === 'write' ? cluster : null, environment).catch(
+    (thrown: unknown) => {
+      const mayBeErased = command === erase && isConfirmed === true && environment.signal.aborted;
+      throw mayBeErased ? new RequestError('UNKNOWN_OUTCOME', ENDED_ERASURE) : thrown;
+    },
+  );
+  const status = command.status && { status: command.status(result) };
+  if (json) return { result, ...status };
   if (pairOptions?.raw === true) return { text: (result as Pair).value };
   new ResultPrinter(environment, command.name).print((style) => command.render(result, style));
-  return { warnings: command.caveats?.(result) ?? [] };
+  return { warnings: command.caveats?.(result) ?? [], ...status };
 }
 
 /** For 0.8.0: the result of `info` or `status` at a local node of that release. Otherwise it rethrows. */
@@ -174,7 +185,11 @@ function rowOf({ name, usage, summary }: HelpRow): CommandHelp {
  * Parses a command before it is sent to a node. So a wrong command has its own exit status, even if no node
  * runs.
  */
-function parseCommand({ words, key }: Pick<OneShot, 'words' | 'key'>): ParsedCommand {
+function parseCommand({ words, key, prefix, isConfirmed = false }: OneShot): ParsedCommand {
+  if (words[0] === erase.name) {
+    const texts = prefix === undefined ? words.slice(1) : [prefix];
+    return { command: erase, given: eraseWords(texts, prefix !== undefined, isConfirmed) };
+  }
   if (key === '') throw badArgument('a key is missing: tail [N] --key KEY');
   const line = lineOf(words);
   const split = splitLine(line);

@@ -68,6 +68,10 @@ Without logs, the conditions are only checked. So {"conditions":[]} shows the la
 Take that index before you read a missing pair or a key’s last log, and give it as "ifNoLogAfter".`,
   trim: `Without --yes, nothing is removed.
 --force  also remove logs that a consumer still needs. Without it, such a trim fails with CHANGE_REFUSED, unless the disks are full`,
+  erase: `Without --yes, it only counts the logs. The present pair of KEY keeps its value.
+It waits for the running members, and ends with status 20 if a member is not done.
+--prefix P  instead of KEY: all keys that begin with P. First delete their pairs, with kv delete --prefix P
+--          ends the options: put it before a key that begins with a dash`,
   tail: `N is ${LIST_ENTRIES_DEFAULT} by default.
 --key KEY       show only the logs of this key, oldest first
 --follow        keep printing new logs until Ctrl-C, even if the node restarts

@@ -32,9 +32,9 @@ export interface OneShot {
   readonly identity: string | null;
   /** The value of --key, which limits a `tail` to one key. */
   readonly key: string | undefined;
-  /** The value of --prefix, for `kv delete` and `tail --follow`. It is never empty. */
+  /** The value of --prefix, for `kv delete`, `erase` and `tail --follow`. It is never empty. */
   readonly prefix?: string;
-  /** Whether --yes was given, so that `kv delete --prefix` needs no confirmation. */
+  /** Whether --yes was given, which confirms `kv delete --prefix` and `erase`. */
   readonly isConfirmed?: boolean;
   /** The options of a `kv` command; missing for other commands. */
   readonly pairOptions?: PairOptions;
@@ -118,8 +118,13 @@ export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonl
     identity: identity === undefined ? null : parseIdentity(identity),
     key,
     ...(prefix !== undefined && { prefix, isConfirmed: yes }),
+    ...(words[0] === 'erase' && { isConfirmed: yes }),
     ...(isPairCommand(words[0]) && { pairOptions: values }),
-    words: [...words, ...(before === undefined ? [] : ['--before', before]), ...flags],
+    words: [
+      ...words,
+      ...(before === undefined ? [] : ['--before', before]),
+      ...(words[0] === 'trim' ? flags : []),
+    ],
   };
 }
 
@@ -148,15 +153,19 @@ function prefixOf(
   values: Values<typeof COMMAND_OPTIONS>,
   [name, word]: readonly string[],
 ): string | undefined {
-  if (values.yes === true && name !== 'trim' && (name !== 'kv delete' || values.prefix === undefined))
-    throw badArgument('--yes only works with trim and kv delete --prefix: leave it out');
+  const asks = name === 'kv delete' ? values.prefix !== undefined : name === 'trim' || name === 'erase';
+  if (values.yes === true && !asks)
+    throw badArgument('--yes only works with trim, erase and kv delete --prefix: leave it out');
   if (values.prefix === undefined) return undefined;
   if (name === 'kv delete') {
     if ((word ?? values['if-index']) !== undefined)
       throw badArgument('--prefix takes neither a key nor --if-index: put a prefix with spaces in quotes');
+  } else if (name === 'erase') {
+    if (word !== undefined)
+      throw badArgument('give either a key or --prefix: put a prefix with spaces in quotes');
   } else if (name === 'kv list') throw badArgument('kv list takes its prefix as an argument: kv list PREFIX');
   else if (values.follow !== true)
-    throw badArgument('--prefix only works with kv delete, tail --follow and export: leave it out');
+    throw badArgument('--prefix only works with kv delete, erase, tail --follow and export: leave it out');
   else if ((word ?? values.key) !== undefined)
     throw badArgument(
       'tail --follow --prefix takes neither a count nor --key: for earlier logs, give --from',

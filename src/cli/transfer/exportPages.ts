@@ -40,8 +40,9 @@ export interface ExportOutput {
 
 /**
  * Writes the selected logs among those that are committed when it begins, oldest first, and all from one
- * cluster. The consumers' control pairs from `from` on come first. Without a range, the pairs whose puts are
- * trimmed come next, and the logs go on to the moment at which the last of these pairs was read.
+ * cluster. Erased logs are left out. The consumers' control pairs from `from` on come first. Without a range,
+ * the pairs whose puts are trimmed come next, and the logs go on to the moment at which the last of these
+ * pairs was read.
  *
  * @throws RequestError, whose message says how far the export has come
  */
@@ -92,7 +93,7 @@ export async function exportPages(
       upToDate &&= first.next > end;
     }
     for await (const { logs, next } of readAhead(pagesFrom({ ...first, upToDate }, read))) {
-      await output.write(logs.filter(({ index }) => index <= end).map(withoutTransaction));
+      await output.write(logs.filter(({ index, erased }) => index <= end && !erased).map(withoutTransaction));
       const writtenTo = Math.min(next - 1, end);
       outcome = `the export is incomplete: it has the logs up to ${writtenTo}`;
       output.onProgress(writtenTo - from + 1, end - from + 1);

@@ -202,6 +202,8 @@ function optionalSourceOf(fields: readonly JsonField[], wanted: string): string 
 function refuseOthers(fields: readonly JsonField[], known: readonly string[]): void {
   for (const { name } of fields) {
     if (known.includes(name)) continue;
+    if (name === 'erased' && known === OF_ENTRY)
+      throw badArgument('the value of this log is erased: remove the line, as export does');
     throw badArgument(
       OF_APPEND.includes(name)
         ? `import does not apply "${name}": remove it, or send these lines by the client or over HTTP`

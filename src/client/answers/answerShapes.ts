@@ -1,5 +1,7 @@
 /** The shapes of a node's answers. A field that release 0.8.0 does not send must be optional. */
 import type {
+  Erased,
+  ErasingMember,
   LogEntry,
   LogHistory,
   LogPage,
@@ -53,7 +55,7 @@ function isLog(log: unknown): boolean {
 /** This shape is written out. With `objectOf`, it would take a third as long as parsing the entry. */
 export function isAppendResult(value: unknown): value is AppendResult {
   const entry = (value as Unchecked<LogEntry>) ?? {};
-  const { log, kv, ttlMs, expired = true, transaction } = entry;
+  const { log, kv, ttlMs, expired = true, erased = true, transaction } = entry;
   return (
     whole(entry.index) &&
     number(entry.term) &&
@@ -63,6 +65,7 @@ export function isAppendResult(value: unknown): value is AppendResult {
     (kv === undefined || text(kv)) &&
     (ttlMs === undefined || whole(ttlMs)) &&
     expired === true &&
+    erased === true &&
     (transaction === undefined || isLogRange(transaction))
   );
 }
@@ -107,6 +110,11 @@ export const isRenewed = objectOf<{ results: readonly string[] }>({ results: lis
 const isPassed = objectOf<PassedConsumers>({ count: whole, names: listOf(text), needed: whole });
 
 export const isTrimmed = objectOf<Trimmed>({ floor: whole, passed: optional(nullable(isPassed)) });
+
+export const isErased = objectOf<Erased>({
+  to: whole,
+  notDone: listOf(objectOf<ErasingMember>({ node: whole, state: word() })),
+});
 
 const isPeer = objectOf<PeerInfo>({
   node: whole,

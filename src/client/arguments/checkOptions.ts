@@ -7,6 +7,7 @@ import {
   OF_CONNECT,
   OF_CONSUME,
   OF_CONSUME_BATCHES,
+  OF_ERASE,
   OF_PAIR_WRITES,
   OF_READERS,
   OF_TRANSACTIONS,
@@ -94,6 +95,7 @@ const OPTIONS = {
   'follow of events': { own: [...OF_FOLLOW, 'onInvalid'], missing: OF_READERS },
   'scan of events': { own: [...OF_SCAN, 'onInvalid'], missing: OF_READERS },
   trim: { own: [...REQUEST, 'force'] },
+  erase: { own: [...REQUEST, ...KEYS], missing: OF_ERASE },
   info: { own: REQUEST },
   clusterIdentity: { own: REQUEST },
   since: { own: REQUEST },
@@ -129,6 +131,8 @@ export function checkOptions(call: Call, options: unknown): void {
 
 /** The error for a condition, a lock or a filter that is undefined or null. */
 function vanished(call: Call, name: string, value: unknown): RequestError {
+  if (call === 'erase')
+    return badArgument(`${name} of erase is ${String(value)}: give a text, or leave it out`);
   return badArgument(
     `${name} of ${call} is ${String(value)}: ${GUARDS.get(name) ?? ''}, or leave it out on purpose`,
   );

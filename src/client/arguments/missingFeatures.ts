@@ -59,6 +59,8 @@ export const OF_READERS = featuresOf({
     'each reader gets all logs; to divide events among processes, use consume with shared: true',
 });
 
+export const OF_ERASE = featuresOf({ prefix: 'write keyPrefix' });
+
 const OF_CONSUMERS = {
   'key prefix topic topics subject subjects filterSubject keys':
     'a consumer gets the events of all keys unless you pass keyPrefix',

@@ -69,7 +69,8 @@ export class EventClient implements Events<unknown> {
     return {
       selection,
       itemOf(entry) {
-        if (entry.kv !== undefined) return null;
+        // A node leaves erased logs out for any prefix but the empty one.
+        if (entry.kv !== undefined || (entry.erased && key === undefined)) return null;
         if (onInvalid == null) return codec.decodeEvent(entry, SKIP_ADVICE);
         try {
           return codec.decodeEvent(entry);

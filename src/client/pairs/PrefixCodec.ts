@@ -1,5 +1,5 @@
 import { textOf, wrongType } from '../arguments/checkArguments';
-import { badArgument } from '../../shared/requestErrors';
+import { badArgument, RequestError } from '../../shared/requestErrors';
 import type { LogEntry } from '../../shared/contract';
 import type { LogEvent } from '../eventContract';
 import type { Codec, Pair } from '../pairContract';
@@ -65,9 +65,14 @@ export class PrefixCodec {
     return { key: this.shortKey(key), value: this.parse(key, value, advice), index, ...ttlOf(pair) };
   }
 
-  /** As {@link decode}, for a plain append. */
+  /** As {@link decode}, for a plain append. @throws RequestError ERASED; BAD_ARGUMENT */
   decodeEvent(entry: LogEntry, advice = 'change the codec'): LogEvent<unknown> {
     const { hash, index, log } = entry;
+    if (entry.erased)
+      throw new RequestError(
+        'ERASED',
+        `the value of ${JSON.stringify(log.key)} in log ${index} is erased: treat the key as gone, or read its later events with from or onInvalid`,
+      );
     const value = this.parse(log.key, log.value.value, advice, index);
     if (isPromise(value)) {
       value.then(NOTHING, NOTHING);

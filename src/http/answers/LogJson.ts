@@ -3,6 +3,7 @@ import {
   entryPairWrite,
   entryTransaction,
   entryTtlMs,
+  isErased,
   isExpiry,
   isPlainLog,
   KEY_AT,
@@ -153,5 +154,6 @@ function optionalFieldsOf(entry: Entry): string {
   const transaction = entryTransaction(entry);
   const ofPair = kv === null ? '' : `,"kv":"${kv}"${ttlMs === null ? '' : `,"ttlMs":${ttlMs}`}`;
   if (isExpiry(entry)) return `${ofPair},"expired":true`;
-  return transaction === null ? ofPair : `${ofPair},"transaction":${JSON.stringify(transaction)}`;
+  const marks = isErased(entry) ? ',"erased":true' : ofPair;
+  return transaction === null ? marks : `${marks},"transaction":${JSON.stringify(transaction)}`;
 }

@@ -1,5 +1,6 @@
 /** Builds answers of JSON, with their media type and their headers for caches. */
 import type { IncomingHttpHeaders } from 'node:http';
+import { entryHashHex, isErased, type Entry } from '../../entry/Entry';
 import type { HttpAnswer } from './problemAnswer';
 import type { JsonText } from './JsonText';
 /** The media type of JSON. */
@@ -39,14 +40,20 @@ export function etagOf(hash: string): string {
 }
 
 /**
- * An answer with logs. Its ETag is the hash of the last log, which covers all logs before it. A client that
- * already has them gets the status 304 only.
+ * An answer with logs. Its ETag is the hash of the last log, which covers all logs before it. An erasure
+ * changes no hash, so the number of erased logs follows it. A client that has this answer gets only a 304.
  *
- * In one cluster these logs never change. But their URL outlives the data: after a restore, or after the data
- * were removed, it leads to other logs. So a cache must check each time whether its copy is still valid.
+ * A cache must check each time whether its copy is still valid. The logs may be erased, and their URL
+ * outlives the data: after a restore, or after the data were removed, it leads to other logs.
  */
-export function revalidated(hash: string, headers: IncomingHttpHeaders, body: () => JsonText): HttpAnswer {
-  const etag = etagOf(hash);
+export function revalidated(
+  logs: readonly Entry[],
+  last: Entry,
+  headers: IncomingHttpHeaders,
+  body: () => JsonText,
+): HttpAnswer {
+  const erased = logs.filter(isErased).length;
+  const etag = etagOf(entryHashHex(last) + (erased === 0 ? '' : `-erased-${erased}`));
   const tags = {
     etag,
     'cache-control': 'private, no-cache',

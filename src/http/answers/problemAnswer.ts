@@ -63,10 +63,11 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   NO_LEADER: [503, 'There is no leader; nothing was stored or read', 'try again, here or at another node'],
   CHANGE_REFUSED: [
     409,
-    'This change of members or pairs, transaction or trim is not possible now; nothing was changed',
+    'This change of members or pairs, transaction, trim or erasure is not possible now; nothing was changed',
     'read the detail, which says why and what to do first',
   ],
-  // Only the client makes this error.
+  // Only the client makes these two errors.
+  ERASED: [410, 'The value of the event is erased', 'read the later logs of its key'],
   LOCK_LOST: [409, 'The lock is no longer held', 'hold it again'],
   BUSY: [
     503,

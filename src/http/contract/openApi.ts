@@ -41,6 +41,8 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   Renewed: renewedSchema,
   Trim: schemas.trimSchema,
   Trimmed: schemas.trimmedSchema,
+  Erasure: schemas.eraseSchema,
+  Erased: schemas.erasedSchema,
   NodeInfo: schemas.infoSchema,
   ClusterStatus: schemas.statusSchema,
   ConsumerList: consumerListSchema,

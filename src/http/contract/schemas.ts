@@ -77,12 +77,16 @@ export const entrySchema = z
       .literal(true)
       .optional()
       .describe('only in a delete that the leader made when the TTL of the pair had passed'),
+    erased: z
+      .literal(true)
+      .optional()
+      .describe('only if the value is erased: it is then empty, and a put has lost kv and ttlMs'),
     transaction: z
       .object({ first: index, last: index })
       .optional()
       .describe('only in a log of a transaction: the indexes of its first and last log'),
   })
-  .describe('A committed log. It never changes.');
+  .describe('A committed log. Only an erasure changes it.');
 
 export const minimalEntrySchema = entrySchema
   .partial({ log: true })
@@ -198,6 +202,27 @@ export const trimmedSchema = z
       .describe('only if consumers need logs up to the given index; null: the node could not read them'),
   })
   .describe('The result of a trim. The log now begins at floor + 1.');
+
+export const eraseSchema = z
+  .strictObject({
+    key: z.string().optional().describe('erase the logs of this key, except the put of its present pair'),
+    keyPrefix: z.string().optional().describe('instead of key: erase the logs whose keys begin with this'),
+    to: z.int().min(0).optional().describe('index of the last log to cover; by default the last log'),
+  })
+  .describe('Whose values to erase. A prefix must not be empty, and must have no present pair.');
+
+const erasing = z
+  .enum(['working', 'blocked', 'unreachable'])
+  .describe('why it is not done with an erasure; the info of a blocked member says more');
+
+export const erasedSchema = z
+  .object({
+    to: z.int().min(0).describe('the erasure covers the logs up to this index'),
+    notDone: z
+      .array(z.object({ node: z.int(), state: erasing }))
+      .describe('the members whose files may still have the values; each goes on by itself'),
+  })
+  .describe('The state of an erasure.');
 
 function logText(name: 'key' | 'value', example = '{"key":"…","value":"…"}'): z.ZodString {
   return z.string({
@@ -372,6 +397,7 @@ export const statusSchema = z.object({
       reachable: z.boolean(),
       reason: z.string().optional(),
       ...lag,
+      erasing: erasing.optional(),
       clockOffset: z.number().nullable().describe('its clock minus this node’s, in ms'),
       http: z.string().nullable().describe('the address of its HTTP server, if the configuration has it'),
       ...program,

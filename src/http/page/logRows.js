@@ -22,14 +22,19 @@ import {
  */
 export function showLogs(entries, actions) {
   const list = part('logs');
-  const ids = new Set(entries.map(({ hash }) => hash));
+  const ids = new Set(entries.map(rowId));
   for (const item of list.querySelectorAll('li')) if (!ids.has(item.id)) item.remove();
   for (const [at, entry] of entries.toReversed().entries()) {
     const below = list.children.item(at);
-    if (below?.id === entry.hash) continue;
+    if (below?.id === rowId(entry)) continue;
     const item = logItem(entry, keyButton(entry, actions), actions.whole);
-    list.insertBefore(item, below).id = entry.hash;
+    list.insertBefore(item, below).id = rowId(entry);
   }
+}
+
+/** An erased log keeps its hash, but needs a new row. @param {import('./words.js').Entry} entry */
+function rowId({ hash, erased }) {
+  return erased ? `${hash}-erased` : hash;
 }
 
 /**
@@ -59,7 +64,7 @@ function logItem(entry, ofKey, whole) {
   const { value } = log.value;
   const item = newElement('li', '', transactionClass(entry));
   const shown = newElement('span', '', 'value');
-  shown.append(...pairMarks(entry), shortValue(value));
+  shown.append(...marks(entry), entry.erased ? '' : shortValue(value));
   if (transaction !== undefined)
     shown.append(
       newElement('small', `transaction #${transaction.first}–${transaction.last}`, 'mark together'),
@@ -89,7 +94,8 @@ function transactionClass({ index, transaction }) {
 }
 
 /** @param {import('./words.js').Entry} entry */
-function pairMarks({ kv, expired, ttlMs }) {
+function marks({ kv, expired, erased, ttlMs }) {
+  if (erased) return [newElement('small', 'erased', 'mark erased')];
   if (kv === undefined) return [];
   const kind = expired ? 'expired' : kv;
   return [
@@ -108,11 +114,12 @@ export function showEntry(id, entry) {
     showFields(id, null);
     return;
   }
-  const { index, term, hash, createdAt, log, kv, expired, ttlMs, transaction } = entry;
+  const { index, term, hash, createdAt, log, kv, expired, erased, ttlMs, transaction } = entry;
   showFields(id, {
     index: String(index),
     key: keyWords(log.key),
-    value: kv === 'delete' ? undefined : log.value.value,
+    value: kv === 'delete' || erased ? undefined : log.value.value,
+    erased: erased && 'its value is erased',
     kv: expired ? 'delete, because the pair expired' : kv,
     ttlMs: ttlMs?.toString(),
     transaction: transaction && `logs ${transaction.first} to ${transaction.last}`,

@@ -81,6 +81,8 @@ function reachableCell({ reachable, reason }) {
 }
 
 /** @param {import('./words.js').Member} member */
-function behindCell({ behind, loadsPairs }) {
-  return newElement('td', behind === 0 && loadsPairs === true ? 'loading pairs' : behindWords(behind));
+function behindCell({ behind, loadsPairs, erasing }) {
+  const cell = newElement('td', behind === 0 && loadsPairs === true ? 'loading pairs' : behindWords(behind));
+  if (erasing !== undefined) cell.append(newElement('small', `erasure not done: ${erasing}`));
+  return cell;
 }

@@ -27,8 +27,8 @@ export const VALUE_LENGTH_MAX = 200;
 export const CANCELLING = 'Cancelled, but one try is already sent. Waiting for its outcome…';
 
 /** @typedef {{ node: number, leader: number | null, currentTerm: number, identity: string | null, level: number, committedIndex: number, floor: number, problem: string | null, pairs?: number, prefixes?: string[] }} Info */
-/** @typedef {{ node: number, address: string, role: string, reachable: boolean, reason?: string, behind: number | null, loadsPairs?: boolean, clockOffset: number | null, version: string | null, http: string | null }} Member */
-/** @typedef {{ index: number, term: number, hash: string, createdAt: number, log: { key: string, value: { value: string, nonce: number } }, kv?: 'put' | 'delete', expired?: true, ttlMs?: number, transaction?: { first: number, last: number } }} Entry */
+/** @typedef {{ node: number, address: string, role: string, reachable: boolean, reason?: string, behind: number | null, loadsPairs?: boolean, erasing?: string, clockOffset: number | null, version: string | null, http: string | null }} Member */
+/** @typedef {{ index: number, term: number, hash: string, createdAt: number, log: { key: string, value: { value: string, nonce: number } }, kv?: 'put' | 'delete', expired?: true, erased?: true, ttlMs?: number, transaction?: { first: number, last: number } }} Entry */
 
 /** @typedef {{ logs: Entry[], next: number | null, floor?: number }} KeyPage */
 

@@ -5,6 +5,7 @@ import { openApi } from '../contract/openApi';
 import type { Route } from '../contract/Route';
 import { documentQuerySchema, documentSchema } from '../contract/schemas';
 import { backupRoutes } from './backupRoutes';
+import { eraseRoute } from './eraseRoute';
 import { liveRoute, readyRoute } from './probeRoutes';
 import { pageFileRoute, pageRoute } from './pageRoutes';
 import { keyHistoryRoute, keyRoute, withKeyInQuery } from './keyRoutes';
@@ -47,6 +48,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     ...pairWriteRoutes,
     renewRoute(),
     trimRoute,
+    eraseRoute,
     ...memberRoutes,
     infoRoute,
     statusRoute,

@@ -1,6 +1,6 @@
 import type { KeyOptions } from '../../api';
 import { PAGE_LOGS_DEFAULT } from '../../shared/limits';
-import { entryHashHex, type Entry } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import { HTTP_IDLE_MS } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
@@ -36,7 +36,7 @@ export const entryRoute: Route = {
   answers: {
     200: {
       description: 'The log',
-      headers: { ETag: 'the hash of the log' },
+      headers: { ETag: 'the hash of the log, with a suffix once it is erased' },
       content: { [JSON_TYPE]: entrySchema },
     },
     304: { description: 'Not modified: the log matches the ETag' },
@@ -47,7 +47,7 @@ export const entryRoute: Route = {
       const entry = await node.storedLogs.get(index);
       if (entry === null)
         throw new RequestError('NOT_FOUND', `there is no log ${index} yet: /v1/info has the last index`);
-      return revalidated(entryHashHex(entry), exchange.incoming.headers, () => new JsonText().addLog(entry));
+      return revalidated([entry], entry, exchange.incoming.headers, () => new JsonText().addLog(entry));
     });
   },
 };
@@ -79,7 +79,7 @@ export const logRoute: Route = {
       description:
         'A page. With follow, a stream: events whose id is the index and whose data is the log, or one log per line. A stream may end with a problem: NO_LEADER if the node has had no leader for 10 to 20 s, or POSITION_FOREIGN if a log that the reader has received does not exist here',
       headers: {
-        ETag: 'only on a full page: the hash of its last log',
+        ETag: 'only on a full page: the hash of its last log, with a suffix if logs are erased',
         'Mokka-Keep-Alive':
           'with follow or wait, if Accept has the parameter keep-alive=fast: the ms between two keep-alives',
       },
@@ -147,7 +147,7 @@ async function readPage(
     const last = entries.at(-1);
     if (last === undefined && seen > 0) await checkSeen(node, seen);
     if (last !== undefined && entries.length === limit)
-      return revalidated(entryHashHex(last), exchange.incoming.headers, () => logsJson(entries, { next }));
+      return revalidated(entries, last, exchange.incoming.headers, () => logsJson(entries, { next }));
     return {
       status: 200,
       headers: { ...NOT_STORED, 'content-type': JSON_TYPE },

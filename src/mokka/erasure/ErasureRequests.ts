@@ -1,8 +1,9 @@
 import type { ErasureApi, ErasureRequest } from '../../api';
 import { WaitList } from '../../collections/WaitList';
 import type { ErasureOrder } from '../../entry/order';
-import { ERASURE_WAIT_MS, ERASURES_WAITING_MAX } from '../../limits/erasure';
+import { ERASURES_WAITING_MAX } from '../../limits/erasure';
 import type { Erased } from '../../shared/contract';
+import { ERASURE_WAIT_MS } from '../../shared/limits';
 import { RequestError } from '../../shared/requestErrors';
 import type { NodeContext } from '../context';
 import { ERASURE } from '../members/ClusterLevel';

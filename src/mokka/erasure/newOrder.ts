@@ -61,7 +61,7 @@ function hasPair(prefix: string, key: string): RequestError {
   return new RequestError('CHANGE_REFUSED', {
     cause: `the prefix ${JSON.stringify(prefix)} still has the pair ${JSON.stringify(key)}`,
     outcome: NOTHING_ERASED,
-    advice: 'first delete its pairs with kv delete --prefix',
+    advice: 'first delete its pairs with mokka-cluster kv delete --prefix at a shell',
   });
 }
 

@@ -1,5 +1,15 @@
 /** The contract of a command, which every prompt, pipe and socket runs. */
-import type { ClusterNode, ConsumerApi, MemberStatus, NodeTransactions, PairReader } from '../../api';
+import type {
+  ClusterNode,
+  ConsumerApi,
+  ErasureApi,
+  LogPage,
+  MemberStatus,
+  NodeTransactions,
+  PageOptions,
+  PairReader,
+  StoredPage,
+} from '../../api';
 import type { TextPieces } from '../answers/AnswerWriter';
 import type { CommandLoad } from '../answers/CommandLoad';
 import type { Style } from '../render/render';
@@ -20,6 +30,9 @@ type CommandTransactions = Pick<NodeTransactions, 'transact' | 'check'>;
 export interface CommandNode extends ClusterNode {
   readonly pairs: PairReader;
   readonly transactions: CommandTransactions;
+  readonly erasures: ErasureApi;
+  /** Reads pages of logs. Only a node of this process has them in their stored form. */
+  readonly storedLogs: { page(options: PageOptions): Promise<StoredPage | LogPage> };
   /** @internal Missing for a node over HTTP, whose `status` has the consumers. */
   readonly consumers?: Pick<ConsumerApi, 'recent'> | undefined;
 }
@@ -112,6 +125,8 @@ export interface Command<Arguments = unknown, Result = unknown> {
    * stdout.
    */
   caveats?(result: Result): readonly string[];
+  /** The exit status at a shell, if a result may have another than 0. */
+  status?(result: Result): number;
   /** An additional notice for people, shown after the result. */
   note?(result: Result): string | null;
   /**

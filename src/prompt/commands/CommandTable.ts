@@ -10,6 +10,7 @@ import type { LogEntry } from '../../entry/Entry';
 import { paint, renderEntry, renderHelp, renderInfo, wrap, type HelpResult } from '../render/render';
 import { renderList, renderStatus, type LogList } from '../render/renderTables';
 import { entryJson, listJson } from './entryJson';
+import { erase } from './eraseCommand';
 import { parseErrorHelp } from './errorHelp';
 import { exactKeyCommands, get, history } from './keyCommands';
 import { lineWarning, type StoredWords } from './lineWarning';
@@ -130,7 +131,7 @@ const status: Command<undefined, ClusterStatus> = {
   usage: 'status',
   summary: 'show all members, one per line, as this node sees them',
   details:
-    'Each line shows the member’s role, whether it is reachable (and if not, why), how many entries it is behind the leader, and how far its clock is from this node’s. A last line reports consumers that are in trouble.',
+    'Each line shows the member’s role, whether it is reachable (and if not, why), how many entries it is behind the leader, and how far its clock is from this node’s. Further lines name the members that are not done with an erasure, and consumers that are in trouble.',
   effect: 'inspect',
   parse: parseNothing,
   run: async (context) => {
@@ -212,6 +213,7 @@ export const COMMANDS: readonly Command[] = [
   kvList,
   transaction,
   trim,
+  erase,
   info,
   status,
   help,

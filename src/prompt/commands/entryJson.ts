@@ -66,9 +66,10 @@ function beforeValue(entry: LogEntry): string {
 }
 
 function afterValue(entry: LogEntry): string {
-  const { log, kv, transaction } = entry;
+  const { log, kv, erased, transaction } = entry;
   const end = transaction === undefined ? '}' : `,"transaction":${JSON.stringify(transaction)}}`;
-  return `","nonce":${nonces.of(log.value.nonce)}${kv === undefined ? '}}' : `}},"kv":"${kv}"${timeFields(entry)}`}${end}`;
+  const plain = erased === true ? '}},"erased":true' : '}}';
+  return `","nonce":${nonces.of(log.value.nonce)}${kv === undefined ? plain : `}},"kv":"${kv}"${timeFields(entry)}`}${end}`;
 }
 
 function timeFields({ ttlMs, expired }: LogEntry): string {

@@ -70,7 +70,7 @@ const ROWS: Rows = {
   ],
   CHANGE_REFUSED: [
     18,
-    'this change of members or of a consumer, a trim past a consumer, or the first use of pairs or transactions, is not possible now; nothing was changed',
+    'this change of members or of a consumer, a trim past a consumer, an erasure, or the first use of pairs or transactions, is not possible now; nothing was changed',
     'the message says why, and what to do first; trim --force also removes logs that a consumer needs',
   ],
   LOCK_LOST: [
@@ -87,6 +87,11 @@ const ROWS: Rows = {
     null,
     'another log has this idempotency key, or this session and nonce',
     'a retry must send the same key and value as the first try; only a new log needs a new idempotency key or nonce',
+  ],
+  ERASED: [
+    null,
+    'the client was to read an event of a key, whose value is erased',
+    'read from a later index, or pass onInvalid to go on without such events',
   ],
   UNAUTHENTICATED: [
     null,
@@ -171,6 +176,9 @@ const CODE_LENGTH_MAX = 32;
 export function statusOfCode(code: string): number {
   return ERRORS.find((error) => error.code === code)?.status ?? 1;
 }
+
+/** The exit status of a program that has worked, but whose result is incomplete. No code has it. */
+export const INCOMPLETE_STATUS = 20;
 
 /** The word after `help` that lists all codes. */
 const ALL = 'errors';

@@ -5,6 +5,7 @@ import type { MemberStatus, ClusterMember, ClusterMembers, Pair } from '../../ap
 import type { LogEntry } from '../../entry/Entry';
 import { READY_BEHIND_ENTRIES } from '../../limits/http';
 import { fitColumns, hostAndPort, levelWords, localTime, paint, wrap, type Style } from './render';
+import type { ErasingMember } from '../../shared/contract';
 
 /** The least terminal width, in columns, at which a log's time is shown. */
 const TIME_COLUMNS_MIN = 60;
@@ -28,7 +29,8 @@ export function renderList({ logs, next }: LogList, style: Style): string {
 export function renderLogs(logs: readonly LogEntry[], style: Style): string {
   const width = String(Math.max(logs[0]?.index ?? 0, logs.at(-1)?.index ?? 0)).length;
   return logs
-    .map(({ index, createdAt, log, kv, ttlMs, expired }) => {
+    .map(({ index, createdAt, log, kv, ttlMs, expired, erased }) => {
+      if (erased) return renderRow({ index, createdAt, key: `[erased] ${log.key}`, value: '' }, width, style);
       const key =
         kv === undefined ? log.key : `[${kv}] ${expired === true ? '[expired] ' : ttlMark(ttlMs)}${log.key}`;
       return renderRow({ index, createdAt, key, value: log.value.value }, width, style);
@@ -85,8 +87,21 @@ export function renderStatus(members: readonly MemberStatus[], style: Style, lev
       hostAndPort(member.address),
     ],
   }));
-  const table = renderRows(rows, style);
+  const erasing = members.flatMap(({ node, erasing: state }) =>
+    state === undefined ? [] : paint(wrap(describeErasing({ node, state }), style.columns), 'yellow', style),
+  );
+  const table = [renderRows(rows, style), ...erasing].join('\n');
   return level > 0 ? `${table}\n${wrap(`level ${levelWords(level)}`, style.columns)}` : table;
+}
+
+const WHY_ERASING: Readonly<Record<ErasingMember['state'], string>> = {
+  working: 'it is at work',
+  blocked: 'it is blocked, and its info says why',
+  unreachable: 'it is unreachable, and goes on when it is back',
+};
+
+export function describeErasing({ node, state }: ErasingMember): string {
+  return `node ${node} may still have erased values in its files: ${WHY_ERASING[state]}`;
 }
 
 /**

@@ -10,7 +10,8 @@ export const RECENT_KEYS_MAX = 100;
 const TYPED_KEY = /^ *("(?:[^"\\]|\\["\\])*"|[^ "][^ ]*)/;
 
 /** A line that ends in an unfinished key, with or without quotes. The group is that key. */
-const BEGUN_KEY = /^(?:add_log|get|history|kv +(?:put|get|delete|list)) +("(?:[^"\\]|\\.)*|[^ "][^ ]*|)$/;
+const BEGUN_KEY =
+  /^(?:add_log|get|history|erase|kv +(?:put|get|delete|list)) +("(?:[^"\\]|\\.)*|[^ "][^ ]*|)$/;
 
 /** The keys of recent `add_log` and `kv put` lines, newest last, for completion. */
 export class RecentKeys {

@@ -1,7 +1,11 @@
-import { readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { connectTo } from '../../../src/cli/remote/ShellRequests';
+import { consume, GiveUp, listConsumers, skipDeadEvents, skipFailingEvents } from '../../../src/client';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { Operator } from '../../support/cluster/Operator';
-import { temporaryFolder } from '../../support/temporaryFolder';
+import { runInProcess } from '../../support/processes/runInProcess';
+import { until } from '../../support/until';
 
 /** The steps of docs/security.md, "Erase a value", on real nodes. */
 
@@ -10,6 +14,12 @@ const HEALTHY = /"membership":"voter".*"problem":null/;
 
 let operator: Operator;
 afterEach(() => operator.cluster.end());
+
+async function start(nodes: readonly number[]): Promise<void> {
+  operator = await Operator.ofFounders(nodes.length);
+  for (const node of nodes) operator.cluster.start(node);
+  await operator.see(HEALTHY, 0, 'info');
+}
 
 function isOnDisk(node: number): boolean {
   const folder = operator.cluster.directoryOf(node);
@@ -21,47 +31,66 @@ function isOnDisk(node: number): boolean {
     );
 }
 
-/** The value is in a put and in a copy. Its pair is deleted, and the log is trimmed up to the delete. */
-async function deletedAndTrimmed(nodes: readonly number[]): Promise<void> {
-  operator = await Operator.ofFounders(nodes.length);
-  for (const node of nodes) operator.cluster.start(node);
-  await operator.see(HEALTHY, 0, 'info');
-  await operator.type(0, 'kv', 'put', 'secret', SECRET);
-  await operator.type(0, 'kv', 'put', 'other', 'stays');
-  await operator.type(0, 'trim', '2', '--yes');
-  await operator.type(0, 'kv', 'delete', 'secret');
-  await operator.type(0, 'trim', '3', '--yes');
-  for (const node of nodes) await operator.see(/"floor":3/, node, 'info');
+test.each([[[0]], [[0, 1, 2]]])(
+  'erase removes a trimmed, copied and deleted value from the members %j',
+  async (nodes) => {
+    await start(nodes);
+    await operator.type(0, 'kv', 'put', 'customer/7/name', SECRET);
+    await operator.type(0, 'kv', 'put', 'other', 'stays');
+    await operator.type(0, 'trim', '2', '--yes');
+    await operator.type(0, 'add_log', 'customer/7/orders', SECRET);
+    await operator.cluster.converged();
+    const erase = ['erase', '--prefix', 'customer/7/', '--yes'];
+    expect(await operator.type(0, ...erase)).toMatch(/CHANGE_REFUSED.*kv delete --prefix/);
+    await operator.type(0, 'kv', 'delete', '--prefix', 'customer/7/', '--yes');
+    expect(nodes.filter(isOnDisk)).toEqual(nodes);
+    expect(await operator.type(0, ...erase)).toBe(
+      'the values of the prefix "customer/7/" are erased, up to log 4\n',
+    );
+    expect(nodes.filter(isOnDisk)).toEqual([]);
+    expect(await operator.type(0, 'export')).toMatch(/^.*"stays".*\n.*"kv":"delete"\}\n[^{]*$/);
+  },
+);
+
+test('erase and status name a member that is down, until it is back and done', async () => {
+  await start([0, 1, 2]);
+  await operator.type(0, 'add_log', 'key', SECRET);
   await operator.cluster.converged();
-  expect(nodes.filter(isOnDisk)).toEqual(nodes);
-}
-
-async function expectErased(nodes: readonly number[]): Promise<void> {
-  for (const node of nodes) await operator.see(/"value":"stays"/, node, 'kv', 'get', 'other');
-  await operator.kill(...nodes);
-  expect(nodes.filter(isOnDisk)).toEqual([]);
-}
-
-test('a deleted and trimmed value stays on three disks, until each member has rejoined without its data', async () => {
-  const nodes = [0, 1, 2];
-  await deletedAndTrimmed(nodes);
-  for (const node of nodes) {
-    await operator.kill(node);
-    rmSync(operator.cluster.directoryOf(node), { recursive: true });
-    operator.cluster.start(node);
-    await operator.see(HEALTHY, node, 'info');
-  }
-  await expectErased(nodes);
+  await operator.kill(2);
+  const env = { DATA_DIR: operator.cluster.dataDirectory, INDEX: '0' };
+  const line =
+    'node 2 may still have erased values in its files: it is unreachable, and goes on when it is back';
+  expect(await runInProcess(['erase', 'key', '--yes'], { env })).toMatchObject({ status: 20, stderr: line });
+  expect([0, 1, 2].filter(isOnDisk)).toEqual([2]);
+  await operator.see(/"erasing":"unreachable"/, 1, 'status');
+  expect(await operator.type(1, 'status')).toContain(line);
+  operator.cluster.start(2);
+  await operator.see(/^(?!.*(?:"erasing"|"behind":null))/, 1, 'status');
+  expect(isOnDisk(2)).toBe(false);
 });
 
-test('a deleted and trimmed value stays on the disk of a single member, until it is restored from a new backup', async () => {
-  await deletedAndTrimmed([0]);
-  const backup = join(temporaryFolder(), 'log.backup');
-  await operator.type(0, 'backup', backup);
-  await operator.kill(0);
-  rmSync(operator.cluster.directoryOf(0), { recursive: true });
-  await operator.type(0, 'restore', '--same-cluster', backup);
-  operator.cluster.start(0);
-  await expectErased([0]);
-  expect(readFileSync(backup).includes(SECRET)).toBe(false);
+test('erase of _mokka/ removes the error texts of skipped events, and the consumer goes on', async () => {
+  await start([0]);
+  await using log = connectTo({ endpoints: [operator.cluster.directoryOf(0)], isLocal: true }, {});
+  await log.appendMany(['dead', 'failing'].map((key) => ({ key: `customer/${key}`, value: SECRET })));
+  const consumer = consume(
+    log,
+    'c',
+    { keyPrefix: 'customer/', onError: () => undefined },
+    ({ key, value }) => {
+      if (value === SECRET) throw key.endsWith('dead') ? new GiveUp(value) : new Error(value);
+    },
+  );
+  await until(SERVES_WITHIN_MS, 'both errors are saved', async () => {
+    const records = await Array.fromAsync(log.kv('_mokka/events/').list());
+    return records.filter(({ value }) => value.includes(SECRET)).length === 2 || undefined;
+  });
+  await skipDeadEvents(log, 'c');
+  await skipFailingEvents(log, 'c');
+  await operator.type(0, 'erase', '--prefix', 'customer/', '--yes');
+  expect(isOnDisk(0)).toBe(true);
+  expect(await operator.type(0, 'erase', '--prefix', '_mokka/', '--yes')).toContain('are erased');
+  expect(isOnDisk(0)).toBe(false);
+  await consumer.handled((await log.append('customer/failing', 'later')).index);
+  expect(JSON.stringify(await listConsumers(log, { name: 'c' }))).not.toContain(SECRET);
 });

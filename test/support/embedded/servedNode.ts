@@ -28,6 +28,7 @@ export async function servedNode(grants: Record<string, Grant> = {}) {
   const [url, token] = [http.address, http.token ?? ''];
   return {
     log: node.log,
+    mokka: node.mokka,
     url,
     token,
     writeTokens,

@@ -229,6 +229,13 @@ test('the answer to a trim matches the document', async () => {
   expect(otherType.status).toBe(415);
 });
 
+test('the answer to an erasure matches the document', async () => {
+  opened.node.erasures = { erase: () => Promise.resolve({ to: 3, notDone: [{ node: 1, state: 'blocked' }] }) };
+  const headers = { 'content-type': 'application/json' };
+  const erased = await opened.fetch('/v1/erase', { method: 'POST', headers, body: '{"key":"a"}' });
+  checkBody('/v1/erase', 'post', '200', 'application/json', await erased.text());
+});
+
 test('a removed node, which is not in its own list, fails the readiness check member', async () => {
   const isMember = async (): Promise<unknown> => {
     const body = (await (await opened.fetch('/readyz?verbose')).json()) as { checks: { name: string }[] };

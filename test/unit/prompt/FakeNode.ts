@@ -9,6 +9,8 @@ import { unused } from '../../support/fakes/unused';
 export class FakeNode implements CommandNode {
   readonly pairs = { get: unused, page: unused };
   readonly transactions = { transact: unused, check: unused };
+  readonly erasures = { erase: unused };
+  readonly storedLogs = { page: unused };
   readonly entries: LogEntry[] = [];
   /** The calls, in order: `push KEY`, `get INDEX`, `info`. */
   readonly calls: string[] = [];

@@ -205,6 +205,16 @@ async function trim(index: number): Promise<void> {
     expect(await page.locator('#key-shown').textContent()).toBe('Logs of the key quick');
   });
 
+  test('an erased log is marked in a key’s view, and has no value to copy', async () => {
+    await addAll(values('erased', 1));
+    const headers = { 'content-type': 'application/json' };
+    await http.fetch(0, '/v1/erase', { method: 'POST', headers, body: '{"key":"erased"}' });
+    await lookUp('erased');
+    await page.locator('#key-entry', { hasText: 'its value is erased' }).waitFor();
+    expect(await shownValues()).toEqual(['erased']);
+    expect(await page.locator('#key-entry button').count()).toBe(0);
+  });
+
   test('after a trim the list begins at the floor, and a key’s view says that earlier logs were trimmed', async () => {
     const gone = await addAll(values('gone', 1));
     const indexes = await addAll(values('cut', PAGE + 5));

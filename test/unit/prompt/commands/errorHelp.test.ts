@@ -22,6 +22,7 @@ describe('errors', () => {
     TOO_LARGE: 2,
     NOT_FOUND: 3,
     TRIMMED: 15,
+    ERASED: null,
     POSITION_FOREIGN: 17,
     NO_LEADER: 4,
     BUSY: 12,
