@@ -2,6 +2,9 @@ import { z } from 'zod';
 import type { ChangedCluster, Retain } from '../api';
 import type { StartError } from '../shared/errors';
 import { MEMBERS_LISTED_MAX, MEMBERS_MAX, MEMBER_NUMBER_MAX } from '../limits/config';
+import { RULES_MAX } from '../limits/erasure';
+import { isReserved, RESERVED_PREFIX } from '../shared/consumers/records';
+import { KEY_BYTES_MAX } from '../shared/limits';
 import { httpFileSchema, httpPortSchema, type HttpFileSettings } from './httpConfig';
 import { isDemoKey } from './members/demoCluster';
 import { type Fault, badConfig, strictFields, toFaults } from './input/faults';
@@ -136,13 +139,41 @@ const electionTimeoutSchema = wholeMilliseconds(
  */
 const RETAIN_BYTES_MIN = 64 * 1024 * 1024;
 
+const daysSchema = z.number('must be a number of days').positive('must be more than 0 days');
+
+const rulePrefixSchema = z
+  .string()
+  .refine(
+    (prefix) => prefix.isWellFormed() && Buffer.byteLength(prefix) <= KEY_BYTES_MAX,
+    `must be the beginning of a key: valid Unicode of at most ${KEY_BYTES_MAX} bytes`,
+  )
+  .refine(
+    (prefix) => !isReserved(prefix),
+    `is not allowed: no rule erases the keys under ${RESERVED_PREFIX}`,
+  );
+
+const RULES_ALLOWED = `must be an object with 1 to ${RULES_MAX} prefixes, like { "attempt/": { "days": 30 } }`;
+
+/** `retain.prefixes`. It is parsed as a Map, because a record of zod drops the prefix `__proto__`. */
+const rulesSchema = z
+  .preprocess(
+    (rules) => (z.core.util.isObject(rules) ? new Map(Object.entries(rules)) : rules),
+    z
+      .map(rulePrefixSchema, strictFields({ days: daysSchema }), RULES_ALLOWED)
+      .min(1, RULES_ALLOWED)
+      .max(RULES_MAX, RULES_ALLOWED),
+  )
+  .transform((rules) => Object.fromEntries(rules));
+
 /** `settings.retain` of a cluster.json. */
 const retainSchema = strictFields({
   logs: atLeast(1).optional(),
   bytes: atLeast(RETAIN_BYTES_MIN).optional(),
-  days: z.number('must be a number of days').positive('must be more than 0 days').optional(),
+  days: daysSchema.optional(),
+  prefixes: rulesSchema.optional(),
 }).refine((retain) => Object.values(retain).some((value) => value !== undefined), {
-  error: 'must have at least one of logs, bytes and days; without settings.retain every log is kept',
+  error:
+    'must have at least one of logs, bytes, days and prefixes; without settings.retain every log is kept',
 });
 
 /** `settings.storeBytesMax` of a cluster.json. */
@@ -277,11 +308,12 @@ function isRetainBelowMax({
 }
 
 /** Removes the fields that are undefined. */
-function retainOf({ logs, bytes, days }: z.infer<typeof retainSchema>): Retain {
+function retainOf({ logs, bytes, days, prefixes }: z.infer<typeof retainSchema>): Retain {
   return {
     ...(logs === undefined ? {} : { logs }),
     ...(bytes === undefined ? {} : { bytes }),
     ...(days === undefined ? {} : { days }),
+    ...(prefixes === undefined ? {} : { prefixes }),
   };
 }
 

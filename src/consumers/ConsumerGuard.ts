@@ -1,4 +1,5 @@
 import type { PassedConsumers } from '../api';
+import type { ErasureOrder } from '../entry/order';
 import { theConsumer } from '../shared/consumers/consumerWords';
 import { CONSUMERS_PREFIX } from '../shared/consumers/records';
 import { RequestError } from '../shared/requestErrors';
@@ -6,7 +7,7 @@ import { NEEDED_AGE_MS_MAX } from '../limits/consumers';
 import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
 import { noSuchLog } from '../mokka/requests/TrimRequests';
 import { BackgroundRead } from './records/BackgroundRead';
-import { nameConsumers, readPassed, readPassedInTime } from './passedConsumers';
+import { firstNeededOf, nameConsumers, readPassed, readPassedInTime } from './passedConsumers';
 import { readConsumers } from './records/readConsumers';
 import { RecentNeeded } from './RecentNeeded';
 
@@ -57,6 +58,20 @@ export class ConsumerGuard implements TrimGuard {
 
   passedBy(logNumber: number): Promise<PassedConsumers | null> {
     return readPassedInTime(this.node.reads, logNumber);
+  }
+
+  async firstsKeptOf(orders: readonly ErasureOrder[]): Promise<number[] | null> {
+    const { reads } = this.node;
+    const firsts = orders.map(() => Infinity);
+    try {
+      for await (const consumer of this.mayKeepLogs ? readConsumers(reads, CONSUMERS_PREFIX) : [])
+        for (const [at, order] of orders.entries())
+          firsts[at] = Math.min(firsts[at] ?? 0, await firstNeededOf(reads, consumer, order));
+      return firsts;
+    } catch (thrown) {
+      if (thrown instanceof RequestError) return null;
+      throw thrown;
+    }
   }
 
   trimmedFrom(logNumber: number): void {

@@ -11,6 +11,7 @@ import { workingCount } from '../shared/consumers/workerPairs';
 import { waitAtMost } from '../system/waitAtMost';
 import { BackgroundRead } from './records/BackgroundRead';
 import { ConsumerGuard } from './ConsumerGuard';
+import { firstNeededOf } from './passedConsumers';
 import { hasAge } from './status/hasAge';
 import type { WorkerLoad } from './leader/ConsumerWork';
 import { problemsOf, type SavedTrouble } from './status/problemsOf';
@@ -75,6 +76,7 @@ export class NodeConsumers implements ConsumerApi {
   constructor(private readonly node: ConsumerNode) {
     this.guard = new ConsumerGuard(node);
     this.scan = new WaitingScan(node.reads);
+    node.onErased((order) => this.scan.erased(order));
     this.counts = new EventCounts(node.reads);
     this.requests = new WorkRequests(node);
     this.changes = new ConsumerChanges(node, () => this.requests.sweep());
@@ -163,6 +165,7 @@ export class NodeConsumers implements ConsumerApi {
     const { reads } = this.node;
     const { name, control, progress, instance, isAtLimit, needed, unfinishedFrom, fault, workers } = consumer;
     const count = await this.counts.of(consumer, selection.after);
+    const holdsRule = await this.holdsRule(consumer);
     const status = {
       name,
       keyPrefix: control?.keyPrefix ?? null,
@@ -175,7 +178,7 @@ export class NodeConsumers implements ConsumerApi {
       isAtLimit,
       needed,
       isPassedByTrim: unfinishedFrom !== null && unfinishedFrom <= reads.floor.logNumber,
-      holdsRetention: needed !== null && needed <= due && this.isLate(needed, consumer),
+      holdsRetention: holdsRule || (needed !== null && needed <= due && this.isLate(needed, consumer)),
       fault: fault && describeFault(fault),
       ...(selection.name !== undefined && (await listEvents(reads, consumer, count, selection))),
     };
@@ -187,12 +190,20 @@ export class NodeConsumers implements ConsumerApi {
     return {
       status,
       workers,
-      trouble: { fault, holder, ...progress?.waits },
+      trouble: { fault, holder, holdsRule, ...progress?.waits },
       events: this.scan.add(consumer),
       readAt: Date.now(),
       minAgeMs: consumer.minAgeMs,
       resumed: firstDue !== undefined && isPause(firstDue) ? firstDue : null,
     };
+  }
+
+  private async holdsRule(consumer: SavedConsumer): Promise<boolean> {
+    for (const order of this.node.dueOrders()) {
+      const first = await firstNeededOf(this.node.reads, consumer, order);
+      if (first < Infinity && this.isLate(first, consumer)) return true;
+    }
+    return false;
   }
 
   /** A consumer whose `minAgeMs` is longer than the retention always keeps logs. That alone is no trouble. */

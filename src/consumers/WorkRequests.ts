@@ -25,7 +25,9 @@ const WAIT_SHARE_OF_TTL = 1 / 3;
  */
 export class WorkRequests {
   constructor(private readonly node: ConsumerNode) {
-    node.calls.newService = () => new LeaderConsumers(node);
+    let leading: LeaderConsumers | null = null;
+    node.calls.newService = () => (leading = new LeaderConsumers(node));
+    node.onErased((order) => leading?.erased(order));
   }
 
   async work({ pair, worker, ...request }: WorkCall, signal: AbortSignal): Promise<StoredWork> {

@@ -91,8 +91,9 @@ function newBranch(): Branch {
   return { orders: [], next: new Map() };
 }
 
-function takes({ after, to, keepsPuts, keptLogs }: Order, logNumber: number, isPut: boolean): boolean {
-  return logNumber > after && logNumber <= to && !(isPut && (keepsPuts || keptLogs.has(logNumber)));
+function takes(order: Order, logNumber: number, isPut: boolean): boolean {
+  if (logNumber <= order.after || logNumber > order.to) return false;
+  return isPut ? !order.keepsPuts && !order.keptLogs.has(logNumber) : order.keepsAppends !== true;
 }
 
 function keeps({ keptPrefixes }: Order, bytes: Buffer, from: number, to: number): boolean {

@@ -12,6 +12,8 @@ const orderSchema = z.strictObject({
   to: logNumber,
   /** Whether it leaves out all puts, as the order of a rule does. */
   keepsPuts: z.boolean(),
+  /** Set if it leaves out all plain appends. Without its marks, a consumer could commit twice. */
+  keepsAppends: z.literal(true).optional(),
   /** The puts of present pairs, which it leaves out. */
   keptLogs: z.array(logNumber).readonly(),
   /** Longer prefixes, whose keys it leaves out. */
@@ -23,6 +25,15 @@ const orderSchema = z.strictObject({
  * about each log by that log alone, and about a copied pair by its put. So a node needs no index of pairs.
  */
 export type ErasureOrder = Readonly<z.infer<typeof orderSchema>>;
+
+/** The fields that say which keys an order is about, and up to which log. */
+export type OrderReach = Pick<ErasureOrder, 'key' | 'isPrefix' | 'to' | 'keptPrefixes'>;
+
+/** Whether an order may cover logs whose keys have this prefix. */
+export function mayCover({ key, isPrefix, keptPrefixes }: OrderReach, prefix: string): boolean {
+  if (keptPrefixes.some((kept) => prefix.startsWith(kept))) return false;
+  return key.startsWith(prefix) || (isPrefix && prefix.startsWith(key));
+}
 
 /** Encodes an order as JSON. Equal orders have equal bytes. */
 export function encodeOrder(order: ErasureOrder): Buffer {

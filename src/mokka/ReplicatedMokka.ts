@@ -58,6 +58,7 @@ import { LagRequests } from './status/LagRequests';
 import { MemberClocks } from './status/MemberClocks';
 import { NodeView, type LinkState, type NodeVitals } from './status/NodeView';
 import { PairLoading } from './status/PairLoading';
+import { PrefixRules } from './PrefixRules';
 import { NodeErasure } from './erasure/NodeErasure';
 
 export interface ReplicatedMokkaSettings extends ElectionSettings {
@@ -89,7 +90,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly memberRequests: MemberRequests;
   private readonly adds = new AddCounts();
   private readonly refusedTransactions = new AddCounts();
-  private readonly warnings: (() => string | null)[] = [() => this.clockJumps.warning];
+  private readonly warnings: (() => string | null)[] = [
+    () => this.clockJumps.warning,
+    () => this.rules?.warning ?? null,
+  ];
   private readonly replicatedLog: ReplicatedLog;
   private readonly clusterLevel: ClusterLevel;
   private readonly gate: RequestGate;
@@ -109,6 +113,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly keptLogs: KeptLogs;
   private readonly trims: TrimRequests;
   private readonly erasure: NodeErasure;
+  private rules: PrefixRules | null = null;
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
   private readonly timed: readonly { tick(now: number): void }[];
@@ -188,10 +193,6 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const requests = { logApi, reads, lagRequests, trims, memberRequests, readerReports, renewals, calls };
     this.receiver = new MessageReceiver({ ...context, ...requests, erasures, log, election, intake, view });
 
-    const { retain } = settings;
-    const retention = retain
-      ? [new Retention(retain, log, store, clocks, this.clockJumps, limits, kept)]
-      : [];
     this.timed = [
       log,
       logApi,
@@ -206,7 +207,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       handover,
       memberRequests,
       kept,
-      ...retention,
+      ...(settings.retain ? this.newRetention(settings.retain, limits, features) : []),
       ...indexersOf({ store, logger: this.log, clock, isRunning: () => gate.isOpen }),
     ];
     this.earlyTicks = new EarlyTicks([logApi, reads], clock);
@@ -265,6 +266,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       reads,
       logger,
       dueLogNumber: () => reads.readNow(() => retention?.dueLogNumber() ?? 0),
+      dueOrders: () => this.rules?.dueOrders ?? [],
+      erasedTo: () => reads.readNow(() => this.erasure.erasedTo),
       areDisksFull: () => this.keptLogs.areDisksFull,
       identity: () => this.replicatedLog.localLog.identity,
       onErased: (listener) => this.erasure.listeners.push(listener),
@@ -403,7 +406,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   protected override get needsTicks(): boolean {
     const { replicatedLog: log, logApi, reads, trims, renewalRequests: renewals, memberRequests } = this;
     if (!(logApi.idle && reads.idle && trims.idle && renewals.idle && memberRequests.idle)) return true;
-    if (!this.erasure.requests.idle) return true;
+    if (!this.erasure.requests.idle || this.rules?.idle === false) return true;
     return log.needsTicks || log.hasTrim(logApi.searchedTo) || this.knownIdentity === null;
   }
 
@@ -516,6 +519,18 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       // A caller at any member may wait for this node.
       onChange: () => this.greetAll(),
     });
+  }
+
+  private newRetention(
+    retain: Retain,
+    limits: LogLimits,
+    features: FeatureLevels,
+  ): (Retention | PrefixRules)[] {
+    const { replicatedLog: log, store, clocks: clusterTime, clockJumps: jumps, keptLogs: kept } = this;
+    const retention = new Retention(retain, log, store, clusterTime, jumps, limits, kept);
+    if (retain.prefixes === undefined) return [retention];
+    this.rules = new PrefixRules(retain.prefixes, { log, store, clusterTime, jumps, features, kept });
+    return [retention, this.rules];
   }
 
   private newLevel(): ClusterLevel {

@@ -32,7 +32,7 @@ export const RETAIN_FULL_POLL_MS = 1000;
  */
 export const RETAIN_EXCESS_POLL_MS = 100;
 
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 
 /**
  * Trims the log as `settings.retain` says. The leader polls its store now and then, after each of its trims,
@@ -255,6 +255,10 @@ const LEADERS_APART_MS = 2 * CLOCK_APART_MS;
  * entry of a part has no trusted date, the part is as old as the next part that has one.
  */
 export class LogAge {
+  /** Whether the last {@link madeBefore} has ended at its limit of reads. Only this class sets these two. */
+  wasCutShort = false;
+  /** The last index of the first part that it has found too young; Infinity if none was. */
+  firstYoung = Infinity;
   /** Dates of the first and last entries of parts, by their indexes. */
   private readonly dates = new Map<number, number>();
 
@@ -268,7 +272,7 @@ export class LogAge {
    * The last index of the leading parts whose entries were all made before `time`; 0 if there is no such
    * part. `parts` has the oldest first.
    */
-  madeBefore(time: number, parts: readonly LogPart[]): number {
+  madeBefore(time: number, parts: readonly Pick<LogPart, 'last'>[]): number {
     const now = this.clock.now();
     const { index: floorIndex } = this.log.floor;
     for (const index of this.dates.keys()) if (index <= floorIndex) this.dates.delete(index);
@@ -277,6 +281,7 @@ export class LogAge {
     let madeBefore = 0;
     let reads = 0;
     let first = floorIndex + 1;
+    this.firstYoung = Infinity;
     for (const { last } of parts) {
       // Limit the reads of one poll. The dates are cached, so the next poll continues here.
       if (!this.dates.has(last) && ++reads > RETAIN_PARTS_A_POLL) break;
@@ -286,10 +291,21 @@ export class LogAge {
       const date = this.dateOf(last);
       if (date > now || date < counting - LEADERS_APART_MS) continue;
       counting = Math.max(counting, date);
-      if (counting >= time) break;
+      if (counting >= time) {
+        this.firstYoung = last;
+        break;
+      }
       madeBefore = last;
     }
+    this.wasCutShort = reads > RETAIN_PARTS_A_POLL;
     return madeBefore;
+  }
+
+  /** Forgets the dates that were read for other parts than these. */
+  keepOnly(parts: readonly Pick<LogPart, 'last'>[]): void {
+    const ends = new Set(parts.map(({ last }) => last));
+    for (const index of this.dates.keys())
+      if (!ends.has(index) && !ends.has(index - 1)) this.dates.delete(index);
   }
 
   private dateOf(index: number): number {

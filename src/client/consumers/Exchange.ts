@@ -243,7 +243,7 @@ export class Exchange {
         : await settings.source.calls.readLog(index, { signal }, true).catch(() => null);
     report(
       errorOf(notice),
-      entry === null
+      entry === null || entry.erased === true
         ? undefined
         : failedEventOf(entry, attempts, attempts >= (settings.maxAttempts ?? Infinity)),
     );

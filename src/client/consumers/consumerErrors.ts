@@ -117,7 +117,7 @@ export function lastSaveLate(settings: Settings): RequestError {
 /** The reason with which the call of a skipped event ends. */
 export function skipped(index: number): RequestError {
   return new RequestError('CONDITION_FAILED', {
-    cause: `the event ${index} was skipped, or trimmed`,
+    cause: `the event ${index} was skipped, erased or trimmed`,
     outcome: 'nothing was stored through tx',
   });
 }

@@ -1,8 +1,15 @@
-import { entryPairWrite, hasKeyPrefix, isReservedLog, type Entry } from '../../entry/Entry';
+import {
+  entryPairWrite,
+  hasKeyPrefix,
+  isErased,
+  isPutAt,
+  isReservedLog,
+  type Entry,
+} from '../../entry/Entry';
 import { KEY_STEP_BYTES } from '../../limits/reads';
 import { IDLE_LOGS_MAX } from '../../limits/work';
 import type { ConsumerNode } from '../../mokka/requests/ConsumerNode';
-import { searchPrefix, type Selected } from '../../mokka/requests/keyFilter';
+import { searchPrefix, type PrefixedLogs, type Selected } from '../../mokka/requests/keyFilter';
 import type { RecordStore } from '../records/RecordStore';
 import { unusableRecord } from '../records/workErrors';
 import { nameOf, type Backlog } from './Backlog';
@@ -29,17 +36,43 @@ export class EventReads {
   /** The logs from the saved progress up to here are known to be records. */
   private checkedTo = 0;
   private steps = 0;
+  private readonly loads = new Map<BehindKey, Promise<void>>();
+  private erasures = 0;
 
   constructor(private readonly parts: ReadParts) {
     this.prefix = Buffer.from(parts.store.control.keyPrefix);
   }
 
-  /** Reads the next events of a key that has none in memory. @throws TrimmedError; RequestError */
-  async load(key: BehindKey): Promise<void> {
+  /**
+   * Reads the next events of a key that has none in memory. Only the first one may be erased.
+   *
+   * @throws TrimmedError; RequestError
+   */
+  load(key: BehindKey): Promise<void> {
+    return this.loads.getOrInsertComputed(key, () => this.read(key).finally(() => this.loads.delete(key)));
+  }
+
+  /** Values were erased. The loads that have begun may have some, and will begin again. */
+  erased(): void {
+    this.erasures++;
+  }
+
+  /** One of the consumer's events. An erased one counts as skipped from now on. @throws TrimmedError */
+  eventAt(index: number): Entry | undefined {
+    const { node, store } = this.parts;
+    const [entry] = node.reads.readFrom(index, 1, 1);
+    if (entry === undefined || !hasKeyPrefix(entry, this.prefix)) return undefined;
+    if (!isErasedEvent(entry)) return isEvent(entry) ? entry : undefined;
+    store.erased.add(index);
+    return entry;
+  }
+
+  private async read(key: BehindKey): Promise<void> {
     const { node, backlog } = this.parts;
+    const { erasures } = this;
     const { first } = key;
-    const [event] = node.reads.readFrom(first, 1, 1);
-    if (event === undefined || !this.isOwn(event) || backlog.hashOf(event) !== ownerOf(key.hash))
+    const event = this.eventAt(first);
+    if (event === undefined || backlog.hashOf(event) !== ownerOf(key.hash))
       throw unusableRecord(this.parts.store.name, { record: 'progress', flaw: `wrong about log ${first}` });
     if (key.revived !== null || key.hasOnlyOne) {
       key.beginRead();
@@ -48,7 +81,7 @@ export class EventReads {
     }
     const name = Buffer.from((key.name = nameOf(event)));
     const step = (from: number): Selected =>
-      backlog.isInLogOrder ? this.stepOfPrefix(from) : node.reads.readOfKey(name, from);
+      backlog.isInLogOrder ? stepOfPrefix(node.reads, this.prefix, from) : node.reads.readOfKey(name, from);
     const events = [event];
     let left = (key.attempts > 0 ? 0 : backlog.keyBudget) - bytesOf(event);
     let following = Infinity;
@@ -60,7 +93,8 @@ export class EventReads {
       else following = next.logNumber;
       return left >= 0;
     });
-    key.endRead(events, following);
+    if (erasures === this.erasures) key.endRead(events, following);
+    else await this.read(key);
   }
 
   /**
@@ -73,7 +107,7 @@ export class EventReads {
     for (const key of keys) key.beginRead();
     await this.scan(
       first,
-      (from) => this.stepOfPrefix(from),
+      (from) => stepOfPrefix(this.parts.node.reads, this.prefix, from),
       (event) => {
         const hash = this.parts.backlog.hashOf(event);
         if (wanted.delete(hash)) firsts.set(hash, event.logNumber);
@@ -90,8 +124,8 @@ export class EventReads {
     const found = new Map<string, number[]>();
     for (const [at, index] of indexes.toSorted((a, b) => a - b).entries()) {
       if (at % STEP_LOGS === STEP_LOGS - 1) await reads.turn();
-      const [event] = index > reads.floor.logNumber ? reads.readFrom(index, 1, 1) : [];
-      if (event !== undefined && this.isOwn(event)) found.getOrInsert(backlog.hashOf(event), []).push(index);
+      const event = index > reads.floor.logNumber ? this.eventAt(index) : undefined;
+      if (event !== undefined) found.getOrInsert(backlog.hashOf(event), []).push(index);
     }
     return found;
   }
@@ -130,20 +164,17 @@ export class EventReads {
       from = next;
     }
   }
-
-  private stepOfPrefix(from: number): Selected {
-    const { reads } = this.parts.node;
-    return searchPrefix(reads, this.prefix, from, (first) =>
-      reads.readFrom(first, KEY_STEP_BYTES, STEP_LOGS),
-    );
-  }
-
-  private isOwn(entry: Entry): boolean {
-    return isEvent(entry) && hasKeyPrefix(entry, this.prefix);
-  }
 }
 
-/** Whether a log is for handlers: a plain append that this package has not made. */
+export function stepOfPrefix(reads: PrefixedLogs, prefix: Buffer, from: number): Selected {
+  return searchPrefix(reads, prefix, from, (first) => reads.readFrom(first, KEY_STEP_BYTES, STEP_LOGS));
+}
+
+/** Whether a log is for handlers: a plain append that this package has not made, and that is not erased. */
 export function isEvent(entry: Entry): boolean {
-  return entryPairWrite(entry) === null && !isReservedLog(entry);
+  return entryPairWrite(entry) === null && !isReservedLog(entry) && !isErased(entry);
+}
+
+export function isErasedEvent(entry: Entry): boolean {
+  return isErased(entry) && !isPutAt(entry.bytes, 0) && !isReservedLog(entry);
 }

@@ -29,6 +29,8 @@ export class MainReader {
   /** Called when it has taken the last committed log. */
   onCaughtUp = (): void => undefined;
   private pages: StoredPages | null = null;
+  /** Whether the present page may have values that are erased by now. */
+  private isPageStale = false;
   private endWait: (() => void) | null = null;
 
   constructor(
@@ -61,6 +63,12 @@ export class MainReader {
     this.endWait = null;
   }
 
+  /** Values were erased. The reader drops the events that it has not given away, and reads them again. */
+  erased(): void {
+    this.isPageStale = true;
+    this.wake();
+  }
+
   /**
    * Moves `next` of the backlog past the logs of other keys. The reader learns of those only now and then.
    */
@@ -72,6 +80,7 @@ export class MainReader {
     const { node, store, backlog, signal } = this.parts;
     const { keyPrefix } = store.control;
     const onSkip = (next: number): void => backlog.passTo(next);
+    this.isPageStale = false;
     this.pages = node.reads.storedLogs.follow({
       from: backlog.next,
       keyPrefix,
@@ -90,7 +99,7 @@ export class MainReader {
         backlog.passTo(entry.logNumber);
         for (let ms = this.waitMsFor(entry, taker); ms > 0; ms = this.waitMsFor(entry, taker))
           await this.wait(ms);
-        if (signal.aborted) return;
+        if (this.dropsPage) return;
         this.followsTrims = false;
         taker.take(entry);
       }
@@ -98,12 +107,16 @@ export class MainReader {
     }
   }
 
+  private get dropsPage(): boolean {
+    return this.isPageStale || this.parts.signal.aborted;
+  }
+
   private waitMsFor(event: Entry, taker: EventTaker): number {
-    const { store, options, signal } = this.parts;
+    const { store, options } = this.parts;
+    if (this.dropsPage) return 0;
     const ms = options.dueTimes.msUntilDue(event);
     this.awaitsDue = ms > 0 && !store.isSkipped(event.logNumber);
-    if (this.awaitsDue) return signal.aborted ? 0 : Math.ceil(Math.min(ms, DUE_CHECK_MS));
-    return signal.aborted ? 0 : taker.waitMs;
+    return this.awaitsDue ? Math.ceil(Math.min(ms, DUE_CHECK_MS)) : taker.waitMs;
   }
 
   private wait(ms: number): Promise<void> {

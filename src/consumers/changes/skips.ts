@@ -13,7 +13,7 @@ import { SKIPPED_MAX } from '../../shared/consumers/recordLimits';
 import { TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import { ForbiddenKeyError, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { nameOf } from '../backlog/Backlog';
-import { isEvent } from '../backlog/EventReads';
+import { isErasedEvent, isEvent } from '../backlog/EventReads';
 import { FirstEvents } from '../status/EventCounts';
 import { isWithin } from '../status/listEvents';
 import type { Change } from './Change';
@@ -125,6 +125,7 @@ async function checkWaiting(change: Change, index: number, event: Entry | undefi
       `log ${index} has a key that this token may not read, and is no key’s first waiting event`,
     );
   }
+  if (isErasedEvent(event)) throw notWaiting('it is erased');
   if (!isEvent(event) || !hasKeyPrefix(event, Buffer.from(control.keyPrefix)))
     throw notWaiting('it does not handle that log');
   const first = (await change.firstsOf([event]))(event);

@@ -24,6 +24,8 @@ export interface ActiveParts {
   readonly node: ConsumerNode;
   /** The memory that one consumer may use now, in bytes. */
   readonly budget: () => number;
+  /** Whether it takes the lock even without workers, to finish erased events. */
+  readonly hasErased: boolean;
   /** Called once, with the error if one has ended it. */
   readonly onEnd: (thrown: unknown) => void;
 }
@@ -165,7 +167,8 @@ export class ActiveConsumer implements Holder {
   private async step(): Promise<void> {
     const { lock, workers, position } = this.records;
     if (this.lock === 0) {
-      if (lock?.isOfLeader !== true && workers.size === 0) this.end();
+      const isNeeded = workers.size > 0 || (lock?.isOfLeader ?? this.parts.hasErased);
+      if (!isNeeded) this.end();
       else if (lock?.isOfLeader !== false) await this.takeLock(lock?.index ?? 0);
     } else if (lock?.index === this.lock) {
       await this.followControl();
@@ -223,9 +226,11 @@ export class ActiveConsumer implements Holder {
     const { records } = this;
     const isIdle = (): boolean => records.workers.size === 0 && !this.hasEnded;
     this.isSaving = true;
-    while (isIdle() && this.work?.parts.saves.isClean === false) {
-      const { saves } = this.work.parts;
-      if (!(await saves.now())) await waitAtMost(SAVE_INTERVAL_MS);
+    while (isIdle() && this.work !== null) {
+      const { erasedEvents, parts } = this.work;
+      if (erasedEvents.running !== null) await erasedEvents.running;
+      else if (parts.saves.isClean) break;
+      else if (!(await parts.saves.now())) await waitAtMost(SAVE_INTERVAL_MS);
     }
     this.isSaving = false;
     if (!isIdle()) return;

@@ -24,6 +24,8 @@ import { Results } from '../workers/Results';
 import { ResultWrites } from '../workers/ResultWrites';
 import type { HandOut, Lease, Worker } from '../workers/Worker';
 import { Workers, type WorkerParts } from '../workers/Workers';
+import { ErasedEvents } from './ErasedEvents';
+import type { ErasureOrder } from '../../entry/order';
 import { isRevived } from '../../shared/consumers/eventRecords';
 
 /** The saved state with which an epoch begins. */
@@ -56,6 +58,7 @@ export class ConsumerWork implements SavedWorkers {
   /** The error that each worker gets until the control pair changes. Only this class sets it. */
   failure: RequestError | null = null;
   readonly parts: WorkerParts & { readonly reads: EventReads };
+  readonly erasedEvents: ErasedEvents;
   private readonly reader: MainReader;
   private readonly workers: Workers;
   private readonly writes: ResultWrites;
@@ -96,6 +99,7 @@ export class ConsumerWork implements SavedWorkers {
     this.writes = new ResultWrites(parts);
     this.results = new Results(parts, this.writes);
     this.handOuts = new HandOuts(parts, this.workers);
+    this.erasedEvents = new ErasedEvents(parts, this.workers, () => this.handOuts.answerAll());
     parts.keys.onReady = () => this.dispatchSoon();
     // A new event then leaves before the node's other work of this turn.
     this.reader.onCaughtUp = () => this.handOuts.dispatch();
@@ -151,7 +155,7 @@ export class ConsumerWork implements SavedWorkers {
     worker.hasHeard(heard);
     await (worker.turn = worker.turn.then(() => this.takeResults(worker, request)).catch(this.end));
     const handOut = await this.handOutFor(worker, request, signal);
-    const maySend = (await handOut?.saved) !== false;
+    const maySend = (await handOut?.saved) !== false && !this.erasedEvents.areIn(handOut);
     if (this.ending.signal.aborted) return null;
     if (worker.isLost) throw lostWorker(request.name);
     if (this.failure !== null && !request.stop) throw this.failure;
@@ -167,6 +171,15 @@ export class ConsumerWork implements SavedWorkers {
     const worker = this.workers.all.get(pair.index);
     this.workers.ended(pair);
     if (worker !== undefined) this.handOuts.answer(worker);
+    this.erasedEvents.workerEnded();
+  }
+
+  /** Takes a committed order that may cover some of the consumer's events. */
+  erased(order: ErasureOrder): void {
+    this.erasedEvents.take(order);
+    this.parts.reads.erased();
+    this.reader.erased();
+    this.handOuts.requeue();
   }
 
   /** Call it when a worker's pair was put or has ended. */
@@ -322,7 +335,8 @@ export class ConsumerWork implements SavedWorkers {
 
   private abortedOf(worker: Worker): number[] {
     const { store } = this.parts;
-    if (store.control.skipped === undefined && store.skippedTo === 0) return worker.unleased;
+    if (store.control.skipped === undefined && store.skippedTo + store.erased.size === 0)
+      return worker.unleased;
     const held = worker.leases.flatMap(({ indexes }) => indexes);
     return [...worker.unleased, ...held.filter((index) => store.isSkipped(index))];
   }

@@ -19,6 +19,8 @@ import { ActiveConsumer } from './ActiveConsumer';
 import { replyOfError, type ConsumerCall } from './consumerCalls';
 import { sweepRecords } from './sweepRecords';
 import { waitAtMost } from '../../system/waitAtMost';
+import { mayCover, type ErasureOrder, type OrderReach } from '../../entry/order';
+import { hasErasedEvents } from './ErasedEvents';
 import { SWEEP_WAIT_MS } from '../../limits/consumers';
 
 /** The consumers that have workers, on a leader, for one term. Any other consumer costs nothing. */
@@ -31,10 +33,12 @@ export class LeaderConsumers implements LeaderService {
     next: null,
   };
   private searchTimer: NodeJS.Timeout | undefined;
+  /** The orders whose events the next search looks for, in the records of consumers without workers. */
+  private readonly orders = new Set<OrderReach>();
 
   constructor(private readonly node: ConsumerNode) {
     if (node.reads.pairs.mayHave(CONSUMERS_PREFIX) || node.reads.pairs.mayHave(EVENTS_PREFIX))
-      this.searchAfter(0);
+      this.searchAllOrders(0);
   }
 
   private get isClosed(): boolean {
@@ -63,6 +67,15 @@ export class LeaderConsumers implements LeaderService {
         new RequestError('INTERNAL', 'the request failed at the leader: see that node’s log'),
       );
     }
+  }
+
+  /** Takes a committed order to erase. */
+  erased(order: ErasureOrder): void {
+    if (this.isClosed || !this.node.reads.pairs.mayHave(CONSUMERS_PREFIX)) return;
+    for (const { work } of this.active.values())
+      if (work !== null && mayCover(order, work.parts.store.control.keyPrefix)) work.erased(order);
+    this.orders.add(order);
+    this.searchAfter(0);
   }
 
   close(): void {
@@ -98,16 +111,25 @@ export class LeaderConsumers implements LeaderService {
     throw unusableRecord(name, { record: 'progress', flaw: progress });
   }
 
-  private activate(name: string): ActiveConsumer {
+  private activate(name: string, hasErased = false): ActiveConsumer {
     const { node, active } = this;
     const onEnd = (thrown: unknown): void => {
       active.delete(name);
       if (thrown === undefined || this.isClosed) return;
       if (!(thrown instanceof RequestError)) this.logBug(theConsumer({ name }), thrown);
-      this.searchAfter(SAVE_INTERVAL_MS);
+      if (hasErased) this.searchAllOrders(SAVE_INTERVAL_MS);
+      else this.searchAfter(SAVE_INTERVAL_MS);
     };
     const budget = (): number => READ_AHEAD_BYTES / Math.max(1, active.size);
-    return active.getOrInsertComputed(name, () => new ActiveConsumer(name, { node, budget, onEnd }));
+    return active.getOrInsertComputed(
+      name,
+      () => new ActiveConsumer(name, { node, budget, hasErased, onEnd }),
+    );
+  }
+
+  private searchAllOrders(ms: number): void {
+    this.orders.add({ key: '', isPrefix: true, to: this.node.erasedTo(), keptPrefixes: [] });
+    this.searchAfter(ms);
   }
 
   private searchAfter(ms: number): void {
@@ -131,10 +153,22 @@ export class LeaderConsumers implements LeaderService {
     }));
   }
 
-  /** Takes over the locks of earlier holds. Their workers may be gone, and send no request. */
+  /**
+   * Takes over the locks of earlier holds. Their workers may be gone, and send no request. It also takes the
+   * locks of stopped consumers whose records have erased events.
+   */
   private async search(): Promise<void> {
-    for await (const { name, isLockedByLeader } of readConsumers(this.node.reads, CONSUMERS_PREFIX))
-      if (isLockedByLeader && !this.isClosed) this.activate(name);
+    const { node, active } = this;
+    const orders = [...this.orders];
+    for await (const consumer of readConsumers(node.reads, CONSUMERS_PREFIX)) {
+      const { name, isLockedByLeader } = consumer;
+      const hasErased = active.get(name)?.work == null && (await hasErasedEvents(node, consumer, orders));
+      if (this.isClosed) return;
+      // That hold may be about to end.
+      if (hasErased && active.has(name)) this.searchAllOrders(SAVE_INTERVAL_MS);
+      else if (hasErased || isLockedByLeader) this.activate(name, hasErased);
+    }
+    for (const order of orders) this.orders.delete(order);
     await this.sweep();
   }
 

@@ -35,6 +35,8 @@ export class RecordStore {
   readonly name: string;
   readonly keys: RecordKeys;
   readonly events: EventRecords;
+  /** The unfinished events that are known to be erased. They count as skipped. */
+  readonly erased = new Set<number>();
   /** Only this class sets these two. */
   control: Control;
   controlIndex: number;
@@ -83,6 +85,7 @@ export class RecordStore {
   }
 
   isSkipped(index: number): boolean {
+    if (this.erased.size > 0 && this.erased.has(index)) return true;
     return index <= this.skippedTo || (this.skipped.size > 0 && this.skipped.has(index));
   }
 

@@ -88,6 +88,13 @@ export class WaitingEvents {
     if (index !== this.oldest?.index) this.oldest = index === undefined ? null : this.eventAt(index);
   }
 
+  /** Some logs up to this one have been erased. If any may be counted, the scan begins again. */
+  erasedTo(to: number): void {
+    if ((this.indexes[0] ?? Infinity) > to) return;
+    this.rescanFrom(ALL);
+    this.oldest = null;
+  }
+
   /** Takes the scan's next event with the consumer's prefix. */
   take(event: ScannedEvent): void {
     const { index, key } = event;

@@ -1,11 +1,13 @@
-import { isReserved } from '../../shared/consumers/records';
 import type { SavedConsumer } from '../../shared/consumers/SavedConsumer';
 import { PrefixMap } from '../../collections/PrefixMap';
-import { entryPairWrite, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import { mayCover, type OrderReach } from '../../entry/order';
 import { COUNTED_LENGTH_MAX, COUNTED_LENGTH_MIN } from '../../limits/consumers';
 import { CANDIDATES_MAX } from '../../limits/reads';
 import type { GuardedNode } from '../../mokka/requests/KeptLogs';
 import { waitAtMost } from '../../system/waitAtMost';
+import { nameOf } from '../backlog/Backlog';
+import { isEvent } from '../backlog/EventReads';
 import { BackgroundRead } from '../records/BackgroundRead';
 import { WaitingEvents, type ScannedEvent } from './WaitingEvents';
 import { MiB } from '../../limits/bytes';
@@ -59,6 +61,12 @@ export class WaitingScan {
     counts.set(name, { events, length, askedAt });
     events.update(consumer, reads.floor.logNumber, reads.committedLogNumber, askedAt);
     return events;
+  }
+
+  /** Takes a committed order to erase. */
+  erased(order: OrderReach): void {
+    for (const { events } of this.counts.values())
+      if (mayCover(order, events.keyPrefix)) events.erasedTo(order.to);
   }
 
   /** Resolves when all counts are complete, or the log cannot be read. */
@@ -139,10 +147,6 @@ export class WaitingScan {
   }
 }
 
-/** As `isEvent` of the client, but without decoding the value. */
 function eventOf(entry: Entry): ScannedEvent | null {
-  if (entryPairWrite(entry) !== null) return null;
-  const { logNumber: index, createdAt, bytes } = entry;
-  const key = bytes.toString('utf8', KEY_AT, keyEnd(bytes));
-  return isReserved(key) ? null : { index, key, createdAt };
+  return isEvent(entry) ? { index: entry.logNumber, key: nameOf(entry), createdAt: entry.createdAt } : null;
 }

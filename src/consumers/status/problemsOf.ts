@@ -11,6 +11,8 @@ export interface SavedTrouble extends Pick<SavedWaits, 'isFull' | 'isSlowed'> {
   readonly fault?: RecordFault | null;
   /** The kind of the first needed event, if it waits for a person or a date. */
   readonly holder?: 'dead' | 'paused' | null;
+  /** Whether a rule of `retain.prefixes` waits for it. */
+  readonly holdsRule?: boolean;
 }
 
 interface Trouble extends SavedTrouble {
@@ -65,14 +67,14 @@ export function problemsOf(status: Status, trouble: Trouble = {}): string[] {
   return problems;
 }
 
-function retentionProblem({ name, needed, pausedAt }: Status, { holder }: Trouble): string {
+function retentionProblem({ name, needed, pausedAt }: Status, { holder, holdsRule }: Trouble): string {
+  const holds = `holds ${holdsRule === true ? 'retain.prefixes' : 'retention'} back`;
   const skip = commandFor('skip', name, String(needed));
   if (holder === 'dead')
-    return `holds retention back at its dead event ${needed}: run ${commandFor('retry', name, String(needed))}, or ${skip}`;
-  if (holder === 'paused')
-    return `holds retention back at its paused event ${needed}: wait for its time, or run ${skip}`;
+    return `${holds} at its dead event ${needed}: run ${commandFor('retry', name, String(needed))}, or ${skip}`;
+  if (holder === 'paused') return `${holds} at its paused event ${needed}: wait for its time, or run ${skip}`;
   const advice = pausedAt === null ? 'let it catch up' : 'resume it';
-  return `holds retention back at log ${needed}: ${advice}, or run ${commandFor('remove', name)}`;
+  return `${holds} at log ${needed}: ${advice}, or run ${commandFor('remove', name)}`;
 }
 
 /** The reason why events wait, unless a failure explains that. */

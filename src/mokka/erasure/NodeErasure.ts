@@ -1,4 +1,4 @@
-import type { OrderSet } from '../../entry/OrderSet';
+import type { ErasureOrder } from '../../entry/order';
 import type { NodeReads } from '../requests/NodeReads';
 import { Eraser, type EraserParts } from './Eraser';
 import { ErasureReports, type ErasureReportsParts } from './ErasureReports';
@@ -17,18 +17,25 @@ export class NodeErasure {
   readonly eraser: Eraser;
   readonly reports: ErasureReports;
   readonly requests: ErasureRequests;
-  /** They get the orders that were committed, when reads hide their values already. */
-  readonly listeners: ((orders: OrderSet) => void)[] = [];
+  /** They get each order that was committed, when reads hide its values already. */
+  readonly listeners: ((order: ErasureOrder) => void)[] = [];
 
-  constructor(parts: NodeErasureParts) {
+  constructor(private readonly parts: NodeErasureParts) {
     const { log, reads } = parts;
     const eraser = (this.eraser = new Eraser({ ...parts, log: log.localLog }));
     const reports = (this.reports = new ErasureReports({ ...parts, eraser }));
     this.requests = new ErasureRequests({ ...parts, pairs: reads.pairs, reports });
     log.localLog.orders.onCommit = (orders) => {
       reads.forget();
-      for (const listener of this.listeners) listener(orders);
+      for (const order of orders) for (const listener of this.listeners) listener(order);
       eraser.tick();
     };
+  }
+
+  /** No log after this one is erased. It is 0 if the log has no order. */
+  get erasedTo(): number {
+    const { log, store } = this.parts;
+    const last = Math.max(log.localLog.orders.lastCommitted, store.erasure?.orders.at(-1) ?? 0);
+    return last === 0 ? 0 : log.localLog.logNumberAt(last);
   }
 }

@@ -1,9 +1,9 @@
 /** Turns a user's request into an order. */
 import type { ErasureRequest } from '../../api';
-import type { ErasureOrder } from '../../entry/order';
+import { mayCover, type ErasureOrder } from '../../entry/order';
 import { keyTextOf } from '../../entry/payload';
 import { KEPT_RECORDS_MAX } from '../../limits/erasure';
-import { isReserved, RESERVED_PREFIX } from '../../shared/consumers/records';
+import { CONSUMERS_PREFIX, isReserved, RESERVED_PREFIX } from '../../shared/consumers/records';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import { isEntryNumber } from '../messages/LogMessage';
 import type { PairIndex } from '../pairs/PairIndex';
@@ -39,7 +39,9 @@ export function newOrder(keys: KeyFilter, pairs: PairIndex, last: number, to = l
       outcome: NOTHING_ERASED,
       advice: 'info shows the last index',
     });
-  const order = { key, isPrefix, after: 0, to, keepsPuts: false, keptLogs: [], keptPrefixes: [] };
+  const all = { key, isPrefix, after: 0, to, keepsPuts: false, keptLogs: [], keptPrefixes: [] };
+  const order: ErasureOrder =
+    isReserved(key) && mayCover(all, CONSUMERS_PREFIX) ? { ...all, keepsAppends: true } : all;
   const text = keyTextOf(bytes);
   if (!isPrefix) {
     const put = pairs.get(text)?.logNumber ?? Infinity;

@@ -20,7 +20,7 @@ export class KnownOrders {
   /** The index of the last committed order that this process knows; 0 if there is none. */
   lastCommitted = 0;
   /** Called when orders are committed, with those orders. */
-  onCommit: (orders: OrderSet) => void = () => undefined;
+  onCommit: (orders: readonly ErasureOrder[]) => void = () => undefined;
   /** Ascending. The done ones come first, and the uncommitted ones last. */
   private readonly list: KnownOrder[] = [];
   private hiding: OrderSet | null = null;
@@ -51,7 +51,7 @@ export class KnownOrders {
     if (committed.length === 0) return;
     this.lastCommitted = committed.at(-1)?.index ?? 0;
     for (const order of ordersOf(committed)) (this.hiding ??= new OrderSet()).add(order);
-    this.onCommit(new OrderSet(ordersOf(committed)));
+    this.onCommit(ordersOf(committed));
   }
 
   /** The store has carried out the orders up to an index. Returns whether that is new. */

@@ -1,5 +1,6 @@
 import type { PassedConsumers, Trimmed } from '../../api';
 import type { LogPoint } from '../../entry/LogPoint';
+import type { ErasureOrder } from '../../entry/order';
 import type { LogStore } from '../../storage/LogStore';
 import type { ElectionLogger } from '../election/ElectionNode';
 import type { MemberReports } from '../election/MemberReports';
@@ -30,6 +31,11 @@ export interface TrimGuard {
   checkTrim(logNumber: number): Promise<void>;
   /** The consumers that a trim up to this log passes; null if no quorum confirms their read in time. */
   passedBy(logNumber: number): Promise<PassedConsumers | null>;
+  /**
+   * For each order of a rule: the first of its logs that a consumer needs, or Infinity. null if no quorum
+   * confirms the read.
+   */
+  firstsKeptOf(orders: readonly ErasureOrder[]): Promise<number[] | null>;
   /** On a leader: the logs from this one up to the floor have just been trimmed. */
   trimmedFrom(logNumber: number): void;
 }
@@ -51,6 +57,8 @@ export interface GuardedNode {
   readonly logger: ElectionLogger;
   /** The last log that `retain.days` or `retain.logs` would trim now, if none had to be kept; or 0. */
   readonly dueLogNumber: () => number;
+  /** The orders that `retain.prefixes` would give now, if no log had to be kept. */
+  readonly dueOrders: () => readonly ErasureOrder[];
   /** Whether full disks keep the cluster from storing logs, as its leader says. */
   readonly areDisksFull: () => boolean;
 }

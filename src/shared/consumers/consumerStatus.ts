@@ -76,7 +76,7 @@ export interface ConsumerStatus {
   readonly needed: number | null;
   /** Whether a trim has removed logs that it needs. */
   readonly isPassedByTrim: boolean;
-  /** Whether `retain.days` or `retain.logs` would remove logs that it needs, beyond its `minAgeMs`. */
+  /** Whether `retain.days`, `logs` or `prefixes` would remove logs that it needs, beyond its `minAgeMs`. */
   readonly holdsRetention: boolean;
   /** Why its records cannot be used, such as `progress is malformed`; null if they can. */
   readonly fault: string | null;

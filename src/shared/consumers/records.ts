@@ -353,7 +353,7 @@ function hasTooManyParts(value: string): boolean {
   );
 }
 
-/** Whether a log is for handlers: a plain append that this package has not made. */
-export function isEvent({ kv, log }: LogEntry): boolean {
-  return kv === undefined && !isReserved(log.key);
+/** Whether a log is for handlers: a plain append that this package has not made, and that is not erased. */
+export function isEvent({ kv, erased, log }: LogEntry): boolean {
+  return kv === undefined && erased === undefined && !isReserved(log.key);
 }

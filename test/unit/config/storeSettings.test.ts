@@ -38,6 +38,23 @@ test('retain and storeBytesMax are read unchanged', () => {
   expect(configOf(settings)).toMatchObject(settings);
 });
 
+const withRules = (prefixes: string[]) => ({
+  retain: { prefixes: Object.fromEntries(prefixes.map((prefix) => [prefix, { days: 0.5 }])) },
+});
+
+test('retain.prefixes takes the empty prefix, and the names of the members of an object', () => {
+  const prefixes = ['', '__proto__', 'constructor', '_mokka'];
+  const { retain } = configOf(withRules(prefixes));
+  expect(Object.entries(retain?.prefixes ?? {})).toEqual(prefixes.map((prefix) => [prefix, { days: 0.5 }]));
+});
+
+test('retain.prefixes takes 100 prefixes, each of up to 1024 bytes', () => {
+  const prefixes = Array.from({ length: 100 }, (_, at) => String(at).padEnd(at === 0 ? 1024 : 0, 'x'));
+  expect(configOf(withRules(prefixes))).toMatchObject(withRules(prefixes));
+  expect(() => configOf(withRules([...prefixes, 'a']))).toThrow('1 to 100 prefixes');
+  expect(() => configOf(withRules(['é'.repeat(513)]))).toThrow('at most 1024 bytes');
+});
+
 test('a relative archive path is resolved from the directory of the cluster file', () => {
   expect(configOf({ archive: '../old' }).archive).toBe(join(directory, '..', 'old'));
   expect(configOf({ archive: '/mnt/old' }).archive).toBe('/mnt/old');
@@ -50,7 +67,15 @@ test.each([
     { storeBytesMax: RETAIN_BYTES_MIN, retain: { bytes: RETAIN_BYTES_MIN } },
     'settings.retain.bytes must be less than settings.storeBytesMax',
   ],
-  [{ retain: {} }, 'settings.retain must have at least one of logs, bytes and days'],
+  [{ retain: {} }, 'settings.retain must have at least one of logs, bytes, days and prefixes'],
+  [{ retain: { prefixes: {} } }, 'settings.retain.prefixes must be an object with 1 to 100 prefixes, like'],
+  [{ retain: { prefixes: ['a/'] } }, 'settings.retain.prefixes must be an object with 1 to 100 prefixes'],
+  [{ retain: { prefixes: { 'a/': 30 } } }, 'settings.retain.prefixes["a/"] must be an object with days'],
+  [{ retain: { prefixes: { 'a/': { days: 0 } } } }, 'prefixes["a/"].days must be more than 0 days'],
+  [{ retain: { prefixes: { a: { days: '3' } } } }, 'a.days must be a number of days: remove the quotes'],
+  [{ retain: { prefixes: { a: { days: 1, logs: 1 } } } }, 'prefixes.a.logs is not a known field'],
+  [{ retain: { prefixes: { '_mokka/e': { days: 1 } } } }, '["_mokka/e"] is not allowed: no rule erases'],
+  [{ retain: { prefixes: { '\ud800': { days: 1 } } } }, 'must be the beginning of a key'],
   [{ retain: { bytes: RETAIN_BYTES_MIN - 1 } }, 'settings.retain.bytes must be a whole number of at least'],
   [{ retain: { logs: 0 } }, 'settings.retain.logs must be a whole number of at least 1'],
   [{ retain: { days: 0 } }, 'settings.retain.days must be more than 0 days'],

@@ -79,6 +79,14 @@ describe('a request', () => {
     expect([await worker.take(), await other.take()]).toEqual([[1], []]);
   });
 
+  test('that is repeated does not get an event that was erased meanwhile', async () => {
+    await append('a', 'b');
+    const worker = await idleWorker();
+    await awaited(worker.send({ limit: 2 }));
+    await awaited(node.mokka.served.erasures.erase({ key: 'e/a' }));
+    expect([await worker.take({ limit: 2 }), await worker.take({ limit: 2 })]).toEqual([[], [2]]);
+  });
+
   test('of a later epoch than the leader’s is refused', async () => {
     const worker = await workerWith('a');
     const ticket = worker.ticket ?? fail();

@@ -76,6 +76,12 @@ test('retain.days trims the files whose last entry is older', () => {
   expect(retained.look()).toBe(80);
 });
 
+test('retain.prefixes trims nothing', () => {
+  const retained = new Retained({ prefixes: { '': { days: 1 } } });
+  retained.wallTime += 60 * DAY_MS;
+  expect(retained.look()).toBe(0);
+});
+
 test('during the pause after a jump no log is too old, and the other settings still trim', () => {
   const retained = new Retained({ days: 2, logs: 75 });
   retained.wallTime += 60 * DAY_MS;

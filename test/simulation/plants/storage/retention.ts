@@ -96,7 +96,7 @@ export const earlierDateIsIgnored: Plant = {
 };
 
 /** The end of the last part whose date is not before any earlier date; 0 if there is none. */
-function lastInOrder(age: LogAge, parts: readonly LogPart[]): number {
+function lastInOrder(age: LogAge, parts: readonly Pick<LogPart, 'last'>[]): number {
   const now = age['clock'].now();
   const counted = (date: number): number => (date > now ? 0 : date);
   let latest = counted(age['floorDate']);

@@ -225,6 +225,7 @@ const guardOf = (mayKeepLogs: boolean) => ({
   recent: { request: jest.fn(), pending: null },
   checkTrim: jest.fn(),
   firstKept: jest.fn(),
+  firstsKeptOf: jest.fn(),
   passedBy: jest.fn(),
   trimmedFrom: jest.fn(),
 });
