@@ -6,7 +6,7 @@ import { all } from '../support/all';
 import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { refusalOf } from '../support/refusalOf';
 import { until } from '../support/until';
-import { BOTH_ORDERS, clientIn } from './Release';
+import { BOTH_ORDERS, clientIn, TODAY } from './Release';
 
 /** A program with the client of one release, and the nodes of another. */
 
@@ -22,8 +22,8 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
   });
   afterAll(() => cluster.end());
 
-  function connect(session?: string): Client.LogClient {
-    return client.connect({
+  function connect(session?: string, release = client): Client.LogClient {
+    return release.connect({
       endpoints: [0, 1, 2].map((node) => `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + node}`),
       token: readFileSync(join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim(),
       deadline: 120_000,
@@ -214,5 +214,15 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
     expect((await followed.next()).value).toEqual(put);
     await followed.return();
     await log.append('config/a', 'plain', { ifKeyLast: deleted.index });
+  });
+
+  test('an erasure at earlier nodes is refused, and an earlier client reads on past an erased log', async () => {
+    const log = connect();
+    const { index, hash } = await log.append('person', 'name');
+    const erasure = connect(undefined, clientIn(TODAY)).erase({ key: 'person' });
+    if (nodes === TODAY) await erasure;
+    else await expect(erasure).rejects.toThrow('nothing was erased: upgrade all nodes');
+    const value = nodes === TODAY ? '' : 'name';
+    expect(await log.get(index)).toMatchObject({ hash, log: { value: { value } } });
   });
 });

@@ -1,7 +1,14 @@
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { connectTo } from '../../../src/cli/remote/ShellRequests';
-import { consume, GiveUp, listConsumers, skipDeadEvents, skipFailingEvents } from '../../../src/client';
+import {
+  consume,
+  GiveUp,
+  listConsumers,
+  skipDeadEvents,
+  skipFailingEvents,
+  type Erased,
+} from '../../../src/client';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { Operator } from '../../support/cluster/Operator';
 import { runInProcess } from '../../support/processes/runInProcess';
@@ -67,6 +74,25 @@ test('erase and status name a member that is down, until it is back and done', a
   operator.cluster.start(2);
   await operator.see(/^(?!.*(?:"erasing"|"behind":null))/, 1, 'status');
   expect(isOnDisk(2)).toBe(false);
+});
+
+test('erase outlasts the death of its leader while a member works', async () => {
+  await start([0, 1, 2]);
+  const { cluster } = operator;
+  await operator.type(0, 'add_log', 'key', SECRET);
+  await cluster.converged();
+  const [leader, slow] = [await cluster.leader(), await cluster.follower()];
+  const asked = [0, 1, 2].find((node) => ![leader, slow].includes(cluster.node(node))) ?? 0;
+  slow.signalGroup('SIGSTOP');
+  const env = { DATA_DIR: cluster.dataDirectory, INDEX: String(asked) };
+  const erasure = runInProcess(['erase', 'key', '--yes', '--json'], { env });
+  await operator.see(/"erased":true/, asked, 'get_log', '1');
+  await leader.kill();
+  slow.signalGroup('SIGCONT');
+  const { result } = JSON.parse((await erasure).stdout ?? '') as { result: Erased };
+  const notDone = result.notDone.map(({ node }) => node);
+  expect(notDone).toEqual(expect.arrayContaining([0, 1, 2].filter(isOnDisk)));
+  expect(result.notDone.filter(({ state }) => state !== 'unreachable')).toEqual([]);
 });
 
 test('erase of _mokka/ removes the error texts of skipped events, and the consumer goes on', async () => {
