@@ -105,6 +105,11 @@ test('entries whose file is missing without a trim fail with INTERNAL', async ()
   expect(await jsonAt(ENTRIES)).toMatchObject({ code: 'INTERNAL' });
 });
 
+test('entries whose file an erasure replaces after they were located are read through the store', async () => {
+  log.locate = () => Promise.resolve({ ...writeSegment(), skipped: 0, isReplaced: () => true });
+  expect(await bytesAt(ENTRIES)).toEqual(requested);
+});
+
 test('a head says that the cluster has erasures, and that the node is not done', async () => {
   const flags = { hasErasures: true, isErasing: true } as const;
   log.head = () => range(2, 8).then((found) => found && { ...found, ...flags });
