@@ -130,13 +130,13 @@ export class FileErasure implements StoredErasure {
       () => journal.isWiped,
       () => this.store.record((journaled) => journal.wipe(journaled)),
     );
-    if (failure !== null) throw failure;
     while (segments.hasTrimmedFiles) {
       if (segments.archiveProblem !== null) throw new Error('trimmed files wait for the archive');
       yield 'wait';
     }
     disk.remove(REWRITE_NAME);
     disk.syncNames(SEGMENTS_FOLDER);
+    if (failure !== null) throw failure;
     this.store.saveDone(to);
     this.indexes.dropTo(Math.min(to, state.floor.index));
   }

@@ -14,6 +14,7 @@ import * as pushes from './pushes';
 import * as registers from './registers';
 import * as releases from './releases';
 import * as transactions from './transactions';
+import * as erasure from './storage/erasure';
 import * as lateSyncs from './storage/lateSyncs';
 import * as restarts from './restarts';
 import * as retention from './storage/retention';
@@ -45,6 +46,7 @@ export const plants: ReadonlyMap<string, Plant> = new Map(
     transactions,
     expiry,
     consumers,
+    erasure,
   ]
     .flatMap((file) => Object.values(file))
     .map((plant) => [plant.name, plant]),

@@ -1,5 +1,5 @@
 import { toError } from '../../../src/shared/errors';
-import type { NodeInfo } from '../../../src/api';
+import type { ErasureRequest, NodeInfo } from '../../../src/api';
 import { Clients, type PushPlan } from '../simulator/clients/Clients';
 import { DENIALS, History, type PushRecord } from '../../support/history/History';
 import { describePacket } from '../simulator/checks/describePacket';
@@ -14,6 +14,8 @@ import { hashOf } from '../simulator/checks/SafetyChecks';
 import { QUIET_CLUSTER, SimulatedCluster, type ClusterSettings } from '../simulator/SimulatedCluster';
 import type { NetworkSettings } from '../simulator/SimulatedNetwork';
 import { Trace } from '../simulator/checks/Trace';
+import type { Erased } from '../../../src/shared/contract';
+import type { SimulatedMokka } from '../simulator/SimulatedMokka';
 
 const MS = 1000;
 
@@ -316,6 +318,22 @@ export class Scenario {
     const [info] = infos;
     if (info === undefined) throw new Error(`node ${node} does not answer`);
     return info;
+  }
+
+  /** Makes a call at a node, and waits for its result or its error. */
+  call<Result>(node: number, call: (mokka: SimulatedMokka) => Promise<Result>): Result | Error {
+    const results: (Result | Error)[] = [];
+    const process = this.cluster.processAt(node);
+    const note = (result: Result | Error): void => process?.answer(() => results.push(result));
+    process?.handle(() => void call(process.mokka).then(note, (thrown: unknown) => note(toError(thrown))));
+    this.until(`node ${node} answers a call`, () => results.length > 0, 2 * PATIENCE);
+    return results[0] as Result | Error;
+  }
+
+  /** Erases, and waits for the answer. */
+  erase(node: number, request: ErasureRequest): Erased | Error {
+    this.cluster.checks.erasures.requested(request);
+    return this.call(node, (mokka) => mokka.served.erasures.erase(request));
   }
 
   /** Waits until exactly one of the nodes leads, and the others of them follow it; returns it. */

@@ -10,7 +10,7 @@ import { ListClients } from './clients/ListClients';
 import { Holders } from './expiry/Holders';
 import { PairClients } from './pairs/PairClients';
 import { playRestored } from './pairs/playRestored';
-import { demand, settlePairs } from './pairs/settlePairs';
+import { demand, settlePairs, type Reach } from './pairs/settlePairs';
 import { LATE_REPORT_DELAYS, SHORT_REPORT_DELAYS, WALL_START } from './Machine';
 import { DISTANT_PACE, errorsOf, planOf, type SchedulePlan } from './plan';
 import type { Plant } from './Plant';
@@ -58,6 +58,9 @@ const HEALED_WITHIN = 20_000 * MS;
 
 /** The same for what it retains, ms: after a jump of its time a cluster rests for CLOCK_JUMP_REST_MS. */
 const RETAINS_WITHIN = (2 * CLOCK_JUMP_REST_MS) / RETENTION_PACE;
+
+/** The same for an erasure, ms. It rewrites one small file after the other, and each may wait seconds for a sync. */
+const ERASED_WITHIN_MS = 120_000;
 
 /** Pushes after which a log has files that its cluster does not retain. */
 const MORE_PUSHES = 40;
@@ -375,7 +378,8 @@ export class Schedule {
   /** All members must get done with a last erasure, and so with all earlier ones. */
   private demandErasure(): void {
     const { cluster } = this;
-    demand(cluster, this.reach.bind(this), 'an erasure on all members', () => {
+    const reach: Reach = (what, holds) => this.reach(what, holds, ERASED_WITHIN_MS);
+    demand(cluster, reach, 'an erasure on all members', () => {
       const begun = new Erasers(cluster).erase(this.random.pick(cluster.members), { key: 'key' });
       return () => begun.answer?.notDone.length === 0;
     });

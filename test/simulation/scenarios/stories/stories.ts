@@ -85,6 +85,14 @@ import {
   recordsAtRandom,
   trimmedBeforeRecords,
 } from './records';
+import {
+  copiedAndErased,
+  erasedBeforeOrder,
+  floorPassesOrder,
+  killedAfterRewrite,
+  ONE_FILE,
+  trimPassesOrder,
+} from './erasure';
 
 /** A named story that planted bugs are played against. */
 interface NamedStory extends ScenarioOptions {
@@ -203,6 +211,11 @@ const stories = {
     limits: { REMEMBERED_PUSHES_MAX: 1000 },
     play: retentionOnFullDisks,
   },
+  'erased-before-order': { size: 3, limits: { APPEND_ENTRIES_MAX: 1 }, play: erasedBeforeOrder },
+  'copied-and-erased': { size: 3, ...ONE_FILE, play: copiedAndErased },
+  'trim-passes-order': { size: 3, ...ONE_FILE, play: trimPassesOrder },
+  'floor-passes-order': { size: 3, ...ONE_FILE, play: floorPassesOrder },
+  'killed-after-rewrite': { size: 3, ...ONE_FILE, play: killedAfterRewrite },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 

@@ -1,0 +1,226 @@
+import type { LogEntry } from '../../../src/entry/Entry';
+import { ERASURES_WAITING_MAX } from '../../../src/limits/erasure';
+import { ERASURE_RETRY_MS } from '../../../src/mokka/erasure/Eraser';
+import type { PairWrite } from '../../../src/entry/payload';
+import { storeWith } from '../plants/inside';
+import { story, type Scenario } from './Scenario';
+import { expectDone, holdErasure, ONE_FILE } from './stories/erasure';
+
+const NAME = { session: '00c0ffee00c0ffee', nonce: 0 };
+
+/** These writes bypass the clients' history, which a story must then not check. */
+function write(scenario: Scenario, key: string, value: string, kv?: PairWrite): void {
+  scenario.end = () => undefined;
+  const pushed = scenario.call(scenario.leader(), ({ logApi }) => logApi.push(key, { value }, kv && { kv }));
+  expect(pushed).toHaveProperty('index');
+}
+
+const brief = ({ log, erased }: LogEntry): string => `${log.key}=${erased ? 'erased' : log.value.value}`;
+
+function logsAt(scenario: Scenario, node: number, options = {}): string[] | Error {
+  return scenario.call(node, async (mokka) => (await mokka.entries(options)).logs.map(brief));
+}
+
+function erasingAt(scenario: Scenario, node: number): unknown {
+  return scenario.call(node, async (mokka) =>
+    (await mokka.getDb().getState().getStatus()).map(({ erasing = null }) => erasing),
+  );
+}
+
+test('a prefix is refused while it has a pair, and then loses all values but later ones', () =>
+  story(3, (scenario) => {
+    const [node = 0] = scenario.followers();
+    write(scenario, 'c/7/note', 'secret');
+    write(scenario, 'c/7/name', 'Ada', 'put');
+    write(scenario, 'c/70', 'other');
+    expect(scenario.erase(node, { keyPrefix: 'c/7/' })).toMatchObject({
+      code: 'CHANGE_REFUSED',
+      message: expect.stringMatching(/"c\/7\/name".*kv delete --prefix/) as string,
+    });
+    expect(scenario.info(node).level).toBe(2);
+    write(scenario, 'c/7/name', '', 'delete');
+    write(scenario, 'c/7/name', 'Bob', 'put');
+    expect(scenario.erase(node, { keyPrefix: 'c/7/', to: 4 })).toEqual({ to: 4, notDone: [] });
+    for (const each of scenario.nodes)
+      expect(logsAt(scenario, each)).toEqual([
+        ...['c/7/note=erased', 'c/7/name=erased', 'c/70=other', 'c/7/name=', 'c/7/name=Bob'],
+      ]);
+    expect(logsAt(scenario, node, { keyPrefix: 'c/7/' })).toEqual(['c/7/name=', 'c/7/name=Bob']);
+    expect(logsAt(scenario, node, { key: 'c/7/note' })).toEqual(['c/7/note=erased']);
+  }));
+
+test('a key keeps its present pair, and loses the appends after its put too', () =>
+  story(1, (scenario) => {
+    write(scenario, 'a', 'old', 'put');
+    write(scenario, 'a', 'present', 'put');
+    write(scenario, 'a', 'appended');
+    write(scenario, 'ab', 'other');
+    scenario.erase(0, { key: 'a' });
+    expect(logsAt(scenario, 0)).toEqual(['a=erased', 'a=present', 'a=erased', 'ab=other']);
+  }));
+
+test('a prefix reaches the records only if it names them, and then spares the present ones', () =>
+  story(1, (scenario) => {
+    write(scenario, '_mokka/r', 'old', 'put');
+    write(scenario, '_mokka/r', 'present', 'put');
+    write(scenario, '_mine', 'secret');
+    expect(scenario.erase(0, { keyPrefix: '_m' })).toEqual({ to: 3, notDone: [] });
+    expect(logsAt(scenario, 0, { key: '_mokka/r' })).toEqual(['_mokka/r=old', '_mokka/r=present']);
+    scenario.erase(0, { keyPrefix: '_mokka/' });
+    expect(logsAt(scenario, 0, { key: '_mokka/r' })).toEqual(['_mokka/r=erased', '_mokka/r=present']);
+  }));
+
+test.each([
+  [{}, 'BAD_ARGUMENT'],
+  [{ keyPrefix: '' }, 'BAD_ARGUMENT'],
+  [{ key: 'a', keyPrefix: 'a' }, 'BAD_ARGUMENT'],
+  [{ key: 'a', to: -1 }, 'BAD_ARGUMENT'],
+  [{ key: 'a'.repeat(5000) }, 'TOO_LARGE'],
+  [{ key: 'key', to: 2 }, 'NOT_FOUND'],
+])('the request %#, which is wrong, erases nothing and leaves the level', (request, code) =>
+  story(1, (scenario) => {
+    scenario.push(scenario.leader());
+    expect(scenario.erase(0, request)).toMatchObject({ code });
+    expect(scenario.info(0).level).toBe(0);
+  }),
+);
+
+test('a repeated request appends no second order, even if its message is repeated too', () =>
+  story(3, (scenario) => {
+    const [node = 0] = scenario.followers();
+    scenario.push(node);
+    scenario.intercept((_from, _to, words) => (words.startsWith('erase') ? [1, 300, 301] : null));
+    scenario.erase(node, { key: 'key' });
+    scenario.wait(1000);
+    const { committed } = scenario;
+    for (const each of scenario.nodes)
+      expect(scenario.erase(each, { key: 'key', to: 1 })).toEqual({ to: 1, notDone: [] });
+    expect([committed, scenario.committed]).toEqual([3, 3]);
+  }));
+
+test('a repeat of an erased append gets its index and stores nothing, and another value is refused', () =>
+  story(3, (scenario) => {
+    const [node = 0] = scenario.followers();
+    const push = (value: string) =>
+      scenario.call(node, ({ logApi }) => logApi.push('key', { value, nonce: 0 }, { session: NAME.session }));
+    scenario.push(node, NAME, 'secret');
+    scenario.erase(node, { key: 'key' });
+    expect(push('secret')).toMatchObject({ index: 1 });
+    expect(push('guess')).toMatchObject({ code: 'NONCE_REUSED' });
+    expect(scenario.logs).toHaveLength(1);
+  }));
+
+test('a node that has not rewritten anything hides the value from every read and cache', () =>
+  story(
+    1,
+    (scenario) => {
+      for (const value of ['one', 'two', 'three']) write(scenario, 'a', value);
+      const { mokka } = scenario.cluster.processAt(0) ?? expect.anything();
+      const [early, paused] = [mokka.follow(), mokka.follow()] as AsyncGenerator<LogEntry, LogEntry>[];
+      const next = (reader = early) => scenario.call(0, async () => brief((await reader!.next()).value));
+      expect([next(), next(), next(), next(paused)]).toEqual(['a=one', 'a=two', 'a=three', 'a=one']);
+      holdErasure(scenario, 0);
+      expect(scenario.erase(0, { key: 'a' })).toEqual({ to: 3, notDone: [{ node: 0, state: 'working' }] });
+      expect([next(paused), next(paused), next(mokka.follow())]).toEqual(Array(3).fill('a=erased'));
+      const reads = scenario.call(0, async (node) => [
+        await node.getDb().getEntry().get(1),
+        await node.getDb().getEntry().latest('a'),
+        ...(await node.entries({ key: 'a', limit: 1 })).logs,
+      ]);
+      expect(reads).toMatchObject(Array(3).fill({ erased: true, log: { value: { value: '' } } }));
+      expect(scenario.call(0, (node) => node.getCommittedLog().head(true))).toMatchObject({
+        isErasing: true,
+      });
+      expect(scenario.call(0, async (node) => node.getCommittedLog().locate?.(2))).toBeNull();
+    },
+    ONE_FILE,
+  ));
+
+test('every node names the members that are not done, until they are', () =>
+  story(5, (scenario) => {
+    const [asked = 0, away = 0, slow = 0] = scenario.followers();
+    scenario.push(asked);
+    scenario.crash(away);
+    const release = holdErasure(scenario, slow);
+    const notDone = [
+      { node: away, state: 'unreachable' },
+      { node: slow, state: 'working' },
+    ].sort((one, other) => one.node - other.node);
+    expect(scenario.erase(asked, { key: 'key' })).toEqual({ to: 1, notDone });
+    const states = scenario.nodes.map((node) => notDone.find((each) => each.node === node)?.state ?? null);
+    for (const node of scenario.nodes) if (node !== away) expect(erasingAt(scenario, node)).toEqual(states);
+    release();
+    expectDone(scenario, slow);
+    const begun = scenario.cluster.now;
+    expect(scenario.erase(asked, { key: 'key' })).toEqual({
+      to: 1,
+      notDone: [{ node: away, state: 'unreachable' }],
+    });
+    expect(scenario.cluster.now - begun).toBeLessThan(500_000);
+    scenario.start(away);
+    expectDone(scenario, away);
+    scenario.wait(500);
+    expect(erasingAt(scenario, asked)).toEqual(Array(5).fill(null));
+  }));
+
+test('a member without room for a rewrite is blocked, says why, and goes on when there is room', () =>
+  story(
+    3,
+    (scenario) => {
+      const leader = scenario.leader();
+      const [full = 0] = scenario.followers();
+      const { durable } = scenario.cluster.machine(full).disk;
+      const leaveFree = (bytes: number): void => {
+        Object.assign(durable ?? {}, { sizeBytes: 1_000_000 });
+        durable?.leaveFree(bytes);
+        durable?.checkDisk();
+      };
+      scenario.push(leader);
+      leaveFree(110_000);
+      expect(scenario.erase(leader, { key: 'key' })).toEqual({
+        to: 1,
+        notDone: [{ node: full, state: 'blocked' }],
+      });
+      expect(scenario.info(full).problem).toMatch(
+        /hides erased values, but cannot remove them.*its disk lacks 1 MiB/,
+      );
+      leaveFree(800_000);
+      scenario.wait(ERASURE_RETRY_MS + 500);
+      expect(erasingAt(scenario, leader)).toEqual([null, null, null]);
+      expect(scenario.info(full).problem).toBeNull();
+    },
+    ONE_FILE,
+  ));
+
+test('a cluster refuses to erase while a member’s own store cannot', () => {
+  let made = 0;
+  const store = (disk: Parameters<typeof storeWith>[0]) =>
+    storeWith(disk, made++ === 2 ? { erasure: undefined } : {});
+  return story(
+    3,
+    (scenario) => {
+      scenario.push(scenario.leader());
+      for (const node of scenario.nodes)
+        expect(scenario.erase(node, { key: 'key' })).toMatchObject({
+          code: 'CHANGE_REFUSED',
+          message: expect.stringMatching(/node 2 cannot keep erasures/) as string,
+        });
+    },
+    { plant: { name: 'own-store', story: 'The last node has a store without erasure.', store } },
+  );
+});
+
+test('a node refuses more erasures than may wait', () =>
+  story(1, (scenario) => {
+    scenario.push(scenario.leader());
+    holdErasure(scenario, 0);
+    const keys = Array.from({ length: ERASURES_WAITING_MAX + 1 }, (_, at) => ({ key: `k${at}` }));
+    for (const each of keys) scenario.cluster.checks.erasures.requested(each);
+    const ended = scenario.call(0, ({ served }) =>
+      Promise.allSettled(keys.map((each) => served.erasures.erase(each))),
+    );
+    expect(ended).toMatchObject([
+      ...keys.slice(1).map(() => ({ status: 'fulfilled' })),
+      { reason: { code: 'BUSY' } },
+    ]);
+  }));

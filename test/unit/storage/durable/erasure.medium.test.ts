@@ -1,0 +1,210 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { contentOf, entryHashHex, hasKeyPrefix, isErased, type Entry } from '../../../../src/entry/Entry';
+import { readExtent } from '../../../../src/entry/EntryExtent';
+import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
+import { verifyStore } from '../../../../src/storage/durable/verifyStore';
+import { REWRITE_NAME } from '../../../../src/storage/erasure/SegmentRewrite';
+import { ERASURE_LEVEL, type ErasureStep } from '../../../../src/storage/LogStore';
+import { STORE_LIMITS } from '../../../../src/storage/StoreLimits';
+import { errorOf } from '../../../../src/system/systemErrors';
+import { Random } from '../../../support/Random';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { orderAfter } from '../../../support/storage/erasureFixture';
+import { buildLog, indexesOfKey, logs } from '../../../support/storage/logFixture';
+import { openOn } from '../../../support/storage/openOn';
+import { SteppedDisk } from '../../../support/storage/SteppedDisk';
+import { temporaryFolder } from '../../../support/temporaryFolder';
+import { LIMITS } from './usedDisk';
+
+type Disk = CrashingDisk | SteppedDisk;
+
+const isSecret = (entry: Entry): boolean => hasKeyPrefix(entry, Buffer.from('secret'));
+
+/** A store whose logs at these indexes have the key `secret`. */
+function filled(disk: Disk, count: number, isAt: (index: number) => boolean, limits = LIMITS) {
+  const store = openOn(disk, limits);
+  store.setMembership('voter');
+  store.setLevel(ERASURE_LEVEL);
+  const specs = logs(count, 1, 60).map((spec, at) => ({
+    ...spec,
+    key: isAt(at + 1) ? 'secret' : `k${at % 7}`,
+  }));
+  const entries = buildLog(specs);
+  const batch = Math.ceil(count / 20);
+  for (let at = 0; at < count; at += batch) {
+    store.append(entries.slice(at, at + batch), at);
+    disk.endLater();
+  }
+  return { store, entries };
+}
+
+function order(store: DurableLogStore, key = 'secret', isPrefix = false): void {
+  const entry = orderAfter(store.last!, key, { isPrefix });
+  store.append([entry], entry.index);
+}
+
+function work({ erasure }: DurableLogStore, disk: Disk, each: () => void = () => undefined): ErasureStep {
+  for (let steps = 0; erasure.isDue; steps++) {
+    if (steps > 10_000) throw new Error('the erasure does not end');
+    if (erasure.step() === 'failed') return 'failed';
+    disk.endLater();
+    each();
+  }
+  return 'worked';
+}
+
+function expectErased(store: DurableLogStore, entries: readonly Entry[]): void {
+  const held = entries.slice(store.floor.index);
+  const read = store.read(store.floor.index + 1, Infinity, held.length);
+  expect(read.map(entryHashHex)).toEqual(held.map(entryHashHex));
+  expect(read.map(isErased)).toEqual(held.map(isSecret));
+}
+
+const tracesOn = (disk: CrashingDisk, entries: readonly Entry[]): number[] => {
+  disk.settle();
+  return entries
+    .filter((entry) => isSecret(entry) && disk.has(contentOf(entry.bytes)))
+    .map(({ index }) => index);
+};
+
+const segmentsOf = (disk: CrashingDisk) =>
+  new Map(disk.names('log').map((name) => [name, disk.bytesOf(`log/${name}`)]));
+
+test.each([false, true])('only the segments with a value are replaced (by prefix: %s)', (isPrefix) => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 60, (index) => index === 15);
+  const { indexing } = store.prefixSearch;
+  order(store, 'none');
+  work(store, disk);
+  while (indexing.work !== null) indexing.step();
+  const before = segmentsOf(disk);
+  const reads = jest.spyOn(store['parts'].segments, 'readBlocks');
+  order(store, isPrefix ? 'sec' : 'secret', isPrefix);
+  work(store, disk);
+  const closed = [...before].slice(0, -1);
+  expect(closed.filter(([name, bytes]) => segmentsOf(disk).get(name) !== bytes)).toHaveLength(1);
+  expect([...segmentsOf(disk).keys()].sort()).toEqual([...before.keys()].sort());
+  // The indexes pass all closed segments but one.
+  expect(new Set(reads.mock.calls.map(([segment]) => segment)).size).toBe(2);
+  expect([tracesOn(disk, entries), indexing.lacking, indexesOfKey(store, 'secret')]).toEqual([[], 0, [15]]);
+  expectErased(store, entries);
+});
+
+test('an order is not carried out before its commit, nor after it was replaced', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 20, () => true);
+  store.append([orderAfter(store.last!, 'secret')], 20);
+  expect([store.erasure.orders, store.erasure.isDue]).toEqual([[21], false]);
+  store.append(buildLog(logs(1, 2), entries.at(-1)), 21);
+  expect([store.erasure.orders, store.erasure.isDue]).toEqual([[], false]);
+});
+
+test('a crash at any write of an erasure loses no entry, and the next start ends the work', () => {
+  for (let crashAt = 0, hasEnded = false; !hasEnded; crashAt++) {
+    const random = new Random(crashAt, 'crash');
+    const disk = new CrashingDisk();
+    const { store, entries } = filled(disk, 26, (index) => index % 4 === 2);
+    store.trimTo(entries[2]!);
+    order(store);
+    let left = crashAt;
+    disk.beforeChange = () => {
+      if (left-- <= 0) throw new Error('the power is off');
+    };
+    errorOf(() => work(store, disk));
+    hasEnded = !store.erasure.isDue;
+    const after = crashAt % 3 === 0 ? disk.kill() : disk.crash((limit) => random.below(limit));
+    const opened = openOn(after, LIMITS);
+    expect(after.allNames()).not.toContain(REWRITE_NAME);
+    if (hasEnded) expect(opened.erasure.isDue).toBe(false);
+    work(opened, after);
+    expect({ crashAt, traces: tracesOn(after, entries) }).toEqual({ crashAt, traces: [] });
+    expectErased(opened, entries);
+  }
+});
+
+test('appends and a trim between the steps of an erasure lose nothing', () => {
+  for (let trimAt = 0; trimAt < 60; trimAt += 3) {
+    const disk = new CrashingDisk();
+    const { store, entries } = filled(disk, 40, (index) => index % 2 === 0);
+    order(store);
+    let steps = 0;
+    const result = work(store, disk, () => {
+      store.append(buildLog(logs(1), store.last), store.last!.index);
+      if (steps++ === trimAt) store.trimTo(entries[25]!);
+    });
+    expect([result, tracesOn(disk, entries)]).toEqual(['worked', []]);
+    expectErased(openOn(disk.restart(), LIMITS), entries);
+  }
+});
+
+test('a damaged value is not erased, so the damage stays visible, and the other files are erased', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 40, (index) => index === 3 || index === 30);
+  const [name = ''] = disk.names('log').sort();
+  const bytes = disk.bytesOf(`log/${name}`);
+  bytes[bytes.indexOf(entries[2]!.bytes) + 20]! ^= 1;
+  order(store);
+  expect(work(store, disk)).toBe('failed');
+  expect(store.erasure).toMatchObject({
+    doneTo: 0,
+    problem: expect.stringContaining('damaged at position 3') as string,
+  });
+  expect([tracesOn(disk, entries), disk.allNames().includes(REWRITE_NAME)]).toEqual([[3], false]);
+});
+
+test('a rewrite that finds the disk full leaves the store usable, and is done at the next try', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 40, (index) => index === 3);
+  order(store, 'none');
+  work(store, disk);
+  order(store);
+  disk.beforeChange = (what) => {
+    if (/^write .* of log\/rewrite/.test(what)) throw new Error('ENOSPC: no space left on device');
+  };
+  expect([work(store, disk), store.erasure.problem]).toEqual(['failed', 'ENOSPC: no space left on device']);
+  expect(disk.allNames()).not.toContain(REWRITE_NAME);
+  disk.beforeChange = () => undefined;
+  expect([work(store, disk), store.erasure.problem, tracesOn(disk, entries)]).toEqual(['worked', null, []]);
+});
+
+test('a store is not done while a trimmed file with a value waits for its archive', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 40, (index) => index === 3);
+  store.setIdentity('ab'.repeat(16));
+  store.close();
+  const archive = { take: () => undefined, problem: 'it is full', close: () => undefined };
+  const opened = openOn(disk.restart(), LIMITS, archive);
+  opened.trimTo(entries[20]!);
+  order(opened);
+  expect([work(opened, disk), opened.erasure.problem]).toEqual([
+    'failed',
+    'trimmed files wait for the archive',
+  ]);
+});
+
+test('large real files pass a check after an erasure, and an extent of the old file is not read', async () => {
+  const directory = temporaryFolder();
+  const disk = new SteppedDisk(directory);
+  const limits = { ...STORE_LIMITS, SEGMENT_BYTES: 1_500_000 };
+  const { store, entries } = filled(disk, 25_000, (index) => index % 10 === 0 || index > 24_000, limits);
+  const extent = store.locateEntries(500, 10_000);
+  const before = store.trimmable()[0]!.bytes;
+  order(store);
+  work(store, disk);
+  expect(store.trimmable()[0]!.bytes).toBeLessThan(before);
+  expect([await readExtent(extent!), await readExtent(store.locateEntries(500, 1)!)]).toEqual([
+    null,
+    expect.any(Buffer),
+  ]);
+  expectErased(store, entries);
+  store.close();
+  expect(await verifyStore([directory], () => undefined)).toMatchObject({ logs: 25_000, wrongIndexes: [] });
+  expect(JSON.parse(readFileSync(join(directory, 'marker.json'), 'utf8'))).toMatchObject({
+    format: 10,
+    needs: '0.9.0',
+  });
+  expect(readFileSync(join(directory, 'log', '00000000000000000001.seg'), 'latin1')).toContain(
+    '"needs":"0.9.0"',
+  );
+});
