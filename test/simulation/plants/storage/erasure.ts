@@ -16,8 +16,7 @@ export const orderTakesPresentPair: Plant = {
 export const erasedPutIsIgnored: Plant = {
   name: 'erased-put-is-ignored',
   story: 'An erased put counts as no write. The pair before it stays, in a file that is not rewritten yet.',
-  needsErasures: true,
-  onStore: () => undefined,
+  scenario: 'erased-before-order',
   onStart(mokka) {
     mokka['replicatedLog'].pairs['applyErased'] = () => undefined;
   },
@@ -45,7 +44,7 @@ export const checksumOfAnyHistory: Plant = {
 export const cacheKeepsValues: Plant = {
   name: 'cache-keeps-values',
   story: 'A node that is done serves the erased values from its recent entries.',
-  needsErasures: true,
+  scenario: 'erased-before-order',
   onStart(mokka) {
     const log = localLogOf(mokka);
     log.erasedTo = (index) => void log.orders.done(index);

@@ -11,13 +11,15 @@ export function expectDone(scenario: Scenario, node: number): void {
   const { cluster } = scenario;
   const erasedTo = (): number => cluster.processAt(node)?.mokka['erasure'].eraser.erasedTo ?? 0;
   scenario.until(`node ${node} is done`, () => erasedTo() >= cluster.checks.erasures.lastIndex);
+  // The checks come at the end of that event.
+  scenario.wait(10);
 }
 
-/** Keeps a node from carrying out orders, until the result is called. */
-export function holdErasure({ cluster }: Scenario, node: number): () => void {
+/** Keeps a node from carrying out orders, from some moment until the result is called. */
+export function holdErasure({ cluster }: Scenario, node: number, isHeld = () => true): () => void {
   const { erasure } = cluster.machine(node).disk;
   const step = erasure.step.bind(erasure);
-  erasure.step = () => 'wait';
+  erasure.step = () => (isHeld() ? 'wait' : step());
   return () => (erasure.step = step);
 }
 
@@ -25,7 +27,7 @@ export function holdErasure({ cluster }: Scenario, node: number): () => void {
 export function erasedBeforeOrder(scenario: Scenario): boolean {
   const leader = scenario.leader();
   const [late = 0] = scenario.followers();
-  scenario.expectAnswered(scenario.beginPut(leader, 'b'));
+  scenario.expectAnswered(scenario.beginPut(leader, 'a'));
   scenario.expectEqualLogs();
   scenario.intercept((_from, to, words) => (to === late && words.startsWith('append') ? [] : null));
   scenario.expectAnswered(scenario.beginPut(leader, 'a'));
@@ -37,6 +39,7 @@ export function erasedBeforeOrder(scenario: Scenario): boolean {
   const waits = read.answer === null;
   scenario.intercept(() => null);
   scenario.until('the read is answered', () => read.answer !== null);
+  expect(scenario.get(leader, 1)).toBe('');
   return waits;
 }
 
@@ -94,12 +97,18 @@ export function killedAfterRewrite(scenario: Scenario): boolean {
   const leader = scenario.leader();
   const [victim = 0] = scenario.followers();
   for (let count = 0; count < 3; count++) scenario.push(leader, null, 'long'.repeat(100) + String(count));
-  const release = holdErasure(scenario, victim);
+  // This makes the journal record the length of the open segment.
+  scenario.erase(leader, { key: 'none' });
+  const isRewritten = (): boolean =>
+    cluster.machine(victim).disk.durable?.store['parts'].segments.all[0]?.rewrites === 1;
+  const release = holdErasure(scenario, victim, isRewritten);
   scenario.erase(leader, { key: 'key' });
-  const { segments } = cluster.machine(victim).disk.durable?.store['parts'] ?? {};
-  release();
-  scenario.until('a rewrite', () => segments?.all[0]?.rewrites === 1);
+  scenario.until('a rewrite', isRewritten);
+  // Its new name is on disk, and no later record.
+  cluster.machine(victim).disk.durable?.store['disk'].syncNames('log');
+  cluster.machine(victim).disk.sync();
   scenario.crash(victim);
+  release();
   scenario.start(victim);
   expectDone(scenario, victim);
   return true;
