@@ -17,6 +17,7 @@ import { measureCatchUp } from './bench/measures/catchUp';
 import { compareClients } from './bench/measures/clients';
 import { measureClientPauses } from './bench/measures/clientPauses';
 import { measureEmbedded } from './bench/measures/embedded';
+import { measureErasure } from './bench/measures/erasure';
 import { measureFailover } from './bench/measures/failover';
 import { measureGrow } from './bench/measures/grow';
 import { measureHttp } from './bench/measures/http';
@@ -89,6 +90,7 @@ async function runMeasures(run: Run): Promise<void> {
     [options.names, measureNames],
     [options.import, measureTransfer],
     [options.backup, measureBackups],
+    [options.erase, measureErasure],
     [options.outbox, measureOutbox],
     [options.http, measureHttp],
     [options.readers, measureReaders],

@@ -39,6 +39,7 @@ export interface Row {
     | 'slow disk'
     | 'import'
     | 'backup'
+    | 'erase'
     | 'outbox'
     | 'idle';
   readonly [column: string]: Cell;

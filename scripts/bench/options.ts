@@ -101,6 +101,7 @@ export interface BenchOptions {
   readonly names: number;
   readonly import: number;
   readonly backup: number;
+  readonly erase: number;
   readonly outbox: number;
   readonly grow: boolean;
   readonly growTo: number;
@@ -187,6 +188,7 @@ const WITH_CLIENT = [
   'names',
   'import',
   'backup',
+  'erase',
   'outbox',
   'embedded',
   'kv',
@@ -221,6 +223,7 @@ Other measures:
                     key and on new keys, in --rounds N; the first one after a restart, with and without the folder names
   --import N        the commands import and export with N lines, beside appendMany, in --rounds N: rates and peak memory
   --backup N        backup --into --url of N logs and of 1,000 more, verify and restore, in --rounds N: rates and peak memory
+  --erase N         among N logs: erasures of one key and of every tenth log, a copy of the files, and appends meanwhile
   --outbox N        rows a second through the relay of docs/recipes.md, when N rows wait. It needs PostgreSQL
   --embedded        node.log of startNode at the leader and at a follower, beside the client of such members and of
                     ordinary nodes, alternating in --rounds N. By default with --inflight 1,256
@@ -307,6 +310,7 @@ const OPTIONS = {
   names: { type: 'string' },
   import: { type: 'string' },
   backup: { type: 'string' },
+  erase: { type: 'string' },
   outbox: { type: 'string' },
   grow: { type: 'boolean', default: false },
   'grow-to': { type: 'string', default: '1000000' },
@@ -367,6 +371,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     names: countOf('names', values.names, COUNT_MAX),
     import: countOf('import', values.import, COUNT_MAX),
     backup: countOf('backup', values.backup, COUNT_MAX),
+    erase: countOf('erase', values.erase, COUNT_MAX),
     outbox: countOf('outbox', values.outbox, COUNT_MAX),
     grow: values.grow,
     growTo: wholeNumber('grow-to', values['grow-to'], 1000, COUNT_MAX),

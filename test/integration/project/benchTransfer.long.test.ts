@@ -23,6 +23,15 @@ describe('npm run bench', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
+  test('measures erasures with --erase 500', async () => {
+    const { status, stdout, stderr } = await bench(...TINY, ...ONE_NODE_ONCE, '--erase', '500');
+    expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
+    expect(rowsOf(stdout)).toMatchObject([
+      { measure: 'erase', logs: 500, tenth_ms: expect.any(Number) as number },
+    ]);
+    expect(readdirSync(directory)).toEqual([]);
+  });
+
   unless(serverPath('postgres', '.') === null ? '--outbox needs PostgreSQL' : null)(
     'measures the relay with --outbox 500',
     async () => {
