@@ -154,12 +154,13 @@ export class FileErasure implements StoredErasure {
 
   private *erase(segment: Segment, search: ValueSearch): WaitingSteps {
     const { segments, journal } = this.store;
-    if (!(yield* search.hasValues(segment))) return;
+    const found = yield* search.find(segment);
+    if (found === null) return;
     this.checkRoom(segment.bytes);
     this.store.write(() => segments.closeEarly(segment));
     yield* this.until(() => segments.stored.first > segment.first);
     if (journal.recordedFirst <= segment.first) this.store.record((state) => journal.saveHardState(state));
-    yield* new SegmentRewrite(this.rewriteParts, segment, search.set, this.entryBefore(segment)).steps();
+    yield* new SegmentRewrite(this.rewriteParts, segment, search.set, this.entryBefore(segment)).steps(found);
   }
 
   /** Runs the steps until a trim takes their segment. */

@@ -2,22 +2,26 @@ import { followsHash, parseEntry } from '../../entry/Entry';
 import { encodeEntries, LENGTH_BYTES } from '../../entry/entryFrames';
 import { HASH_BYTES, type LogPoint } from '../../entry/LogPoint';
 import type { OrderSet } from '../../entry/OrderSet';
-import { MiB } from '../../limits/bytes';
+import { KiB, MiB } from '../../limits/bytes';
 import { errorOf } from '../../system/systemErrors';
 import { ERASURE_RELEASE } from '../laterVersion';
 import type { StoreRoom } from '../room/StoreRoom';
-import type { EntryBlock, Segment } from '../segments/Segment';
+import type { BlockLocation, EntryBlock, Segment } from '../segments/Segment';
 import { encodeFooter } from '../segments/SegmentFooter';
 import { SEGMENTS_FOLDER, type Segments } from '../segments/Segments';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { damagedSegment } from '../storeErrors';
-import { ERASURE_STEP_BYTES } from './ValueSearch';
+import { ERASURE_STEP_BYTES, type NextCandidate } from './ValueSearch';
+import { keyPagesBytes } from '../keys/KeyPages';
 
 /** The new file of a segment, until it is complete. A start removes it. */
 export const REWRITE_NAME = `${SEGMENTS_FOLDER}/rewrite`;
 
 /** A rewrite syncs its file after this many bytes. The journal's syncs would wait long behind a single one. */
 const SYNC_BYTES = MiB;
+
+/** Bytes of entries without such values that one step copies: about a ms of work. */
+const COPY_STEP_BYTES = 512 * KiB;
 
 /** Work that yields after each short step. It yields `wait` if the next one needs something else first. */
 export type WaitingSteps<Result = void> = Generator<'wait' | void, Result, void>;
@@ -38,6 +42,7 @@ export interface RewriteParts {
  */
 export class SegmentRewrite {
   private written = 0;
+  private memory = Buffer.alloc(0);
   private readonly blockStarts: number[] = [];
   private readonly sync = { to: 0, isRunning: false, error: null as Error | null };
 
@@ -54,20 +59,24 @@ export class SegmentRewrite {
    *
    * @throws StartError DATA_DAMAGED, MalformedEntryError, and the system's errors
    */
-  *steps(): WaitingSteps {
+  *steps(nextCandidate: NextCandidate): WaitingSteps {
     const { segment } = this;
     const { disk, segments, room } = this.parts;
     const file = disk.create(REWRITE_NAME);
     try {
       for (let next = segment.first; next <= segment.last; yield) {
-        const blocks = segments.readBlocks(segment, next, ERASURE_STEP_BYTES);
-        next = blocks.lastIndex + 1;
-        this.write(file, this.erased(blocks));
+        const many = segment.blocksFrom(next, COPY_STEP_BYTES);
+        const blocks =
+          nextCandidate(next) < many.next ? segments.readBlocks(segment, next, ERASURE_STEP_BYTES) : null;
+        next = blocks === null ? many.next : blocks.lastIndex + 1;
+        this.write(file, blocks === null ? this.unchanged(many) : this.erased(blocks));
         if (this.written - this.sync.to >= SYNC_BYTES) this.beginSync(file);
       }
       const { blockStarts, written: bytes } = this;
       const footer = { ...segment.footer, bytes, blockStarts, needs: ERASURE_RELEASE } as const;
-      this.write(file, Buffer.concat([segments.readKeyPages(segment), encodeFooter(footer)]));
+      const keyPages = Buffer.alloc(keyPagesBytes(footer.keyCount));
+      segments.readBytes(segment, segment.bytes, keyPages);
+      this.write(file, Buffer.concat([keyPages, encodeFooter(footer)]));
       for (; this.sync.to < this.written || this.sync.isRunning; yield 'wait') this.beginSync(file);
       if (this.sync.error !== null) throw this.sync.error;
       file.close();
@@ -77,6 +86,19 @@ export class SegmentRewrite {
       errorOf(() => disk.remove(REWRITE_NAME));
       room.freed(this.written);
     }
+  }
+
+  /** The bytes of some blocks that have no value to erase. */
+  private unchanged({ next, start, end }: BlockLocation): Buffer {
+    const { blockStarts, segment } = this;
+    const old = segment.footer;
+    while ((old.blockFirsts[blockStarts.length] ?? next) < next)
+      blockStarts.push((old.blockStarts[blockStarts.length] ?? 0) - start + this.written);
+    if (this.memory.length < end - start) this.memory = Buffer.allocUnsafeSlow(2 * (end - start));
+    const bytes = this.memory.subarray(0, end - start);
+    this.parts.segments.readBytes(segment, start, bytes);
+    this.previous = lastOf(bytes);
+    return bytes;
   }
 
   /** The new bytes of some blocks. Other entries are copied unchecked, so any damage stays visible. */
@@ -99,7 +121,7 @@ export class SegmentRewrite {
       copiedTo = end;
       growth += frame.length - (end - start);
     }
-    this.previous = { bytes: Buffer.from(bytes.subarray(-HASH_BYTES)) };
+    this.previous = lastOf(bytes);
     return copiedTo === 0 ? bytes : Buffer.concat([...pieces, bytes.subarray(copiedTo)]);
   }
 
@@ -130,4 +152,9 @@ export class SegmentRewrite {
       sync.error ??= error;
     });
   }
+}
+
+/** The hash of the last entry in some blocks, whose memory will be reused. */
+function lastOf(blocks: Buffer): Hashed {
+  return { bytes: Buffer.from(blocks.subarray(-HASH_BYTES)) };
 }

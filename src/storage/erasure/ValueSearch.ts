@@ -2,6 +2,7 @@ import { LENGTH_BYTES } from '../../entry/entryFrames';
 import type { ErasureOrder } from '../../entry/order';
 import { OrderSet } from '../../entry/OrderSet';
 import { KiB } from '../../limits/bytes';
+import { countLeading } from '../countLeading';
 import type { SearchIndexes } from '../search/SearchIndexes';
 import type { Steps } from '../search/steps';
 import type { Segment } from '../segments/Segment';
@@ -10,10 +11,13 @@ import type { Segments } from '../segments/Segments';
 /** Bytes of entries that one step searches or rewrites: about a ms of work if all of them are erased. */
 export const ERASURE_STEP_BYTES = 64 * KiB;
 
-/** With more orders than this, a scan of a segment is quicker than a look at its indexes for each. */
+/** Beyond this many orders or matches, a scan of a segment is quicker than its indexes. */
 const LOOKUPS_MAX = 256;
 
-/** Finds the segments that have values of some orders. The indexes let it pass most without a scan. */
+/** Returns the first entry of a segment, from an index on, that may have a value to erase; or Infinity. */
+export type NextCandidate = (from: number) => number;
+
+/** Finds the values of some orders in segments. The indexes let it pass most entries without a read. */
 export class ValueSearch {
   readonly set: OrderSet;
 
@@ -26,59 +30,65 @@ export class ValueSearch {
   }
 
   /**
-   * Whether a segment has such a value, even in a trimmed entry. It must not be trimmed between the steps.
+   * Returns null unless a segment has such a value, even in a trimmed entry. The segment must not be trimmed
+   * between the steps.
    *
    * @throws StartError DATA_DAMAGED, MalformedEntryError
    */
-  *hasValues(segment: Segment): Steps<boolean> {
-    const orders = this.orders.filter(({ after }) => after < segment.logNumber);
-    if (yield* this.mayHaveLogs(segment, orders)) return yield* this.scan(segment);
-    if (orders.every(({ keepsPuts }) => keepsPuts)) return false;
-    // No index has the keys of copies.
-    for (const index of segment.empties) {
-      const bytes = this.segments.bytesAt(index);
-      if (bytes !== undefined && this.set.covers(bytes)) return true;
-      yield;
+  *find(segment: Segment): Steps<NextCandidate | null> {
+    const candidates = yield* this.candidates(segment);
+    const next: NextCandidate =
+      candidates === null
+        ? (from) => from
+        : (from) => candidates[countLeading(candidates, (index) => index < from)] ?? Infinity;
+    // Later entries are after all orders.
+    const { last } = segment;
+    for (let from = next(segment.first); from <= last; yield) {
+      const { bytes, bounds, lastIndex } = this.segments.readBlocks(segment, from, ERASURE_STEP_BYTES);
+      for (let at = 1; at < bounds.length; at++)
+        if (this.set.covers(bytes, (bounds[at - 1] ?? 0) + LENGTH_BYTES, bounds[at])) return next;
+      from = next(lastIndex + 1);
     }
-    return false;
+    return null;
   }
 
-  private *mayHaveLogs(segment: Segment, all: readonly ErasureOrder[]): Steps<boolean> {
+  /** The indexes of the entries that may have such a value, ascending; null if all may. */
+  private *candidates(segment: Segment): Steps<number[] | null> {
     const logsBefore = segment.logNumber - (segment.last + 1 - segment.first - segment.empties.length);
-    const orders = all.filter(({ to }) => to > logsBefore);
-    if (orders.length === 0) return false;
-    if (orders.length > LOOKUPS_MAX || segment.first >= this.segments.recentKeys.first) return true;
+    const orders = this.orders.filter(({ after, to }) => after < segment.logNumber && to > logsBefore);
+    if (orders.length > (segment.first < this.segments.recentKeys.first ? LOOKUPS_MAX : 0)) return null;
+    const found = this.copiesIn(segment);
     for (const { key, isPrefix } of orders) {
       const bytes = Buffer.from(key);
-      if (isPrefix ? this.mayHavePrefix(segment, bytes) : this.mayHaveKey(segment, bytes)) return true;
+      const more = isPrefix ? this.withPrefix(segment, bytes) : this.withKey(segment, bytes);
+      if (more === null || more.length > LOOKUPS_MAX) return null;
+      found.push(...more);
       yield;
     }
-    return false;
+    return found.sort((one, other) => one - other);
   }
 
-  private mayHaveKey({ last }: Segment, key: Buffer): boolean {
-    return this.segments.lastOfKey(key, last + 1).index > 0;
+  /** No index has the keys of copies. They are among the entries that are no logs. */
+  private copiesIn({ empties }: Segment): number[] {
+    return this.orders.every(({ keepsPuts }) => keepsPuts) ? [] : [...empties];
   }
 
-  private mayHavePrefix({ first }: Segment, prefix: Buffer): boolean {
+  private withKey({ first, last }: Segment, key: Buffer): number[] {
+    const found: number[] = [];
+    for (let below = last + 1; below > first && found.length <= LOOKUPS_MAX;) {
+      below = this.segments.lastOfKey(key, below).index;
+      if (below > 0) found.push(below);
+    }
+    return found;
+  }
+
+  private withPrefix({ first }: Segment, prefix: Buffer): number[] | null {
     const slot = this.indexes.slots[this.indexes.positionOf(first)];
     const index = slot?.index;
     // A search index lacks the entries that were trimmed before it was built.
     if (slot === undefined || index?.first !== first || prefix.length === 0 || index.isCommon(prefix))
-      return true;
+      return null;
     const found = this.indexes.matches(slot, index, prefix);
-    return found === null || found.certain.length + found.possible.length > 0;
-  }
-
-  private *scan(segment: Segment): Steps<boolean> {
-    // Later entries are after all orders.
-    const { last } = segment;
-    for (let next = segment.first; next <= last; yield) {
-      const { bytes, bounds, lastIndex } = this.segments.readBlocks(segment, next, ERASURE_STEP_BYTES);
-      for (let at = 1; at < bounds.length; at++)
-        if (this.set.covers(bytes, (bounds[at - 1] ?? 0) + LENGTH_BYTES, bounds[at])) return true;
-      next = lastIndex + 1;
-    }
-    return false;
+    return found && [...found.certain, ...found.possible].map((ordinal) => first + ordinal);
   }
 }

@@ -22,7 +22,6 @@ import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { RECEIPTS_MAX, SEGMENT_FILES_OPEN_MAX, type StoreLimits } from '../StoreLimits';
 import { SegmentKeys } from './SegmentKeys';
 import { type NameList } from '../NameList';
-import { keyPagesBytes } from '../keys/KeyPages';
 import type { SegmentFooter } from './SegmentFooter';
 
 /** The folder of the segments in a data directory. */
@@ -356,7 +355,7 @@ export class Segments {
   }
 
   /**
-   * Reads about `maxBytes` of entries, from the first one of a block on, and checks only their lengths. The
+   * Reads about `maxBytes` of entries, from the block with an index on, and checks only their lengths. The
    * next read of the store reuses the result.
    *
    * @throws StartError DATA_DAMAGED
@@ -369,11 +368,10 @@ export class Segments {
     return this.block;
   }
 
-  /** The bytes of a closed segment's index by key, unchecked. */
-  readKeyPages(segment: Segment): Buffer {
-    const pages = Buffer.alloc(keyPagesBytes(segment.keys.keyCount));
-    this.fileOf(segment.name).read(pages, segment.bytes);
-    return pages;
+  /** Fills a buffer from an offset of a segment's file, unchecked. @throws StartError DATA_DAMAGED */
+  readBytes({ name }: Segment, at: number, into: Buffer): void {
+    const file = this.fileOf(name);
+    if (file.read(into, at) < into.length) throw damagedSegment(file.path, 'is truncated');
   }
 
   /** See {@link Segment.blocksFrom}. Returns null if no segment has the entry. */

@@ -68,10 +68,7 @@ export const copiesKeepValues: Plant = {
     const erasing = store['erasing'];
     const erase = erasing['erase'].bind(erasing);
     erasing['erase'] = (segment, search) => {
-      const orders = search['orders'];
-      search.hasValues = function* () {
-        return (yield* search['mayHaveLogs'](segment, orders)) && (yield* search['scan'](segment));
-      };
+      search['copiesIn'] = () => [];
       return erase(segment, search);
     };
   },

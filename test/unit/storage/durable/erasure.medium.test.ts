@@ -85,7 +85,7 @@ test.each([false, true])('only the segments with a value are replaced (by prefix
   const closed = [...before].slice(0, -1);
   expect(closed.filter(([name, bytes]) => segmentsOf(disk).get(name) !== bytes)).toHaveLength(1);
   expect([...segmentsOf(disk).keys()].sort()).toEqual([...before.keys()].sort());
-  // The indexes pass all closed segments but one.
+  // The indexes pass all closed segments but one. The other is the open one.
   expect(new Set(reads.mock.calls.map(([segment]) => segment)).size).toBe(2);
   expect([tracesOn(disk, entries), indexing.lacking, indexesOfKey(store, 'secret')]).toEqual([[], 0, [15]]);
   expectErased(store, entries);
@@ -183,28 +183,31 @@ test('a store is not done while a trimmed file with a value waits for its archiv
   ]);
 });
 
-test('large real files pass a check after an erasure, and an extent of the old file is not read', async () => {
-  const directory = temporaryFolder();
-  const disk = new SteppedDisk(directory);
-  const limits = { ...STORE_LIMITS, SEGMENT_BYTES: 1_500_000 };
-  const { store, entries } = filled(disk, 25_000, (index) => index % 10 === 0 || index > 24_000, limits);
-  const extent = store.locateEntries(500, 10_000);
-  const before = store.trimmable()[0]!.bytes;
-  order(store);
-  work(store, disk);
-  expect(store.trimmable()[0]!.bytes).toBeLessThan(before);
-  expect([await readExtent(extent!), await readExtent(store.locateEntries(500, 1)!)]).toEqual([
-    null,
-    expect.any(Buffer),
-  ]);
-  expectErased(store, entries);
-  store.close();
-  expect(await verifyStore([directory], () => undefined)).toMatchObject({ logs: 25_000, wrongIndexes: [] });
-  expect(JSON.parse(readFileSync(join(directory, 'marker.json'), 'utf8'))).toMatchObject({
-    format: 10,
-    needs: '0.9.0',
-  });
-  expect(readFileSync(join(directory, 'log', '00000000000000000001.seg'), 'latin1')).toContain(
-    '"needs":"0.9.0"',
-  );
-});
+test.each([10, 6000])(
+  'large files pass a check after an erasure of every %dth log, and an old extent is not read',
+  async (apart) => {
+    const directory = temporaryFolder();
+    const disk = new SteppedDisk(directory);
+    const limits = { ...STORE_LIMITS, SEGMENT_BYTES: 1_500_000 };
+    const { store, entries } = filled(disk, 25_000, (index) => index % apart === 0 || index > 24_000, limits);
+    const extent = store.locateEntries(500, 10_000);
+    const before = store.trimmable()[0]!.bytes;
+    order(store);
+    work(store, disk);
+    expect(store.trimmable()[0]!.bytes).toBeLessThan(before);
+    expect([await readExtent(extent!), await readExtent(store.locateEntries(500, 1)!)]).toEqual([
+      null,
+      expect.any(Buffer),
+    ]);
+    expectErased(store, entries);
+    store.close();
+    expect(await verifyStore([directory], () => undefined)).toMatchObject({ logs: 25_000, wrongIndexes: [] });
+    expect(JSON.parse(readFileSync(join(directory, 'marker.json'), 'utf8'))).toMatchObject({
+      format: 10,
+      needs: '0.9.0',
+    });
+    expect(readFileSync(join(directory, 'log', '00000000000000000001.seg'), 'latin1')).toContain(
+      '"needs":"0.9.0"',
+    );
+  },
+);
