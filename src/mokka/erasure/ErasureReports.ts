@@ -12,7 +12,7 @@ type Progress = ErasingMember & { readonly erasedTo: number };
 export interface ErasureReportsParts {
   readonly self: string;
   readonly store: Pick<LogStore, 'erasure'>;
-  readonly log: Pick<ReplicatedLog, 'localLog' | 'leader' | 'leads'>;
+  readonly log: Pick<ReplicatedLog, 'localLog' | 'leader' | 'leads' | 'leading' | 'divergedFrom'>;
   readonly eraser: Pick<Eraser, 'erasedTo'>;
   readonly members: MemberNumbers;
   readonly reports: Pick<MemberReports, 'erasureOf'>;
@@ -40,7 +40,9 @@ export class ErasureReports {
     const { log, reports, members, self } = this.parts;
     const { lastOrder = 0, erasing = [] } = log.leader === null ? {} : reports.erasureOf(log.leader);
     const heard = this.progressBelow(index);
-    const isOwn = ({ node }: Progress): boolean => node === members.numberOf(self);
+    // The leader knows better why this node lacks the order.
+    const hasOrder = log.localLog.commitIndex >= index;
+    const isOwn = ({ node }: Progress): boolean => hasOrder && node === members.numberOf(self);
     const relayed = erasing.filter((member) => member.erasedTo < index && !isOwn(member));
     const all = lastOrder < index ? heard : [...relayed, ...heard.filter(isOwn)];
     return all.map(({ node, state }) => ({ node, state })).sort((one, other) => one.node - other.node);
@@ -61,18 +63,21 @@ export class ErasureReports {
   }
 
   private get own(): Report {
+    // Its positions are of another history, and it gets no order of this one.
+    if (this.parts.log.divergedFrom?.isFound === true) return { erasedTo: 0, erasureFails: true };
     const { erasedTo } = this.parts.eraser;
     return this.parts.store.erasure?.problem == null ? { erasedTo } : { erasedTo, erasureFails: true };
   }
 
   /** The members that have not reported to this node that they are done up to an index. */
   private progressBelow(index: number): Progress[] {
-    const { self, members, reports, links } = this.parts;
+    const { self, log, members, reports, links } = this.parts;
     return members.keys.flatMap((member): Progress[] => {
       const { erasedTo = 0, erasureFails = false } = member === self ? this.own : reports.erasureOf(member);
       if (erasedTo >= index) return [];
       const isLinked = member === self || links.linkState(member).connected;
-      const state = !isLinked ? 'unreachable' : erasureFails ? 'blocked' : 'working';
+      const isBlocked = erasureFails || log.leading?.lacksRoomFor(member, index) === true;
+      const state = !isLinked ? 'unreachable' : isBlocked ? 'blocked' : 'working';
       return [{ node: members.numberOf(member), erasedTo, state }];
     });
   }

@@ -148,6 +148,12 @@ export class Leader {
     return this.progress.get(peer)?.matchIndex ?? null;
   }
 
+  /** Whether a follower lacks the entry at an index, and its disk has no room for it. */
+  lacksRoomFor(peer: string, index: number): boolean {
+    const progress = this.progress.get(peer);
+    return progress?.room === 'none' && progress.matchIndex < index;
+  }
+
   /** The followers whose committed entries differ from this log, and the first such index. */
   get diverged(): { peer: string; index: number }[] {
     return [...this.progress].flatMap(([peer, { divergedAt }]) =>

@@ -192,6 +192,26 @@ test('a member without room for a rewrite is blocked, says why, and goes on when
     ONE_FILE,
   ));
 
+test('a member without room for the order is blocked, and goes on when there is room', () =>
+  story(3, (scenario) => {
+    const leader = scenario.leader();
+    const [full = 0, other = 0] = scenario.followers();
+    const { disk } = scenario.cluster.machine(full);
+    scenario.push(leader);
+    scenario.expectEqualLogs();
+    disk.room = 'none';
+    for (const asked of [leader, other])
+      expect(scenario.erase(asked, { key: 'key' })).toEqual({
+        to: 1,
+        notDone: [{ node: full, state: 'blocked' }],
+      });
+    expect(erasingAt(scenario, full)).toEqual(
+      scenario.nodes.map((node) => (node === full ? 'blocked' : null)),
+    );
+    disk.room = 'some';
+    expectDone(scenario, full);
+  }));
+
 test('a cluster refuses to erase while a member’s own store cannot', () => {
   let made = 0;
   const store = (disk: Parameters<typeof storeWith>[0]) =>

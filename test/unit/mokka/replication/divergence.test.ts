@@ -1,4 +1,5 @@
 import * as fc from 'fast-check';
+import { ErasureReports } from '../../../../src/mokka/erasure/ErasureReports';
 import { DIVERGENCE_PROBE_MS } from '../../../../src/mokka/replication/Progress';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { hashAt, LogBus, run, votingStore } from './LogBus';
@@ -67,6 +68,22 @@ test('a leader whose quorum has other committed entries returns and takes nothin
   expect(bus.log('a').sharedIndex).toBe(6);
   // It follows nobody from whom it could differ.
   expect(bus.log('a').divergedFrom).toBeNull();
+});
+
+test('a follower of another history counts as blocked for every order to erase, however long its log is', () => {
+  const bus = twoHistories(5, 9, 3);
+  meet(bus, 2);
+  const log = bus.log('a');
+  const reports = new ErasureReports({
+    self: 'a',
+    log,
+    store: bus.store('a'),
+    eraser: { erasedTo: log.localLog.commitIndex },
+    members: { keys: ['a'], numberOf: () => 0 },
+    reports: { erasureOf: () => ({}) },
+    links: { linkState: () => ({ connected: true }) },
+  });
+  for (const index of [8, 80]) expect(reports.notDone(index)).toEqual([{ node: 0, state: 'blocked' }]);
 });
 
 test('a follower whose link is lost no longer counts as diverged, since its next process may hold anything', () => {
